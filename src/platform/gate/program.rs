@@ -36,6 +36,7 @@ use crate::core::limits::GROUPS_MAX;
 use crate::platform::bpf::Direction;
 use Reg::{Fp, R0, R1, R2, R3, R4, R6, R7, R8, R9};
 use std::ffi::CStr;
+use std::ops::Range;
 use std::os::fd::BorrowedFd;
 
 /// `bpf_fib_lookup` is for programs under the GPL alone: this program, and nothing else of Latido,
@@ -110,6 +111,9 @@ pub(super) fn program(direction: Direction, maps: Maps<'_>) -> Option<Vec<[u8; 8
     let (arp, ipv4, ipv6) = (build.code.label(), build.code.label(), build.code.label());
     build.code.copy(R6, R1);
     build.code.set(R7, ETHERTYPE_AT);
+    // Without CAP_PERFMON a program may read only stack that was written, and Linux 7.3 does not
+    // count what `bpf_skb_load_bytes` writes there.
+    build.clear(FIB + FIB_LEN..0);
     build.dispatch(arp, ipv4, ipv6);
     build.ipv4(ipv4);
     build.arp(arp);
@@ -252,6 +256,13 @@ impl<'a> Build<'a> {
         self.judge(self.pass, self.drop, false);
     }
 
+    /// Fills a part of the stack with zeros. Its ends are multiples of eight.
+    fn clear(&mut self, part: Range<i16>) {
+        for at in part.step_by(8) {
+            self.code.store_number(Size::Double, Fp, at, 0);
+        }
+    }
+
     /// Copies `len` bytes of the packet, from `R7 + at`, to the stack; passes what is shorter.
     fn read(&mut self, at: i32, to: i16, len: i32) {
         self.code.copy(R1, R6);
@@ -313,9 +324,7 @@ impl<'a> Build<'a> {
         };
         self.code.load(Size::Word, R7, R6, came_by);
         self.code.jump_if(R7, If::Equal, 0, self.drop);
-        for at in (0..FIB_LEN).step_by(8) {
-            self.code.store_number(Size::Double, Fp, FIB + at, 0);
-        }
+        self.clear(FIB..FIB + FIB_LEN);
         self.code.store_number(Size::Byte, Fp, FIB, family);
         self.code.store(Size::Word, Fp, FIB_INDEX, R7);
         put_address(&mut self.code);
