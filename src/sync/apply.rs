@@ -3,12 +3,13 @@
 //! Before anything is overwritten or deleted that the owner has never had, it is put aside. What
 //! is deleted is deleted here, and not by rsync: so that is true of every file.
 use super::complaints::fault_of;
+use super::duplicate::flush_disk;
 use super::kept::{Batch, Refusal, Shelf, walk};
 use super::known::{Known, version};
 use super::rsync::{Change, Fault, Item, OWN, Rsync, Scope, forget_begun, item, make_place};
 use super::survey::{Found, Survey};
 use super::words::{ENTRIES_MAX, Entry};
-use crate::platform::changes::missing_mount;
+use crate::platform::changes::{disks_below, missing_mount};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -72,9 +73,8 @@ impl Applier<'_> {
             let mut is_tree = entry.tree;
             let from = entry.from.as_ref().and_then(|from| self.place_of(&from.0));
             if let Some((other, old)) = from {
-                let (from, to) = (roots[other].join(&old), roots[index].join(&name));
                 // What cannot be renamed may be a directory that is new here.
-                is_tree |= !self.rename((&roots[other], &old), &from, &to);
+                is_tree |= !self.rename((&roots[other], &old), (&roots[index], &name));
                 wanted[other].names.insert(old);
             }
             if is_tree {
@@ -118,6 +118,7 @@ impl Applier<'_> {
         let mut listed = BTreeSet::new();
         let fetched = self.keeping(|batch| {
             self.put_strangers(batch, root, &names, exact)?;
+            self.secure(batch)?;
             listed = self.fetch(root, &names, exact)?;
             Ok(())
         });
@@ -155,7 +156,19 @@ impl Applier<'_> {
     }
 
     fn put(&self, batch: &mut Batch<'_>, path: &Path) -> Result<(), Fault> {
-        match batch.put(path, &|| self.rsync.halt.is_said()) {
+        self.judge(batch.put(path, &|| self.rsync.halt.is_said()))
+    }
+
+    /// Comes between putting files aside and changing them.
+    fn secure(&self, batch: &Batch<'_>) -> Result<(), Fault> {
+        self.judge(batch.flush())?;
+        // The disk may have taken long, and the group may have started here meanwhile.
+        if self.rsync.halt.is_said() { Err(Fault::Halted) } else { Ok(()) }
+    }
+
+    /// What it means for the work if something was not put aside.
+    fn judge(&self, outcome: Result<(), Refusal>) -> Result<(), Fault> {
+        match outcome {
             Ok(()) => Ok(()),
             // It went by itself.
             Err(Refusal::Failed(_, error)) if error.kind() == ErrorKind::NotFound => Ok(()),
@@ -325,15 +338,6 @@ impl Applier<'_> {
                     self.put_if_possible(batch, &path)?;
                 }
             }
-            let mut left_out = None;
-            for item in items.iter().filter(|item| item.change == Change::Gone) {
-                let Some(meta) = here(root, &item.name) else { continue };
-                let path = root.join(&item.name);
-                let why = remove(&path, &meta).err();
-                // Something that is not carried is left in a directory.
-                let why = why.filter(|why| why.kind() != ErrorKind::DirectoryNotEmpty);
-                some(&mut left_out, why.map_or(Ok(()), |why| Err(fault_of(&why, &path))))?;
-            }
             let rest = items.iter().filter(|item| item.change != Change::Gone);
             let mut names: BTreeSet<PathBuf> = rest.clone().map(|item| item.name.clone()).collect();
             // The time of a directory changes with what is removed there.
@@ -346,6 +350,16 @@ impl Applier<'_> {
                     self.put(batch, &root.join(strange))?;
                 }
             }
+            self.secure(batch)?;
+            let mut left_out = None;
+            for item in items.iter().filter(|item| item.change == Change::Gone) {
+                let Some(meta) = here(root, &item.name) else { continue };
+                let path = root.join(&item.name);
+                let why = remove(&path, &meta).err();
+                // Something that is not carried is left in a directory.
+                let why = why.filter(|why| why.kind() != ErrorKind::DirectoryNotEmpty);
+                some(&mut left_out, why.map_or(Ok(()), |why| Err(fault_of(&why, &path))))?;
+            }
             if !names.is_empty() {
                 names.remove(Path::new(""));
                 let names: Vec<PathBuf> = names.into_iter().collect();
@@ -356,8 +370,13 @@ impl Applier<'_> {
     }
 
     /// Renames something as the owner has done. Returns whether that was all: a file has moved.
-    fn rename(&self, old: (&Path, &Path), from: &Path, to: &Path) -> bool {
+    fn rename(&self, old: (&Path, &Path), new: (&Path, &Path)) -> bool {
         let Some(meta) = here(old.0, old.1) else { return false };
+        // A link on the way, which is a directory at the owner's by now, may lead anywhere.
+        if nearest(new.0, new.1).is_some() {
+            return false;
+        }
+        let (from, to) = (&old.0.join(old.1), &new.0.join(new.1));
         let mut versions = Vec::new();
         let mut look = |path: &Path, meta: &Metadata| {
             let new = to.join(path.strip_prefix(from).unwrap_or(Path::new("")));
@@ -470,10 +489,9 @@ impl Applier<'_> {
 
     /// Returns when everything that was fetched is on the disk.
     pub(super) fn flush(&self) -> io::Result<()> {
-        for root in &self.rsync.sync.paths {
-            rustix::fs::syncfs(fs::File::open(root)?)?;
-        }
-        Ok(())
+        let disks = |root: &PathBuf| disks_below(root).into_iter().chain([root.clone()]);
+        let all = self.rsync.sync.paths.iter().flat_map(disks);
+        all.filter(|disk| disk.is_dir()).try_for_each(|disk| flush_disk(&disk))
     }
 }
 

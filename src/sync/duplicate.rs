@@ -35,6 +35,14 @@ pub(super) fn duplicate(from: &Path, to: &Path, given_up: &dyn Fn() -> bool) -> 
     done
 }
 
+/// Returns when everything that was written to the file system of this directory is on its disk.
+///
+/// # Errors
+/// The kernel's.
+pub(super) fn flush_disk(dir: &Path) -> io::Result<()> {
+    Ok(rustix::fs::syncfs(File::open(dir)?)?)
+}
+
 fn is_for_a_copy(error: &io::Error) -> bool {
     let number = error.raw_os_error().map(Errno::from_raw_os_error);
     matches!(number, Some(Errno::XDEV | Errno::MLINK | Errno::PERM | Errno::OPNOTSUPP))

@@ -2,7 +2,7 @@
 //!
 //! It lies in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such directory
 //! a [`Note`] says where it comes from.
-use super::duplicate::{dress, duplicate};
+use super::duplicate::{dress, duplicate, flush_disk};
 use super::known::version;
 use crate::config::{FileSync, Outlives, replace_file};
 use crate::platform::calendar::{Calendar, is_set};
@@ -273,6 +273,13 @@ impl Batch<'_> {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
             Err(error) => Err(failed(error)),
         }
+    }
+
+    /// Returns when what was put aside is on its disk. That may be another disk than the files':
+    /// without this, a power cut could leave the new version and no copy of the old one.
+    pub(super) fn flush(&self) -> Result<(), Refusal> {
+        let (Some(dir), Some((first, _))) = (&self.dir, self.put.first()) else { return Ok(()) };
+        flush_disk(dir).map_err(|error| Refusal::Failed(first.clone(), error))
     }
 
     fn directory(&mut self) -> io::Result<PathBuf> {

@@ -125,7 +125,10 @@ impl Known {
         let mut known = self.lock();
         self.make_directory()?;
         let bytes: Vec<u8> = sorted.iter().flat_map(|version| version.to_le_bytes()).collect();
-        replace_file(&self.file, &bytes, 0o600, Outlives::Process)?;
+        // While no file changes nothing is written: this may be an SD card.
+        if !fs::read(&self.file).is_ok_and(|noted| noted == bytes) {
+            replace_file(&self.file, &bytes, 0o600, Outlives::Process)?;
+        }
         *known = Some(Versions { sorted, fresh: BTreeSet::new() });
         Ok(())
     }

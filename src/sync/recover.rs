@@ -1,10 +1,11 @@
 //! What people do with what was put aside: look at it, take it back, remove it. It needs no daemon.
-use super::duplicate::{dress, duplicate};
+use super::duplicate::{dress, duplicate, flush_disk};
 use super::kept::{KEPT, Note, Shelf, batches, recount, remove_with_parents, room_of, walk};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -121,6 +122,7 @@ pub(crate) fn restore_kept(files: &[KeptFile]) -> Result<(), (PathBuf, io::Error
 
 fn restore(file: &KeptFile) -> io::Result<()> {
     let parent = file.path.parent().unwrap_or(Path::new("/"));
+    refuse_links(parent)?;
     make_parents(&file.batch, parent)?;
     let shelf = Shelf {
         dir: file.batch.parent().unwrap_or(&file.batch).to_owned(),
@@ -137,14 +139,29 @@ fn restore(file: &KeptFile) -> io::Result<()> {
         let mut batch = shelf.batch("another version was put back in its place".to_owned());
         let there = fs::symlink_metadata(&file.path).is_ok();
         let aside = if there { batch.put(&file.path, &|| false) } else { Ok(()) };
+        let aside = aside.and_then(|()| batch.flush());
         let done = aside.map_err(io::Error::from).and_then(|()| fs::rename(&new, &file.path));
         batch.settle(&|| false);
         // Where both are one file a rename does nothing.
         let _ = fs::remove_file(&new);
         done?;
     }
+    flush_disk(parent)?;
     remove_with_parents(&file.batch, &file.place);
     Ok(())
+}
+
+/// A user may have put a link in the place of a directory, and root would write wherever it leads.
+fn refuse_links(dir: &Path) -> io::Result<()> {
+    let trusted = [0, rustix::process::geteuid().as_raw()];
+    let is_foreign = |meta: fs::Metadata| meta.is_symlink() && !trusted.contains(&meta.uid());
+    match dir.ancestors().find(|above| fs::symlink_metadata(above).is_ok_and(is_foreign)) {
+        Some(link) => Err(io::Error::other(format!(
+            "{} is a link now, and belongs to another user",
+            link.to_string_lossy().escape_debug()
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Makes the directories above a file as they were.
@@ -218,6 +235,25 @@ mod tests {
         assert_eq!(fs::read_dir(file.parent().expect("it")).expect("read").count(), 1);
         assert_eq!(remove_kept(&scratch.0, None).expect("removed").0, 1);
         assert!(shelf.files() == 0 && fs::read_dir(&shelf.dir).expect("read").next().is_none());
+    }
+
+    #[test]
+    fn nothing_comes_back_through_a_link_of_another_user() {
+        let scratch = Scratch::new("link");
+        let (link, outside) = (scratch.0.join("home/ana/notes"), scratch.0.join("outside"));
+        lose(&shelf(&scratch, 9), &link.join("today"), b"hers");
+        fs::rename(&link, &outside).expect("moved");
+        std::os::unix::fs::symlink(&outside, &link).expect("a link");
+        let give = |user| std::os::unix::fs::lchown(&link, Some(user), None);
+        give(1000).expect("this test needs root: run it as root");
+        let kept = last_kept(&scratch.0, &link);
+        let (_, why) = restore_kept(&kept).expect_err("refused");
+        assert!(why.to_string().contains("notes is a link now"), "{why}");
+        assert!(!outside.join("today").exists() && kept[0].place.exists());
+        // Root's own links are part of the machine, as /var/www that leads to another disk.
+        give(0).expect("given");
+        restore_kept(&kept).expect("back");
+        assert_eq!(fs::read(outside.join("today")).expect("back"), b"hers");
     }
 
     #[test]

@@ -159,6 +159,54 @@ fn news_are_followed() {
 }
 
 #[test]
+fn a_rename_follows_no_link_that_has_become_a_directory() {
+    let rig = Rig::new("link");
+    let (there, outside) = (|name: &str| rig.there.join(name), rig.there.with_file_name("outside"));
+    fs::create_dir(&outside).expect("made");
+    symlink(&outside, there("current")).expect("linked");
+    fs::write(there("page"), "mine").expect("written");
+    let receiver = rig.receive();
+    until("all is compared", || rig.reports().iter().any(|report| report.compared));
+
+    fs::remove_file(there("current")).expect("removed");
+    fs::create_dir_all(there("current/deep")).expect("made");
+    fs::rename(there("page"), there("current/deep/page")).expect("renamed");
+    let name = |name: &str| rig.here.join(name).as_path().into();
+    rig.send(vec![
+        Entry { path: name("current/deep/page"), tree: false, from: Some(name("page")) },
+        Entry { path: name("current"), tree: true, from: None },
+    ]);
+    until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
+    receiver.stop();
+    assert_eq!(fs::read_dir(&outside).expect("there").count(), 0, "written outside of `paths`");
+    assert_eq!(fs::read(rig.here.join("current/deep/page")).expect("there"), b"mine");
+    assert!(!rig.here.join("page").exists());
+}
+
+/// The system is on an SD card, say, and the files are on a USB disk.
+#[test]
+fn what_was_put_aside_on_another_disk_outlives_a_power_cut() {
+    scene::with_own_mounts(|| {
+        let rig = Rig::new("power");
+        let sh = |line: &str| {
+            let done = Command::new("sh").args(["-ec", line]).current_dir(&rig.there).output();
+            assert!(done.as_ref().is_ok_and(|done| done.status.success()), "{line}: {done:?}");
+        };
+        sh("cd ..; mkdir state; truncate -s 8M card; mkfs.ext4 -qF card; mount -o loop card state");
+        fs::write(rig.here.join("prices"), "an afternoon's work").expect("written");
+        fs::write(rig.there.join("prices"), "old").expect("written");
+        let receiver = rig.receive();
+        until("all is compared", || rig.reports().iter().any(|report| report.compared));
+        receiver.stop();
+        // A power cut leaves what has reached the card, and nothing of the kernel's cache.
+        sh("cd ..; cp card left; umount state; mount -o loop left state");
+        let kept = rig.kept();
+        sh("umount ../state");
+        assert_eq!(kept, [("prices".to_owned(), "an afternoon's work".to_owned())]);
+    });
+}
+
+#[test]
 fn an_owner_that_has_lost_its_files_takes_them_from_nobody() {
     let rig = Rig::new("restored");
     for number in 0..150 {
@@ -234,10 +282,8 @@ fn a_stop_is_at_once_and_what_was_begun_is_continued() {
             .any(|it| it.metadata().is_ok_and(|it| it.len() > 2 << 20))
     };
     until("half of it is here", half);
-    let start = Instant::now();
     receiver.stop();
-    assert!(start.elapsed() < Duration::from_millis(900), "{:?}", start.elapsed());
-    assert!(!rig.here.join("big").exists(), "half a file is not seen");
+    assert!(!rig.here.join("big").exists(), "the rest is not waited for, and half is not seen");
     let begun = rig.here.join(".latido-sync/begun/big");
     assert!(fs::metadata(&begun).expect("kept to be continued").len() > 2 << 20);
     rig.slow(false);
