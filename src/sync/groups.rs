@@ -54,6 +54,8 @@ enum Work {
     /// Nobody owns the group, or its owner is not reached.
     #[default]
     Nothing,
+    /// Another node owns it, and receiving cannot begin: why, in words.
+    Hindered(String),
     /// This node owns it, in this term.
     Sends(Arc<Outbox>, u32),
     /// That one does.
@@ -85,7 +87,7 @@ impl Part {
     /// Ends what is done. When it returns nothing of another node is written here any more.
     fn rest(&self, state: &mut State) {
         match std::mem::take(&mut state.work) {
-            Work::Nothing => {}
+            Work::Nothing | Work::Hindered(_) => {}
             Work::Sends(outbox, _) => outbox.close(),
             Work::Receives(_, receiver) => receiver.stop(),
         }
@@ -127,9 +129,13 @@ impl Groups {
         let Some(part) = self.part(group) else { return format!("no files of {group} are copied") };
         let mut state = part.lock();
         (state.began, state.handed) = (Some(Instant::now()), None);
-        if let Work::Receives(node, receiver) = &state.work
-            && let Some(why) = lacks(receiver, node)
-        {
+        let old = match &state.work {
+            Work::Nothing => part.old(),
+            Work::Hindered(why) => Some(why.clone()),
+            Work::Receives(node, receiver) => lacks(receiver, node),
+            Work::Sends(..) => None,
+        };
+        if let Some(why) = old {
             self.note(group, format!("{group} starts here: {why}"));
         }
         part.send(&mut state, 0);
@@ -214,6 +220,7 @@ impl Groups {
             let name = &part.sync.group;
             said.push(match &part.lock().work {
                 Work::Nothing => format!("{name}: nobody sends its files now"),
+                Work::Hindered(why) => format!("{name}: {why}"),
                 Work::Sends(outbox, _) => {
                     outbox.compare_now();
                     format!("{name}: the other nodes compare everything with this one")
@@ -266,29 +273,35 @@ impl Groups {
             return;
         }
         part.rest(&mut state);
-        if !ssh::is_known(&self.settings, &node.name) {
-            return state.troubles = vec![ssh::unknown(&self.settings, &node.name)];
+        let owner = &node.name;
+        match self.receive(part, owner) {
+            Ok(receiver) => state.work = Work::Receives(owner.clone(), receiver),
+            Err(why) => {
+                state.work = Work::Hindered(format!("no files come from {owner}: {why}"));
+                state.troubles = vec![why];
+            }
         }
-        let copies = format!("its files are copies of those on {}", node.name);
+    }
+
+    /// Begins to receive from the owner; else what is in the way, with the cure.
+    fn receive(self: &Arc<Self>, part: &Part, owner: &str) -> Result<Receiver, String> {
+        if !ssh::is_known(&self.settings, owner) {
+            return Err(ssh::unknown(&self.settings, owner));
+        }
+        let copies = format!("its files are copies of those on {owner}");
         let noted = std::fs::create_dir_all(&part.place).and_then(|()| {
             replace_file(&part.copies(), copies.as_bytes(), 0o600, Outlives::PowerCut)
         });
-        if let Err(error) = noted {
-            let place = part.place.display();
-            return state.troubles = vec![format!("{place}: {error}: make it writable")];
-        }
-        let (link, teller) = (Link { node: node.name.clone(), ..Link::default() }, self.clone());
+        noted.map_err(|error| format!("{}: {error}: make it writable", part.place.display()))?;
+        let (link, teller) = (Link { node: owner.to_owned(), ..Link::default() }, self.clone());
         let name = part.sync.group.clone();
         let tell = Box::new(move |text: &str| teller.note(&name, text.to_owned()));
-        let (sync, me) = (part.sync.clone(), report.node.clone());
-        match Receiver::start(sync, me, link, part.place.clone(), tell) {
-            Ok(receiver) => {
-                // From the first attempt on: where the owner is may take long to find out.
-                receiver.renew(self.way_to(node.name.clone()));
-                state.work = Work::Receives(node.name.clone(), receiver);
-            }
-            Err(error) => state.troubles = vec![format!("no thread is to be had: {error}")],
-        }
+        let (sync, me) = (part.sync.clone(), self.settings.node.clone());
+        let receiver = Receiver::start(sync, me, link, part.place.clone(), tell)
+            .map_err(|error| format!("no thread is to be had: {error}"))?;
+        // From the first attempt on: where the owner is may take long to find out.
+        receiver.renew(self.way_to(owner.to_owned()));
+        Ok(receiver)
     }
 
     /// Finds out how a node is reached, by what the engine knows of it then.
@@ -308,6 +321,7 @@ impl Groups {
             let state = part.lock();
             let (role, peers, mut troubles, behind) = match &state.work {
                 Work::Nothing => (SyncRole::Waits, Vec::new(), Vec::new(), part.old()),
+                Work::Hindered(why) => (SyncRole::Waits, Vec::new(), Vec::new(), Some(why.clone())),
                 Work::Sends(outbox, _) => {
                     (SyncRole::Sends, outbox.peers(), outbox.troubles(), None)
                 }

@@ -67,6 +67,53 @@ fn a_group_returns_only_to_files_that_are_up_to_date() {
 }
 
 #[test]
+fn a_group_does_not_return_to_a_node_that_cannot_begin_to_receive() {
+    let files = Files::pair("auto");
+    let pi = files.scene.lab.node("pi");
+    pi.power_cut().expect("power cut");
+    files.scene.settled("ftp", "laptop");
+    files.upload("while-away.txt", "news\n");
+    // The power cut has left its card read-only.
+    pi.power_on().expect("it is on");
+    files.mount("pi");
+    let state = pi.dir().join("state/sync-files-pi").display().to_string();
+    files.run("pi", &["mount", "-o", "bind,ro", &state, &state]);
+    files.scene.start("pi");
+    files.scene.wait_status("pi", "its files are known to be old", |status| {
+        assert_ne!(owner(status), Some("pi"), "it serves files that are old");
+        sync_of(status)?["behind"].as_str()?.contains("no files come from laptop").then_some(())
+    });
+    files.run("pi", &["mount", "-o", "remount,bind,rw", &state]);
+    files.scene.settled("ftp", "pi");
+    assert!(files.disk("pi", "incoming/while-away.txt").exists());
+}
+
+#[test]
+fn an_owner_whose_disks_are_full_sends_what_it_has() {
+    let files = Files::pair("manual");
+    // What it notes for itself, and a part of the files, lie on a disk of 1 MiB.
+    let had = files.scene.lab.node("pi").dir().join("state/sync-files-pi/had");
+    let script = format!(
+        "cd /srv/ftp; mkdir -p small {had}; mount -t tmpfs -o size=1m none small; \
+         mkdir small/had.tmp; mount --bind small/had.tmp {had}; ! cat /dev/zero > small/big",
+        had = had.display()
+    );
+    files.run("pi", &["sh", "-ec", &script]);
+    let size = files.run("pi", &["stat", "-c", "%s", "/srv/ftp/small/big"]);
+    let size = size.trim().parse().expect("a number");
+    files.has("laptop", "small/big", Some(&"\0".repeat(size)));
+    files.scene.wait_status("pi", "its disk is full", |status| {
+        let full = "the disk of /srv/ftp/small is full";
+        sync_of(status)?["troubles"][0].as_str()?.contains(full).then_some(())
+    });
+    files.run("pi", &["rm", "/srv/ftp/small/big"]);
+    files.has("laptop", "small/big", None);
+    files.scene.wait_status("pi", "nobody is needed", |status| {
+        sync_of(status)?["troubles"].is_null().then_some(())
+    });
+}
+
+#[test]
 fn both_sides_of_a_partition_keep_what_they_wrote() {
     let files = Files::pair("manual");
     fs::write(files.disk("pi", "incoming/both"), "before\n").expect("a file");

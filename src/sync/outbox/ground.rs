@@ -4,6 +4,7 @@
 //! files.
 use crate::platform::changes::{disks_below, missing_mount, mount_of};
 use crate::platform::thread::lock;
+use rustix::fs::{StatVfsMountFlags, statvfs};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -30,6 +31,26 @@ impl Ground {
         let mut places = lock(&self.0);
         places.iter_mut().find_map(Place::trouble)
     }
+
+    /// Which disk takes nothing more, with the cure. What it has is sent all the same.
+    pub(super) fn full(&self) -> Option<String> {
+        let places = lock(&self.0);
+        let mut disks =
+            places.iter().flat_map(|place| [&place.path].into_iter().chain(&place.below));
+        let disk = disks.find(|disk| is_full(disk))?.display();
+        Some(format!(
+            "the disk of {disk} is full: make room there; files that were cut short by it are \
+             copied as they are"
+        ))
+    }
+}
+
+/// A file system that counts no blocks or no inodes has no end of them.
+fn is_full(disk: &Path) -> bool {
+    statvfs(disk).is_ok_and(|it| {
+        let used_up = (it.f_blocks > 0 && it.f_bavail == 0) || (it.f_files > 0 && it.f_favail == 0);
+        used_up && !it.f_flag.contains(StatVfsMountFlags::RDONLY)
+    })
 }
 
 impl Place {

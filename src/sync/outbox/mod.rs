@@ -183,7 +183,8 @@ impl Outbox {
 
     /// What needs somebody, each with what to do.
     pub(super) fn troubles(&self) -> Vec<String> {
-        let mut troubles: Vec<String> = self.unfit().into_iter().collect();
+        let mut troubles: Vec<String> =
+            self.unfit().into_iter().chain(self.ground.full()).collect();
         let state = self.lock();
         troubles.extend(state.trouble.clone());
         if let Some(coverage) = state.coverage.filter(|coverage| coverage.unwatched > 0) {
