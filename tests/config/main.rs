@@ -15,6 +15,7 @@ mod references;
 mod relays;
 mod released;
 mod scripts;
+mod sync;
 mod toml;
 mod uplink;
 mod watchdog;

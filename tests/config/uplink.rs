@@ -28,3 +28,12 @@ fn wrong_ones_are_named_with_the_cure() {
         assert!(found.is_error() && found.cure.contains(cure), "{lines}: {}", said(&loaded));
     }
 }
+
+/// Many offices have no other name server than their router, and that one dies by itself.
+#[test]
+fn the_router_may_be_asked_for_names_if_others_show_the_line() {
+    let router = "gateway = \"192.168.1.1\"\ndns = [\"192.168.1.1\"]";
+    assert_eq!(said(&ways(router)), "");
+    let alone = ways(&format!("{router}\ntargets = []"));
+    assert!(find(&alone, "the router itself answers although its line is dead").is_error());
+}

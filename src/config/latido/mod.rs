@@ -53,7 +53,8 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
     let links = link::read(&document, report);
     let links_unread = report.errors() > errors;
     let mut groups = group::read(&document, report);
-    let syncs = sync::read(&document, &mut groups, report);
+    let timing = read_timing(&document, report);
+    let syncs = sync::read(&document, &mut groups, &timing.failback_delay, report);
     let uplinks = uplink::read(&document, &nodes, &mut groups, report);
     Some(Raw {
         source: Source::Latido(path.to_path_buf()),
@@ -61,7 +62,7 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
         cluster,
         nodes,
         witnesses,
-        timing: read_timing(&document, report),
+        timing,
         rule,
         stop_failure,
         takeover_max,

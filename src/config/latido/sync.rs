@@ -1,8 +1,8 @@
 //! `[[sync]]`.
-use super::super::FileSync;
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::raw::RawGroup;
 use super::super::suggest::did_you_mean;
+use super::super::{Failback, FileSync};
 use super::table::{Table, keys_of};
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
@@ -20,6 +20,8 @@ const OWN: [&str; 9] = [
     "/var/run",
 ];
 const DAY: Duration = Duration::from_secs(86_400);
+/// A node that returns learns within this time that another one has newer files.
+const NOTICED: Duration = Duration::from_secs(1);
 
 /// The place that each machine has for itself with which this one overlaps.
 pub(in super::super) fn own_place(path: &Path) -> Option<&'static str> {
@@ -31,6 +33,7 @@ pub(in super::super) fn own_place(path: &Path) -> Option<&'static str> {
 pub(super) fn read(
     document: &Table,
     groups: &mut [RawGroup],
+    failback_delay: &Located<Duration>,
     report: &mut Diagnostics,
 ) -> Vec<FileSync> {
     let mut all: Vec<FileSync> = Vec::new();
@@ -40,6 +43,13 @@ pub(super) fn read(
         if all.iter().any(|other| other.group == groups[group].name.value) {
             let message = format!("{} has two [[sync]]", groups[group].name.value);
             report.error(table.at, message, "write all its directories into one `paths`");
+        }
+        if groups[group].failback == Failback::Auto && failback_delay.value < NOTICED {
+            let name = &groups[group].name.value;
+            let message = format!(
+                "{name} may return to a node before that has noticed that its files are old"
+            );
+            report.warning(failback_delay.at, message, "write `failback_delay = \"5s\"`");
         }
         let taken: Vec<PathBuf> = all.iter().flat_map(|one| one.paths.clone()).collect();
         let paths = read_paths(&table, &taken, report);

@@ -90,12 +90,14 @@ fn read_one(table: &Table, groups: &mut [RawGroup], report: &mut Diagnostics) ->
             *place = written.iter().filter_map(|text| ipv4(text, BEYOND, report)).collect();
         }
     }
-    // Whoever asks would leave it out: it answers although the line is dead.
-    for (key, all) in [("targets", &uplink.targets), ("dns", &uplink.dns)] {
-        if uplink.gateway.is_some_and(|gateway| all.contains(&gateway)) {
-            let message = "the router itself answers although its line is dead";
-            report.error(table.at(key), message, "name machines beyond it, such as \"1.1.1.1\"");
-        }
+    // The router may be asked for names, as long as `targets` show whether its line lives.
+    let (key, beyond) = match uplink.targets.is_empty() {
+        true => ("dns", &uplink.dns),
+        false => ("targets", &uplink.targets),
+    };
+    if uplink.gateway.is_some_and(|gateway| beyond.contains(&gateway)) {
+        let message = "the router itself answers although its line is dead";
+        report.error(table.at(key), message, "name machines beyond it, such as \"1.1.1.1\"");
     }
     if uplink.targets.is_empty() && uplink.dns.is_empty() {
         let message = format!("nobody beyond the router of {} is asked", uplink.name);
