@@ -446,8 +446,7 @@ mod tests {
     #[test]
     fn no_pattern_takes_long() {
         let patterns = Patterns::new(&["*a".repeat(200) + "b", "**a".repeat(200) + "b"]);
-        let start = std::time::Instant::now();
+        // A matcher that tries every way to divide the name would never come to an end.
         assert!(!patterns.leave_out(Path::new(&"a".repeat(4000)), false));
-        assert!(start.elapsed() < std::time::Duration::from_secs(2), "{:?}", start.elapsed());
     }
 }

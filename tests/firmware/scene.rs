@@ -299,11 +299,9 @@ impl Site {
         board.is_object().then_some(board)
     }
 
-    /// Waits until only `node` has the address; when it was seen.
+    /// Waits until only `node` has the address; since when.
     pub(crate) fn taken_by(&self, node: &str) -> Instant {
-        self.wait(format!("{node} to have the address"), || {
-            (self.holders(VIRTUAL) == [node]).then(Instant::now)
-        })
+        self.held_alone(VIRTUAL, node)
     }
 
     /// Makes sure that what began at `since` took no longer than the computed bound. What this

@@ -392,6 +392,16 @@ impl Scene {
         self.lab.ownership().holders(address)
     }
 
+    /// Waits until only `node` has the address; since when. The laboratory has noted that: the test
+    /// may look much later, as a power cut ends only when the kernel has removed all of the node.
+    pub fn held_alone(&self, address: IpAddr, node: &str) -> Instant {
+        self.wait(format!("{node} to have the address"), || {
+            (self.holders(address) == [node]).then_some(())?;
+            let all = self.lab.ownership().of(address);
+            all.iter().map(|holding| holding.until.unwrap_or(holding.from)).max()
+        })
+    }
+
     fn runtime_dir(&self, node: &str) -> String {
         self.lab.node(node).runtime_dir().display().to_string()
     }
