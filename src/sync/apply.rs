@@ -326,15 +326,14 @@ impl Applier<'_> {
         self.keeping(|batch| {
             for item in items {
                 let Some(meta) = here(root, &item.name) else { continue };
-                let stays = match item.change {
-                    Change::None | Change::Attributes => true,
-                    Change::Content => meta.is_dir() && item.is_dir,
-                    Change::Gone => false,
-                };
+                // A directory is nobody's work. What is in it has items of its own.
+                if meta.is_dir() || matches!(item.change, Change::None | Change::Attributes) {
+                    continue;
+                }
                 let path = root.join(&item.name);
-                if !stays && !self.known.has(version(&path, &meta)) {
+                if !self.known.has(version(&path, &meta)) {
                     self.put(batch, &path)?;
-                } else if !stays && self.wary.get() {
+                } else if self.wary.get() {
                     self.put_if_possible(batch, &path)?;
                 }
             }

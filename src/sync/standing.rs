@@ -126,13 +126,7 @@ impl Standing {
         self.heard = Some(now);
         let behind = Duration::from_millis(news.behind_ms);
         self.oldest = (news.behind_ms > 0).then(|| now.checked_sub(behind).unwrap_or(self.began));
-        if news.number > 0 {
-            // What is in a directory that is new is not counted one by one here.
-            let counted = !news.entries.iter().any(|entry| entry.tree);
-            self.last = counted && news.files <= news.entries.len() as u64;
-        } else if news.files != self.files {
-            self.last = false;
-        }
+        self.last = news.last;
         (self.files, self.bytes) = (news.files, news.bytes);
         if news.whole {
             self.compare_at = now;

@@ -44,6 +44,8 @@ pub(super) struct News {
     /// Counts those with entries, from 1.
     pub(super) number: u64,
     pub(super) entries: Vec<Entry>,
+    /// With these entries the receiver has everything that the owner knows of.
+    pub(super) last: bool,
     /// Changes were missed: everything is to be compared.
     pub(super) whole: bool,
     /// The oldest change that the receiver lacks is so old, in milliseconds; 0: it has all.

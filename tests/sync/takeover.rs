@@ -41,6 +41,10 @@ fn what_is_written_last_is_there_when_the_group_starts_elsewhere() {
         for number in 0..200 {
             fs::write(files.disk(from, &format!("incoming/{round}-{number}")), &text).expect("it");
         }
+        // Whole directories come, move and go, too.
+        let dir = |name: &str| files.disk(from, &format!("{round}-{name}"));
+        fs::create_dir_all(dir("new/deep/down")).expect("made");
+        fs::write(dir("new/deep/down/file"), &text).expect("it");
         let (code, said) = files.scene.latido(to, &["takeover", "--group", "ftp"]);
         assert_eq!(code, 0, "{said}");
         for number in 0..200 {
@@ -48,6 +52,15 @@ fn what_is_written_last_is_there_when_the_group_starts_elsewhere() {
             assert_eq!(there.ok().as_deref(), Some(&*text), "{number} of round {round}");
         }
         files.settled(to);
+        let moved = format!("{round}-moved");
+        fs::rename(files.disk(to, &format!("{round}-new")), files.disk(to, &moved)).expect("moved");
+        files.has(from, &format!("{moved}/deep/down/file"), Some(&text));
+        files.settled(to);
+        fs::remove_dir_all(files.disk(to, &moved)).expect("removed");
+    }
+    for node in ["pi", "laptop"] {
+        assert!(!files.scene.log(node).contains("is missing"), "{node} tells of a loss");
+        assert_eq!(files.kept(node), [], "nobody has lost anything on {node}");
     }
 }
 

@@ -413,6 +413,11 @@ impl Lacks {
             && lacked.chain(flight.map(|handed| handed.sequence)).all(|it| it > sequence)
     }
 
+    /// Whether it lacks nothing but what is on its way.
+    pub(super) fn is_all_told(&self) -> bool {
+        self.whole.is_none() && self.paths.is_empty() && self.moves.is_empty()
+    }
+
     /// Since when the oldest change is missing, and how much is, as far as it is known.
     pub(super) fn sum(&self) -> (Option<Instant>, Amount) {
         let mut oldest = self.whole.as_ref().and_then(|whole| whole.since);

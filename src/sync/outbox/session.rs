@@ -109,6 +109,7 @@ impl Outbox {
             let news = News {
                 number: if handed.is_empty() { 0 } else { peer.lacks.number },
                 entries: handed.iter().map(entry).collect(),
+                last: peer.lacks.is_all_told(),
                 whole,
                 behind_ms: u64::try_from(behind).unwrap_or(u64::MAX),
                 files: amount.files,
