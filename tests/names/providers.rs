@@ -132,6 +132,26 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
 }
 
 #[test]
+fn each_answer_of_a_provider_is_told_in_words_and_none_is_insisted_on() {
+    let answers = [("same", "nochg 203.0.113.1"), ("blocked", "abuse"), ("broken", "911")];
+    let scene = pair(&answers.map(|(name, _)| DYNDNS.replace("office", name)).concat());
+    let provider = Web::start(&scene, 8000, move |got| {
+        let found = answers.iter().find(|(name, _)| got.line.contains(name));
+        (200, found.map_or("nohost", |(_, answer)| answer).to_owned())
+    });
+    let page = Web::start(&scene, 8001, |_| (200, "203.0.113.1\n".to_owned()));
+    scene.start_all();
+    problem(&scene, "pi", "the name was blocked, because it was told too often");
+    problem(&scene, "pi", "has a trouble of its own (`911`)");
+    let looked = page.got().len() + answers.len();
+    scene.wait("each to look again", || (page.got().len() >= looked).then_some(()));
+    let (_, text) = scene.latido("pi", &["ddns", "list"]);
+    let same = text.lines().find(|line| line.contains("same.example.org"));
+    assert!(same.is_some_and(|line| line.contains("203.0.113.1, told ")), "{text}");
+    assert_eq!(provider.got().len(), answers.len(), "{:?}", provider.got());
+}
+
+#[test]
 fn one_family_that_is_missing_for_a_moment_is_not_given_up() {
     let scene = pair(&DYNDNS.replace("ask =", "family = \"both\"\nask ="));
     let address = ["ip", "address", "add", "2001:db8::7/64", "dev", "lo", "nodad"];
