@@ -8,7 +8,7 @@ use super::kept::{Batch, Refusal, Shelf, walk};
 use super::known::{Known, version};
 use super::rsync::{Change, Fault, Item, OWN, Rsync, Scope, forget_begun, item, make_place};
 use super::survey::{Found, Survey};
-use super::words::{ENTRIES_MAX, Entry};
+use super::words::{Amount, ENTRIES_MAX, Entry};
 use crate::platform::changes::{disks_below, missing_mount};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::cell::Cell;
@@ -36,13 +36,6 @@ pub(super) struct Applier<'a> {
     pub(super) told: &'a dyn Fn(&str),
     /// What the owner has had once is put aside, too.
     pub(super) wary: Cell<bool>,
-}
-
-/// What is still to be done of a comparison.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Left {
-    pub(super) files: u64,
-    pub(super) bytes: u64,
 }
 
 /// What news say of one of the directories.
@@ -305,7 +298,7 @@ impl Applier<'_> {
         root: &Path,
         found: &mut Found,
         exact: bool,
-        between: &mut dyn FnMut(Left) -> Result<(), Fault>,
+        between: &mut dyn FnMut(Amount) -> Result<(), Fault>,
     ) -> Result<(), Fault> {
         let mut left_out = None;
         loop {
@@ -314,7 +307,7 @@ impl Applier<'_> {
                 return left_out.map_or(Ok(()), |text| Err(Fault::Some(text)));
             }
             some(&mut left_out, self.settle(root, &items, exact))?;
-            between(Left {
+            between(Amount {
                 files: items.len() as u64,
                 bytes: items.iter().map(|item| item.bytes).sum(),
             })?;
@@ -403,7 +396,7 @@ impl Applier<'_> {
     pub(super) fn compare(
         &self,
         exact: bool,
-        between: &mut dyn FnMut(Left) -> Result<(), Fault>,
+        between: &mut dyn FnMut(Amount) -> Result<(), Fault>,
     ) -> Result<(), Fault> {
         self.shelf.tidy();
         let (mut left_out, mut known, mut all) = (None, Vec::new(), Vec::new());
@@ -416,7 +409,7 @@ impl Applier<'_> {
             // Else it is as long as it was.
             let _ = self.known.replace(known.into_iter());
         }
-        let mut left = Left::default();
+        let mut left = Amount::default();
         for (_, found) in &all {
             left.files += found.files;
             left.bytes += found.bytes;

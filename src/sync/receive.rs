@@ -2,13 +2,13 @@
 //!
 //! One thread talks with the owner, another one does what follows from that. Whatever goes wrong
 //! is made up for by a comparison of everything.
-use super::apply::{Applier, Left};
+use super::apply::Applier;
 use super::kept::Shelf;
 use super::known::{Known, place_of};
 use super::lines::{Ended, Halt, Line, read_lines};
 use super::rsync::{Fault, Rsync, clear_place};
 use super::standing::{Standing, Task};
-use super::words::{Hello, News, Report, Welcome};
+use super::words::{Amount, Hello, News, Report, Welcome};
 use crate::config::FileSync;
 use crate::control::SyncPeerReport;
 use crate::platform::process::Wake;
@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 /// The owner says something every 2 s. One that is silent for so long is gone.
 const SILENCE: Duration = Duration::from_secs(20);
 /// Before the next attempt to reach the owner, at first and at most.
-const AGAIN: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(30));
+const AGAIN: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(15));
 /// A connection that has lasted for so long was a good one.
 const GOOD: Duration = Duration::from_secs(60);
 /// Up to so many bytes, files are compared by their content and not only by size and time.
@@ -331,19 +331,18 @@ impl Shared {
 
     /// Does what the news say, and tells the owner.
     fn take(&self, applier: &Applier<'_>, news: &News) -> Result<(), Fault> {
-        let done = applier.take(&news.entries, news.bytes <= EXACT_MAX);
+        let done = applier.take(&news.entries, news.size <= EXACT_MAX);
         self.conclude(applier, done, |standing| standing.took(news.number))
     }
 
     fn compare(&self, applier: &Applier<'_>, exact: bool) {
         lock(&self.standing).comparing(Instant::now());
-        let done = applier.compare(exact, &mut |left: Left| {
+        let done = applier.compare(exact, &mut |left: Amount| {
+            let progress = lock(&self.standing).progressed(left);
+            self.report(&progress);
             // What changes now is more urgent than what has differed for long.
             loop {
-                let mut standing = lock(&self.standing);
-                standing.left = left;
-                let Some(news) = standing.take() else { break };
-                drop(standing);
+                let Some(news) = lock(&self.standing).take() else { break };
                 match self.take(applier, &news) {
                     Err(Fault::Some(_)) | Ok(()) => {}
                     other => return other,

@@ -1,7 +1,6 @@
 //! How the files here stand against the owner's, and what is to be done next.
-use super::apply::Left;
 use super::rsync::Fault;
-use super::words::{ENTRIES_MAX, News, Report};
+use super::words::{Amount, ENTRIES_MAX, News, Report};
 use crate::control::SyncPeerReport;
 use crate::core::time::Duration as Span;
 use crate::tell::span;
@@ -45,8 +44,8 @@ pub(super) struct Standing {
     bytes: u64,
     /// There is nothing else than what the last news have told.
     last: bool,
-    /// Of a comparison.
-    pub(super) left: Left,
+    /// What a comparison has still to fetch.
+    left: Amount,
     waiting: VecDeque<News>,
     entries: usize,
     /// The last news that were taken, and the last ones that the owner knows to be here.
@@ -82,7 +81,7 @@ impl Standing {
             files: 0,
             bytes: 0,
             last: false,
-            left: Left::default(),
+            left: Amount::default(),
             waiting: VecDeque::new(),
             entries: 0,
             taken: 0,
@@ -152,7 +151,7 @@ impl Standing {
         {
             let next = self.waiting.pop_front().unwrap_or_default();
             all.entries.extend(next.entries);
-            (all.number, all.bytes) = (next.number, next.bytes);
+            (all.number, all.size) = (next.number, all.size.saturating_add(next.size));
         }
         self.entries = self.entries.saturating_sub(all.entries.len());
         self.taken = all.number;
@@ -190,6 +189,14 @@ impl Standing {
         self.compare_at = now + Duration::from_secs(366 * 86_400);
     }
 
+    /// The comparison has come so far that this is left to fetch.
+    pub(super) fn progressed(&mut self, left: Amount) -> Report {
+        self.left = left;
+        // Files come again, perhaps for hours: nobody is to look for a broken cable meanwhile.
+        let mended = self.trouble.take_if(|_| self.lost && !self.owes);
+        Report { left, trouble: mended.map(|_| String::new()), ..Report::default() }
+    }
+
     /// The comparison has ended, well or not.
     pub(super) fn has_compared(&mut self, now: Instant) {
         self.compared = now - self.comparing;
@@ -209,7 +216,7 @@ impl Standing {
 
     /// Everything is here as it was at the owner's when the comparison began.
     pub(super) fn compared(&mut self, now: Instant, full: Duration) -> Report {
-        self.left = Left::default();
+        self.left = Amount::default();
         if self.owes {
             // News that came meanwhile have failed.
             self.compare_at = self.compare_at.min(now + self.pause);
@@ -220,7 +227,8 @@ impl Standing {
         self.pause = AGAIN.0;
         self.trouble = None;
         self.arrived = self.taken;
-        Report { done: self.arrived, compared: true, trouble: Some(String::new()) }
+        let trouble = Some(String::new());
+        Report { done: self.arrived, compared: true, trouble, ..Report::default() }
     }
 
     /// Something is missing now that nobody will send again.
@@ -239,7 +247,7 @@ impl Standing {
         self.pause = (self.pause * 2).min(AGAIN.1);
         self.trouble = Some(text.clone());
         self.lost = matches!(fault, Fault::Lost(_));
-        Report { done: self.arrived, compared: false, trouble: Some(text.clone()) }
+        Report { done: self.arrived, trouble: Some(text.clone()), ..Report::default() }
     }
 
     /// How old the files here are.
@@ -283,7 +291,7 @@ impl Standing {
         if self.is_complete && age < lag {
             return None;
         }
-        let age = span(Span::from_millis(age.as_secs() * 1000));
+        let age = span(Span::from_millis(age.as_secs().max(1) * 1000));
         let owner = &self.owner;
         let report = self.report(now);
         let text = match self.is_complete {
@@ -294,5 +302,25 @@ impl Standing {
             0 => text,
             files => format!("{text}: {files} files ({} MiB) are missing", report.bytes >> 20),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_broken_connection_is_no_trouble_once_files_come_again_but_a_full_disk_is() {
+        let now = Instant::now();
+        for (fault, stays) in [(Fault::Lost("broke".into()), 0), (Fault::All("full".into()), 1)] {
+            let mut standing = Standing::new("pi");
+            standing.connected(now);
+            standing.failed(&fault, now);
+            standing.comparing(now);
+            assert_eq!(standing.troubles(now).len(), 1);
+            let told = standing.progressed(Amount { files: 9, bytes: 9 });
+            assert_eq!(standing.troubles(now).len(), stays);
+            assert_eq!(told.trouble.is_none(), stays == 1, "the owner shows the same");
+        }
     }
 }

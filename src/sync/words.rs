@@ -44,6 +44,8 @@ pub(super) struct News {
     /// Counts those with entries, from 1.
     pub(super) number: u64,
     pub(super) entries: Vec<Entry>,
+    /// The bytes of their files.
+    pub(super) size: u64,
     /// With these entries the receiver has everything that the owner knows of.
     pub(super) last: bool,
     /// Changes were missed: everything is to be compared.
@@ -67,6 +69,20 @@ pub(super) struct Entry {
     pub(super) from: Option<Name>,
 }
 
+/// Files and their bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Amount {
+    pub(super) files: u64,
+    pub(super) bytes: u64,
+}
+
+impl Amount {
+    pub(super) fn add(&mut self, other: Amount) {
+        self.files = self.files.saturating_add(other.files);
+        self.bytes = self.bytes.saturating_add(other.bytes);
+    }
+}
+
 /// What the receiver says.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -75,6 +91,8 @@ pub(super) struct Report {
     pub(super) done: u64,
     /// Everything has been compared, and is as the owner had it when that began.
     pub(super) compared: bool,
+    /// What a comparison has still to fetch.
+    pub(super) left: Amount,
     /// What stands in the way, with the cure; empty: nothing any more.
     pub(super) trouble: Option<String>,
 }

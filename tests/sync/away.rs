@@ -44,6 +44,21 @@ fn all(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     found
 }
 
+/// Waits for as long as files arrive. An hour's work is 60,000 of them, which takes longer than
+/// one waits for a single thing; a copy that stands still fails all the same.
+fn catches_up(files: &Files) {
+    let mut missing = None;
+    while missing != Some(0) {
+        let left = files.scene.wait_status("pi", "files arrive", |status| {
+            let peer = &sync_of(status)?["peers"][0];
+            let left = peer["files"].as_u64()?;
+            (peer["connected"] == true && Some(left) != missing).then_some(left)
+        });
+        missing = Some(left);
+    }
+    files.settled("pi");
+}
+
 /// What the laptop lacks is told for as long as it gets nothing, and it has all of it afterwards.
 fn misses_nothing(files: &Files, away: impl Fn(bool), span: Duration) {
     away(true);
@@ -55,6 +70,10 @@ fn misses_nothing(files: &Files, away: impl Fn(bool), span: Duration) {
         (lag + 10 >= span.as_secs()).then_some(lag)
     });
     assert!(told <= begin.elapsed().as_secs() + 1, "{told} s");
+    let written = all(&files.disk("pi", "incoming")).len() as u64;
+    files.scene.wait_status("pi", format!("{written} files are missing there"), |status| {
+        sync_of(status)?["peers"][0]["files"].as_u64().filter(|missing| *missing >= written)
+    });
     let series = "latido_files_lag_seconds{group=\"ftp\",node=\"laptop\"} ";
     files.scene.wait("the same of Prometheus' figures", || {
         let figures = files.run("pi", &["curl", "-s", "http://127.0.0.1:7694/metrics"]);
@@ -63,7 +82,7 @@ fn misses_nothing(files: &Files, away: impl Fn(bool), span: Duration) {
     });
     away(false);
     let back = Instant::now();
-    files.settled("pi");
+    catches_up(files);
     println!("all there {:?} after its return; its files were {told} s old", back.elapsed());
     let [ours, theirs] = ["pi", "laptop"].map(|node| all(&files.disk(node, "incoming")));
     assert!(!ours.is_empty() && ours == theirs, "{} and {} files", ours.len(), theirs.len());

@@ -2,8 +2,8 @@
 //!
 //! It keeps where to look, not what is there: a path that changes a thousand times is one entry,
 //! and a directory that is new stands for all that is in it.
-use super::super::words::ENTRIES_MAX;
-use std::collections::BTreeMap;
+use super::super::words::{Amount, ENTRIES_MAX};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::path::Path;
 use std::sync::Arc;
@@ -35,20 +35,6 @@ pub(super) struct Changed {
     /// It had this path before.
     pub(super) from: Option<Arc<Path>>,
     pub(super) amount: Amount,
-}
-
-/// Files and their bytes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Amount {
-    pub(super) files: u64,
-    pub(super) bytes: u64,
-}
-
-impl Amount {
-    pub(super) fn add(&mut self, other: Amount) {
-        self.files = self.files.saturating_add(other.files);
-        self.bytes = self.bytes.saturating_add(other.bytes);
-    }
 }
 
 /// One path that the receiver lacks.
@@ -116,6 +102,8 @@ struct Whole {
     since: Option<Instant>,
     /// What was forgotten.
     amount: Amount,
+    /// What the receiver has found to differ and not fetched yet: better than the owner's count.
+    left: Option<Amount>,
     wanted: Instant,
     /// When the receiver was asked for it.
     begun: Option<Begun>,
@@ -135,6 +123,8 @@ pub(super) enum Next {
 #[derive(Debug, Default)]
 pub(super) struct Lacks {
     paths: BTreeMap<Arc<Path>, Lack>,
+    /// Those of them that stand for a directory in which something has changed since it was counted.
+    miscounted: BTreeSet<Arc<Path>>,
     /// In their order.
     moves: Vec<Move>,
     flight: Option<Flight>,
@@ -166,6 +156,7 @@ impl Lacks {
             upto: sequence,
             since: unknown.or((!complete).then_some(begun.at)),
             amount: before.map(|whole| whole.amount).unwrap_or_default(),
+            left: None,
             wanted: begun.at,
             begun: Some(begun),
             busy: false,
@@ -179,7 +170,8 @@ impl Lacks {
         self.paths.clear();
         self.moves.clear();
         let (since, busy) = (Some(oldest.unwrap_or(now)), self.is_comparing(now));
-        self.whole = Some(Whole { upto: sequence, since, amount, wanted: now, begun: None, busy });
+        let (left, begun) = (None, None);
+        self.whole = Some(Whole { upto: sequence, since, amount, left, wanted: now, begun, busy });
     }
 
     /// Somebody wants the receiver to compare everything, though nothing was missed.
@@ -187,7 +179,8 @@ impl Lacks {
         if self.whole.is_none() {
             let amount = Amount::default();
             let (since, begun, busy) = (None, None, false);
-            self.whole = Some(Whole { upto: 0, since, amount, wanted: now, begun, busy });
+            self.whole =
+                Some(Whole { upto: 0, since, amount, left: None, wanted: now, begun, busy });
         }
     }
 
@@ -224,10 +217,11 @@ impl Lacks {
             self.moves.push(Move { from, to, since, sequence });
         }
         let covered = self.covered();
-        let holds = |above: &Path| {
-            self.paths.get(above).is_some_and(|lack| lack.tree && lack.sequence > covered)
+        let holds = |above: &&Path| {
+            self.paths.get(*above).is_some_and(|lack| lack.tree && lack.sequence > covered)
         };
-        if path.ancestors().skip(1).any(holds) {
+        if let Some(above) = path.ancestors().skip(1).find(holds) {
+            self.miscounted.insert(Arc::from(above));
             return;
         }
         if *tree {
@@ -242,9 +236,27 @@ impl Lacks {
         }
         lack.since = lack.since.min(since);
         lack.tree |= tree;
-        lack.amount = *amount;
+        if lack.tree == *tree {
+            lack.amount = *amount;
+        } else {
+            // The change of a directory's mode says nothing of what is in it.
+            self.miscounted.insert(path.clone());
+        }
         if self.paths.len() + self.moves.len() > PATHS_MAX {
             self.lose(sequence, now);
+        }
+    }
+
+    /// Takes the paths that are to be counted again.
+    pub(super) fn miscounted(&mut self) -> impl Iterator<Item = Arc<Path>> {
+        let all = std::mem::take(&mut self.miscounted);
+        all.into_iter().filter(|path| self.paths.contains_key(path))
+    }
+
+    /// So much is at and below a path now.
+    pub(super) fn counted(&mut self, path: &Path, amount: Amount) {
+        if let Some(lack) = self.paths.get_mut(path).filter(|lack| lack.tree) {
+            lack.amount = amount;
         }
     }
 
@@ -387,6 +399,15 @@ impl Lacks {
         self.flight = None;
     }
 
+    /// The receiver compares, and has still to fetch so much.
+    pub(super) fn progressed(&mut self, left: Amount) {
+        let whole = self.whole.as_mut().filter(|whole| whole.begun.is_some() && !whole.busy);
+        // The last files count as missing until they are on its disk.
+        if let Some(whole) = whole.filter(|_| left.files > 0) {
+            whole.left = Some(left);
+        }
+    }
+
     /// The receiver has compared everything. Returns when that began, if the owner knows.
     pub(super) fn compared(&mut self) -> Option<Begun> {
         if let Some(whole) = self.whole.as_mut().filter(|whole| whole.busy) {
@@ -421,10 +442,15 @@ impl Lacks {
     /// Since when the oldest change is missing, and how much is, as far as it is known.
     pub(super) fn sum(&self) -> (Option<Instant>, Amount) {
         let mut oldest = self.whole.as_ref().and_then(|whole| whole.since);
-        let mut sum = self.whole.as_ref().map(|whole| whole.amount).unwrap_or_default();
+        let left = self.whole.as_ref().and_then(|whole| whole.left);
+        let mut sum = left.or(self.whole.as_ref().map(|whole| whole.amount)).unwrap_or_default();
+        let besides = |lack: &Lack| match left {
+            Some(_) if lack.sequence <= self.covered() => Amount::default(),
+            _ => lack.amount,
+        };
         let flight = self.flight.iter().flat_map(|flight| &flight.handed);
         let flight = flight.map(|handed| (handed.since, handed.amount));
-        let lacked = self.paths.values().map(|lack| (lack.since, lack.amount));
+        let lacked = self.paths.values().map(|lack| (lack.since, besides(lack)));
         for (since, amount) in flight.chain(lacked) {
             oldest = Some(oldest.map_or(since, |oldest| oldest.min(since)));
             sum.add(amount);

@@ -10,13 +10,14 @@ mod tests;
 
 use super::pattern::Patterns;
 use super::rsync::OWN;
+use super::words::Amount;
 use crate::config::FileSync;
 use crate::control::SyncPeerReport;
 use crate::platform::changes::{Change, Changes, Coverage, Seen, What};
 use crate::platform::process::Wake;
 use crate::platform::thread::{self, lock};
 use ground::Ground;
-use lacks::{Amount, Changed, Lacks};
+use lacks::{Changed, Lacks};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::os::unix::fs::FileTypeExt;
@@ -36,6 +37,9 @@ const AGAIN: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(20);
 /// So many entries of a new directory are counted; the rest shows as it is sent.
 const COUNTED_MAX: u64 = 10_000;
+/// New directories that wait to be sent are counted again after so long, and after so many times
+/// what the last count has taken.
+const RECOUNT: (Duration, u32) = (Duration::from_secs(2), 50);
 
 /// The files of one `[[sync]]`, while this node owns the group.
 pub(super) struct Outbox {
@@ -243,6 +247,7 @@ impl Outbox {
         state.trouble = None;
         // Who came before has missed something.
         state.lose();
+        let mut recount_at = Instant::now();
         loop {
             if state.closed {
                 return Ok(());
@@ -256,6 +261,11 @@ impl Outbox {
             let seen = changes.read(IDLE)?;
             let is_quiet = seen.changes.is_empty();
             self.note(&seen);
+            let now = Instant::now();
+            if now >= recount_at {
+                self.recount();
+                recount_at = now + RECOUNT.0 + now.elapsed() * RECOUNT.1;
+            }
             state = self.lock();
             state.coverage = Some(changes.coverage());
             state.noticed = asked;
@@ -297,6 +307,17 @@ impl Outbox {
             state.sequence += 1;
             let sequence = state.sequence;
             state.peers.values_mut().for_each(|peer| peer.lacks.note(changed, sequence, now));
+        }
+    }
+
+    /// A new directory is one entry, and mostly empty when it is noticed. What it is filled with
+    /// while a receiver is away is missing there, too.
+    fn recount(&self) {
+        let paths: BTreeSet<Arc<Path>> =
+            self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect();
+        for Changed { path, amount, .. } in paths.iter().filter_map(|it| self.find(it, true, None))
+        {
+            self.lock().peers.values_mut().for_each(|peer| peer.lacks.counted(&path, amount));
         }
     }
 

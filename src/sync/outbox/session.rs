@@ -109,6 +109,7 @@ impl Outbox {
             let news = News {
                 number: if handed.is_empty() { 0 } else { peer.lacks.number },
                 entries: handed.iter().map(entry).collect(),
+                size: handed.iter().map(|one| one.amount.bytes).fold(0, u64::saturating_add),
                 last: peer.lacks.is_all_told(),
                 whole,
                 behind_ms: u64::try_from(behind).unwrap_or(u64::MAX),
@@ -169,6 +170,7 @@ impl Outbox {
             let trouble: String = trouble.chars().take(TROUBLE_MAX).collect();
             peer.trouble = Some(trouble).filter(|trouble| !trouble.is_empty());
         }
+        peer.lacks.progressed(report.left);
         if let Some(flight) = peer.lacks.flight(report.done).cloned() {
             drop(state);
             // First: who waits for the files may make this node a receiver, who needs to know.

@@ -203,6 +203,35 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
 }
 
 #[test]
+fn what_is_missing_grows_while_a_receiver_is_away_and_shrinks_as_it_catches_up() {
+    on_own_disk(|| {
+        let ground = Ground::new();
+        let outbox = ground.open(&[]);
+        let lacks = |files, bytes| {
+            until(|| outbox.peers().iter().any(|pi| (pi.files, pi.bytes) == (files, bytes)));
+        };
+        drop(Receiver::new(&outbox, "pi"));
+        fs::create_dir(ground.www("upload")).expect("created");
+        lacks(1, 0);
+        for name in ["upload/a", "upload/b", "upload/a", "upload/c"] {
+            fs::write(ground.www(name), [0; 1000]).expect("written");
+        }
+        lacks(4, 3000);
+        rustix::fs::chmod(ground.www("upload"), 0o700.into()).expect("changed");
+        fs::write(ground.www("beside"), "1").expect("written");
+        lacks(5, 3001);
+        let (mut pi, _) = Receiver::connect(&outbox, "pi");
+        pi.say(&Report { left: Amount { files: 2, bytes: 2000 }, ..Report::default() });
+        lacks(2, 2000);
+        fs::write(ground.www("meanwhile"), "22").expect("written");
+        lacks(3, 2002);
+        pi.entry(&ground.www("meanwhile"));
+        pi.say(&Report { compared: true, ..Report::default() });
+        lacks(0, 0);
+    });
+}
+
+#[test]
 fn a_directory_that_is_renamed_is_one_entry() {
     on_own_disk(|| {
         let ground = Ground::new();
