@@ -123,7 +123,7 @@ pub(super) enum Next {
 #[derive(Debug, Default)]
 pub(super) struct Lacks {
     paths: BTreeMap<Arc<Path>, Lack>,
-    /// Those of them that stand for a directory in which something has changed since it was counted.
+    /// Those of them that are directories in which something has changed since they were counted.
     miscounted: BTreeSet<Arc<Path>>,
     /// In their order.
     moves: Vec<Move>,
