@@ -162,12 +162,12 @@ pub(super) fn lines(report: &Report) -> String {
         let mut all: Vec<String> = sync.peers.iter().map(|peer| line(sync, peer)).collect();
         if all.is_empty() {
             all.push(match sync.role.known() {
-                Some(SyncRole::Sends) => "no other node was there since the takeover".to_owned(),
+                Some(SyncRole::Sends) => "no other node gets them".to_owned(),
                 _ => "nobody sends: the files stay as they are".to_owned(),
             });
         }
         if sync.kept > 0 {
-            all.push(format!("{} files were put aside: latido sync kept", sync.kept));
+            all.push(format!("{} put aside: latido sync kept", files(sync.kept)));
         }
         for (place, line) in all.iter().enumerate() {
             text.push_str(&wrapped(if place == 0 { &head } else { &indent }, &indent, line));
@@ -183,16 +183,22 @@ fn line(sync: &SyncReport, peer: &SyncPeerReport) -> String {
         _ => format!("from {node}"),
     };
     let state = if !peer.connected { ", not connected" } else { "" };
-    let missing = match (peer.complete, peer.lag_s, peer.files) {
-        (false, ..) if peer.files == 0 => "everything is being compared".to_owned(),
-        (false, _, files) => format!("being compared, {files} files to copy{}", size(peer.bytes)),
-        (true, 0, 0) => "all there".to_owned(),
-        (true, lag, files) => {
-            let lag = span(Duration::from_millis(lag.saturating_mul(1000)));
-            format!("{lag} behind, {files} files to copy{}", size(peer.bytes))
-        }
+    let lag = span(Duration::from_millis(peer.lag_s.saturating_mul(1000)));
+    let left = format!("{} to copy{}", files(peer.files), size(peer.bytes));
+    let missing = match (peer.complete, peer.connected, peer.files) {
+        (true, _, 0) if peer.lag_s == 0 => "all there".to_owned(),
+        (true, ..) => format!("{lag} behind, {left}"),
+        (false, true, 0) => "everything is being compared".to_owned(),
+        (false, true, _) => format!("being compared, {left}"),
+        (false, false, 0) => "nothing was compared yet".to_owned(),
+        // What it lacked before the owner began to count is found when it is back.
+        (false, false, _) => format!("at least {lag} behind, {left}"),
     };
     format!("{who}{state}: {missing}")
+}
+
+fn files(count: u64) -> String {
+    if count == 1 { "1 file".to_owned() } else { format!("{count} files") }
 }
 
 fn size(bytes: u64) -> String {

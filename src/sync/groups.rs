@@ -32,7 +32,8 @@ pub(super) struct Groups {
 /// One of them.
 struct Part {
     sync: FileSync,
-    members: Vec<String>,
+    /// The other nodes that may own its group.
+    others: Vec<String>,
     /// Where everything is kept that must outlive a reboot.
     place: PathBuf,
     state: Mutex<State>,
@@ -58,8 +59,8 @@ enum Work {
     Hindered(String),
     /// This node owns it, in this term.
     Sends(Arc<Outbox>, u32),
-    /// That one does.
-    Receives(String, Receiver),
+    /// That one does, in this term.
+    Receives(String, u32, Receiver),
 }
 
 impl Part {
@@ -74,7 +75,7 @@ impl Part {
             return;
         }
         self.rest(state);
-        match Outbox::open(self.sync.clone(), self.place.clone()) {
+        match Outbox::open(self.sync.clone(), self.others.clone(), self.place.clone()) {
             Ok(outbox) => state.work = Work::Sends(outbox, term),
             Err(error) => state.troubles.push(format!(
                 "the files of {} are not watched: {error}: see `latido sync status`",
@@ -89,7 +90,7 @@ impl Part {
         match std::mem::take(&mut state.work) {
             Work::Nothing | Work::Hindered(_) => {}
             Work::Sends(outbox, _) => outbox.close(),
-            Work::Receives(_, receiver) => receiver.stop(),
+            Work::Receives(.., receiver) => receiver.stop(),
         }
         state.troubles.clear();
     }
@@ -99,7 +100,7 @@ impl Groups {
     pub(super) fn new(settings: SyncSettings) -> Groups {
         let parts = settings.syncs.iter().zip(&settings.members).map(|(sync, members)| Part {
             sync: sync.clone(),
-            members: members.clone(),
+            others: members.iter().filter(|node| **node != settings.node).cloned().collect(),
             place: settings.place.clone(),
             state: Mutex::default(),
         });
@@ -132,7 +133,7 @@ impl Groups {
         let old = match &state.work {
             Work::Nothing => part.old(),
             Work::Hindered(why) => Some(why.clone()),
-            Work::Receives(node, receiver) => lacks(receiver, node),
+            Work::Receives(node, _, receiver) => lacks(receiver, node),
             Work::Sends(..) => None,
         };
         if let Some(why) = old {
@@ -177,7 +178,7 @@ impl Groups {
         if hello.node != node {
             return Err(format!("{node} calls itself {}", hello.node));
         }
-        let part = self.part(&hello.group).filter(|part| part.members.iter().any(|it| it == node));
+        let part = self.part(&hello.group).filter(|part| part.others.iter().any(|it| it == node));
         let Some(part) = part else {
             let group = &hello.group;
             return Err(format!("by the file of {me}, {node} gets no files of {group}"));
@@ -196,7 +197,7 @@ impl Groups {
         let (me, shown) = (&self.settings.node, path.display());
         let of = |part: &&Part| part.sync.paths.iter().any(|root| path.starts_with(root));
         let part = self.parts.iter().find(of);
-        let part = part.filter(|part| part.members.iter().any(|it| it == node));
+        let part = part.filter(|part| part.others.iter().any(|it| it == node));
         let Some(part) = part else {
             return Err(format!("by the file of {me}, {node} gets no files of {shown}"));
         };
@@ -225,7 +226,7 @@ impl Groups {
                     outbox.compare_now();
                     format!("{name}: the other nodes compare everything with this one")
                 }
-                Work::Receives(node, receiver) => {
+                Work::Receives(node, _, receiver) => {
                     receiver.compare_now();
                     format!("{name}: everything is compared with {node}")
                 }
@@ -246,17 +247,17 @@ impl Groups {
 
     fn follow_one(self: &Arc<Self>, part: &Part, group: &GroupReport, report: &Report) {
         let mut state = part.lock();
-        let owner = group.owner.as_ref();
+        let (owner, term) = (group.owner.as_ref(), group.term.count);
         // What runs here may write, whoever else owns the group as well.
         let ours = owner == Some(&report.node) || group.local != Phase::Stopped;
         if state.began.is_some_and(|at| at.elapsed() < SETTLES) && !ours {
             return;
         }
         if ours {
-            // After a start of the engine it is not known yet what runs.
-            if owner == Some(&report.node) || matches!(state.work, Work::Sends(..)) {
-                part.send(&mut state, group.term.count);
-            } else {
+            if owner == Some(&report.node) {
+                part.send(&mut state, term);
+            } else if !matches!(state.work, Work::Sends(..)) {
+                // After a start of the engine it is not known yet what runs.
                 part.rest(&mut state);
             }
             return;
@@ -269,13 +270,13 @@ impl Groups {
             }
             return;
         };
-        if matches!(&state.work, Work::Receives(from, _) if *from == node.name) {
+        if matches!(&state.work, Work::Receives(from, by, _) if *from == node.name && *by == term) {
             return;
         }
         part.rest(&mut state);
         let owner = &node.name;
-        match self.receive(part, owner) {
-            Ok(receiver) => state.work = Work::Receives(owner.clone(), receiver),
+        match self.receive(part, owner, term) {
+            Ok(receiver) => state.work = Work::Receives(owner.clone(), term, receiver),
             Err(why) => {
                 state.work = Work::Hindered(format!("no files come from {owner}: {why}"));
                 state.troubles = vec![why];
@@ -284,7 +285,7 @@ impl Groups {
     }
 
     /// Begins to receive from the owner; else what is in the way, with the cure.
-    fn receive(self: &Arc<Self>, part: &Part, owner: &str) -> Result<Receiver, String> {
+    fn receive(self: &Arc<Self>, part: &Part, owner: &str, term: u32) -> Result<Receiver, String> {
         if !ssh::is_known(&self.settings, owner) {
             return Err(ssh::unknown(&self.settings, owner));
         }
@@ -293,8 +294,8 @@ impl Groups {
             replace_file(&part.copies(), copies.as_bytes(), 0o600, Outlives::PowerCut)
         });
         noted.map_err(|error| format!("{}: {error}: make it writable", part.place.display()))?;
-        let (link, teller) = (Link { node: owner.to_owned(), ..Link::default() }, self.clone());
-        let name = part.sync.group.clone();
+        let link = Link { node: owner.to_owned(), term, ..Link::default() };
+        let (name, teller) = (part.sync.group.clone(), self.clone());
         let tell = Box::new(move |text: &str| teller.note(&name, text.to_owned()));
         let (sync, me) = (part.sync.clone(), self.settings.node.clone());
         let receiver = Receiver::start(sync, me, link, part.place.clone(), tell)
@@ -325,7 +326,7 @@ impl Groups {
                 Work::Sends(outbox, _) => {
                     (SyncRole::Sends, outbox.peers(), outbox.troubles(), None)
                 }
-                Work::Receives(_, receiver) => {
+                Work::Receives(.., receiver) => {
                     // Who has just handed over has what the new owner has.
                     let same = state.handed.is_some_and(|at| at.elapsed() < part.sync.lag);
                     let same = same && !receiver.state().complete;

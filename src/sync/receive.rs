@@ -38,6 +38,8 @@ const STACK: usize = 1 << 20;
 pub(super) struct Link {
     /// The owner.
     pub(super) node: String,
+    /// The term by which it owns the group, as this node's engine knows it.
+    pub(super) term: u32,
     /// Words of the command that reaches it, as ssh has them: the node and what is to be run there
     /// are added.
     pub(super) ssh: Vec<String>,
@@ -56,8 +58,9 @@ pub(super) struct Receiver {
 struct Shared {
     sync: FileSync,
     me: String,
-    /// The owner, and the words that reach it now.
+    /// The owner, its term, and the words that reach it now.
     node: String,
+    term: u32,
     ssh: Mutex<Vec<String>>,
     renew: Mutex<Option<Arc<Renew>>>,
     place: PathBuf,
@@ -93,6 +96,7 @@ impl Receiver {
             ssh: Mutex::new(from.ssh),
             renew: Mutex::default(),
             node: from.node,
+            term: from.term,
             sync,
             me,
             place,
@@ -239,12 +243,20 @@ impl Shared {
         }))
     }
 
-    /// Both must carry the same.
+    /// It must send as the present owner, and both must carry the same.
     fn welcome(&self, line: &[u8]) -> Result<(), String> {
         let not = |_| format!("it answers something else: {}", String::from_utf8_lossy(line));
         let welcome: Welcome = serde_json::from_slice(line).map_err(not)?;
         if let Some(why) = welcome.refused {
             return Err(format!("it refuses: {why}"));
+        }
+        // A higher one is the present one, of which the engine here is about to hear (rule 12).
+        let (term, present) = (welcome.term, self.term);
+        if term < present {
+            return Err(format!(
+                "it sends by term {term}, and the present one is {present}: see `latido status` \
+                 there"
+            ));
         }
         let sorted = |mut words: Vec<String>| {
             words.sort();

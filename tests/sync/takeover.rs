@@ -16,6 +16,10 @@ fn an_upload_survives_a_power_cut_and_the_old_owner_takes_nothing_away() {
     files.scene.settled("ftp", "laptop");
     files.has("laptop", "incoming/letter.txt", Some("dear all\n"));
     files.upload("answer.txt", "dear you\n");
+    files.scene.wait("what pi misses to be shown", || {
+        let (_, said) = files.scene.latido("laptop", &["sync", "status"]);
+        (said.contains("to pi, not connected: at least ") && said.contains(" KiB")).then_some(())
+    });
 
     files.boot("pi");
     files.settled("laptop");

@@ -44,6 +44,8 @@ const RECOUNT: (Duration, u32) = (Duration::from_secs(2), 50);
 /// The files of one `[[sync]]`, while this node owns the group.
 pub(super) struct Outbox {
     sync: FileSync,
+    /// The nodes that are to have them.
+    others: Vec<String>,
     patterns: Patterns,
     place: PathBuf,
     ground: Ground,
@@ -87,11 +89,16 @@ impl Outbox {
     ///
     /// # Errors
     /// The kernel has no thread for it.
-    pub(super) fn open(sync: FileSync, place: PathBuf) -> io::Result<Arc<Outbox>> {
+    pub(super) fn open(
+        sync: FileSync,
+        others: Vec<String>,
+        place: PathBuf,
+    ) -> io::Result<Arc<Outbox>> {
         let outbox = Arc::new(Outbox {
             patterns: Patterns::new(&sync.exclude),
             ground: Ground::new(&sync.paths),
             sync,
+            others,
             place,
             state: Mutex::default(),
             news: Condvar::new(),
@@ -167,7 +174,7 @@ impl Outbox {
         self.ground.trouble()
     }
 
-    /// The receivers, also those that were connected once and are gone.
+    /// The other nodes, also those that are not connected.
     pub(super) fn peers(&self) -> Vec<SyncPeerReport> {
         let state = self.lock();
         let report = |(node, peer): (&String, &Peer)| {
@@ -247,6 +254,10 @@ impl Outbox {
         state.trouble = None;
         // Who came before has missed something.
         state.lose();
+        // After a takeover the old owner may be away for days. What it misses is counted, too.
+        for node in &self.others {
+            state.peers.entry(node.clone()).or_default();
+        }
         let mut recount_at = Instant::now();
         loop {
             if state.closed {

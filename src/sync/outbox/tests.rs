@@ -42,7 +42,7 @@ impl Ground {
             kept_mib: 1,
             hosts: Vec::new(),
         };
-        let outbox = Outbox::open(sync, self.path("state")).expect("opened");
+        let outbox = Outbox::open(sync, Vec::new(), self.path("state")).expect("opened");
         Open(outbox)
     }
 }

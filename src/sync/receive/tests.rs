@@ -7,7 +7,7 @@ use super::super::rsync::OWN;
 use super::super::words::Entry;
 use super::*;
 use crate::platform::changes::scene;
-use rig::{Rig, snapshot, until};
+use rig::{Rig, TERM, snapshot, until};
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
@@ -302,7 +302,7 @@ fn other_directories_and_refusals_are_told() {
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
     until("it is told", || why().iter().any(|text| text.contains("its `exclude` of [[sync]]")));
     receiver.stop();
-    let nowhere = Link { node: "pi".into(), ssh: vec!["/no/such/ssh".into()] };
+    let nowhere = Link { node: "pi".into(), term: TERM, ssh: vec!["/no/such/ssh".into()] };
     let receiver = rig.receive_from(nowhere);
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
     until("it is told", || why().iter().any(|text| text.contains("apt install openssh-client")));
@@ -310,10 +310,24 @@ fn other_directories_and_refusals_are_told() {
 }
 
 #[test]
+fn nothing_is_taken_from_an_ownership_that_is_over() {
+    let rig = Rig::new("term");
+    fs::write(rig.there.join("file"), "old").expect("written");
+    fs::write(rig.here.join("file"), "written since").expect("written");
+    let receiver = rig.receive_from(Link { node: "pi".into(), term: TERM + 1, ssh: rig.ssh() });
+    let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
+    let old = "it sends by term 7, and the present one is 8";
+    until("it is told", || why().iter().any(|text| text.contains(old)));
+    assert!(receiver.behind(Duration::from_secs(60)).is_some());
+    receiver.stop();
+    assert_eq!(fs::read(rig.here.join("file")).expect("there"), b"written since");
+}
+
+#[test]
 fn an_owner_that_has_moved_is_found() {
     let rig = Rig::new("moved");
     fs::write(rig.there.join("file"), "x").expect("written");
-    let nowhere = Link { node: "pi".into(), ssh: vec!["/bin/false".into()] };
+    let nowhere = Link { node: "pi".into(), term: TERM, ssh: vec!["/bin/false".into()] };
     let receiver = rig.receive_from(nowhere);
     let ssh = rig.ssh();
     receiver.renew(move || Ok(ssh.clone()));

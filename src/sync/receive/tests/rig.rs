@@ -11,6 +11,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+/// By this term the owner sends.
+pub(super) const TERM: u32 = 7;
+
 /// Waits until it is so.
 #[track_caller]
 pub(super) fn until(what: &str, so: impl Fn() -> bool) {
@@ -104,9 +107,8 @@ impl Rig {
                 assert_eq!((hello.group.as_str(), hello.node.as_str()), ("www", "debian"));
                 let mut down = OpenOptions::new().write(true).open(&down).expect("a fifo");
                 let paths = sync.paths.iter().map(|path| path.as_path().into()).collect();
-                let welcome =
-                    Welcome { paths, exclude: sync.exclude.clone(), ..Welcome::default() };
-                write(&mut down, &welcome);
+                let exclude = sync.exclude.clone();
+                write(&mut down, &Welcome { refused: None, term: TERM, paths, exclude });
                 *to.lock().expect("no panic") = Some(down);
                 for line in lines {
                     let report = serde_json::from_str(&line).expect("a report");
@@ -119,7 +121,7 @@ impl Rig {
 
     /// What `pi` has, `debian` gets.
     pub(super) fn receive(&self) -> Receiver {
-        self.receive_from(Link { node: "pi".into(), ssh: self.ssh() })
+        self.receive_from(Link { node: "pi".into(), term: TERM, ssh: self.ssh() })
     }
 
     pub(super) fn ssh(&self) -> Vec<String> {
