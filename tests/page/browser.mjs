@@ -41,7 +41,7 @@ export function launch() {
 // What keeps people from reading or using the page, each in one line.
 export async function obstacles(page) {
   // The page forbids scripts that are not its own; this one comes from outside of it.
-  await page.evaluate(axe);
+  if (await page.evaluate(() => !globalThis.axe)) await page.evaluate(axe);
   const found = await page.evaluate(() => globalThis.axe.run(document));
   return found.violations.flatMap((rule) =>
     rule.nodes.map((node) => `${rule.id}: ${node.html.slice(0, 160)}: ${node.failureSummary}`),

@@ -34,30 +34,35 @@ const address = `http://127.0.0.1:${server.address().port}`;
 if (pictures) process.env.FONTCONFIG_FILE = beside('fonts.conf');
 const browser = await launch();
 
-async function open(file, size, theme, more = {}) {
-  const [width, height] = SIZES[size];
-  const options = { viewport: { width, height }, colorScheme: theme, ...more };
-  const context = await browser.newContext(options);
-  const page = await context.newPage();
-  const place = `${file}, ${size}, ${theme}`;
+const viewport = (size) => ({ width: SIZES[size][0], height: SIZES[size][1] });
+
+// Where a complaint comes from.
+let place = '';
+
+async function tab(options = {}) {
+  const page = await browser.newPage(options);
   page.on('console', (line) => console.log(`${place}: ${line.text()}`));
   page.on('pageerror', (error) => console.log(`${place}: ${error}`));
-  await page.goto(`${address}/${file}`);
-  return { context, page, place };
+  return page;
 }
 
+// All in one tab: a new one is a new process, whose start costs more than looking at the page.
 async function look() {
+  const page = await tab();
   let count = 0;
   for (const file of readdirSync(pages).filter((name) => name.endsWith('.html')).sort()) {
+    place = file;
+    await page.goto(`${address}/${file}`);
+    await page.evaluate(() => document.querySelectorAll('details').forEach((one) => (one.open = true)));
     for (const [size, theme] of [['phone', 'light'], ['desk', 'dark'], ['wall', 'light']]) {
-      const { context, page, place } = await open(file, size, theme);
-      await page.evaluate(() => document.querySelectorAll('details').forEach((one) => (one.open = true)));
+      place = `${file}, ${size}, ${theme}`;
+      await page.setViewportSize(viewport(size));
+      await page.emulateMedia({ colorScheme: theme });
       for (const found of await obstacles(page)) console.log(`${place}: ${found}`);
       const excess = await page.evaluate(
         () => document.documentElement.scrollWidth - document.documentElement.clientWidth,
       );
       if (excess > 0) console.log(`${place}: ${excess} pixels wider than the screen`);
-      await context.close();
       count += 1;
     }
   }
@@ -80,13 +85,15 @@ const PICTURES = [
 async function draw() {
   mkdirSync(pictures, { recursive: true });
   for (const [name, file, size, theme, javaScriptEnabled] of PICTURES) {
-    const { context, page } = await open(file, size, theme, { javaScriptEnabled });
+    place = name;
+    const page = await tab({ viewport: viewport(size), colorScheme: theme, javaScriptEnabled });
+    await page.goto(`${address}/${file}`);
     const path = join(pictures, `${name}.png`);
     const picture = await page.screenshot();
     const few = ['--speed', '1', '--nofs', '--strip', '24', '-'];
     writeFileSync(path, execFileSync('pngquant', few, { input: picture, maxBuffer: 1 << 24 }));
     console.log(`${path}: ${statSync(path).size} bytes`);
-    await context.close();
+    await page.close();
   }
 }
 

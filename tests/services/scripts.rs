@@ -18,9 +18,11 @@ const SCRIPTS: [(&str, &str, &[&str]); 6] = [
 fn each_mistake_of_a_script_is_told_in_one_line() {
     let scene = Scene::pair();
     let group = |(name, ..): &(&str, &str, &[&str])| {
+        // Only one of them is to run out of time, however slow this machine is.
+        let limit = if *name == "endless" { "2s" } else { "60s" };
         format!(
             "[[group]]\nname = \"{name}\"\nprefer = [\"pi\"]\nresources = [{{ script = \
-             \"{{dir}}/resource.d/{name}\", start_timeout = \"2s\", monitor = false }}]\n\n"
+             \"{{dir}}/resource.d/{name}\", start_timeout = \"{limit}\", monitor = false }}]\n\n"
         )
     };
     let groups: String = SCRIPTS.iter().map(group).collect();
@@ -53,7 +55,9 @@ fn each_mistake_of_a_script_is_told_in_one_line() {
     for (name, _, words) in &SCRIPTS[..5] {
         assert!(!runs(name), "{name}");
         let told = |line: &&str| line.contains(&format!("{name}/")) && line.contains(words[0]);
-        let failed = log.lines().filter(told).filter(|line| line.contains("start failed")).count();
+        // The only node tries again after a while, which is told again.
+        let first: String = log.split(&format!("group {name}: starting here")).take(2).collect();
+        let failed = first.lines().filter(told).filter(|it| it.contains("start failed")).count();
         assert_eq!(failed, 1, "{name}: {log}");
     }
     assert!(log.len() < 1 << 20, "what a script prints does not fill the disk: {}", log.len());
