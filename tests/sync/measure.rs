@@ -340,14 +340,24 @@ fn figures_of_lsyncd() {
     NODES.iter().for_each(|node| files.mount(node));
     fill(&files.disk("pi", "site"));
     let sshd = sshd(&files);
-    for (round, delay) in [1, 15].into_iter().enumerate() {
+    // The first mode copies what was renamed anew; the second one renames it by ssh.
+    for (round, mode) in ["rsync", "rsyncssh"].into_iter().enumerate() {
         let dir = files.scene.lab.dir().display().to_string();
-        let log = format!("{dir}/lsyncd-{delay}.log");
+        let log = format!("{dir}/lsyncd-{mode}.log");
+        let target = match mode {
+            "rsync" => format!(
+                "target = '10.77.0.2:/srv/ftp', rsync = {{ archive = true, rsh = 'ssh -i {dir}/key \
+                 -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null' }}"
+            ),
+            _ => format!(
+                "host = '10.77.0.2', targetdir = '/srv/ftp', rsync = {{ archive = true }}, \
+                 ssh = {{ identityFile = '{dir}/key', options = {{ \
+                 StrictHostKeyChecking = 'no', UserKnownHostsFile = '/dev/null' }} }}"
+            ),
+        };
         let config = format!(
-            "settings {{ logfile = '{log}' }}\nsync {{ default.rsyncssh, source = '/srv/ftp', \
-             host = '10.77.0.2', targetdir = '/srv/ftp', delay = {delay}, \
-             rsync = {{ archive = true }}, ssh = {{ identityFile = '{dir}/key', options = {{ \
-             StrictHostKeyChecking = 'no', UserKnownHostsFile = '/dev/null' }} }} }}\n"
+            "settings {{ logfile = '{log}' }}\n\
+             sync {{ default.{mode}, source = '/srv/ftp', delay = 1, {target} }}\n"
         );
         files.scene.write("pi", "lsyncd.lua", &config);
         let config = files.scene.lab.node("pi").dir().join("lsyncd.lua").display().to_string();
@@ -356,7 +366,7 @@ fn figures_of_lsyncd() {
         let started = || fs::read_to_string(&log).is_ok_and(|log| log.contains("finished"));
         let what = if round == 0 { "first copy" } else { "comparison of everything" };
         println!("lsyncd, {what}: {:.1?}", worked(&files, started));
-        let (name, delay) = (format!("lsyncd, delay {delay}"), Duration::from_secs(delay));
+        let (name, delay) = (format!("lsyncd, default.{mode}"), Duration::from_secs(1));
         let mut kept = Kept { name, files, roots: [lsyncd, sshd], delay, beat: 0.0 };
         if round == 0 {
             kept.idle();
