@@ -113,7 +113,7 @@ fn say_events(events: &str, at: At, report: &mut Diagnostics) {
 }
 
 /// What a line copies to another machine, if it does.
-fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> Option<Source> {
+fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> Vec<Source> {
     let program = command[0].rsplit('/').next().unwrap_or_default();
     if !["rsync", "scp"].contains(&program) {
         let message = format!("only {} itself knows what it does", command[0]);
@@ -123,34 +123,61 @@ fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> 
             path.display()
         );
         report.warning(at, message, cure);
-        return None;
+        return Vec::new();
     }
-    let words = if program == "scp" { command } else { &command[1..] };
+    let command = first_command(command, at, report);
+    let words = if program == "scp" { &command[..] } else { command.get(1..).unwrap_or_default() };
     let mut read = rsync::read(words, at, report);
-    let target = read.places.pop().unwrap_or_default();
-    let to = rsync::target(&target);
+    let watched = path.to_string_lossy();
+    let target = read.places.pop().unwrap_or_default().replace("$@", &watched);
+    let to = rsync::target(target.strip_suffix("$#").unwrap_or(&target));
     rsync::say_elsewhere(&to, at, report);
-    let first = read.places.first().map_or("$@/", String::as_str);
-    // The file that has changed, the directory that is watched, or another one.
-    let whole = first.strip_suffix("$#");
-    let place = whole.unwrap_or(first).replace("$@", &path.to_string_lossy());
-    let path = full_path(&place).unwrap_or_else(|| path.to_owned());
-    match to {
-        Target::Here => return None,
-        Target::Module(_) => {}
-        Target::Machine(there) => {
-            let name = path.file_name().unwrap_or_default().to_string_lossy();
-            let there = there.trim_end_matches('/');
-            let went = match whole.is_some() || place.ends_with('/') {
-                _ if read.relative => format!("{there}{}", path.display()),
-                true => there.to_owned(),
-                false => format!("{there}/{name}"),
-            };
-            say_moved(&path, &went, at, report);
-        }
+    if to == Target::Here {
+        return Vec::new();
     }
+    if read.places.is_empty() {
+        read.places.push("$@/".to_owned());
+    }
+    let source = |place: &String| {
+        // The file that has changed, or all files, stand for what is in their directory.
+        let place = place.strip_suffix("/*").map_or(place.clone(), |dir| format!("{dir}/"));
+        let whole = place.strip_suffix("$#");
+        let place = whole.unwrap_or(&place).replace("$@", &watched);
+        let path = full_path(&place).unwrap_or_else(|| path.to_owned());
+        // What the names of its files begin with, at the target and in patterns.
+        let above = match whole.is_some() || place.ends_with('/') {
+            _ if read.relative => path.display().to_string(),
+            true => String::new(),
+            false => format!("/{}", path.file_name().unwrap_or_default().to_string_lossy()),
+        };
+        if let Target::Machine(there) = to {
+            say_moved(&path, &format!("{}{above}", there.trim_end_matches('/')), at, report);
+        }
+        let within = |pattern: &String| {
+            let rest = pattern.strip_prefix(&above).filter(|rest| rest.starts_with('/'));
+            rest.unwrap_or(pattern).to_owned()
+        };
+        Source { path, exclude: read.exclude.iter().map(within).collect(), at }
+    };
+    let sources = read.places.iter().map(source).collect();
     if !read.deletes {
         say_deletes(at, report);
     }
-    Some(Source { path, exclude: read.exclude, at })
+    sources
+}
+
+/// The words of the first command of a line, without where a shell sends its output.
+fn first_command(words: &[String], at: At, report: &mut Diagnostics) -> Vec<String> {
+    let parts = |word: &String| ["&&", "||", "|", "&"].contains(&&**word) || word.ends_with(';');
+    let end = words.iter().position(parts).map_or(words.len(), |place| place + 1);
+    let (first, rest) = words.split_at(end);
+    if !rest.is_empty() {
+        let message = format!("`{}` is not run by Latido", rest.join(" "));
+        report.warning(at, message, "leave that to incron, if you need it");
+    }
+    let is_own = |word: &&str| {
+        !word.trim_start_matches(['1', '2']).starts_with(['>', '<', '&', '|']) && !word.is_empty()
+    };
+    let first = first.iter().map(|word| word.trim_end_matches(';'));
+    first.take_while(is_own).map(str::to_owned).collect()
 }

@@ -27,12 +27,16 @@ fn text<'a>(fields: &'a [Field], key: &str) -> Option<&'a str> {
     }
 }
 
-/// A text, or a list of them.
-fn texts(value: &Value) -> Vec<String> {
-    match value {
+/// A text, or a list of them, that says what is left out.
+fn texts(field: &Field, report: &mut Diagnostics) -> Vec<String> {
+    match &field.value {
         Value::Text(text) => vec![text.clone()],
-        Value::Table(fields) => fields.iter().flat_map(|field| texts(&field.value)).collect(),
-        _ => Vec::new(),
+        Value::Table(fields) => fields.iter().flat_map(|field| texts(field, report)).collect(),
+        _ => {
+            let message = "what is left out here only the program knows";
+            report.warning(field.at, message, "write it into `exclude` by hand");
+            Vec::new()
+        }
     }
 }
 
@@ -79,9 +83,10 @@ fn copied(call: &Call, report: &mut Diagnostics) -> Option<Source> {
     if field(fields, "delete").is_some_and(|field| field.value == Value::Bool(false)) {
         say_deletes(at, report);
     }
-    let mut exclude = field(fields, "exclude").map(|field| texts(&field.value)).unwrap_or_default();
+    let mut exclude =
+        field(fields, "exclude").map(|field| texts(field, report)).unwrap_or_default();
     if let Some(Field { value: Value::Table(own), .. }) = field(fields, "rsync") {
-        let extra = field(own, "_extra").map(|field| texts(&field.value)).unwrap_or_default();
+        let extra = field(own, "_extra").map(|field| texts(field, report)).unwrap_or_default();
         exclude.extend(rsync::read(&extra, at, report).exclude);
     }
     if let Some(file) = field(fields, "excludeFrom") {

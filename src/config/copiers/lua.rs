@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 /// Deeper tables are no configuration.
 const DEPTH: usize = 16;
+/// Nor are longer lists.
+const LIST_MAX: usize = 256;
 
 /// A value.
 #[derive(Clone, Debug, PartialEq)]
@@ -51,8 +53,13 @@ pub(super) fn calls(
     report: &mut Diagnostics,
 ) -> Vec<Call> {
     let tokens = tokens(text, file, report);
-    let mut reader =
-        Reader { tokens: &tokens, next: 0, names: BTreeMap::new(), end: At::file(file) };
+    let mut reader = Reader {
+        tokens: &tokens,
+        next: 0,
+        names: BTreeMap::new(),
+        lists: BTreeMap::new(),
+        end: At::file(file),
+    };
     let (mut calls, mut program) = (Vec::new(), None);
     while let Some(token) = reader.peek().cloned() {
         let at = reader.at();
@@ -74,8 +81,10 @@ pub(super) fn calls(
                 continue;
             }
         } else if reader.take('=') {
-            if let Value::Text(text) = reader.value(0) {
-                reader.names.insert(name.clone(), text);
+            match reader.value(0) {
+                Value::Text(text) => _ = reader.names.insert(name.clone(), text),
+                Value::Table(fields) => _ = reader.lists.insert(name.clone(), only_texts(fields)),
+                _ => {}
             }
             continue;
         }
@@ -94,7 +103,15 @@ struct Reader<'a> {
     next: usize,
     /// Texts that have a name.
     names: BTreeMap<String, String>,
+    /// Lists of texts that have one; `None`: something else stands in it.
+    lists: BTreeMap<String, Option<Vec<Field>>>,
     end: At,
+}
+
+/// Lists that hold lists by their names could grow without end.
+fn only_texts(fields: Vec<Field>) -> Option<Vec<Field>> {
+    let is_text = |field: &Field| field.key.is_none() && matches!(field.value, Value::Text(_));
+    (fields.len() <= LIST_MAX && fields.iter().all(is_text)).then_some(fields)
 }
 
 impl Reader<'_> {
@@ -203,7 +220,10 @@ impl Reader<'_> {
             name.push_str(&format!(".{part}"));
             self.next += 2;
         }
-        if self.is_over() { Value::Name(name) } else { self.computed() }
+        if !self.is_over() {
+            return self.computed();
+        }
+        self.lists.get(&name).cloned().flatten().map_or(Value::Name(name), Value::Table)
     }
 
     /// Whether a value ends here. Outside of tables the next statement begins with a name.

@@ -78,9 +78,16 @@ fn gather(sources: Vec<Source>, report: &mut Diagnostics) -> Vec<FileSync> {
         if let Some(own) = own_place(&source.path) {
             let message = format!("{shown} cannot be the same on all nodes: {own} is each one's");
             report.warning(source.at, message, "name the directories that your services write to");
-        } else if !kept.iter().any(|other| source.path.starts_with(&other.path)) {
+        } else if source.path.is_file() {
+            let cure = "name the directory in which it lies, if all of that is to be the same";
+            report.warning(source.at, format!("{shown} is no directory"), cure);
+        } else if let Some(outer) = kept.iter().find(|it| source.path.starts_with(&it.path)) {
             // Others watch each directory for itself; Latido takes what is below it, too.
-            kept.retain(|other| !other.path.starts_with(&source.path));
+            say_within(&source, outer, report);
+        } else {
+            for inner in kept.extract_if(.., |other| other.path.starts_with(&source.path)) {
+                say_within(&inner, &source, report);
+            }
             kept.push(source);
         }
     }
@@ -104,6 +111,16 @@ fn gather(sources: Vec<Source>, report: &mut Diagnostics) -> Vec<FileSync> {
     all.into_iter().collect()
 }
 
+/// Says that a directory goes along with one above it, if that changes what is left out of it.
+fn say_within(inner: &Source, outer: &Source, report: &mut Diagnostics) {
+    if inner.exclude != outer.exclude {
+        let (path, above) = (inner.path.display(), outer.path.display());
+        let message = format!("{path} goes along with {above}, which leaves out something else");
+        let cure = "look at `exclude`: it may leave out this directory, or too little of it";
+        report.warning(inner.at, message, cure);
+    }
+}
+
 /// A full path without what does not belong into one; `None`: it is none.
 fn full_path(text: &str) -> Option<PathBuf> {
     let path = Path::new(text);
@@ -125,7 +142,7 @@ fn say_moved(path: &Path, went: &str, at: At, report: &mut Diagnostics) {
 /// Says what becomes of files that are removed.
 fn say_deletes(at: At, report: &mut Diagnostics) {
     let message = "what was deleted here has stayed on the other machine";
-    let cure = "Latido deletes it there, too, and keeps it aside for 30 days";
+    let cure = "Latido deletes it there, too, and keeps no copy: if you need one, make backups";
     report.warning(at, message, cure);
 }
 
@@ -199,6 +216,48 @@ mod tests {
                 "7: `--bwlimit=100` has no counterpart",
                 "7: only the other machine's rsyncd.conf says where",
             ],
+        );
+    }
+
+    #[test]
+    fn what_a_shell_makes_of_a_command_is_understood() {
+        let www = "paths = [\"/srv/www\"]\n";
+        let without = |patterns: &str| format!("{www}exclude = [{patterns}]\n");
+        for (command, table, words) in [
+            ("/srv/www/* b:/srv/www/", www.into(), &[][..]),
+            ("$@/ b:$@", www.into(), &[]),
+            ("$@/$# b:$@/$#", www.into(), &[]),
+            ("$@/ b:/srv/www/ >> /var/log/sync.log 2>&1", www.into(), &[]),
+            ("$@/ b:/srv/www/ && logger done", www.into(), &["`logger done` is not run"]),
+            ("$@/ b:/srv/www/; logger done", www.into(), &["`logger done` is not run"]),
+            ("--remove-source-files $@/ b:$@", www.into(), &["`--remove-source-files` has no"]),
+            ("/srv/www /srv/up b:/srv/", "paths = [\"/srv/www\", \"/srv/up\"]\n".into(), &[]),
+            ("--exclude={'cache','*.log'} $@/ b:$@", without("\"cache\", \"*.log\""), &[]),
+            ("--exclude=/www/cache $@ b:/srv", without("\"/cache\""), &[]),
+            ("-R --exclude=/srv/www/cache $@/ b:/", without("\"/cache\""), &[]),
+            ("--include=*.php --exclude=* $@/ b:$@", www.into(), &["--include", "everything"]),
+        ] {
+            let line = format!("/srv/www IN_MODIFY rsync -a --delete {command}\n");
+            let (tables, said) = read(Copier::Incron, &line);
+            assert_eq!(tables, format!("\n[[sync]]\n{table}"), "{command}");
+            says(&said, words);
+        }
+        let (tables, said) = read(Copier::Incron, "/etc/passwd 2 rsync --delete $@ b:/etc/\n");
+        assert_eq!(tables, "");
+        says(&said, &["/etc/passwd is no directory"]);
+    }
+
+    #[test]
+    fn nothing_is_left_out_otherwise_without_a_word() {
+        let text = "local secret = { \"wp-config.php\", \"uploads\" }\n\
+            sync { default.rsync, source = \"/srv/www\", exclude = secret }\n\
+            sync { default.rsync, source = \"/srv/www/uploads\", exclude = { site .. \"/x\" } }\n";
+        let (tables, said) = read(Copier::Lsyncd, text);
+        let table = "paths = [\"/srv/www\"]\nexclude = [\"wp-config.php\", \"uploads\"]\n";
+        assert_eq!(tables, format!("\n[[sync]]\n{table}"));
+        says(
+            &said,
+            &["3: /srv/www/uploads goes along", "3: what is left out here only the program"],
         );
     }
 

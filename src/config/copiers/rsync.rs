@@ -89,7 +89,11 @@ pub(super) fn read(words: &[String], at: At, report: &mut Diagnostics) -> Comman
         let has_value = VALUES.contains(&name) || MISSED.contains(&name) || name == "--exclude";
         let value = value.or_else(|| if has_value { words.next() } else { None });
         match name {
-            "--exclude" => command.exclude.extend(value.map(str::to_owned)),
+            "--exclude" => command.exclude.extend(value.into_iter().flat_map(alternatives)),
+            "--remove-source-files" => {
+                let message = format!("`{word}` has no counterpart");
+                report.warning(at, message, "Latido moves no files away: all nodes keep them");
+            }
             "--relative" => command.relative = true,
             _ if name.starts_with("--delete") => command.deletes = true,
             _ if MISSED.contains(&name) => {
@@ -103,7 +107,21 @@ pub(super) fn read(words: &[String], at: At, report: &mut Diagnostics) -> Comman
             _ => {}
         }
     }
+    if command.exclude.iter().any(|pattern| pattern == "*") {
+        command.exclude.retain(|pattern| pattern != "*");
+        let message = "`--exclude=*` alone would leave out everything";
+        report.warning(at, message, "name in `exclude` what is to be left out");
+    }
     command
+}
+
+/// What a shell makes of `{cache,*.log}`.
+fn alternatives(word: &str) -> Vec<String> {
+    let list = word.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
+    match list.filter(|list| list.contains(',')) {
+        Some(list) => list.split(',').map(str::to_owned).collect(),
+        None => vec![word.to_owned()],
+    }
 }
 
 /// Where a target is: `user@host:/path`, `host::module`, `rsync://host/module`, `/path`.
