@@ -46,6 +46,8 @@ struct State {
     began: Option<Instant>,
     /// When the group was stopped here, and another node had all that was written.
     handed: Option<Instant>,
+    /// The other nodes that live and were set up to receive.
+    heard: Vec<String>,
     troubles: Vec<String>,
 }
 
@@ -74,8 +76,9 @@ impl Part {
             *known = term.max(*known);
             return;
         }
+        let received = matches!(&state.work, Work::Receives(.., from) if from.state().complete);
         self.rest(state);
-        match Outbox::open(self.sync.clone(), self.others.clone(), self.place.clone()) {
+        match Outbox::open(self.sync.clone(), self.others.clone(), self.place.clone(), !received) {
             Ok(outbox) => state.work = Work::Sends(outbox, term),
             Err(error) => state.troubles.push(format!(
                 "the files of {} are not watched: {error}: see `latido sync status`",
@@ -154,14 +157,16 @@ impl Groups {
         given_up: &dyn Fn() -> bool,
     ) -> Result<(), String> {
         let Some(part) = self.part(group) else { return Ok(()) };
-        let outbox = {
+        let end = Instant::now() + limit;
+        let (outbox, heard) = {
             let mut state = part.lock();
             state.began = None;
             let Work::Sends(outbox, _) = &state.work else { return Ok(()) };
-            outbox.clone()
+            (outbox.clone(), state.heard.clone())
         };
         // Not under the lock: the receivers have to come in meanwhile.
-        outbox.flush(limit, given_up)?;
+        outbox.await_arrival(&heard, limit, given_up);
+        outbox.flush(end.saturating_duration_since(Instant::now()), given_up)?;
         let has_all = |peer: &SyncPeerReport| peer.connected && peer.complete;
         if outbox.peers().iter().any(has_all) {
             part.lock().handed = Some(Instant::now());
@@ -247,6 +252,10 @@ impl Groups {
 
     fn follow_one(self: &Arc<Self>, part: &Part, group: &GroupReport, report: &Report) {
         let mut state = part.lock();
+        let heard = report.nodes.iter().filter(|node| node.is_heard()).map(|node| &node.name);
+        let receives =
+            |node: &&String| part.others.contains(node) && ssh::is_known(&self.settings, node);
+        state.heard = heard.filter(receives).cloned().collect();
         let (owner, term) = (group.owner.as_ref(), group.term.count);
         // What runs here may write, whoever else owns the group as well.
         let ours = owner == Some(&report.node) || group.local != Phase::Stopped;

@@ -210,6 +210,12 @@ impl Shelf {
         self.room.saturating_sub(taken)
     }
 
+    /// So many bytes may still be put here of what another node has had, too. Half of the room
+    /// stays for what exists nowhere else.
+    pub(super) fn spare_for_doubts(&self) -> u64 {
+        self.spare().saturating_sub(self.room / 2)
+    }
+
     /// Makes room for so many bytes more: the oldest go first.
     fn make_room(&self, bytes: u64) -> Result<(), Refusal> {
         let mut over = bytes.saturating_sub(self.spare());
@@ -230,7 +236,15 @@ impl Shelf {
 
     /// A new batch; nothing is made before something is put there.
     pub(super) fn batch(&self, why: String) -> Batch<'_> {
-        Batch { shelf: self, dir: None, why, bytes: 0, spare: None, put: Vec::new() }
+        Batch {
+            shelf: self,
+            dir: None,
+            why,
+            bytes: 0,
+            spare: None,
+            for_doubts: None,
+            put: Vec::new(),
+        }
     }
 }
 
@@ -242,11 +256,32 @@ pub(super) struct Batch<'a> {
     bytes: u64,
     /// So many it may have; not known before the first.
     spare: Option<u64>,
+    /// The same with what is only in doubt.
+    for_doubts: Option<u64>,
     /// Where each was, its inode and its version.
     put: Vec<(PathBuf, (u64, u64))>,
 }
 
 impl Batch<'_> {
+    /// Whether a file that is only in doubt finds room. Nothing is removed for it.
+    pub(super) fn fits(&mut self, meta: &fs::Metadata) -> bool {
+        let spare = *self.for_doubts.get_or_insert_with(|| self.shelf.spare_for_doubts());
+        self.bytes + room_of(meta) <= spare
+    }
+
+    /// Gives another reason for all of it.
+    pub(super) fn explain(&mut self, why: String) {
+        if let Some(dir) = self.dir.as_ref().filter(|_| why != self.why) {
+            let _ = write_note(dir, &Note { why: why.clone(), ..note_of(dir) });
+        }
+        self.why = why;
+    }
+
+    /// Whether it was asked to take what is only in doubt.
+    pub(super) fn has_doubts(&self) -> bool {
+        self.for_doubts.is_some()
+    }
+
     /// Puts one file, or a directory without its content, aside. It stays where it is, too.
     pub(super) fn put(&mut self, path: &Path, given_up: &dyn Fn() -> bool) -> Result<(), Refusal> {
         let failed = |error| Refusal::Failed(path.to_owned(), error);

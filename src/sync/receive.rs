@@ -276,6 +276,7 @@ impl Shared {
                 ));
             }
         }
+        lock(&self.standing).unseen = welcome.unseen;
         Ok(())
     }
 
@@ -325,6 +326,7 @@ impl Shared {
             shelf: Shelf::of(&self.place, &self.sync),
             place: &self.place,
             told: &*self.told,
+            unseen: &|| lock(&self.standing).unseen,
             wary: Cell::new(false),
         };
         while !self.halt.is_said() {

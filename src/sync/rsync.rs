@@ -134,7 +134,10 @@ impl Rsync<'_> {
                 match line {
                     Line::Said([b'=', item @ ..]) => each(item),
                     Line::Said(_) => {}
-                    Line::Complained(line) => complaints.hear(line),
+                    Line::Complained(line) => match blocked(line).filter(|_| dry) {
+                        Some(item) => each(&item),
+                        None => complaints.hear(line),
+                    },
                 }
                 true
             };
@@ -256,6 +259,14 @@ fn source(owner: &str, path: &Path) -> String {
     };
     let path: String = path.as_os_str().as_bytes().iter().map(letter).collect();
     format!("{owner}:{path}/")
+}
+
+/// Of a file in whose place a directory cannot be emptied rsync prints no item, only a complaint.
+/// This is the item that it stands for.
+fn blocked(complaint: &[u8]) -> Option<Vec<u8>> {
+    let rest = complaint.strip_prefix(b"could not make way for ")?;
+    let name = &rest[rest.windows(2).position(|pair| pair == b": ")? + 2..];
+    Some([b">f+++++++++ 0 ", name, b"//"].concat())
 }
 
 /// Reads `CODE SIZE NAME//MORE`; `None`: it is nothing of that kind.

@@ -44,6 +44,8 @@ pub(super) struct Standing {
     bytes: u64,
     /// There is nothing else than what the last news have told.
     last: bool,
+    /// The owner's files may have changed while nobody watched them.
+    pub(super) unseen: bool,
     /// What a comparison has still to fetch.
     left: Amount,
     waiting: VecDeque<News>,
@@ -81,6 +83,7 @@ impl Standing {
             files: 0,
             bytes: 0,
             last: false,
+            unseen: false,
             left: Amount::default(),
             waiting: VecDeque::new(),
             entries: 0,
@@ -125,7 +128,7 @@ impl Standing {
         self.heard = Some(now);
         let behind = Duration::from_millis(news.behind_ms);
         self.oldest = (news.behind_ms > 0).then(|| now.checked_sub(behind).unwrap_or(self.began));
-        self.last = news.last;
+        (self.last, self.unseen) = (news.last, news.unseen);
         (self.files, self.bytes) = (news.files, news.bytes);
         if news.whole {
             self.compare_at = now;

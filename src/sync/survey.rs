@@ -22,6 +22,8 @@ pub(super) struct Found {
     /// So many files are here, and so many of them would not be as they are any more.
     pub(super) here: u64,
     pub(super) lost: u64,
+    /// The owner's directory is empty, and this one is not.
+    pub(super) emptied: bool,
 }
 
 impl Survey {
@@ -55,7 +57,7 @@ impl Survey {
         let mut file = self.file.into_inner().map_err(io::IntoInnerError::into_error)?;
         file.rewind()?;
         let (files, bytes) = (self.files, self.bytes);
-        Ok(Found { file: BufReader::new(file), files, bytes, here: 0, lost: 0 })
+        Ok(Found { file: BufReader::new(file), files, bytes, here: 0, lost: 0, emptied: false })
     }
 }
 

@@ -35,6 +35,8 @@ pub(super) struct Welcome {
     /// What its file says: both must name the same directories.
     pub(super) paths: Vec<Name>,
     pub(super) exclude: Vec<String>,
+    /// As in [`News`].
+    pub(super) unseen: bool,
 }
 
 /// What has changed at the owner's; without entries it only says that it lives.
@@ -50,6 +52,9 @@ pub(super) struct News {
     pub(super) last: bool,
     /// Changes were missed: everything is to be compared.
     pub(super) whole: bool,
+    /// The owner's files may have changed while nobody watched them, since the receiver last had
+    /// them all: by a power cut, an old backup, another disk. What they lack may have been lost.
+    pub(super) unseen: bool,
     /// The oldest change that the receiver lacks is so old, in milliseconds; 0: it has all.
     pub(super) behind_ms: u64,
     /// What it lacks, these entries included.

@@ -69,6 +69,36 @@ fn what_is_written_last_is_there_when_the_group_starts_elsewhere() {
 }
 
 #[test]
+fn a_group_that_is_handed_back_at_once_brings_its_files_along() {
+    let files = Files::pair("manual");
+    let take = |node| {
+        let (code, said) = files.scene.latido(node, &["takeover", "--group", "ftp"]);
+        assert_eq!(code, 0, "{said}");
+    };
+    take("laptop");
+    fs::write(files.disk("laptop", "incoming/brief"), "in passing\n").expect("a file");
+    take("pi");
+    assert!(files.disk("pi", "incoming/brief").exists());
+}
+
+#[test]
+fn what_a_power_cut_has_taken_from_the_owner_is_kept_on_the_other_node() {
+    let files = Files::pair("manual");
+    files.upload("order.txt", "two loaves\n");
+    files.has("laptop", "incoming/order.txt", Some("two loaves\n"));
+    files.settled("pi");
+    for node in ["laptop", "pi"] {
+        files.scene.lab.node(node).power_cut().expect("power cut");
+    }
+    // Its name had reached the disk, its content had not.
+    fs::write(files.disk("pi", "incoming/order.txt"), "").expect("a file");
+    ["pi", "laptop"].iter().for_each(|node| files.boot(node));
+    files.settled("pi");
+    let order = ("/srv/ftp/incoming/order.txt".to_owned(), "two loaves\n".to_owned());
+    assert_eq!(files.kept("laptop"), [order]);
+}
+
+#[test]
 fn a_group_returns_only_to_files_that_are_up_to_date() {
     let files = Files::pair("auto");
     files.scene.lab.node("pi").power_cut().expect("power cut");

@@ -3,14 +3,20 @@ use super::here::Found;
 use crate::config::{Config, FileSync};
 use crate::sync::missing_programs;
 
-/// The programs that copy them and are not on this machine.
+/// The programs that copy them and are not on this machine, and `paths` that are no directories.
 pub(super) fn look(config: &Config) -> Vec<Found> {
     let missing = if config.syncs.is_empty() { Vec::new() } else { missing_programs() };
     let found = |text: String| {
         let (what, cure) = text.split_once(": ").unwrap_or((&text, "install it"));
         Found::warning("[[sync]]", format!("no files can be copied: {what}"), cure)
     };
-    missing.into_iter().map(found).collect()
+    let files = config.syncs.iter().flat_map(|sync| &sync.paths).filter(|path| path.is_file());
+    let files = files.map(|path| {
+        let path = path.display().to_string();
+        let message = format!("no files can be copied: {path} is no directory");
+        Found::warning(&path, message, "name the directory in which it lies")
+    });
+    missing.into_iter().map(found).chain(files).collect()
 }
 
 /// A line for each group's files; nothing without any.

@@ -62,6 +62,9 @@ pub struct Seen {
     pub changes: Vec<Change>,
     /// Changes were missed, because there were too many at once: everything is to be compared.
     pub lost: bool,
+    /// One of the directories is another one now, or a disk was mounted below it. Nobody has
+    /// removed what was there before.
+    pub replaced: bool,
 }
 
 impl Seen {
@@ -253,6 +256,7 @@ impl Changes {
             }
             self.watcher.remove(&root.path);
             root.identity = now;
+            seen.replaced = true;
             if now.is_some() {
                 self.watcher.add(&root.path)?;
                 seen.push(root.path.clone(), What::Tree);
@@ -276,6 +280,7 @@ impl Changes {
                 self.watcher.add(place)?;
             }
             if now {
+                seen.replaced = true;
                 seen.push(place.clone(), What::Tree);
             }
         }

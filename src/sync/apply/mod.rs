@@ -1,29 +1,25 @@
 //! The one way in which files are changed here.
 //!
 //! Before anything is overwritten or deleted that the owner has never had, it is put aside. What
-//! is deleted is deleted here, and not by rsync: so that is true of every file.
+//! is deleted is deleted here, and not by rsync: so that is true of every file. What the owner has
+//! had is put aside, too, if it may have lost it rather than changed it.
+mod compare;
+
 use super::complaints::fault_of;
 use super::duplicate::flush_disk;
 use super::kept::{Batch, Refusal, Shelf, walk};
 use super::known::{Known, version};
-use super::rsync::{Change, Fault, Item, OWN, Rsync, Scope, forget_begun, item, make_place};
+use super::rsync::{Change, Fault, Item, OWN, Rsync, Scope, item, make_place};
 use super::survey::{Found, Survey};
 use super::words::{Amount, ENTRIES_MAX, Entry};
-use crate::platform::changes::{disks_below, missing_mount};
+use crate::platform::changes::{disks_below, missing_mount, mount_of};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::FileTypeExt;
 use std::path::{Component, Path, PathBuf};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
-
-/// If a comparison would change more files than this, and more than half of them all, the owner may
-/// have lost them.
-const MANY: u64 = 100;
-/// The kernel notes changes by a clock that ticks this seldom, at most.
-const TICK: Duration = Duration::from_millis(10);
 
 /// Makes the files here the same as the owner's.
 pub(super) struct Applier<'a> {
@@ -34,7 +30,9 @@ pub(super) struct Applier<'a> {
     pub(super) place: &'a Path,
     /// Hears of what was put aside.
     pub(super) told: &'a dyn Fn(&str),
-    /// What the owner has had once is put aside, too.
+    /// Whether the owner's files may have changed while nobody watched them.
+    pub(super) unseen: &'a dyn Fn() -> bool,
+    /// The comparison that is under way has other reasons to think that the owner has lost files.
     pub(super) wary: Cell<bool>,
 }
 
@@ -127,13 +125,23 @@ impl Applier<'_> {
         let (owner, group) = (self.rsync.owner, &self.rsync.sync.group);
         let mut batch = self.shelf.batch(format!("{owner} has never had it"));
         let done = work(&mut batch);
+        let doubted = batch.has_doubts();
+        if doubted {
+            batch.explain(format!("{owner} may have lost it"));
+        }
         if let Some((count, first)) = batch.settle(&|| self.rsync.halt.is_said()) {
             let what = if count == 1 { "1 file".into() } else { format!("{count} files") };
-            (self.told)(&format!(
-                "{group}: {what} that {owner} has never had put aside, such as {}: see `latido \
-                 sync kept`",
-                first.display()
-            ));
+            let first = first.display();
+            (self.told)(&match doubted {
+                true => format!(
+                    "{group}: {what} that {owner} may have lost put aside, such as {first}: see \
+                     `latido sync kept`"
+                ),
+                false => format!(
+                    "{group}: {what} that {owner} has never had put aside, such as {first}: see \
+                     `latido sync kept`"
+                ),
+            });
         }
         done
     }
@@ -316,9 +324,14 @@ impl Applier<'_> {
 
     /// Makes these differences go away.
     fn settle(&self, root: &Path, items: &[Item], exact: bool) -> Result<(), Fault> {
+        let wary = self.wary.get() || (self.unseen)();
         self.keeping(|batch| {
+            let mut in_the_way = Vec::new();
             for item in items {
                 let Some(meta) = here(root, &item.name) else { continue };
+                if meta.is_dir() && !item.is_dir && item.change == Change::Content {
+                    in_the_way.push(root.join(&item.name));
+                }
                 // A directory is nobody's work. What is in it has items of its own.
                 if meta.is_dir() || matches!(item.change, Change::None | Change::Attributes) {
                     continue;
@@ -326,7 +339,7 @@ impl Applier<'_> {
                 let path = root.join(&item.name);
                 if !self.known.has(version(&path, &meta)) {
                     self.put(batch, &path)?;
-                } else if self.wary.get() {
+                } else if wary && batch.fits(&meta) {
                     self.put_if_possible(batch, &path)?;
                 }
             }
@@ -352,6 +365,9 @@ impl Applier<'_> {
                 let why = why.filter(|why| why.kind() != ErrorKind::DirectoryNotEmpty);
                 some(&mut left_out, why.map_or(Ok(()), |why| Err(fault_of(&why, &path))))?;
             }
+            for dir in in_the_way {
+                some(&mut left_out, self.make_way(batch, &dir, wary))?;
+            }
             if !names.is_empty() {
                 names.remove(Path::new(""));
                 let names: Vec<PathBuf> = names.into_iter().collect();
@@ -359,6 +375,34 @@ impl Applier<'_> {
             }
             left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
         })
+    }
+
+    /// Removes a directory in whose place the owner has a file or a link. What `exclude` leaves out
+    /// may lie in it, and rsync would never get past that.
+    fn make_way(&self, batch: &mut Batch<'_>, dir: &Path, wary: bool) -> Result<(), Fault> {
+        let mounted =
+            mount_of(dir).filter(|disk| fs::canonicalize(dir).is_ok_and(|it| it == *disk));
+        if let Some(disk) = mounted.or(disks_below(dir).pop_first()) {
+            let (dir, owner, disk) = (dir.display(), self.rsync.owner, disk.display());
+            return Err(Fault::Some(format!(
+                "{dir} is no directory on {owner}, and here a disk is mounted in it: `umount \
+                 {disk}`"
+            )));
+        }
+        let mut done = Ok(());
+        walk(dir, &mut |path, meta| {
+            if done.is_err() || meta.is_dir() || meta.file_type().is_socket() {
+                return;
+            }
+            if !self.known.has(version(path, meta)) {
+                done = self.put(batch, path);
+            } else if wary && batch.fits(meta) {
+                done = self.put_if_possible(batch, path);
+            }
+        });
+        done?;
+        self.secure(batch)?;
+        fs::remove_dir_all(dir).map_err(|error| fault_of(&error, dir))
     }
 
     /// Renames something as the owner has done. Returns whether that was all: a file has moved.
@@ -389,94 +433,6 @@ impl Applier<'_> {
             self.known.note(&versions);
         }
         moved && !meta.is_dir()
-    }
-
-    /// Compares everything, and makes it the same. `between` hears what is left, and may do
-    /// something else meanwhile.
-    pub(super) fn compare(
-        &self,
-        exact: bool,
-        between: &mut dyn FnMut(Amount) -> Result<(), Fault>,
-    ) -> Result<(), Fault> {
-        self.shelf.tidy();
-        let (mut left_out, mut known, mut all) = (None, Vec::new(), Vec::new());
-        for root in &self.rsync.sync.paths {
-            prepare(root)?;
-            let found = self.survey_all(root, exact, &mut known);
-            some(&mut left_out, found.map(|found| all.push((root, found))))?;
-        }
-        if left_out.is_none() {
-            // Else it is as long as it was.
-            let _ = self.known.replace(known.into_iter());
-        }
-        let mut left = Amount::default();
-        for (_, found) in &all {
-            left.files += found.files;
-            left.bytes += found.bytes;
-        }
-        between(left)?;
-        // The owner may have an old disk again, or a new one: it has had what it lacks now.
-        let lost: u64 = all.iter().map(|(_, found)| found.lost).sum();
-        let here: u64 = all.iter().map(|(_, found)| found.here).sum();
-        self.wary.set(lost > MANY && lost * 2 > here);
-        for (root, mut found) in all {
-            let done = self.settle_all(root, &mut found, exact, &mut |done| {
-                left.files = left.files.saturating_sub(done.files);
-                left.bytes = left.bytes.saturating_sub(done.bytes);
-                between(left)
-            });
-            some(&mut left_out, done)?;
-        }
-        if left_out.is_none() {
-            self.rsync.sync.paths.iter().for_each(|root| forget_begun(root));
-        }
-        left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
-    }
-
-    /// Finds all differences below a directory, and adds what the owner has had to `known`.
-    fn survey_all(&self, root: &Path, exact: bool, known: &mut Vec<u64>) -> Result<Found, Fault> {
-        let failed = |error| fault_of(&error, self.place);
-        let mut survey = Survey::new(self.place).map_err(failed)?;
-        let began = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default() - TICK;
-        let (mut theirs, mut gone, mut lost, mut here) = (0u64, 0u64, 0u64, 0u64);
-        self.rsync.look(root, Scope::Everything, exact, &mut |line| {
-            let Some(item) = item(line) else { return };
-            let path = root.join(&item.name);
-            if let Ok(meta) = fs::symlink_metadata(&path) {
-                let version = version(&path, &meta);
-                // What was changed here meanwhile is not what rsync has seen.
-                let changed = Duration::new(meta.ctime() as u64, meta.ctime_nsec() as u32);
-                let same = item.change == Change::None && changed < began;
-                let dir = item.is_dir && meta.is_dir() && item.change != Change::Gone;
-                let goes = matches!(item.change, Change::Gone | Change::Content);
-                here += u64::from(!meta.is_dir());
-                lost += u64::from(!meta.is_dir() && goes);
-                if same || dir || self.known.has(version) {
-                    known.push(version);
-                }
-            }
-            let name = item.name.as_os_str();
-            // A disk that is new and empty has this directory.
-            if !name.is_empty() && name != "lost+found" {
-                match item.change {
-                    Change::Gone => gone += 1,
-                    _ => theirs += 1,
-                }
-            }
-            if item.change != Change::None {
-                survey.add(line, item.bytes);
-            }
-        })?;
-        if theirs == 0 && gone > 0 {
-            let (root, owner) = (root.display(), self.rsync.owner);
-            return Err(Fault::Some(format!(
-                "{root} is empty on {owner}, and has {gone} files here, which stay: mount its disk \
-                 on {owner}; if it is meant to be empty, empty it here, too"
-            )));
-        }
-        let mut found = survey.read().map_err(failed)?;
-        (found.lost, found.here) = (lost, here);
-        Ok(found)
     }
 
     /// Returns when everything that was fetched is on the disk.

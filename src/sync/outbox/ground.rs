@@ -84,8 +84,16 @@ impl Place {
         }
         // Disks may be mounted later, with the group.
         (*mount, *below) = (now, found);
-        (!path.is_dir()).then(|| {
-            format!("{shown} is not sent, because it is not there: create it, or mount its disk")
-        })
+        match std::fs::metadata(&*path) {
+            Ok(found) if found.is_dir() => None,
+            Ok(_) => Some(format!(
+                "none of the `paths` is sent, because {shown} is no directory: name the one in \
+                 which it lies"
+            )),
+            Err(_) => Some(format!(
+                "none of the `paths` is sent, because {shown} is not there: create it, or mount \
+                 its disk"
+            )),
+        }
     }
 }

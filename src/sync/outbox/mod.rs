@@ -7,6 +7,7 @@ mod lacks;
 mod session;
 #[cfg(test)]
 mod tests;
+mod twins;
 
 use super::pattern::Patterns;
 use super::rsync::OWN;
@@ -25,6 +26,7 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+use twins::Twins;
 
 const STACK: usize = 512 << 10;
 /// Between two looks at the kernel's queue: meanwhile it makes one event of several that are alike.
@@ -40,6 +42,8 @@ const COUNTED_MAX: u64 = 10_000;
 /// New directories that wait to be sent are counted again after so long, and after so many times
 /// what the last count has taken.
 const RECOUNT: (Duration, u32) = (Duration::from_secs(2), 50);
+/// A node that lives has connected so long after the group started here, or cannot.
+const ARRIVES: Duration = Duration::from_secs(5);
 
 /// The files of one `[[sync]]`, while this node owns the group.
 pub(super) struct Outbox {
@@ -49,6 +53,7 @@ pub(super) struct Outbox {
     patterns: Patterns,
     place: PathBuf,
     ground: Ground,
+    opened: Instant,
     state: Mutex<State>,
     /// Something in `state` has changed.
     news: Condvar,
@@ -72,6 +77,9 @@ struct State {
     noticed: u64,
     sessions: u64,
     peers: BTreeMap<String, Peer>,
+    /// The files may have changed while nobody watched them; these nodes have compared since.
+    unseen: bool,
+    seen_by: BTreeSet<String>,
 }
 
 /// One receiver.
@@ -86,6 +94,7 @@ struct Peer {
 
 impl Outbox {
     /// Watches the files from now on, in a thread of its own, until [`close`](Self::close).
+    /// `unseen`: they were not received up to this moment, so anything may have happened to them.
     ///
     /// # Errors
     /// The kernel has no thread for it.
@@ -93,6 +102,7 @@ impl Outbox {
         sync: FileSync,
         others: Vec<String>,
         place: PathBuf,
+        unseen: bool,
     ) -> io::Result<Arc<Outbox>> {
         let outbox = Arc::new(Outbox {
             patterns: Patterns::new(&sync.exclude),
@@ -100,7 +110,8 @@ impl Outbox {
             sync,
             others,
             place,
-            state: Mutex::default(),
+            opened: Instant::now(),
+            state: Mutex::new(State { unseen, ..State::default() }),
             news: Condvar::new(),
         });
         let watcher = outbox.clone();
@@ -126,6 +137,24 @@ impl Outbox {
         let now = Instant::now();
         self.lock().peers.values_mut().for_each(|peer| peer.lacks.compare(now));
         self.news.notify_all();
+    }
+
+    /// Waits for those of these nodes that are still on their way here, at most so long: the group
+    /// may have started a moment ago.
+    pub(super) fn await_arrival(
+        &self,
+        nodes: &[String],
+        limit: Duration,
+        given_up: &dyn Fn() -> bool,
+    ) {
+        let end = (Instant::now() + limit).min(self.opened + ARRIVES);
+        let mut state = self.lock();
+        while nodes.iter().any(|node| !state.is_connected(node)) {
+            if given_up() || state.closed || Instant::now() >= end {
+                return;
+            }
+            state = self.wait(state, LOOK);
+        }
     }
 
     /// Waits until every receiver that is connected has everything that was changed before this
@@ -159,8 +188,7 @@ impl Outbox {
                 peer.is_some_and(|peer| upto.is_none_or(|upto| !peer.lacks.has_all(upto)))
             };
             let late: Vec<&String> = nodes.iter().filter(lacks).collect();
-            let waits =
-                |node: &&String| state.peers.get(*node).is_some_and(|peer| peer.session.is_some());
+            let waits = |node: &&String| state.is_connected(node);
             if !late.iter().any(waits) || given_up() || state.closed || Instant::now() >= end {
                 let late: Vec<String> = late.into_iter().map(|node| state.lack_of(node)).collect();
                 return if late.is_empty() { Ok(()) } else { Err(late.join("; ")) };
@@ -259,19 +287,24 @@ impl Outbox {
             state.peers.entry(node.clone()).or_default();
         }
         let mut recount_at = Instant::now();
+        let mut twins = Twins::new();
         loop {
             if state.closed {
                 return Ok(());
             }
             let asked = state.asked;
-            if asked != state.noticed {
+            let is_urgent = asked != state.noticed;
+            if is_urgent {
                 // It looks at everything now, and waits for nothing.
                 changes.waker().set();
             }
             drop(state);
-            let seen = changes.read(IDLE)?;
+            let seen = changes.read(twins.wait().unwrap_or(IDLE).min(IDLE))?;
             let is_quiet = seen.changes.is_empty();
-            self.note(&seen);
+            self.note(&seen, &mut twins);
+            if is_urgent || twins.wait() == Some(Duration::ZERO) {
+                self.note_twins(&mut twins);
+            }
             let now = Instant::now();
             if now >= recount_at {
                 self.recount();
@@ -289,13 +322,15 @@ impl Outbox {
     }
 
     /// Notes for each receiver what has changed.
-    fn note(&self, seen: &Seen) {
+    fn note(&self, seen: &Seen, twins: &mut Twins) {
         if self.lock().peers.is_empty() {
             return;
         }
         let mut found = Vec::new();
         let mut known = BTreeSet::new();
+        let mut replaced = seen.replaced;
         for Change { path, what } in &seen.changes {
+            replaced |= *what != What::Entry && self.sync.paths.contains(path);
             match what {
                 // What it is now is found once for all of its changes.
                 What::Entry if !known.insert(path) => {}
@@ -309,16 +344,18 @@ impl Outbox {
                 }
             }
         }
-        let now = Instant::now();
+        found.iter().for_each(|changed| twins.add(&changed.path));
         let mut state = self.lock();
+        if replaced {
+            // Only a comparison of everything asks whether an empty disk is meant to be empty.
+            state.unseen = true;
+            state.seen_by.clear();
+            return state.lose();
+        }
         if seen.lost {
             state.lose();
         }
-        for changed in &found {
-            state.sequence += 1;
-            let sequence = state.sequence;
-            state.peers.values_mut().for_each(|peer| peer.lacks.note(changed, sequence, now));
-        }
+        state.note(&found);
     }
 
     /// A new directory is one entry, and mostly empty when it is noticed. What it is filled with
@@ -354,9 +391,8 @@ impl Outbox {
             return None;
         }
         let is_directory = kind.is_some_and(|kind| kind.is_dir());
-        // What is gone may have been either.
-        let carried =
-            self.is_carried(path, is_directory) && (!is_gone || self.is_carried(path, true));
+        // What is gone may have been a file. No receiver removes a directory that is left out.
+        let carried = self.is_carried(path, is_directory);
         let amount = match &found {
             Some(found) if !is_directory => Amount { files: 1, bytes: found.len() },
             Some(_) if is_new => self.count(path),
@@ -397,6 +433,20 @@ impl Outbox {
 }
 
 impl State {
+    /// Every receiver lacks these.
+    fn note(&mut self, found: &[Changed]) {
+        let now = Instant::now();
+        for changed in found {
+            self.sequence += 1;
+            let sequence = self.sequence;
+            self.peers.values_mut().for_each(|peer| peer.lacks.note(changed, sequence, now));
+        }
+    }
+
+    fn is_connected(&self, node: &str) -> bool {
+        self.peers.get(node).is_some_and(|peer| peer.session.is_some())
+    }
+
     /// Changes were missed.
     fn lose(&mut self) {
         self.sequence += 1;

@@ -47,10 +47,11 @@ impl Outbox {
         }
         // Before it is welcome: it begins to compare then, and lacks what changes from now on.
         let session = state.arrive(node, stream.try_clone()?);
+        let unseen = state.is_unseen(node);
         drop(state);
         let paths = self.sync.paths.iter().map(|path| Name::from(path.as_path())).collect();
         let exclude = self.sync.exclude.clone();
-        say(stream, &Welcome { refused: None, term, paths, exclude })?;
+        say(stream, &Welcome { refused: None, term, paths, exclude, unseen })?;
         let (ears, mouth) = (stream.try_clone()?, self.clone());
         let name = node.to_owned();
         let hears = thread::start("sync-hears", STACK, move || mouth.hear(&name, session, &ears))?;
@@ -95,6 +96,7 @@ impl Outbox {
                 _ => None,
             };
             let mut state = self.lock();
+            let unseen = state.is_unseen(node);
             let Some(peer) = state.current(node, session) else { return Ok(()) };
             if let Some(handed) = &handed {
                 peer.lacks.describe(handed);
@@ -112,6 +114,7 @@ impl Outbox {
                 size: handed.iter().map(|one| one.amount.bytes).fold(0, u64::saturating_add),
                 last: peer.lacks.is_all_told(),
                 whole,
+                unseen,
                 behind_ms: u64::try_from(behind).unwrap_or(u64::MAX),
                 files: amount.files,
                 bytes: amount.bytes,
@@ -184,6 +187,9 @@ impl Outbox {
         {
             let begun = peer.lacks.compared();
             peer.complete |= peer.lacks.is_known();
+            if peer.lacks.is_known() {
+                state.seen_by.insert(node.to_owned());
+            }
             drop(state);
             self.news.notify_all();
             if let Some(begun) = begun {
@@ -272,6 +278,11 @@ impl State {
             let _ = before.shutdown(std::net::Shutdown::Both);
         }
         self.sessions
+    }
+
+    /// Whether the files may have changed unwatched since this node last had them all.
+    fn is_unseen(&self, node: &str) -> bool {
+        self.unseen && !self.seen_by.contains(node)
     }
 
     /// The receiver of a connection, if that is still its last one.

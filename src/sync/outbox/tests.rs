@@ -42,7 +42,7 @@ impl Ground {
             kept_mib: 1,
             hosts: Vec::new(),
         };
-        let outbox = Outbox::open(sync, Vec::new(), self.path("state")).expect("opened");
+        let outbox = Outbox::open(sync, Vec::new(), self.path("state"), false).expect("opened");
         Open(outbox)
     }
 }
@@ -104,7 +104,9 @@ impl Receiver {
 
     /// The next news with something in it.
     fn news(&mut self) -> News {
+        let start = Instant::now();
         loop {
+            assert!(start.elapsed() < SOON, "no news come");
             let news: News = self.read().expect("news");
             if !news.entries.is_empty() || news.whole {
                 return news;
@@ -352,6 +354,42 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         assert_eq!(outbox.troubles(), [refused]);
         fs::rename(ground.path("away"), ground.path("www")).expect("renamed");
         Receiver::new(&outbox, "pi");
+    });
+}
+
+#[test]
+fn another_directory_in_the_same_place_is_compared_with_care() {
+    scene::with_own_mounts(|| {
+        let ground = Ground::new();
+        fs::create_dir(ground.www("photos")).expect("created");
+        let outbox = ground.open(&[]);
+        let mut pi = Receiver::new(&outbox, "pi");
+        let flags = rustix::mount::MountFlags::empty();
+        for place in [ground.www("photos"), ground.path("www")] {
+            rustix::mount::mount("none", &place, "tmpfs", flags, None).expect("an empty disk");
+            let news = pi.news();
+            assert!(news.whole && news.unseen && news.entries.is_empty(), "{news:?}");
+            pi.say(&Report { compared: true, ..Report::default() });
+            while pi.read::<News>().expect("news").unseen {}
+        }
+    });
+}
+
+#[test]
+fn a_file_changes_under_all_its_names() {
+    on_own_disk(|| {
+        let ground = Ground::new();
+        fs::create_dir(ground.www("far")).expect("created");
+        fs::write(ground.www("one"), "1").expect("written");
+        fs::hard_link(ground.www("one"), ground.www("far/other")).expect("linked");
+        fs::write(ground.www("cache"), "a file").expect("written");
+        let outbox = ground.open(&["cache/"]);
+        let mut pi = Receiver::new(&outbox, "pi");
+        fs::write(ground.www("one"), "2").expect("written");
+        pi.entry(&ground.www("far/other"));
+        // Only directories of that name are left out.
+        fs::remove_file(ground.www("cache")).expect("removed");
+        pi.entry(&ground.www("cache"));
     });
 }
 

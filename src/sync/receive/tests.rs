@@ -231,6 +231,74 @@ fn an_owner_that_has_lost_its_files_takes_them_from_nobody() {
 }
 
 #[test]
+fn what_an_owner_lacks_after_a_restart_is_kept_as_far_as_there_is_room() {
+    let mut rig = Rig::new("restarted");
+    rig.sync.kept_mib = 1;
+    let there = |name: &str| rig.there.join(name);
+    for name in ["changed", "cut short", "lost", "stays"] {
+        fs::write(there(name), "good").expect("written");
+    }
+    fs::write(there("large"), vec![b'l'; 600 << 10]).expect("written");
+    rig.compare();
+    fs::write(there("changed"), "on purpose").expect("written");
+    rig.compare();
+    assert_eq!(rig.kept(), [], "the owner has seen that");
+    fs::write(there("cut short"), "").expect("written");
+    ["lost", "large"].iter().for_each(|name| fs::remove_file(there(name)).expect("removed"));
+    rig.restart();
+    rig.compare();
+    assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
+    assert_eq!(rig.kept(), ["cut short", "lost"].map(|name| (name.into(), "good".into())));
+    assert!(rig.told()[0].contains("2 files that pi may have lost"), "{:?}", rig.told());
+}
+
+#[test]
+fn a_queue_that_has_run_empty_is_emptied_unless_nobody_saw_it() {
+    let rig = Rig::new("queue");
+    let job = || {
+        fs::write(rig.there.join("job"), "send me").expect("written");
+        rig.compare();
+        fs::remove_file(rig.there.join("job")).expect("removed");
+    };
+    job();
+    rig.compare();
+    assert!(!rig.here.join("job").exists());
+    assert_eq!(rig.kept(), [("job".into(), "send me".into())]);
+    job();
+    rig.restart();
+    let receiver = rig.receive();
+    until("it is told", || receiver.troubles().iter().any(|it| it.contains("is empty on pi")));
+    assert!(rig.here.join("job").exists());
+}
+
+#[test]
+fn what_is_left_out_does_not_keep_a_directory_from_becoming_a_link() {
+    let rig = Rig::new("way");
+    let names = ["news", "whole: a\nb"];
+    for name in names {
+        fs::create_dir_all(rig.there.join(name).join("deep")).expect("made");
+        fs::write(rig.there.join(name).join("deep/page"), "old").expect("written");
+    }
+    let receiver = rig.receive();
+    until("all is compared", || receiver.state().complete);
+    for name in names {
+        fs::create_dir(rig.here.join(name).join("own.tmp")).expect("made");
+        fs::write(rig.here.join(name).join("own.tmp/file"), "mine").expect("written");
+        fs::remove_dir_all(rig.there.join(name)).expect("removed");
+        symlink("release-2", rig.there.join(name)).expect("linked");
+    }
+    rig.send(vec![Entry { path: rig.here.join("news").as_path().into(), ..Entry::default() }]);
+    until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
+    assert!(rig.here.join("news").is_symlink());
+    receiver.compare_now();
+    until("it is compared", || rig.reports().iter().filter(|report| report.compared).count() == 2);
+    receiver.stop();
+    assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
+    assert!(rig.told().iter().all(|text| text.contains("put aside")) && rig.told().len() == 2);
+    assert!(rig.told()[0].contains("news/own.tmp/file"), "{:?}", rig.told());
+}
+
+#[test]
 fn an_empty_disk_empties_no_other() {
     let rig = Rig::new("empty");
     fs::create_dir(rig.there.join("lost+found")).expect("made");

@@ -98,6 +98,7 @@ impl Rig {
     fn own(&self, sync: FileSync) {
         let (up, down) = (self.dir.0.join("up"), self.dir.0.join("down"));
         let (reports, to) = (Arc::clone(&self.reports), Arc::clone(&self.down));
+        let unseen = self.dir.0.join("unseen");
         std::thread::spawn(move || {
             // It ends when the directory is gone.
             while let Ok(up) = File::open(&up) {
@@ -108,7 +109,8 @@ impl Rig {
                 let mut down = OpenOptions::new().write(true).open(&down).expect("a fifo");
                 let paths = sync.paths.iter().map(|path| path.as_path().into()).collect();
                 let exclude = sync.exclude.clone();
-                write(&mut down, &Welcome { refused: None, term: TERM, paths, exclude });
+                let unseen = unseen.exists();
+                write(&mut down, &Welcome { refused: None, term: TERM, paths, exclude, unseen });
                 *to.lock().expect("no panic") = Some(down);
                 for line in lines {
                     let report = serde_json::from_str(&line).expect("a report");
@@ -149,6 +151,18 @@ impl Rig {
 
     pub(super) fn told(&self) -> Vec<String> {
         self.told.lock().expect("no panic").clone()
+    }
+
+    /// From now on the owner says that nobody has watched its files for a while.
+    pub(super) fn restart(&self) {
+        fs::write(self.dir.0.join("unseen"), "").expect("marked");
+    }
+
+    /// A receiver comes, compares everything, and goes.
+    pub(super) fn compare(&self) {
+        let receiver = self.receive();
+        until("all is compared", || receiver.state().complete);
+        receiver.stop();
     }
 
     /// Whether the connection is a slow one.

@@ -1,0 +1,62 @@
+//! Hard links: a file that changes has changed under all its names, and the kernel tells of one.
+//!
+//! Only a walk through all directories finds the others. One walk serves all files that have
+//! changed since the last, and walks take a small share of the time.
+use super::Outbox;
+use std::collections::BTreeMap;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+/// Between two walks lies this time, and so many times what the last one has taken.
+const REST: (Duration, u32) = (Duration::from_millis(500), 50);
+
+/// Files that have changed, and whose other names nobody has looked for yet.
+pub(super) struct Twins {
+    /// By device and inode: how many names each has.
+    wanted: BTreeMap<(u64, u64), u64>,
+    next_walk: Instant,
+}
+
+impl Twins {
+    pub(super) fn new() -> Twins {
+        Twins { wanted: BTreeMap::new(), next_walk: Instant::now() }
+    }
+
+    /// Something has changed under this name.
+    pub(super) fn add(&mut self, path: &Path) {
+        let Ok(found) = std::fs::symlink_metadata(path) else { return };
+        if found.is_file() && found.nlink() > 1 {
+            self.wanted.insert((found.dev(), found.ino()), found.nlink());
+        }
+    }
+
+    /// How long it is until the next walk; `None`: none is needed.
+    pub(super) fn wait(&self) -> Option<Duration> {
+        (!self.wanted.is_empty()).then(|| self.next_walk.saturating_duration_since(Instant::now()))
+    }
+}
+
+impl Outbox {
+    /// Notes all names of these files at once: rsync links only what it gets in one run.
+    pub(super) fn note_twins(&self, twins: &mut Twins) {
+        let began = Instant::now();
+        let mut wanted = std::mem::take(&mut twins.wanted);
+        let mut names = Vec::new();
+        for root in &self.sync.paths {
+            if wanted.is_empty() {
+                break;
+            }
+            self.walk(root, &mut |path, found| {
+                let file = (found.dev(), found.ino());
+                if let Some(missing) = wanted.remove(&file) {
+                    names.extend(self.find(path, false, None));
+                    wanted.extend((missing > 1).then_some((file, missing - 1)));
+                }
+                !wanted.is_empty()
+            });
+        }
+        twins.next_walk = Instant::now() + REST.0 + began.elapsed() * REST.1;
+        self.lock().note(&names);
+    }
+}
