@@ -16,7 +16,7 @@ The names are those of the [[ddns]] tables of the configuration: docs/ddns.md.
 
 Examples:
   latido ddns list     which address each name has, and what stands in the way
-  latido ddns again    you have mended something: who has refused is asked again
+  latido ddns again    you have mended something: every name is told again
 
 Exit codes: 0 done, 1 refused; 3 no daemon runs here";
 
@@ -35,7 +35,7 @@ pub(super) struct Args {
 enum What {
     /// Show which address each name has, as this node knows it.
     List,
-    /// Have those who have refused asked again.
+    /// Have every name told again, also to those who have refused.
     Again,
 }
 
@@ -89,7 +89,6 @@ fn again(place: &Path) -> Result<String, Trouble> {
     let me = UnixStream::pair().ok().and_then(|(end, _other)| user::behind(&end));
     let (cause, by) = (Some(ASKED_AGAIN.to_owned()), me);
     note(place, Record { cause, by, ..Record::new("command", "info", ASKED_AGAIN) })?;
-    let done = "who has refused or was to be told later is asked now; `latido ddns list` says what \
-                comes of it";
+    let done = "every name is told again now; `latido ddns list` says what comes of it";
     Ok(done.to_owned())
 }

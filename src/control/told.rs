@@ -6,6 +6,7 @@ use crate::config::{FileSync, UPLINK_CONDITION, Uplink};
 use crate::core::time::Duration;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -130,6 +131,10 @@ pub struct UplinksReport {
     /// Why this node has no way out, if it has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub none: Option<String>,
+    /// While a way is down: a name server that answers by the one that is used. The machine's own
+    /// may be the router that has died.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name_server: Option<Ipv4Addr>,
     /// What needs somebody, each with what to do.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub troubles: Vec<String>,
@@ -228,7 +233,8 @@ pub(super) fn tell(request: &Request, facts: &Facts) -> Answer {
     if let Some(uplinks) = &request.uplinks {
         // Until something has answered, or nothing has for long enough, it is unknown.
         if uplinks.ways.iter().any(|way| way.state != UplinkState::Unknown) {
-            conditions.push((UPLINK_CONDITION.to_owned(), uplinks.none.clone()));
+            // Why it is bad: that follows `none` with some delay.
+            conditions.push((UPLINK_CONDITION.to_owned(), request.why.clone()));
         }
         let mut told = facts.told.lock();
         told.uplinks = Some((uplinks.clone(), Instant::now()));

@@ -1,6 +1,6 @@
 //! A small client for web servers: one request, one connection.
 use super::notify::clean;
-use super::trust;
+use super::{resolve, trust};
 use crate::config::Enclosed;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
@@ -131,14 +131,16 @@ pub(super) async fn connect(
     port: u16,
     by_ipv6: Option<bool>,
 ) -> Result<TcpStream, Failure> {
-    let addresses = tokio::net::lookup_host((host, port)).await.map_err(|error| {
+    let addresses = resolve::addresses(host, port).await.map_err(|error| {
         Failure::Later(format!("{host}: {error}; look at this machine's name server"))
     })?;
     let mut last = match by_ipv6 {
         None => "it has no address".to_owned(),
         Some(ipv6) => format!("{host} has no IPv{} address", if ipv6 { 6 } else { 4 }),
     };
-    for address in addresses.filter(|it| by_ipv6.is_none_or(|ipv6| it.is_ipv6() == ipv6)) {
+    for address in
+        addresses.into_iter().filter(|it| by_ipv6.is_none_or(|ipv6| it.is_ipv6() == ipv6))
+    {
         match tokio::time::timeout(CONNECT, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => return Ok(stream),
             Ok(Err(error)) => last = format!("{address}: {error}"),

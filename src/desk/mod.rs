@@ -26,6 +26,7 @@ mod notify;
 mod orders;
 mod page;
 mod past;
+mod resolve;
 mod routes;
 mod server;
 mod settings;

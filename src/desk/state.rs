@@ -294,6 +294,7 @@ impl Desk {
     /// Asks the engine how everything is.
     async fn look(&self) {
         let Ok(report) = self.engine.ask::<Report>(&settings::status()).await else { return };
+        super::resolve::set_spare(report.uplinks.as_ref().and_then(|ways| ways.name_server));
         *lock(&self.status) = Some((Arc::new(report), Instant::now()));
         self.changed();
     }

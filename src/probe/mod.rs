@@ -18,7 +18,7 @@ pub use reach::Way;
 
 use crate::config::{Check, Protocol, Question};
 use crate::platform::user::User;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 /// Where name servers listen.
 const DNS_PORT: u16 = 53;
@@ -49,6 +49,14 @@ pub fn ask(check: &Check, user: Option<&User>) -> Answer {
 /// Asks a name server for the address of a name. That there is no such name is an answer, too.
 pub fn ask_names(server: Ipv4Addr, name: &str, limit: Limit) -> Answer {
     dns::knows((&server.to_string(), DNS_PORT), name, limit)
+}
+
+/// The IPv4 addresses of a name, as this server knows them.
+///
+/// # Errors
+/// It knows none, or does not answer.
+pub fn look_up(server: Ipv4Addr, name: &str, limit: Limit) -> Result<Vec<IpAddr>, Trouble> {
+    dns::find((&server.to_string(), DNS_PORT), name, limit)
 }
 
 /// Sends echo requests to a machine until it answers.

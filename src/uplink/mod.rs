@@ -8,6 +8,7 @@ mod place;
 mod question;
 mod round;
 mod story;
+mod verdict;
 
 use crate::control::{Client, ClientError};
 use rustix::process::{Signal, set_parent_process_death_signal};

@@ -67,6 +67,29 @@ impl Machine {
         Ok(Place { index: link.index, route, gateway, own, network, mac })
     }
 
+    /// Whether the machine's own default route leads by another interface than these.
+    pub(super) fn leads_beside<'a>(
+        &self,
+        socket: &mut Socket,
+        mut interfaces: impl Iterator<Item = &'a str>,
+    ) -> bool {
+        let own = self.routes.iter().filter(|it| it.table() == TableRoute::MAIN && it.to().1 == 0);
+        let best = own.min_by_key(|route| route.metric()).and_then(TableRoute::index);
+        best.is_some_and(|best| {
+            !interfaces
+                .any(|name| socket.link(name).ok().flatten().is_some_and(|it| it.index == best))
+        })
+    }
+
+    /// Whether a route says that a machine is right at an interface, as hosting companies have it
+    /// for routers outside of a server's network.
+    fn is_at(&self, link: &Link, machine: Ipv4Addr) -> bool {
+        self.routes.iter().any(|route| {
+            let direct = route.index() == Some(link.index) && route.gateway().is_none();
+            direct && matches!(route.to(), (IpAddr::V4(to), bits) if contains((to, bits), machine))
+        })
+    }
+
     /// The default route by this interface: by the router that is written, or the one that its
     /// network configuration (DHCP, say) has set.
     fn route(
@@ -84,7 +107,8 @@ impl Machine {
         match (best, written) {
             (Some(route), _) => Ok(route.clone()),
             (None, Some(IpAddr::V4(gateway)))
-                if !networks.iter().any(|network| contains(*network, gateway)) =>
+                if !networks.iter().any(|network| contains(*network, gateway))
+                    && !self.is_at(link, gateway) =>
             {
                 Err(format!(
                     "{} has no address in the network of the router {gateway}: correct `gateway` \
@@ -110,12 +134,7 @@ impl Place {
     /// Whether the kernel drops what machines out there answer by this way: with a strict rp_filter
     /// it does so where a packet to them would leave by another interface, such as a VPN's.
     pub(super) fn is_deaf(&self, socket: &mut Socket, interface: &str, to: Ipv4Addr) -> bool {
-        // The larger one of the two counts.
-        let setting = |name: &str| {
-            let text = std::fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}/rp_filter"));
-            text.ok().and_then(|text| text.trim().parse::<u8>().ok()).unwrap_or(0)
-        };
-        if setting("all").max(setting(interface)) != 1 {
+        if !is_strict(interface) {
             return false;
         }
         let back = socket.route_from(self.own.into(), to.into());
@@ -123,11 +142,22 @@ impl Place {
     }
 }
 
+/// Whether the kernel drops what comes in by this interface and would be answered by another one.
+pub(super) fn is_strict(interface: &str) -> bool {
+    let setting = |name: &str| {
+        let text = std::fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}/rp_filter"));
+        text.ok().and_then(|text| text.trim().parse::<u8>().ok()).unwrap_or(0)
+    };
+    // The larger one of the two counts.
+    setting("all").max(setting(interface)) == 1
+}
+
 /// Whether two routes lead the same way.
 pub(super) fn same(one: &TableRoute, other: &TableRoute) -> bool {
     one.index() == other.index()
         && one.gateway() == other.gateway()
         && one.source() == other.source()
+        && one.tuning() == other.tuning()
 }
 
 fn network(address: &Address) -> Option<(Ipv4Addr, u8)> {

@@ -24,13 +24,20 @@ pub(super) struct Question {
     /// Who has answered last: it is asked first, and the others only if it is silent. So a line
     /// that is paid by the byte carries one question and one answer.
     pub(super) liked: Option<Ipv4Addr>,
+    /// Targets have answered by this way: it lets echo requests through.
+    pub(super) echoes: bool,
 }
 
 /// What came of it.
 #[derive(Debug)]
 pub(super) enum Finding {
-    /// The Internet answers: this machine first.
-    Well(Option<Ipv4Addr>, String),
+    /// The Internet answers.
+    Well {
+        /// This machine first.
+        who: Option<Ipv4Addr>,
+        /// A target has answered.
+        echoes: bool,
+    },
     /// It does not, for this reason.
     Bad(String),
     /// It could not be asked from here.
@@ -46,12 +53,13 @@ impl Question {
             let ask = move |server, limit| probe::ask_names(server, &name, limit);
             first(&self.sorted(dns), *timeout, way, ask)
         });
-        // A name server beyond the router that answers shows the line, too.
+        // A name server beyond the router shows a line that lets no echo request through. But some
+        // routers answer in the place of every name server, so targets count where they can.
         let beyond = matches!(&named, Some(Ok(server)) if !self.is_near(*server));
         // What stands on this side of the router says nothing of the line.
         let mut others = self.sorted(targets);
         others.retain(|target| !self.is_near(*target));
-        let reached = match beyond || targets.is_empty() {
+        let reached = match targets.is_empty() || beyond && others.is_empty() {
             true => None,
             false if others.is_empty() => {
                 let why = "all its `targets` stand on this side of the router: name others";
@@ -60,6 +68,12 @@ impl Question {
             false => Some(first(&others, *timeout, way, probe::ask_echo)),
         };
         let names = match (&named, &reached) {
+            (_, Some(Err(Trouble::Bad(_)))) if beyond && self.echoes => {
+                let why =
+                    "its `targets` are silent, and its router may answer for the name servers";
+                return Finding::Bad(why.to_owned());
+            }
+            (Some(Ok(server)), _) if beyond => Some(*server),
             (_, Some(Err(Trouble::NotAsked(why)))) | (Some(Err(Trouble::NotAsked(why))), _) => {
                 return Finding::NotAsked(why.clone());
             }
@@ -78,8 +92,8 @@ impl Question {
                 Err(Trouble::NotAsked(why)) => return Finding::NotAsked(format!("{page}: {why}")),
             }
         }
-        let who = names.or_else(|| reached?.ok());
-        Finding::Well(who, who.map_or(String::new(), |who| format!("{who} answers")))
+        let target = reached.and_then(Result::ok);
+        Finding::Well { who: names.or(target), echoes: target.is_some() }
     }
 
     /// Whoever has answered last comes first.

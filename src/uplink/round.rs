@@ -1,10 +1,12 @@
 //! Asks each way out when it is due, has packets leave by the best one that works, and tells the
 //! engine.
 use super::choice::{Standing, choose};
-use super::place::{Machine, Place, contains, same};
+use super::place::{Machine, Place, contains, is_strict, same};
 use super::question::{Finding, Question};
-use crate::config::Uplink;
+use super::verdict::Verdict;
+use crate::config::{UPLINK_CONDITION, Uplink};
 use crate::control::{Client, ClientError, Order, Request, UplinkSettings, UplinkState};
+use crate::core::io::Phase;
 use crate::history::Record;
 use crate::platform::netlink::{self, Monitor, Socket};
 use crate::platform::process::wait_readable;
@@ -39,7 +41,9 @@ pub(super) struct Line {
     waits: bool,
     /// Changes with its place: an answer by an earlier one says nothing.
     run: u64,
-    liked: Option<Ipv4Addr>,
+    /// Who has answered last, and whether a target ever has.
+    pub(super) liked: Option<Ipv4Addr>,
+    echoes: bool,
 }
 
 impl Line {
@@ -54,8 +58,8 @@ impl Line {
         }
         self.trouble = deaf.then(|| {
             format!(
-                "a routing rule, such as a VPN's, leads elsewhere, and a strict rp_filter drops \
-                 the answers: `sysctl -w net/ipv4/conf/{interface}/rp_filter=2`"
+                "a VPN, or another way in the same network, leads elsewhere, and a strict \
+                 rp_filter drops the answers: `sysctl -w net/ipv4/conf/{interface}/rp_filter=2`"
             )
         });
         if let Some(why) = &self.trouble {
@@ -83,6 +87,9 @@ pub(super) struct Round {
     pub(super) used_since: Instant,
     /// Nothing leads out, which was told.
     pub(super) none: bool,
+    verdict: Verdict,
+    /// The machine's own default route leads by an interface that none of the ways has.
+    has_other_way: bool,
     /// Why the kernel refuses what the ways need, and why the change to one of them.
     refused: [Option<String>; 2],
     sender: Sender<Heard>,
@@ -109,6 +116,7 @@ impl Round {
             waits: false,
             run: 0,
             liked: None,
+            echoes: false,
         };
         let lines: Vec<Line> =
             settings.uplinks.into_iter().take(ways::WAYS_MAX).map(line).collect();
@@ -116,6 +124,8 @@ impl Round {
             client,
             socket,
             by_hand: by_hand.and_then(|name| lines.iter().position(|it| it.uplink.name == name)),
+            verdict: Verdict::new(lines.iter().map(|line| &line.uplink)),
+            has_other_way: false,
             lines,
             used: None,
             used_since: now,
@@ -217,6 +227,8 @@ impl Round {
                 failed = Err(error);
             }
         }
+        let interfaces = self.lines.iter().map(|line| line.uplink.interface.as_str());
+        self.has_other_way = machine.leads_beside(&mut self.socket, interfaces);
         let needs = self.needs();
         ways::set_rules(&mut self.socket, &needs)?;
         self.lines.iter_mut().for_each(|line| line.listen(&mut self.socket));
@@ -239,6 +251,10 @@ impl Round {
             // A strict rp_filter drops the answers to our own questions where no rule leads back.
             only_to: match line.uplink.policy {
                 true => Vec::new(),
+                // The page may have any address.
+                false if line.uplink.http.is_some() && is_strict(&line.uplink.interface) => {
+                    Vec::new()
+                }
                 false => line.uplink.targets.iter().chain(&line.uplink.dns).copied().collect(),
             },
         };
@@ -252,7 +268,7 @@ impl Round {
             let Some(place) = line.place.clone().filter(|_| due) else { continue };
             line.next = now + line.uplink.every;
             let (uplink, mark, liked) = (line.uplink.clone(), ways::table(number), line.liked);
-            let question = Question { uplink, place, mark, liked };
+            let question = Question { uplink, place, mark, liked, echoes: line.echoes };
             let (sender, run) = (self.sender.clone(), line.run);
             let ask = move || _ = sender.send(Heard::Answer(number, run, question.ask()));
             match thread::start("way", STACK, ask) {
@@ -270,9 +286,10 @@ impl Round {
             return false;
         }
         let (well, text) = match finding {
-            Finding::Well(who, text) => {
+            Finding::Well { who, echoes } => {
                 line.liked = who;
-                (true, text)
+                line.echoes |= echoes;
+                (true, who.map_or(String::new(), |who| format!("{who} answers")))
             }
             Finding::Bad(why) => (false, why),
             Finding::NotAsked(why) => {
@@ -329,25 +346,41 @@ impl Round {
         }
     }
 
-    /// Puts the route of the chosen way into force, if it is not.
+    /// Puts the route of the chosen way into force, if it is not. Where all ways are down the last
+    /// one stays, since they may only seem to be, unless the machine has a way of its own.
     fn steer(&mut self) {
-        let Some(line) = self.used.map(|used| &self.lines[used]) else { return };
-        let Some(place) = &line.place else { return };
-        let set = ways::used(&mut self.socket).and_then(|found| match found {
-            Some(found) if same(&found, &place.route) => Ok(()),
+        let gives_up = self.is_lost() && self.has_other_way;
+        let line = self.used.filter(|_| !gives_up).map(|used| &self.lines[used]);
+        let wanted = line.and_then(|line| Some((&line.place.as_ref()?.route, line.standing.state)));
+        let mut places = self.lines.iter().filter_map(|line| line.place.as_ref());
+        let socket = &mut self.socket;
+        let set = ways::used(socket).and_then(|found| match (found, wanted) {
+            (Some(found), Some((route, _))) if same(&found, route) => Ok(()),
             // Before anything has answered the machine's own routes decide.
-            None if line.standing.state == UplinkState::Unknown => Ok(()),
-            _ => ways::use_route(&mut self.socket, &place.route),
+            (None, None | Some((_, UplinkState::Unknown))) => Ok(()),
+            (_, Some((route, _))) => ways::use_route(socket, route),
+            // It may be that of a way that the configuration does not have any more.
+            (Some(found), None) if gives_up || !places.any(|it| same(&found, &it.route)) => {
+                socket.delete_route(&found).map(drop)
+            }
+            (Some(_), None) => Ok(()),
         });
         self.note(1, set);
+    }
+
+    /// How everything is, and what follows from it for the groups.
+    fn told(&mut self) -> Request {
+        let (report, client) = (self.report(), &mut self.client);
+        self.verdict.follow(report.none.as_deref(), || serves(client), Instant::now());
+        Request { uplinks: Some(report), why: self.verdict.bad.clone(), ..Request::of(Order::Told) }
     }
 
     /// Says how everything is, and hears what somebody wants.
     fn tell(&mut self) -> Result<(), ClientError> {
         // The engine takes a companion that prints nothing for a dead one. It logs no empty lines.
         let _ = std::io::stdout().write_all(b"\n").and_then(|()| std::io::stdout().flush());
-        let uplinks = Some(self.report());
-        let answer = self.client.send(&Request { uplinks, ..Request::of(Order::Told) })?;
+        let told = self.told();
+        let answer = self.client.send(&told)?;
         let wanted = answer.note;
         let wanted =
             wanted.and_then(|name| self.lines.iter().position(|it| it.uplink.name == name));
@@ -355,8 +388,8 @@ impl Round {
             self.by_hand = wanted;
             self.lines.iter_mut().for_each(|line| line.standing.trust());
             self.decide()?;
-            let uplinks = Some(self.report());
-            self.client.send(&Request { uplinks, ..Request::of(Order::Told) })?;
+            let told = self.told();
+            self.client.send(&told)?;
         }
         Ok(())
     }
@@ -381,6 +414,14 @@ impl Round {
             });
         refused.chain(asked).chain(failed).collect()
     }
+}
+
+/// Whether a group that needs a way out runs here.
+fn serves(client: &mut Client) -> bool {
+    let Ok(status) = client.status() else { return false };
+    let conditions = status.conditions.iter().filter(|it| it.name == UPLINK_CONDITION);
+    let needy: Vec<&String> = conditions.flat_map(|it| &it.needed_by).collect();
+    status.groups.iter().any(|it| it.local != Phase::Stopped && needy.contains(&&it.name))
 }
 
 /// Tells when an interface has changed.

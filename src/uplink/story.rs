@@ -2,6 +2,7 @@
 use super::round::{Line, Round};
 use crate::config::format_duration;
 use crate::control::{UplinkReport, UplinkState, UplinksReport};
+use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
 impl Line {
@@ -70,8 +71,16 @@ impl Round {
             used_s: self.used_since.elapsed().as_secs(),
             not_best: self.not_best(),
             none: self.none.then(|| self.lost()),
+            name_server: self.name_server(),
             troubles: self.troubles(),
         }
+    }
+
+    /// Whom this machine can ask for names while one of its ways is down.
+    fn name_server(&self) -> Option<Ipv4Addr> {
+        let used = &self.lines[self.used?];
+        let any_down = self.lines.iter().any(|line| line.standing.state == UplinkState::Down);
+        used.liked.filter(|who| any_down && used.uplink.dns.contains(who))
     }
 
     /// Why the best way is not used, and when it will be.

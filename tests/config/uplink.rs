@@ -21,6 +21,7 @@ fn wrong_ones_are_named_with_the_cure() {
         ),
         ("targets = [\"one.one\", \"8.8.8.8\"]", "`one.one` is no IPv4 address", "\"1.1.1.1\""),
         ("gateway = \"192.168.1.1/24\"", "`192.168.1.1/24` is no IPv4 address", "\"192.168.1.1\""),
+        ("dns = [\"127.0.0.53\"]", "127.0.0.53 is this machine", "\"1.1.1.1\""),
         ("http_contains = \"success\"", "there is no page", "add `http"),
     ] {
         let loaded = ways(lines);

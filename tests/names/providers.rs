@@ -115,8 +115,10 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
     let (code, text) = scene.latido("pi", &["ddns", "again"]);
     assert_eq!(code, 0, "{text}");
     scene.wait("it to be asked again", || (provider.got().len() == 2).then_some(()));
-    let (code, text) = scene.latido("pi", &["ddns", "list"]);
-    assert!(code == 0 && text.contains("office.example.org  not told yet\n"), "{text}");
+    let text = scene.wait("the refusal to be noted", || {
+        let (code, text) = scene.latido("pi", &["ddns", "list"]);
+        (code == 0 && text.contains("office.example.org  not told yet\n")).then_some(text)
+    });
     assert!(text.contains("answers `badauth`"), "{text}");
 
     // Who corrects the password need not say so.

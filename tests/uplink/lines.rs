@@ -87,6 +87,43 @@ fn a_way_without_names_is_left_and_one_that_flaps_is_not_used_again_and_again() 
 }
 
 #[test]
+fn names_alone_show_a_line_only_if_it_never_let_echoes_through() {
+    let office = Office::new(&ways("1s"));
+    office.drop_at("router-b", "ip protocol icmp");
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.leaves_by("pi", "fibre");
+    // So it looks when the line is dead, and the router answers in the place of all name servers.
+    office.drop_at("router-a", "ip protocol != udp");
+    office.leaves_by("pi", "lte");
+}
+
+#[test]
+fn a_line_that_both_nodes_share_moves_no_group() {
+    let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\n\
+                 resources = [{ address = \"192.168.1.100/24\", interface = \"eth0\" }]\n\
+                 needs = [\"uplink\"]\n";
+    let way = format!("[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\n{ASKED}");
+    let office = Office::new(&format!("{group}{}", way.replace("200ms", "2s")));
+    let nodes = ["pi", "laptop"];
+    let is = |node, state: &str| {
+        office.scene.wait_status(node, state, |status| {
+            let mut all = status["conditions"].as_array()?.iter();
+            all.any(|it| it["name"] == "uplink" && it["state"] == state).then_some(())
+        });
+    };
+    nodes.iter().for_each(|node| office.scene.start(node));
+    nodes.iter().for_each(|node| is(node, "good"));
+    office.scene.settled("web", "pi");
+    // Whichever node asks first is the first to see both: one of them would move the group.
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    nodes.iter().for_each(|node| is(node, "bad"));
+    office.mend("router-a");
+    nodes.iter().for_each(|node| is(node, "good"));
+    assert!(!office.scene.log("pi").contains("stopping here"), "{}", office.scene.log("pi"));
+}
+
+#[test]
 fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
     let office = running("1m");
     let latido = |args: &[&str]| office.scene.latido("pi", args);

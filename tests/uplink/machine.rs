@@ -36,6 +36,36 @@ fn two_routers_on_one_interface_are_asked_and_used_one_by_one() {
 }
 
 #[test]
+fn a_way_that_only_the_machine_knows_is_used_when_all_others_are_dead() {
+    let fibre = "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\ngateway = \"192.168.1.1\"\n";
+    let office = Office::new(&format!("{fibre}{ASKED}"));
+    office.sh("pi", "ip route replace default via 192.168.8.1");
+    office.scene.start("pi");
+    office.leaves_by("pi", "fibre");
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    office.leaves_by("pi", "lte");
+    office.mend("router-a");
+    office.leaves_by("pi", "fibre");
+}
+
+#[test]
+fn a_spare_way_is_asked_for_its_page_and_takes_the_routes_of_a_hosting_company() {
+    let spare = "gateway = \"192.168.8.1\"\nhttp = \"http://www.example.com/\"\n";
+    // The page is not among those that are known by their address.
+    let ways = without_policy().replace(", \"198.51.100.80\"]", ", \"198.51.100.54\"]");
+    let office = Office::new(&(ways + spare));
+    let alone = "ip address flush dev eth1; ip address add 192.168.8.10/32 dev eth1; \
+                 ip route add 192.168.8.1 dev eth1";
+    office.sh("pi", alone);
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.sh("pi", "ip route replace default via 192.168.1.1 mtu 1300");
+    office.scene.wait("the route in use to follow", || {
+        office.sh("pi", "ip route show table 7600").contains("mtu 1300").then_some(())
+    });
+}
+
+#[test]
 fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     let office = Office::new(&without_policy());
     // As a lease has it.

@@ -14,11 +14,11 @@ prefer = ["pi"]
 resources = [{ address = "192.168.1.100/24", interface = "eth0" }]
 [[ddns]]
 provider = "rfc2136"
-server = "198.51.100.53"
+server = "ns.example.com"
 names = ["office.example.net"]
 user = "pair"
 password_file = "{dir}/tsig"
-ask = ["http://198.51.100.80:8091/ip"]
+ask = ["http://www.example.com:8091/ip"]
 every = "10s"
 "#;
 
@@ -52,6 +52,12 @@ fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
     let office = Office::new(&format!("{ways}{TABLES}"));
     tell_addresses(&office);
     office.scene.write("pi", "tsig", "b3RoZXI=\n");
+    // As DHCP has it, the machine knows no other name server than its first router.
+    let passes = "ip daddr 192.168.1.1 udp dport 53 dnat to 198.51.100.53";
+    office.sh("router-a", &format!("nft add rule ip nat in {passes}"));
+    office.scene.write("pi", "resolv", "nameserver 192.168.1.1\noptions timeout:1 attempts:1\n");
+    let own = office.scene.lab.node("pi").dir().join("resolv");
+    office.sh("pi", &format!("mount --bind {} /etc/resolv.conf", own.display()));
     office.scene.start("pi");
     let found = |address: &str| {
         office.scene.wait(format!("office.example.net to be {address}"), || {

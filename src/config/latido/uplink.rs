@@ -88,6 +88,14 @@ fn read_one(table: &Table, groups: &mut [RawGroup], report: &mut Diagnostics) ->
     for (key, place) in [("targets", &mut uplink.targets), ("dns", &mut uplink.dns)] {
         if let Some(written) = table.strings(key, report) {
             *place = written.iter().filter_map(|text| ipv4(text, BEYOND, report)).collect();
+            if let Some(own) = place.iter().find(|address| address.is_loopback()) {
+                let message = format!("{own} is this machine, and no way out leads there");
+                report.error(
+                    table.at(key),
+                    message,
+                    "name machines out there, such as \"1.1.1.1\"",
+                );
+            }
         }
     }
     // The router may be asked for names, as long as `targets` show whether its line lives.

@@ -69,6 +69,8 @@ struct Entry {
     /// What the provider has confirmed, and when.
     addresses: Vec<IpAddr>,
     at: f64,
+    /// Since then it may have other addresses: an answer was lost, or somebody thinks so.
+    doubted: Option<f64>,
     /// When it was asked for something lately.
     asked: Vec<f64>,
     /// Not before this it is asked again.
@@ -94,6 +96,8 @@ pub(in super::super) struct Told {
     addresses: Vec<IpAddr>,
     /// So many seconds ago.
     ago: f64,
+    /// They are in doubt since so many seconds.
+    doubted: Option<f64>,
     /// Who was refused, and so many seconds ago.
     refused: Option<(String, f64)>,
     why: Option<String>,
@@ -104,6 +108,7 @@ impl Book {
     pub(super) fn is_due(&self, name: &Name, addresses: &[IpAddr], now: f64) -> bool {
         let Some(entry) = self.names.get(&name.id) else { return true };
         let is_right = entry.addresses == addresses && now - entry.at < REFRESH;
+        let is_right = is_right && entry.doubted.is_none();
         !is_right && !self.is_refused(name) && entry.waits(now) <= 0.0
     }
 
@@ -128,12 +133,13 @@ impl Book {
         refused.is_some_and(|(seal, _)| *seal == name.seal)
     }
 
-    /// Somebody has mended something, maybe at the provider's: all are asked again that have not
-    /// taken what they were told.
+    /// Somebody has mended something, maybe at the provider's: all are told again, since a name
+    /// may have been changed there, too.
     pub(super) fn forgive(&mut self, now: f64) {
         for entry in self.names.values_mut() {
             (entry.next, entry.failures) = (0.0, 0);
             entry.asked.clear();
+            entry.doubted = Some(now);
             // Nobody has this seal. The other desks hear of it, too.
             entry.refused = entry.refused.is_some().then(|| (String::new(), now));
         }
@@ -153,10 +159,13 @@ impl Book {
             Ok(()) => {
                 entry.asked.push(now);
                 (entry.addresses, entry.at) = (addresses.to_vec(), now);
+                entry.doubted = None;
                 (entry.next, entry.failures) = (0.0, 0);
                 (entry.refused, entry.trouble, entry.last) = (None, None, None);
             }
             Err(Trouble::Later { why, pause }) => {
+                // It may have done it all the same.
+                entry.doubted = Some(now);
                 entry.last = Some(why.clone());
                 let usual = PAUSES[entry.failures.min(PAUSES.len() - 1)];
                 entry.failures = entry.failures.saturating_add(1);
@@ -213,6 +222,7 @@ impl Book {
             id: name.id.clone(),
             addresses: entry.addresses.clone(),
             ago: now - entry.at,
+            doubted: entry.doubted.map(|at| now - at),
             refused: refused.map(|(seal, at)| (seal.clone(), now - at)),
             why: entry
                 .trouble
@@ -235,6 +245,11 @@ impl Book {
             entry.asked.retain(|asked| (0.0..HOUR).contains(&(at - asked)));
             entry.asked.push(at);
             (entry.refused, entry.trouble, changed) = (None, None, true);
+            entry.doubted = entry.doubted.filter(|doubted| is_newer(*doubted, at));
+        }
+        let doubted = told.doubted.map(|ago| said - ago).filter(|at| is_newer(*at, entry.at));
+        if entry.doubted.is_none() && doubted.is_some() {
+            (entry.doubted, changed) = (doubted, true);
         }
         if let Some((seal, ago)) = &told.refused {
             let at = said - ago;
@@ -346,6 +361,23 @@ mod tests {
         laptop.fared(&wrong, &line(2), Ok(()), 5050.0);
         pi.hear(&wrong, &told(&laptop, 5050.0), 1050.0);
         assert!(!pi.is_due(&wrong, &line(2), 1060.0) && pi.is_due(&wrong, &line(1), 1060.0));
+    }
+
+    #[test]
+    fn an_address_is_told_again_after_a_lost_answer_and_when_somebody_wants_it() {
+        let (mut pi, mut laptop, name) = (Book::default(), Book::default(), name("x"));
+        let told = |book: &Book, now| [book.told(&name, now).expect("known")];
+        pi.fared(&name, &line(1), Ok(()), 1000.0);
+        pi.fared(&name, &line(2), Err(Trouble::later("no answer")), 2000.0);
+        laptop.hear(&name, &told(&pi, 2001.0), 2001.0);
+        assert!(pi.is_due(&name, &line(1), 2010.0) && laptop.is_due(&name, &line(1), 2010.0));
+        pi.fared(&name, &line(1), Ok(()), 2010.0);
+        assert!(!pi.hear(&name, &told(&laptop, 2011.0), 2011.0), "that doubt is over");
+        laptop.hear(&name, &told(&pi, 2012.0), 2012.0);
+        assert!(!pi.is_due(&name, &line(1), 3000.0) && !laptop.is_due(&name, &line(1), 3000.0));
+        laptop.forgive(3000.0);
+        pi.hear(&name, &told(&laptop, 3001.0), 3001.0);
+        assert!(pi.is_due(&name, &line(1), 3002.0));
     }
 
     #[test]

@@ -73,7 +73,13 @@ async fn connect(server: &str) -> Result<TcpStream, Trouble> {
         (false, true) => format!("[{server}]:53"),
         (false, false) => format!("{server}:53"),
     };
-    TcpStream::connect(&place).await.map_err(|error| {
+    let connected = async {
+        let (host, port) = place.rsplit_once(':').unwrap_or_default();
+        let host = host.trim_matches(['[', ']']);
+        let found = super::super::resolve::addresses(host, port.parse().unwrap_or(53)).await?;
+        TcpStream::connect(&found[..]).await
+    };
+    connected.await.map_err(|error| {
         Trouble::later(format!("{place}: {error}; is the name server reached from this machine?"))
     })
 }

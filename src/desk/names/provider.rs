@@ -77,11 +77,22 @@ pub(super) async fn ask(ddns: &Ddns, mut call: Call) -> Result<Answer, Trouble> 
     // No-IP wants to see which program it is, and its version, and shuts out who does not say it.
     let agent = concat!("Latido latido/Linux-", env!("CARGO_PKG_VERSION"));
     call.head.push(("User-Agent".to_owned(), agent.to_owned()));
-    let answer = fetch(&call, &ddns.ca).await?;
+    let mut answer = fetch(&call, &ddns.ca).await?;
+    answer.text = without(&ddns.login.password, &answer.text);
     match busy(host(&ddns.server), &answer) {
         Some(trouble) => Err(trouble),
         None => Ok(answer),
     }
+}
+
+/// Some servers quote the request, and what they say is shown to people. A short secret may be a
+/// word of a proper answer, and stays.
+fn without(secret: &str, text: &str) -> String {
+    if secret.len() < 8 {
+        return text.to_owned();
+    }
+    let sent: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();
+    text.replace(secret, "…").replace(&sent, "…")
 }
 
 /// Why a web server has not even looked at what it was asked; `None`: it has.
@@ -110,6 +121,13 @@ pub(super) fn line(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_secret_that_is_quoted_is_not_shown() {
+        let said = without("my&secret", "Cannot GET /?token=my%26secret (my&secret)");
+        assert_eq!(said, "Cannot GET /?token=… (…)");
+        assert_eq!(without("good", "good 203.0.113.1"), "good 203.0.113.1");
+    }
 
     #[test]
     fn who_sends_us_on_or_is_busy_is_asked_again_by_itself() {

@@ -10,6 +10,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 const RTM_DELROUTE: u16 = 25;
 const RTA_PRIORITY: u16 = 6;
+const RTA_METRICS: u16 = 8;
 const RTA_CACHEINFO: u16 = 12;
 const RTA_TABLE: u16 = 15;
 const RTA_EXPIRES: u16 = 23;
@@ -89,6 +90,11 @@ impl TableRoute {
     /// The address that packets on it come from, unless their sender says so.
     pub fn source(&self) -> Option<IpAddr> {
         self.ip(RTA_PREFSRC)
+    }
+
+    /// Its MTU and the like, as the kernel tells them.
+    pub fn tuning(&self) -> Option<&[u8]> {
+        self.get(RTA_METRICS)
     }
 
     /// Of several routes to one network the one with the lowest metric counts.
