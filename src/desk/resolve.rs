@@ -6,9 +6,13 @@ use crate::platform::thread::lock;
 use crate::probe::{self, Limit};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::pin::pin;
 use std::sync::Mutex;
 use std::time::Duration;
 
+/// The machine's own name server has so long to itself. A dead one would take ten seconds.
+const FIRST: Duration = Duration::from_secs(1);
+/// So long the spare one may take.
 const PATIENCE: Duration = Duration::from_secs(4);
 
 /// Like /etc/resolv.conf, it is the same for everybody in this process.
@@ -24,15 +28,18 @@ pub(super) fn set_spare(server: Option<Ipv4Addr>) {
 /// # Errors
 /// What the machine's own name server has said.
 pub(super) async fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
-    let error = match tokio::net::lookup_host((host, port)).await {
-        Ok(found) => return Ok(found.collect()),
-        Err(error) => error,
+    let mut own = pin!(async { Ok(tokio::net::lookup_host((host, port)).await?.collect()) });
+    let Some(server) = *lock(&SPARE) else { return own.await };
+    let failed = match tokio::time::timeout(FIRST, &mut own).await {
+        Ok(Ok(found)) => return Ok(found),
+        Ok(Err(error)) => Some(error),
+        Err(_) => None,
     };
-    let Some(server) = *lock(&SPARE) else { return Err(error) };
     let name = host.to_owned();
     let ask = move || probe::look_up(server, &name, Limit::within(PATIENCE));
-    match tokio::task::spawn_blocking(ask).await {
-        Ok(Ok(found)) => Ok(found.into_iter().map(|it| SocketAddr::new(it, port)).collect()),
-        _ => Err(error),
+    match (tokio::task::spawn_blocking(ask).await, failed) {
+        (Ok(Ok(found)), _) => Ok(found.into_iter().map(|it| SocketAddr::new(it, port)).collect()),
+        (_, Some(error)) => Err(error),
+        (_, None) => own.await,
     }
 }

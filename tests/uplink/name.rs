@@ -55,7 +55,7 @@ fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
     // As DHCP has it, the machine knows no other name server than its first router.
     let passes = "ip daddr 192.168.1.1 udp dport 53 dnat to 198.51.100.53";
     office.sh("router-a", &format!("nft add rule ip nat in {passes}"));
-    office.scene.write("pi", "resolv", "nameserver 192.168.1.1\noptions timeout:1 attempts:1\n");
+    office.scene.write("pi", "resolv", "nameserver 192.168.1.1\n");
     let own = office.scene.lab.node("pi").dir().join("resolv");
     office.sh("pi", &format!("mount --bind {} /etc/resolv.conf", own.display()));
     office.scene.start("pi");
