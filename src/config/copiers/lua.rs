@@ -53,13 +53,8 @@ pub(super) fn calls(
     report: &mut Diagnostics,
 ) -> Vec<Call> {
     let tokens = tokens(text, file, report);
-    let mut reader = Reader {
-        tokens: &tokens,
-        next: 0,
-        names: BTreeMap::new(),
-        lists: BTreeMap::new(),
-        end: At::file(file),
-    };
+    let mut reader =
+        Reader { tokens: &tokens, next: 0, names: BTreeMap::new(), end: At::file(file) };
     let (mut calls, mut program) = (Vec::new(), None);
     while let Some(token) = reader.peek().cloned() {
         let at = reader.at();
@@ -82,8 +77,10 @@ pub(super) fn calls(
             }
         } else if reader.take('=') {
             match reader.value(0) {
-                Value::Text(text) => _ = reader.names.insert(name.clone(), text),
-                Value::Table(fields) => _ = reader.lists.insert(name.clone(), only_texts(fields)),
+                Value::Table(fields) if !is_list(&fields) => {}
+                value @ (Value::Text(_) | Value::Table(_)) => {
+                    reader.names.insert(name.clone(), value);
+                }
                 _ => {}
             }
             continue;
@@ -101,17 +98,15 @@ pub(super) fn calls(
 struct Reader<'a> {
     tokens: &'a [(Token, At)],
     next: usize,
-    /// Texts that have a name.
-    names: BTreeMap<String, String>,
-    /// Lists of texts that have one; `None`: something else stands in it.
-    lists: BTreeMap<String, Option<Vec<Field>>>,
+    /// Texts, and lists of them, that have a name.
+    names: BTreeMap<String, Value>,
     end: At,
 }
 
-/// Lists that hold lists by their names could grow without end.
-fn only_texts(fields: Vec<Field>) -> Option<Vec<Field>> {
+/// Whether it holds texts alone: lists that hold lists by their names could grow without end.
+fn is_list(fields: &[Field]) -> bool {
     let is_text = |field: &Field| field.key.is_none() && matches!(field.value, Value::Text(_));
-    (fields.len() <= LIST_MAX && fields.iter().all(is_text)).then_some(fields)
+    fields.len() <= LIST_MAX && fields.iter().all(is_text)
 }
 
 impl Reader<'_> {
@@ -190,7 +185,7 @@ impl Reader<'_> {
             match self.peek().cloned() {
                 Some(Token::Text(part)) => text.push_str(&part),
                 Some(Token::Name(name)) => match (name.as_str(), self.names.get(&name)) {
-                    (_, Some(part)) => text.push_str(part),
+                    (_, Some(Value::Text(part))) => text.push_str(part),
                     ("true" | "false", _) if text.is_empty() => {
                         self.next += 1;
                         let value = Value::Bool(name == "true");
@@ -223,7 +218,7 @@ impl Reader<'_> {
         if !self.is_over() {
             return self.computed();
         }
-        self.lists.get(&name).cloned().flatten().map_or(Value::Name(name), Value::Table)
+        self.names.get(&name).cloned().unwrap_or(Value::Name(name))
     }
 
     /// Whether a value ends here. Outside of tables the next statement begins with a name.

@@ -382,7 +382,7 @@ impl Applier<'_> {
     fn make_way(&self, batch: &mut Batch<'_>, dir: &Path, wary: bool) -> Result<(), Fault> {
         let mounted =
             mount_of(dir).filter(|disk| fs::canonicalize(dir).is_ok_and(|it| it == *disk));
-        if let Some(disk) = mounted.or(disks_below(dir).pop_first()) {
+        if let Some(disk) = mounted.or(disks_below(dir).first().cloned()) {
             let (dir, owner, disk) = (dir.display(), self.rsync.owner, disk.display());
             return Err(Fault::Some(format!(
                 "{dir} is no directory on {owner}, and here a disk is mounted in it: `umount \

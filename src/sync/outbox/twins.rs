@@ -3,7 +3,8 @@
 //! Only a walk through all directories finds the others. One walk serves all files that have
 //! changed since the last, and walks take a small share of the time.
 use super::Outbox;
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -13,21 +14,21 @@ const REST: (Duration, u32) = (Duration::from_millis(500), 50);
 
 /// Files that have changed, and whose other names nobody has looked for yet.
 pub(super) struct Twins {
-    /// By device and inode: how many names each has.
-    wanted: BTreeMap<(u64, u64), u64>,
+    /// Their inodes. A file of another disk that has the same one is sent along, and does no harm.
+    wanted: BTreeSet<u64>,
     next_walk: Instant,
 }
 
 impl Twins {
     pub(super) fn new() -> Twins {
-        Twins { wanted: BTreeMap::new(), next_walk: Instant::now() }
+        Twins { wanted: BTreeSet::new(), next_walk: Instant::now() }
     }
 
     /// Something has changed under this name.
     pub(super) fn add(&mut self, path: &Path) {
         let Ok(found) = std::fs::symlink_metadata(path) else { return };
-        if found.is_file() && found.nlink() > 1 {
-            self.wanted.insert((found.dev(), found.ino()), found.nlink());
+        if has_twins(&found) {
+            self.wanted.insert(found.ino());
         }
     }
 
@@ -40,23 +41,25 @@ impl Twins {
 impl Outbox {
     /// Notes all names of these files at once: rsync links only what it gets in one run.
     pub(super) fn note_twins(&self, twins: &mut Twins) {
+        let wanted = std::mem::take(&mut twins.wanted);
+        if wanted.is_empty() {
+            return;
+        }
         let began = Instant::now();
-        let mut wanted = std::mem::take(&mut twins.wanted);
         let mut names = Vec::new();
         for root in &self.sync.paths {
-            if wanted.is_empty() {
-                break;
-            }
             self.walk(root, &mut |path, found| {
-                let file = (found.dev(), found.ino());
-                if let Some(missing) = wanted.remove(&file) {
+                if has_twins(found) && wanted.contains(&found.ino()) {
                     names.extend(self.find(path, false, None));
-                    wanted.extend((missing > 1).then_some((file, missing - 1)));
                 }
-                !wanted.is_empty()
+                true
             });
         }
         twins.next_walk = Instant::now() + REST.0 + began.elapsed() * REST.1;
         self.lock().note(&names);
     }
+}
+
+fn has_twins(file: &Metadata) -> bool {
+    file.is_file() && file.nlink() > 1
 }
