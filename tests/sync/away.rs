@@ -59,22 +59,6 @@ fn catches_up(files: &Files) {
     files.settled("pi");
 }
 
-/// Waits until the owner knows that so many files are missing. It counts again after fifty times
-/// what the last count took: with an hour's files on a busy machine that is a minute.
-fn counts(files: &Files, written: u64) {
-    let end = Instant::now() + Duration::from_secs(300);
-    loop {
-        let missing = files.scene.wait_status("pi", "how many files are missing", |status| {
-            sync_of(status)?["peers"][0]["files"].as_u64()
-        });
-        if missing >= written {
-            return;
-        }
-        assert!(Instant::now() < end, "{written} files were written, {missing} are told");
-        std::thread::sleep(Duration::from_millis(200));
-    }
-}
-
 /// What the laptop lacks is told for as long as it gets nothing, and it has all of it afterwards.
 fn misses_nothing(files: &Files, away: impl Fn(bool), span: Duration) {
     away(true);
@@ -87,7 +71,9 @@ fn misses_nothing(files: &Files, away: impl Fn(bool), span: Duration) {
     });
     assert!(told <= begin.elapsed().as_secs() + 1, "{told} s");
     let written = all(&files.disk("pi", "incoming")).len() as u64;
-    counts(files, written);
+    files.scene.wait_status("pi", format!("{written} files are missing there"), |status| {
+        sync_of(status)?["peers"][0]["files"].as_u64().filter(|missing| *missing >= written)
+    });
     let series = "latido_files_lag_seconds{group=\"ftp\",node=\"laptop\"} ";
     files.scene.wait("the same of Prometheus' figures", || {
         let figures = files.run("pi", &["curl", "-s", "http://127.0.0.1:7694/metrics"]);
