@@ -11,6 +11,8 @@ use std::time::{Duration, Instant};
 
 /// Between two walks lies this time, and so many times what the last one has taken.
 const REST: (Duration, u32) = (Duration::from_millis(500), 50);
+/// So many files, or names of them, are not remembered: everything is compared instead.
+const NAMES_MAX: usize = 100_000;
 
 /// Files that have changed, and whose other names nobody has looked for yet.
 pub(super) struct Twins {
@@ -27,7 +29,7 @@ impl Twins {
     /// Something has changed under this name.
     pub(super) fn add(&mut self, path: &Path) {
         let Ok(found) = std::fs::symlink_metadata(path) else { return };
-        if has_twins(&found) {
+        if has_twins(&found) && self.wanted.len() < NAMES_MAX {
             self.wanted.insert(found.ino());
         }
     }
@@ -52,11 +54,14 @@ impl Outbox {
                 if has_twins(found) && wanted.contains(&found.ino()) {
                     names.extend(self.find(path, false, None));
                 }
-                true
+                names.len() < NAMES_MAX
             });
         }
         twins.next_walk = Instant::now() + REST.0 + began.elapsed() * REST.1;
-        self.lock().note(&names);
+        match wanted.len().max(names.len()) < NAMES_MAX {
+            true => self.lock().note(&names),
+            false => self.lock().lose(),
+        }
     }
 }
 
