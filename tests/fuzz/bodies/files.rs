@@ -20,27 +20,27 @@ const SECRET_MIN: usize = 16;
 
 /// Any bytes as `latido.toml`.
 pub(crate) fn latido_toml(data: &[u8]) {
-    latido(data, KEYS, b"");
+    latido(data, KEYS);
 }
 
 /// Any bytes as the key file.
 pub(crate) fn key_file(data: &[u8]) {
-    latido(TOML, data, data);
+    keeps_secret(data, |keys| latido(TOML, keys));
 }
 
 /// Any bytes as `ha.cf`.
 pub(crate) fn ha_cf(data: &[u8]) {
-    heartbeat(data, HARESOURCES, AUTHKEYS, b"");
+    heartbeat(data, HARESOURCES, AUTHKEYS);
 }
 
 /// Any bytes as `haresources`.
 pub(crate) fn haresources(data: &[u8]) {
-    heartbeat(HA_CF, data, AUTHKEYS, b"");
+    heartbeat(HA_CF, data, AUTHKEYS);
 }
 
 /// Any bytes as `authkeys`.
 pub(crate) fn authkeys(data: &[u8]) {
-    heartbeat(HA_CF, HARESOURCES, data, data);
+    keeps_secret(data, |authkeys| heartbeat(HA_CF, HARESOURCES, authkeys));
 }
 
 /// Any bytes as an incrontab.
@@ -73,41 +73,57 @@ fn copier(copier: Copier, data: &[u8]) {
     });
 }
 
-fn latido(toml: &[u8], keys: &[u8], secrets: &[u8]) {
+/// No word of a secret file stands in what is said of it. `read` returns that.
+fn keeps_secret(file: &[u8], read: impl Fn(&[u8]) -> String) {
+    let said = read(file);
+    let words = file.split(u8::is_ascii_whitespace).filter(|word| word.len() >= SECRET_MIN);
+    // Secrets are shown as stars, underlined with carets: one that consists of these looks the same,
+    // and JSON puts a quote before them.
+    let is_mark = |byte: &u8| matches!(byte, b'*' | b'^' | b'"');
+    let words = words.filter(|word| !word.iter().all(is_mark));
+    let words = words.filter_map(|word| std::str::from_utf8(word).ok());
+    for secret in words.filter(|word| said.contains(word)) {
+        // A long line is cut with dots, so `.****` is said of many a file. A word is told only if it
+        // is not said of a file that has another one in its place.
+        let letter = (b'g'..=b'z').find(|letter| !secret.as_bytes().contains(letter));
+        let mut other = file.to_vec();
+        while let Some(letter) = letter
+            && let Some(at) = other.windows(secret.len()).position(|it| it == secret.as_bytes())
+        {
+            other[at..at + secret.len()].fill(letter);
+        }
+        assert!(letter.is_some() && read(&other).contains(secret), "tells a secret: {said}");
+    }
+}
+
+fn latido(toml: &[u8], keys: &[u8]) -> String {
     with_scratch(|dir| {
         dir.write("keys", keys);
         let source = Source::Latido(dir.write("latido.toml", toml));
-        look(dir, &load(&source), secrets);
-    });
+        look(dir, &load(&source))
+    })
 }
 
-fn heartbeat(ha_cf: &[u8], haresources: &[u8], authkeys: &[u8], secrets: &[u8]) {
+fn heartbeat(ha_cf: &[u8], haresources: &[u8], authkeys: &[u8]) -> String {
     with_scratch(|dir| {
         dir.write("ha.cf", ha_cf);
         dir.write("haresources", haresources);
         dir.write("authkeys", authkeys);
         let source = Source::Heartbeat(dir.path.clone());
-        look(dir, &load(&source), secrets);
-    });
+        look(dir, &load(&source))
+    })
 }
 
-fn look(dir: &mut Scratch, loaded: &Loaded, secrets: &[u8]) {
+/// Returns all that is said of the files, in every form.
+fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
     let errors = loaded.diagnostics.iter().any(|one| one.is_error());
     assert_eq!(loaded.config.is_none(), errors, "{:?}", loaded.diagnostics);
-    let secrets = secrets.split(u8::is_ascii_whitespace).filter(|word| word.len() >= SECRET_MIN);
-    // Secrets are shown as stars, underlined with carets: one that consists of these looks the same,
-    // and JSON puts a quote before them.
-    let is_mark = |byte: &u8| matches!(byte, b'*' | b'^' | b'"');
-    let secrets = secrets.filter(|word| !word.iter().all(is_mark));
-    let secrets: Vec<&str> = secrets.filter_map(|word| std::str::from_utf8(word).ok()).collect();
+    let mut said = String::new();
     for one in &loaded.diagnostics {
-        let said = format!("{one}\n{}\n{}", one.render(false), one.json());
+        said += &format!("{one}\n{}\n{}\n", one.render(false), one.json());
         assert!(!one.render(true).is_empty() && !one.message.is_empty());
-        for secret in &secrets {
-            assert!(!said.contains(secret), "tells a secret: {said}");
-        }
     }
-    let Some(config) = &loaded.config else { return };
+    let Some(config) = &loaded.config else { return said };
     assert_eq!(differences(config, config), [""; 0]);
     for me in 0..config.nodes.len() {
         // The core has its own opinion of what is right: it must not be the first to say no.
@@ -122,6 +138,7 @@ fn look(dir: &mut Scratch, loaded: &Loaded, secrets: &[u8]) {
     };
     back.source = config.source.clone();
     assert_eq!(&back, config, "{written}");
+    said
 }
 
 /// A thread's directory, kept from run to run, for most of a run would go into making it.
@@ -160,7 +177,13 @@ impl Drop for Scratch {
     }
 }
 
-fn with_scratch(run: impl FnOnce(&mut Scratch)) {
+fn with_scratch<T>(run: impl FnOnce(&mut Scratch) -> T) -> T {
     thread_local!(static SCRATCH: RefCell<Option<Scratch>> = const { RefCell::new(None) });
-    SCRATCH.with_borrow_mut(|scratch| run(scratch.get_or_insert_with(Scratch::new)));
+    SCRATCH.with_borrow_mut(|scratch| run(scratch.get_or_insert_with(Scratch::new)))
+}
+
+#[test]
+#[should_panic(expected = "tells a secret")]
+fn a_reader_that_repeats_its_file_is_caught() {
+    keeps_secret(b"1 .****************", |file| String::from_utf8_lossy(file).into_owned());
 }
