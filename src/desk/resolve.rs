@@ -5,7 +5,7 @@
 use crate::platform::thread::lock;
 use crate::probe::{self, Limit};
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::pin::pin;
 use std::sync::Mutex;
 use std::time::Duration;
@@ -28,7 +28,21 @@ pub(super) fn set_spare(server: Option<Ipv4Addr>) {
 /// # Errors
 /// What the machine's own name server has said.
 pub(super) async fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
-    let mut own = pin!(async { Ok(tokio::net::lookup_host((host, port)).await?.collect()) });
+    Ok(find(host, port).await?.0)
+}
+
+/// For libraries that look a name up themselves: what to give them in its place, if only the spare
+/// name server knows it now. The ways out are IPv4.
+pub(super) async fn stand_in(host: &str) -> Option<IpAddr> {
+    (*lock(&SPARE))?;
+    let (found, by_spare) = find(host, 0).await.ok()?;
+    found.iter().map(SocketAddr::ip).find(|address| by_spare && address.is_ipv4())
+}
+
+/// The addresses, and whether it is the spare name server that has told them.
+async fn find(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, bool)> {
+    let own = async { Ok((tokio::net::lookup_host((host, port)).await?.collect(), false)) };
+    let mut own = pin!(own);
     let Some(server) = *lock(&SPARE) else { return own.await };
     let failed = match tokio::time::timeout(FIRST, &mut own).await {
         Ok(Ok(found)) => return Ok(found),
@@ -38,7 +52,9 @@ pub(super) async fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAdd
     let name = host.to_owned();
     let ask = move || probe::look_up(server, &name, Limit::within(PATIENCE));
     match (tokio::task::spawn_blocking(ask).await, failed) {
-        (Ok(Ok(found)), _) => Ok(found.into_iter().map(|it| SocketAddr::new(it, port)).collect()),
+        (Ok(Ok(found)), _) => {
+            Ok((found.into_iter().map(|it| SocketAddr::new(it, port)).collect(), true))
+        }
         (_, Some(error)) => Err(error),
         (_, None) => own.await,
     }

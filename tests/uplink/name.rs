@@ -1,6 +1,6 @@
 //! A name in the Internet follows the way out: whoever looks for it outside finds the office again.
 use crate::scene::{ASKED, Office};
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 
 /// The page that tells who asks under which address it is seen: each router's line has a public one.
@@ -40,8 +40,8 @@ fn tell_addresses(office: &Office) {
     });
 }
 
-#[test]
-fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
+/// Two ways out and these tables; no daemon runs yet.
+fn office(tables: &str) -> Office {
     let way = |name: &str, interface: &str, router: &str| {
         format!(
             "[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\ngateway = \
@@ -49,15 +49,21 @@ fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
         )
     };
     let ways = way("fibre", "eth0", "192.168.1.1") + &way("lte", "eth1", "192.168.8.1");
-    let office = Office::new(&format!("{ways}{TABLES}"));
-    tell_addresses(&office);
-    office.scene.write("pi", "tsig", "b3RoZXI=\n");
+    let office = Office::new(&format!("{ways}{tables}"));
     // As DHCP has it, the machine knows no other name server than its first router.
     let passes = "ip daddr 192.168.1.1 udp dport 53 dnat to 198.51.100.53";
     office.sh("router-a", &format!("nft add rule ip nat in {passes}"));
     office.scene.write("pi", "resolv", "nameserver 192.168.1.1\n");
     let own = office.scene.lab.node("pi").dir().join("resolv");
     office.sh("pi", &format!("mount --bind {} /etc/resolv.conf", own.display()));
+    office
+}
+
+#[test]
+fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
+    let office = office(TABLES);
+    tell_addresses(&office);
+    office.scene.write("pi", "tsig", "b3RoZXI=\n");
     office.scene.start("pi");
     let found = |address: &str| {
         office.scene.wait(format!("office.example.net to be {address}"), || {
@@ -73,4 +79,44 @@ fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
     office.mend("router-a");
     office.leaves_by("pi", "fibre");
     found("203.0.113.1");
+}
+
+/// Takes every mail until the test ends.
+fn take_mail(office: &Office) {
+    let world = office.scene.lab.node("world");
+    let listen = || TcpListener::bind("198.51.100.80:25");
+    let listener = world.inside(listen).expect("it is on").expect("a port");
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let say = |text: &str| _ = (&stream).write_all(format!("{text}\r\n").as_bytes());
+            say("220 www.example.com");
+            let mut in_letter = false;
+            for line in BufReader::new(&stream).lines().map_while(Result::ok) {
+                in_letter &= line != ".";
+                match line.as_str() {
+                    _ if in_letter => {}
+                    "DATA" => say("354 go on"),
+                    "QUIT" => say("221 bye"),
+                    _ => say("250 taken"),
+                }
+                in_letter |= line == "DATA";
+            }
+        }
+    });
+}
+
+#[test]
+fn mail_goes_out_when_the_name_server_has_died_with_its_router() {
+    let mail = "[[notify]]\nmail = \"admin@example.com\"\nserver = \"www.example.com\"\n\
+                security = \"none\"\n";
+    let office = office(mail);
+    take_mail(&office);
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    office.leaves_by("pi", "lte");
+    office.scene.wait("a mail to be taken", || {
+        let (code, said) = office.scene.latido("pi", &["notify", "test"]);
+        (code == 0 && said.contains("all 1 work")).then_some(())
+    });
 }

@@ -1,6 +1,6 @@
 //! Mail: by a mail server, or by this machine's own `sendmail`.
 use super::super::http::Failure;
-use super::super::trust;
+use super::super::{resolve, trust};
 use super::message::{Importance, Message};
 use crate::config::{Mail, Security};
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
@@ -22,7 +22,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 pub(super) async fn send(mail: &Mail, message: &Message) -> Result<(), Failure> {
     let letter = letter(mail, message)?;
     let Some(server) = &mail.server else { return by_sendmail(&letter).await };
-    let transport = transport(mail, server)?;
+    let transport = transport(mail, server).await?;
     transport.send(letter).await.map(drop).map_err(|error| explain(&error, mail))
 }
 
@@ -61,7 +61,10 @@ fn host() -> String {
     if name.is_empty() { "localhost".to_owned() } else { name }
 }
 
-fn transport(mail: &Mail, server: &str) -> Result<AsyncSmtpTransport<Tokio1Executor>, Failure> {
+async fn transport(
+    mail: &Mail,
+    server: &str,
+) -> Result<AsyncSmtpTransport<Tokio1Executor>, Failure> {
     let usual = match mail.security {
         Security::StartTls => 587,
         Security::Tls => 465,
@@ -83,7 +86,9 @@ fn transport(mail: &Mail, server: &str) -> Result<AsyncSmtpTransport<Tokio1Execu
         Security::Tls => Tls::Wrapper(encrypted()?),
         Security::None => Tls::None,
     };
-    let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(host)
+    // The certificate is checked against the name all the same.
+    let place = resolve::stand_in(host).await.map_or_else(|| host.to_owned(), |it| it.to_string());
+    let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(place)
         .port(port)
         .tls(tls)
         .timeout(Some(PATIENCE));
