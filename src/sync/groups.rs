@@ -76,9 +76,13 @@ impl Part {
             *known = term.max(*known);
             return;
         }
-        let received = matches!(&state.work, Work::Receives(.., from) if from.state().complete);
+        let (untouched, watch) = match &state.work {
+            Work::Receives(.., receiver) => receiver.hand_over(),
+            _ => (false, None),
+        };
         self.rest(state);
-        match Outbox::open(self.sync.clone(), self.others.clone(), self.place.clone(), !received) {
+        let (sync, others, place) = (self.sync.clone(), self.others.clone(), self.place.clone());
+        match Outbox::open(sync, others, place, !untouched, watch) {
             Ok(outbox) => state.work = Work::Sends(outbox, term),
             Err(error) => state.troubles.push(format!(
                 "the files of {} are not watched: {error}: see `latido sync status`",

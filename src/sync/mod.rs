@@ -13,6 +13,7 @@ mod identity;
 mod kept;
 mod known;
 mod lines;
+mod meddling;
 mod outbox;
 mod pattern;
 mod port;

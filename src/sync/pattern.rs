@@ -1,6 +1,7 @@
 //! What is left out: patterns with the meaning that rsync(1) gives them ("PATTERN MATCHING RULES").
+use super::rsync::OWN;
 use std::os::unix::ffi::OsStrExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The patterns of one `exclude`, in their order. The first one that fits decides.
 #[derive(Clone, Debug, Default)]
@@ -18,9 +19,15 @@ impl Patterns {
         Patterns(patterns)
     }
 
+    /// Whether a full path belongs to what is copied of these directories.
+    pub(super) fn carry(&self, roots: &[PathBuf], path: &Path, is_directory: bool) -> bool {
+        let below = roots.iter().find_map(|root| path.strip_prefix(root).ok());
+        below.is_some_and(|below| !below.starts_with(OWN) && !self.leave_out(below, is_directory))
+    }
+
     /// Whether an entry is left out, or a directory that it is in. `path`: below the directory that
     /// is carried.
-    pub(super) fn leave_out(&self, path: &Path, is_directory: bool) -> bool {
+    fn leave_out(&self, path: &Path, is_directory: bool) -> bool {
         let bytes = path.as_os_str().as_bytes();
         let ends = (0..bytes.len()).filter(|at| bytes[*at] == b'/').map(|at| (at, true));
         !self.0.is_empty()

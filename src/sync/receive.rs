@@ -1,16 +1,19 @@
 //! Receives the files of one `[[sync]]` from the node that owns their group.
 //!
-//! One thread talks with the owner, another one does what follows from that. Whatever goes wrong
-//! is made up for by a comparison of everything.
+//! One thread talks with the owner, another one does what follows from that, a third one watches
+//! whether somebody else changes the files. Whatever goes wrong is made up for by a comparison of
+//! everything.
 use super::apply::Applier;
 use super::kept::Shelf;
 use super::known::{Known, place_of};
 use super::lines::{Ended, Halt, Line, read_lines};
+use super::meddling::Meddling;
 use super::rsync::{Fault, Rsync, clear_place};
 use super::standing::{Standing, Task};
 use super::words::{Amount, Hello, News, Report, Welcome};
 use crate::config::FileSync;
 use crate::control::SyncPeerReport;
+use crate::platform::changes::Changes;
 use crate::platform::process::Wake;
 use crate::platform::thread::{self, lock};
 use rustix::fd::{AsFd, OwnedFd};
@@ -69,6 +72,7 @@ struct Shared {
     /// There is something to do, perhaps.
     work: Wake,
     standing: Mutex<Standing>,
+    meddling: Meddling,
     /// To the owner, while it is connected.
     owner: Mutex<Option<Arc<OwnedFd>>>,
     /// The kernel writes to the disk; nobody else changes anything.
@@ -89,6 +93,7 @@ impl Receiver {
     ) -> io::Result<Receiver> {
         let shared = Arc::new(Shared {
             standing: Mutex::new(Standing::new(&from.node)),
+            meddling: Meddling::new(&sync)?,
             halt: Halt::new()?,
             work: Wake::new()?,
             owner: Mutex::new(None),
@@ -103,12 +108,14 @@ impl Receiver {
             told,
         });
         let receiver = Receiver { shared, writer: Mutex::default() };
-        for (name, work) in [("sync-talk", Shared::talk as fn(&Shared)), ("sync-in", Shared::work)]
+        let watch: fn(&Shared) = |shared| shared.meddling.watch(&shared.halt);
+        for (name, work) in
+            [("sync-guard", watch), ("sync-talk", Shared::talk), ("sync-in", Shared::work)]
         {
             let shared = Arc::clone(&receiver.shared);
             let thread = thread::start(name, STACK, move || work(&shared));
             let thread = thread.inspect_err(|_| receiver.stop())?;
-            // The other one, which may wait for the owner, changes no file.
+            // The others, which may wait for long, change no file.
             *lock(&receiver.writer) = Some(thread);
         }
         Ok(receiver)
@@ -132,6 +139,14 @@ impl Receiver {
         {
             std::thread::sleep(Duration::from_millis(1));
         }
+    }
+
+    /// Stops, because this node owns the group now. Returns whether its files are known to be those
+    /// that it has received, and the watch over them.
+    pub(super) fn hand_over(&self) -> (bool, Option<Changes>) {
+        self.stop();
+        let (untouched, watch) = self.shared.meddling.end();
+        (untouched && self.state().complete, watch)
     }
 
     /// What is missing here.
@@ -328,6 +343,7 @@ impl Shared {
             told: &*self.told,
             unseen: &|| lock(&self.standing).unseen,
             wary: Cell::new(false),
+            meddling: &self.meddling,
         };
         while !self.halt.is_said() {
             self.work.clear();
@@ -346,10 +362,12 @@ impl Shared {
     /// Does what the news say, and tells the owner.
     fn take(&self, applier: &Applier<'_>, news: &News) -> Result<(), Fault> {
         let done = applier.take(&news.entries, news.size <= EXACT_MAX);
+        self.meddling.done();
         self.conclude(applier, done, |standing| standing.took(news.number))
     }
 
     fn compare(&self, applier: &Applier<'_>, exact: bool) {
+        let meddled = self.meddling.comparing(&self.halt);
         lock(&self.standing).comparing(Instant::now());
         let done = applier.compare(exact, &mut |left: Amount| {
             let progress = lock(&self.standing).progressed(left);
@@ -364,6 +382,9 @@ impl Shared {
             }
             if self.halt.is_said() { Err(Fault::Halted) } else { Ok(()) }
         });
+        if done.is_ok() {
+            self.meddling.mended(meddled);
+        }
         lock(&self.standing).has_compared(Instant::now());
         let full = self.sync.full;
         let _ = self.conclude(applier, done, |standing| standing.compared(Instant::now(), full));

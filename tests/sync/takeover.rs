@@ -98,6 +98,47 @@ fn what_a_power_cut_has_taken_from_the_owner_is_kept_on_the_other_node() {
     assert_eq!(files.kept("laptop"), [order]);
 }
 
+/// A pair whose owner knows that the other node has these two files.
+fn with_order_and_mailbox() -> Files {
+    let files = Files::pair("manual");
+    // The third is sent only after the arrival of the second was noted.
+    for name in ["order", "mailbox", "third"] {
+        files.upload(name, "two loaves\n");
+        files.has("laptop", &format!("incoming/{name}"), Some("two loaves\n"));
+    }
+    files.settled("pi");
+    files
+}
+
+#[test]
+fn what_was_removed_by_hand_on_the_node_that_takes_over_is_kept_on_the_other() {
+    let files = with_order_and_mailbox();
+    files.run("laptop", &["rm", "/srv/ftp/incoming/order", "/srv/ftp/incoming/mailbox"]);
+    files.scene.lab.node("pi").power_cut().expect("power cut");
+    files.scene.settled("ftp", "laptop");
+    // The service makes one of them anew.
+    files.upload("mailbox", "one more\n");
+    files.boot("pi");
+    files.settled("laptop");
+    let mut kept = files.kept("pi");
+    kept.sort();
+    let old = |name| (format!("/srv/ftp/incoming/{name}"), "two loaves\n".to_owned());
+    assert_eq!(kept, ["mailbox", "order"].map(old));
+}
+
+#[test]
+fn what_the_new_owner_removes_and_changes_itself_leaves_no_copy() {
+    let files = with_order_and_mailbox();
+    files.scene.lab.node("pi").power_cut().expect("power cut");
+    files.scene.settled("ftp", "laptop");
+    files.upload("mailbox", "one more\n");
+    files.run("laptop", &["rm", "/srv/ftp/incoming/order"]);
+    files.boot("pi");
+    files.settled("laptop");
+    files.has("pi", "incoming/order", None);
+    assert_eq!(files.kept("pi"), []);
+}
+
 #[test]
 fn a_group_returns_only_to_files_that_are_up_to_date() {
     let files = Files::pair("auto");

@@ -1,5 +1,5 @@
 //! The way between the nodes: their keys, and what one of them may do on another.
-use super::world::Scene;
+use super::world::{PROGRAM, Scene};
 use super::{SYNC, done, files, pair, run, start};
 use latido::lab::{CROSSOVER, LAN};
 use std::fs;
@@ -145,6 +145,18 @@ fn each_node_is_set_up_when_it_suits_and_what_is_in_the_way_is_said() {
     assert!(code == 1 && said.contains("as this node has a new key"), "{said}");
     set_up(&scene);
     assert!(fetch().0, "{}", fetch().1);
+}
+
+#[test]
+fn check_names_a_file_among_the_paths() {
+    let scene = pair(&SYNC.replace("/srv/www", "/srv/www/index.html"));
+    let [option, path] = scene.config_args("pi");
+    let said = || run(&scene, "pi", &[PROGRAM, "check", "--node", "pi", &option, &path]).1;
+    assert!(!said().contains("is no directory"), "{}", said());
+    done(&scene, "pi", &["touch", "/srv/www/index.html"]);
+    let said = said();
+    assert!(said.contains("/srv/www/index.html is no directory"), "{said}");
+    assert!(said.contains("name the directory in which it lies"), "{said}");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use super::complaints::fault_of;
 use super::duplicate::flush_disk;
 use super::kept::{Batch, Refusal, Shelf, walk};
 use super::known::{Known, version};
+use super::meddling::Meddling;
 use super::rsync::{Change, Fault, Item, OWN, Rsync, Scope, item, make_place};
 use super::survey::{Found, Survey};
 use super::words::{Amount, ENTRIES_MAX, Entry};
@@ -34,6 +35,8 @@ pub(super) struct Applier<'a> {
     pub(super) unseen: &'a dyn Fn() -> bool,
     /// The comparison that is under way has other reasons to think that the owner has lost files.
     pub(super) wary: Cell<bool>,
+    /// Is told beforehand of everything that is changed here.
+    pub(super) meddling: &'a Meddling,
 }
 
 /// What news say of one of the directories.
@@ -106,6 +109,7 @@ impl Applier<'_> {
         // The directory itself comes along with each.
         wanted.names.remove(Path::new(""));
         let names: Vec<PathBuf> = wanted.names.into_iter().collect();
+        names.iter().for_each(|name| self.meddling.expect(&root.join(name)));
         let mut listed = BTreeSet::new();
         let fetched = self.keeping(|batch| {
             self.put_strangers(batch, root, &names, exact)?;
@@ -314,7 +318,11 @@ impl Applier<'_> {
             if items.is_empty() {
                 return left_out.map_or(Ok(()), |text| Err(Fault::Some(text)));
             }
-            some(&mut left_out, self.settle(root, &items, exact))?;
+            let names = items.iter().flat_map(|item| item.leader.iter().chain([&item.name]));
+            names.for_each(|name| self.meddling.expect(&root.join(name)));
+            let settled = self.settle(root, &items, exact);
+            self.meddling.done();
+            some(&mut left_out, settled)?;
             between(Amount {
                 files: items.len() as u64,
                 bytes: items.iter().map(|item| item.bytes).sum(),
@@ -391,6 +399,7 @@ impl Applier<'_> {
         }
         let mut done = Ok(());
         walk(dir, &mut |path, meta| {
+            self.meddling.expect(path);
             if done.is_err() || meta.is_dir() || meta.file_type().is_socket() {
                 return;
             }
@@ -426,6 +435,8 @@ impl Applier<'_> {
         if meta.is_dir() {
             walk(from, &mut look);
         }
+        self.meddling.expect(from);
+        self.meddling.expect(to);
         let _ = to.parent().map(fs::create_dir_all);
         // Where another file is in the place, that one is for rsync, and for what follows from it.
         let moved = renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE).is_ok();

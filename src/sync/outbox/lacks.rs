@@ -14,7 +14,7 @@ const GATHER: Duration = Duration::from_millis(200);
 /// A receiver has surely begun to compare so long after it was asked.
 const BEGINS: Duration = Duration::from_secs(2);
 /// More paths are not remembered: everything is compared instead.
-const PATHS_MAX: usize = 100_000;
+pub(super) const PATHS_MAX: usize = 100_000;
 /// One piece of news holds no more than these bytes of paths, and of files unless it is a single
 /// one: so what has arrived is known early.
 const NAMES_MAX: usize = 512 << 10;
@@ -125,6 +125,8 @@ pub(super) struct Lacks {
     paths: BTreeMap<Arc<Path>, Lack>,
     /// Those of them that are directories in which something has changed since they were counted.
     miscounted: BTreeSet<Arc<Path>>,
+    /// What has changed in those, and was added to their amounts: once each.
+    added: BTreeSet<Arc<Path>>,
     /// In their order.
     moves: Vec<Move>,
     flight: Option<Flight>,
@@ -221,6 +223,11 @@ impl Lacks {
             self.paths.get(*above).is_some_and(|lack| lack.tree && lack.sequence > covered)
         };
         if let Some(above) = path.ancestors().skip(1).find(holds) {
+            // A count of a large directory is seldom: until then it says too much, not too little.
+            let is_first = self.added.len() >= PATHS_MAX || self.added.insert(path.clone());
+            if let Some(lack) = self.paths.get_mut(above).filter(|_| is_first) {
+                lack.amount.add(*amount);
+            }
             self.miscounted.insert(Arc::from(above));
             return;
         }
@@ -249,6 +256,7 @@ impl Lacks {
 
     /// Takes the paths that are to be counted again.
     pub(super) fn miscounted(&mut self) -> impl Iterator<Item = Arc<Path>> {
+        self.added.clear();
         let all = std::mem::take(&mut self.miscounted);
         all.into_iter().filter(|path| self.paths.contains_key(path))
     }
@@ -497,6 +505,23 @@ mod tests {
         assert!(!lacks.has_all(count + 1), "it is under way");
         lacks.arrived();
         assert!(lacks.has_all(count + 1));
+    }
+
+    #[test]
+    fn what_comes_into_a_new_directory_is_missing_before_anybody_counts() {
+        let (mut lacks, now) = (Lacks::default(), Instant::now());
+        let empty = Amount { files: 1, bytes: 0 };
+        lacks.note(&Changed { tree: true, amount: empty, ..changed("/srv/new") }, 1, now);
+        for name in ["/srv/new/a", "/srv/new/deep/b", "/srv/new/a"] {
+            lacks.note(&changed(name), 2, now);
+        }
+        assert_eq!(lacks.sum().1, Amount { files: 3, bytes: 20 });
+        let new = Path::new("/srv/new");
+        assert_eq!(lacks.miscounted().collect::<Vec<_>>(), [Arc::from(new)]);
+        lacks.counted(new, Amount { files: 4, bytes: 20 });
+        lacks.note(&changed("/srv/new/c"), 3, now);
+        assert_eq!(lacks.sum().1, Amount { files: 5, bytes: 30 });
+        assert_eq!(fetch(&mut lacks, later(1)), ["/srv/new"]);
     }
 
     #[test]

@@ -10,7 +10,6 @@ mod tests;
 mod twins;
 
 use super::pattern::Patterns;
-use super::rsync::OWN;
 use super::words::Amount;
 use crate::config::FileSync;
 use crate::control::SyncPeerReport;
@@ -39,9 +38,10 @@ const AGAIN: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(20);
 /// So many entries of a new directory are counted; the rest shows as it is sent.
 const COUNTED_MAX: u64 = 10_000;
-/// New directories that wait to be sent are counted again after so long, and after so many times
-/// what the last count has taken.
-const RECOUNT: (Duration, u32) = (Duration::from_secs(2), 50);
+/// New directories that wait to be sent are counted again after so long, at least.
+const RECOUNT: Duration = Duration::from_secs(2);
+/// After a walk through directories it rests so many times as long as that has taken.
+const REST: u32 = 50;
 /// A node that lives has connected so long after the group started here, or cannot.
 const ARRIVES: Duration = Duration::from_secs(5);
 
@@ -94,7 +94,8 @@ struct Peer {
 
 impl Outbox {
     /// Watches the files from now on, in a thread of its own, until [`close`](Self::close).
-    /// `unseen`: they were not received up to this moment, so anything may have happened to them.
+    /// `unseen`: they are not known to be those that were received, so anything may have happened
+    /// to them. `watch`: the one that this node has had as a receiver.
     ///
     /// # Errors
     /// The kernel has no thread for it.
@@ -103,6 +104,7 @@ impl Outbox {
         others: Vec<String>,
         place: PathBuf,
         unseen: bool,
+        watch: Option<Changes>,
     ) -> io::Result<Arc<Outbox>> {
         let outbox = Arc::new(Outbox {
             patterns: Patterns::new(&sync.exclude),
@@ -115,7 +117,7 @@ impl Outbox {
             news: Condvar::new(),
         });
         let watcher = outbox.clone();
-        thread::start("sync-watch", STACK, move || watcher.watch())?;
+        thread::start("sync-watch", STACK, move || watcher.watch(watch))?;
         Ok(outbox)
     }
 
@@ -256,9 +258,10 @@ impl Outbox {
     }
 
     /// The thread that watches.
-    fn watch(&self) {
+    fn watch(&self, mut given: Option<Changes>) {
         while !self.lock().closed {
-            let failed = Changes::watch(&self.sync.paths).and_then(|changes| self.follow(changes));
+            let changes = given.take().map_or_else(|| Changes::watch(&self.sync.paths), Ok);
+            let failed = changes.and_then(|changes| self.follow(changes));
             let mut state = self.lock();
             state.waker = None;
             state.trouble = failed.err().map(|error| {
@@ -308,7 +311,7 @@ impl Outbox {
             let now = Instant::now();
             if now >= recount_at {
                 self.recount();
-                recount_at = now + RECOUNT.0 + now.elapsed() * RECOUNT.1;
+                recount_at = rested(now) + RECOUNT;
             }
             state = self.lock();
             state.coverage = Some(changes.coverage());
@@ -358,8 +361,8 @@ impl Outbox {
         state.note(&found);
     }
 
-    /// A new directory is one entry, and mostly empty when it is noticed. What it is filled with
-    /// while a receiver is away is missing there, too.
+    /// A new directory is one entry, to which each change in it is added as if it were a new file.
+    /// This puts the sum right.
     fn recount(&self) {
         let paths: BTreeSet<Arc<Path>> =
             self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect();
@@ -371,11 +374,7 @@ impl Outbox {
 
     /// Whether a path belongs to what is sent.
     fn is_carried(&self, path: &Path, is_directory: bool) -> bool {
-        let below = self.sync.paths.iter().find_map(|root| path.strip_prefix(root).ok());
-        below.is_some_and(|below| {
-            // This node may have received files just before.
-            !below.starts_with(OWN) && !self.patterns.leave_out(below, is_directory)
-        })
+        self.patterns.carry(&self.sync.paths, path, is_directory)
     }
 
     /// A changed path as it is now; `None`: it is not sent.
@@ -430,6 +429,11 @@ impl Outbox {
             }
         }
     }
+}
+
+/// When the next walk may follow one that began then: walks take a small share of the time.
+fn rested(began: Instant) -> Instant {
+    Instant::now() + began.elapsed() * REST
 }
 
 impl State {

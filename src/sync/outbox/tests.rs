@@ -1,5 +1,6 @@
 //! An outbox with real files, and a receiver that speaks the other end.
 use super::super::known::{self, Known};
+use super::super::rsync::OWN;
 use super::super::words::{Entry, Hello, LINE_MAX, News, Report, Welcome};
 use super::*;
 use crate::platform::changes::scene::{self, on_own_disk};
@@ -42,8 +43,8 @@ impl Ground {
             kept_mib: 1,
             hosts: Vec::new(),
         };
-        let outbox = Outbox::open(sync, Vec::new(), self.path("state"), false).expect("opened");
-        Open(outbox)
+        let outbox = Outbox::open(sync, Vec::new(), self.path("state"), false, None);
+        Open(outbox.expect("opened"))
     }
 }
 
@@ -390,6 +391,26 @@ fn a_file_changes_under_all_its_names() {
         // Only directories of that name are left out.
         fs::remove_file(ground.www("cache")).expect("removed");
         pi.entry(&ground.www("cache"));
+    });
+}
+
+#[test]
+fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
+    on_own_disk(|| {
+        let ground = Ground::new();
+        // ext4 lets a file have 65,000 names.
+        let files = ["one", "two"].map(|name| ground.www(name));
+        files.iter().for_each(|file| fs::write(file, "1").expect("written"));
+        for number in 0..lacks::PATHS_MAX {
+            fs::hard_link(&files[number % 2], ground.www(&number.to_string())).expect("linked");
+        }
+        let outbox = ground.open(&[]);
+        let mut twins = Twins::new();
+        files.iter().for_each(|file| twins.add(file));
+        let mut pi = Receiver::new(&outbox, "pi");
+        outbox.note_twins(&mut twins);
+        let news = pi.news();
+        assert!(news.whole && news.entries.is_empty(), "{} entries", news.entries.len());
     });
 }
 

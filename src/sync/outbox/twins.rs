@@ -2,17 +2,16 @@
 //!
 //! Only a walk through all directories finds the others. One walk serves all files that have
 //! changed since the last, and walks take a small share of the time.
-use super::Outbox;
+use super::lacks::PATHS_MAX;
+use super::{Outbox, rested};
 use std::collections::BTreeSet;
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Between two walks lies this time, and so many times what the last one has taken.
-const REST: (Duration, u32) = (Duration::from_millis(500), 50);
-/// So many files, or names of them, are not remembered: everything is compared instead.
-const NAMES_MAX: usize = 100_000;
+/// Between two walks lies this time, at least.
+const BETWEEN: Duration = Duration::from_millis(500);
 
 /// Files that have changed, and whose other names nobody has looked for yet.
 pub(super) struct Twins {
@@ -29,7 +28,7 @@ impl Twins {
     /// Something has changed under this name.
     pub(super) fn add(&mut self, path: &Path) {
         let Ok(found) = std::fs::symlink_metadata(path) else { return };
-        if has_twins(&found) && self.wanted.len() < NAMES_MAX {
+        if has_twins(&found) && self.wanted.len() < PATHS_MAX {
             self.wanted.insert(found.ino());
         }
     }
@@ -54,11 +53,11 @@ impl Outbox {
                 if has_twins(found) && wanted.contains(&found.ino()) {
                     names.extend(self.find(path, false, None));
                 }
-                names.len() < NAMES_MAX
+                names.len() < PATHS_MAX
             });
         }
-        twins.next_walk = Instant::now() + REST.0 + began.elapsed() * REST.1;
-        match wanted.len().max(names.len()) < NAMES_MAX {
+        twins.next_walk = rested(began) + BETWEEN;
+        match wanted.len().max(names.len()) < PATHS_MAX {
             true => self.lock().note(&names),
             false => self.lock().lose(),
         }

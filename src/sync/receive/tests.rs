@@ -1,6 +1,7 @@
 //! Real rsyncs between two directories. What stands in for ssh runs the owner's end on this
 //! machine, in the other directory; a thread speaks for the owner's companion.
 mod chance;
+mod meddling;
 mod rig;
 
 use super::super::rsync::OWN;
@@ -296,6 +297,25 @@ fn what_is_left_out_does_not_keep_a_directory_from_becoming_a_link() {
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
     assert!(rig.told().iter().all(|text| text.contains("put aside")) && rig.told().len() == 2);
     assert!(rig.told()[0].contains("news/own.tmp/file"), "{:?}", rig.told());
+}
+
+#[test]
+fn a_disk_in_a_directory_that_becomes_a_link_keeps_its_files() {
+    scene::with_own_mounts(|| {
+        let rig = Rig::new("mounted");
+        symlink("release-2", rig.there.join("current")).expect("linked");
+        let disk = rig.here.join("current/own.tmp");
+        fs::create_dir_all(&disk).expect("made");
+        let flags = rustix::mount::MountFlags::empty();
+        rustix::mount::mount("none", &disk, "tmpfs", flags, None).expect("a disk");
+        fs::write(disk.join("photo"), "mine").expect("written");
+        let receiver = rig.receive();
+        let cure = format!("`umount {}`", disk.display());
+        until("it says so", || receiver.troubles().iter().any(|trouble| trouble.contains(&cure)));
+        assert_eq!(fs::read(disk.join("photo")).expect("it stays"), b"mine");
+        rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::DETACH).expect("unmounted");
+        until("it is a link", || rig.here.join("current").is_symlink());
+    });
 }
 
 #[test]

@@ -1,0 +1,153 @@
+//! Notices when somebody else changes the files of a node that receives them.
+//!
+//! If this node took the group over then, the others would take what it lacks for something that it
+//! has removed on purpose, and keep no copy. So it has to know whether its files are still the
+//! owner's. In doubt they are not: that only makes copies too many.
+use super::lines::Halt;
+use super::pattern::Patterns;
+use crate::config::FileSync;
+use crate::platform::changes::{Change, Changes, What};
+use crate::platform::process::Wake;
+use crate::platform::thread::lock;
+use rustix::fd::AsFd;
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+/// Between two looks at the kernel's queue while files arrive, which fill it quickly, and else.
+const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+/// The first comparison waits so long for the watch. What began before it proves nothing.
+const READY: Duration = Duration::from_secs(5);
+/// A takeover waits so long for a look that is under way.
+const LAST_LOOK: Duration = Duration::from_millis(200);
+/// Whoever waits for the thread that watches looks so often.
+const LOOK: Duration = Duration::from_millis(2);
+
+/// The watch over the files of one `[[sync]]`, while they are received.
+pub(super) struct Meddling {
+    roots: Vec<PathBuf>,
+    patterns: Patterns,
+    /// Files begin to arrive.
+    busy: Wake,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// It was tried to watch; `changes` is what came of that.
+    tried: bool,
+    changes: Option<Changes>,
+    /// What the receiver itself is changing now.
+    own: BTreeSet<PathBuf>,
+    /// Counts the looks at which something else may have changed.
+    count: u64,
+    /// What it had counted when the last comparison began that has made everything the same.
+    mended: Option<u64>,
+}
+
+impl Meddling {
+    pub(super) fn new(sync: &FileSync) -> io::Result<Meddling> {
+        let (roots, patterns) = (sync.paths.clone(), Patterns::new(&sync.exclude));
+        Ok(Meddling { roots, patterns, busy: Wake::new()?, state: Mutex::default() })
+    }
+
+    /// The thread that watches.
+    pub(super) fn watch(&self, halt: &Halt) {
+        // With inotify this walks through all directories: no lock is held meanwhile.
+        let changes = Changes::watch(&self.roots).ok();
+        let mut state = lock(&self.state);
+        (state.tried, state.changes) = (true, changes);
+        state.count += 1;
+        while !halt.is_said() {
+            self.busy.clear();
+            self.look(&mut state);
+            let is_idle = state.own.is_empty();
+            drop(state);
+            match is_idle {
+                true => halt.wait(Some(self.busy.as_fd()), PAUSES.1),
+                false => halt.wait(None, PAUSES.0),
+            }
+            state = lock(&self.state);
+        }
+    }
+
+    /// The receiver is about to change this, and with it the directories above.
+    pub(super) fn expect(&self, path: &Path) {
+        let mut state = lock(&self.state);
+        if state.own.is_empty() {
+            // What has happened there so far was somebody else.
+            self.look(&mut state);
+            self.busy.set();
+        }
+        for path in path.ancestors() {
+            if !state.own.insert(path.to_owned()) {
+                break;
+            }
+        }
+    }
+
+    /// The receiver has done all that was expected.
+    pub(super) fn done(&self) {
+        let mut state = lock(&self.state);
+        self.look(&mut state);
+        state.own.clear();
+    }
+
+    /// A comparison of everything begins. [`mended`](Self::mended) wants what this returns.
+    pub(super) fn comparing(&self, halt: &Halt) -> u64 {
+        let end = Instant::now() + READY;
+        while !lock(&self.state).tried && !halt.is_said() && Instant::now() < end {
+            halt.wait(None, LOOK);
+        }
+        self.done();
+        lock(&self.state).count
+    }
+
+    /// That comparison has made everything the same.
+    pub(super) fn mended(&self, count: u64) {
+        lock(&self.state).mended = Some(count);
+    }
+
+    /// Ends it, after the receiver has stopped. Returns whether the files are surely as it has left
+    /// them, and the watch: the owner needs one, and the kernel may not have enough for two.
+    pub(super) fn end(&self) -> (bool, Option<Changes>) {
+        let end = Instant::now() + LAST_LOOK;
+        while Instant::now() < end {
+            if let Ok(mut state) = self.state.try_lock() {
+                // So that it looks whether the directories are still the same ones.
+                state.changes.iter().for_each(|changes| changes.waker().set());
+                self.look(&mut state);
+                return (state.mended == Some(state.count), state.changes.take());
+            }
+            std::thread::sleep(LOOK);
+        }
+        (false, None)
+    }
+
+    /// Takes what the kernel has noticed.
+    fn look(&self, state: &mut State) {
+        if state.changes.as_ref().is_some_and(|changes| changes.coverage().unwatched > 0) {
+            // It would prove nothing, and walk through the other directories again and again.
+            state.changes = None;
+        }
+        let seen = state.changes.as_mut().and_then(|changes| changes.read(Duration::ZERO).ok());
+        let Some(seen) = seen else {
+            state.changes = None;
+            state.count += 1;
+            return;
+        };
+        // The receiver sets the times of the `paths` themselves; `replaced` tells of the rest.
+        let is_strange = |path: &PathBuf| {
+            let is_own = state.own.contains(path) || self.roots.contains(path);
+            !is_own && self.patterns.carry(&self.roots, path, path.is_dir())
+        };
+        let meddles = |Change { path, what }: &Change| {
+            is_strange(path) || matches!(what, What::Moved { from } if is_strange(from))
+        };
+        if seen.lost || seen.replaced || seen.changes.iter().any(meddles) {
+            state.count += 1;
+        }
+    }
+}
