@@ -10,8 +10,10 @@ use crate::platform::changes::{Change, Changes, What};
 use crate::platform::process::Wake;
 use crate::platform::thread::lock;
 use rustix::fd::AsFd;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::io;
+use std::ops::Bound::{Included, Unbounded};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -39,8 +41,9 @@ struct State {
     /// It was tried to watch; `changes` is what came of that.
     tried: bool,
     changes: Option<Changes>,
-    /// What the receiver itself is changing now.
-    own: BTreeSet<PathBuf>,
+    /// What the receiver itself is changing now, with the inode of each directory that is to stay:
+    /// one that somebody moves away meanwhile makes no other event than the receiver does.
+    own: BTreeMap<PathBuf, Option<u64>>,
     /// Counts the looks at which something else may have changed.
     count: u64,
     /// What it had counted when the last comparison began that has made everything the same.
@@ -82,16 +85,28 @@ impl Meddling {
             self.busy.set();
         }
         for path in path.ancestors() {
-            if !state.own.insert(path.to_owned()) {
+            if state.own.contains_key(path) {
                 break;
             }
+            state.own.insert(path.to_owned(), directory(path));
         }
+    }
+
+    /// The receiver itself removes or renames this, with all that is in it.
+    pub(super) fn expect_gone(&self, path: &Path) {
+        self.expect(path);
+        let mut state = lock(&self.state);
+        let from = state.own.range_mut::<Path, _>((Included(path), Unbounded));
+        from.take_while(|(other, _)| other.starts_with(path)).for_each(|(_, inode)| *inode = None);
     }
 
     /// The receiver has done all that was expected.
     pub(super) fn done(&self) {
         let mut state = lock(&self.state);
         self.look(&mut state);
+        if state.own.iter().any(|(path, inode)| inode.is_some() && *inode != directory(path)) {
+            state.count += 1;
+        }
         state.own.clear();
     }
 
@@ -140,7 +155,7 @@ impl Meddling {
         };
         // The receiver sets the times of the `paths` themselves; `replaced` tells of the rest.
         let is_strange = |path: &PathBuf| {
-            let is_own = state.own.contains(path) || self.roots.contains(path);
+            let is_own = state.own.contains_key(path) || self.roots.contains(path);
             !is_own && self.patterns.carry(&self.roots, path, path.is_dir())
         };
         let meddles = |Change { path, what }: &Change| {
@@ -148,6 +163,41 @@ impl Meddling {
         };
         if seen.lost || seen.replaced || seen.changes.iter().any(meddles) {
             state.count += 1;
+        }
+    }
+}
+
+/// The inode of the directory that is there.
+fn directory(path: &Path) -> Option<u64> {
+    std::fs::symlink_metadata(path).ok().filter(|found| found.is_dir()).map(|found| found.ino())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::platform::changes::scene::{Ground, on_own_disk};
+    use std::fs;
+
+    #[test]
+    fn a_directory_is_missed_that_is_moved_away_while_a_file_arrives_in_it() {
+        for is_moved in [false, true] {
+            on_own_disk(|| {
+                let ground = Ground::new();
+                let (roots, site) = (vec![ground.path("www")], ground.path("www/site"));
+                fs::create_dir_all(&site).expect("made");
+                let changes = Changes::watch(&roots).ok();
+                let state = Mutex::new(State { changes, mended: Some(0), ..State::default() });
+                let (patterns, busy) = (Patterns::default(), Wake::new().expect("a descriptor"));
+                let meddling = Meddling { roots, patterns, busy, state };
+                meddling.expect(&site.join("page"));
+                if is_moved {
+                    fs::rename(&site, ground.path("away")).expect("moved");
+                }
+                fs::create_dir_all(&site).expect("made");
+                fs::write(site.join("page"), "text").expect("written");
+                meddling.done();
+                assert_eq!(meddling.end().0, !is_moved);
+            });
         }
     }
 }

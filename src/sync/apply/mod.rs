@@ -270,7 +270,7 @@ impl Applier<'_> {
             let Some(meta) = here(root, name) else { continue };
             let path = root.join(name);
             // What the owner has had was not left out of its list on purpose.
-            let gone = self.known.has(version(&path, &meta)) && remove(&path, &meta).is_ok();
+            let gone = self.known.has(version(&path, &meta)) && self.remove(&path, &meta).is_ok();
             if !gone {
                 unclear.insert(name.clone());
             }
@@ -368,7 +368,7 @@ impl Applier<'_> {
             for item in items.iter().filter(|item| item.change == Change::Gone) {
                 let Some(meta) = here(root, &item.name) else { continue };
                 let path = root.join(&item.name);
-                let why = remove(&path, &meta).err();
+                let why = self.remove(&path, &meta).err();
                 // Something that is not carried is left in a directory.
                 let why = why.filter(|why| why.kind() != ErrorKind::DirectoryNotEmpty);
                 some(&mut left_out, why.map_or(Ok(()), |why| Err(fault_of(&why, &path))))?;
@@ -383,6 +383,13 @@ impl Applier<'_> {
             }
             left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
         })
+    }
+
+    /// Removes a file, or a directory that is empty.
+    fn remove(&self, path: &Path, meta: &Metadata) -> io::Result<()> {
+        if meta.is_dir() { fs::remove_dir(path) } else { fs::remove_file(path) }?;
+        self.meddling.expect_gone(path);
+        Ok(())
     }
 
     /// Removes a directory in whose place the owner has a file or a link. What `exclude` leaves out
@@ -411,6 +418,7 @@ impl Applier<'_> {
         });
         done?;
         self.secure(batch)?;
+        self.meddling.expect_gone(dir);
         fs::remove_dir_all(dir).map_err(|error| fault_of(&error, dir))
     }
 
@@ -435,7 +443,7 @@ impl Applier<'_> {
         if meta.is_dir() {
             walk(from, &mut look);
         }
-        self.meddling.expect(from);
+        self.meddling.expect_gone(from);
         self.meddling.expect(to);
         let _ = to.parent().map(fs::create_dir_all);
         // Where another file is in the place, that one is for rsync, and for what follows from it.
@@ -464,10 +472,6 @@ fn prepare(root: &Path) -> Result<(), Fault> {
         )));
     }
     make_place(root).map_err(|error| fault_of(&error, root))
-}
-
-fn remove(path: &Path, meta: &Metadata) -> io::Result<()> {
-    if meta.is_dir() { fs::remove_dir(path) } else { fs::remove_file(path) }
 }
 
 /// What is in this place. Links to directories are not followed on the way.
