@@ -2,9 +2,9 @@
 //!
 //! `core` decides everything and knows nothing of Linux; the other modules move its frames, carry
 //! out its decisions and talk to people. Each module uses only those to the right of an arrow:
-//! `cli → {engine, witness, watch, desk, sync, uplink, linktest, lab} → control → {supervisor,
-//! quality, board, probe} → runtime → tell → {link, resource, reference, fence, flight, history} →
-//! {platform, config, sim} → core`.
+//! `cli → {engine, witness, watch, monitor, desk, sync, uplink, linktest, lab} → control →
+//! {supervisor, quality, board, probe} → runtime → tell → {link, resource, reference, fence,
+//! flight, history} → {platform, config, sim} → core`.
 //!
 //! `control` knows nothing of the engine: the engine opens the control socket and holds one end of
 //! the queues behind it ([`control::EnginePort`]); commands and programs hold the other end.
@@ -38,6 +38,8 @@ pub mod lab;
 pub mod link;
 #[cfg(feature = "std")]
 pub mod linktest;
+#[cfg(feature = "monitor")]
+pub mod monitor;
 #[cfg(feature = "std")]
 pub mod platform;
 #[cfg(feature = "std")]

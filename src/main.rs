@@ -32,6 +32,8 @@ mod lab;
 mod link;
 #[cfg(program_only)]
 mod linktest;
+#[cfg(all(program_only, feature = "monitor"))]
+mod monitor;
 #[cfg(program_only)]
 mod platform;
 #[cfg(program_only)]

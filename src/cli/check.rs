@@ -60,6 +60,9 @@ pub struct Args {
     /// The same for lsyncd's configuration
     #[arg(long, value_name = "FILE")]
     pub lsyncd: Vec<PathBuf>,
+    /// Instead: mon's mon.cf, with the auth.cf that belongs to it
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["config", "ha_dir", "incron", "lsyncd"])]
+    pub mon: Option<PathBuf>,
     /// With --ha-dir: as `latido run --prefer-scripts` does
     #[arg(long, requires = "ha_dir")]
     pub prefer_scripts: bool,
@@ -136,6 +139,7 @@ impl Outcome {
             if let Ok(node) = config.find_node(name) {
                 let (found, notes) = here::look(config, node);
                 loaded.diagnostics.extend(found);
+                loaded.diagnostics.extend(super::mon::look_here(config));
                 self.notes.extend(notes);
                 // Errors come first.
                 loaded.diagnostics.sort_by_key(|found| !found.is_error());
@@ -238,6 +242,9 @@ pub fn check(sources: Vec<Source>) -> Outcome {
 
 /// Runs the command: 0, or 1 with errors.
 pub fn run(args: Args) -> ExitCode {
+    if let Some(path) = &args.mon {
+        return super::mon::check(path, args.json);
+    }
     let copiers = super::copiers::files(&args.incron, &args.lsyncd);
     if !copiers.is_empty() {
         return super::copiers::check(&copiers, args.json);
@@ -393,6 +400,7 @@ fn summary(config: &Config, tried: &Tried) -> String {
     text.push_str(&guards::summary(config));
     text.push_str(&sync::summary(config));
     text.push_str(&uplink::summary(config));
+    text.push_str(&super::mon::summary(config));
     text.push_str(&page::summary(config));
     text.push_str(rule_cost(config.rule));
     text.push_str(fence::stop_failure(config));

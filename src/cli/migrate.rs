@@ -1,5 +1,5 @@
-//! `latido migrate`: Heartbeat's files as a `latido.toml`, and those of incron and lsyncd as parts
-//! of one.
+//! `latido migrate`: Heartbeat's files as a `latido.toml`, and those of incron, lsyncd and mon as
+//! parts of one.
 use super::keygen;
 use crate::config::{
     Config, HA_DIR, KEYS_FILE, Kind, Loaded, Severity, Source, key_file, load, migrate_with_keys,
@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// Print the latido.toml that means the same as Heartbeat's files, or the parts of it that do what
-/// incron and lsyncd copy.
+/// incron, lsyncd and mon do.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// The Heartbeat directory (ha.cf, haresources, authkeys); default /etc/ha.d
@@ -34,13 +34,19 @@ pub struct Args {
     /// The same for lsyncd's configuration
     #[arg(long, value_name = "FILE", conflicts_with_all = ["ha_dir", "keys"])]
     pub lsyncd: Vec<PathBuf>,
-    /// With these: the group whose owner has the truth
+    /// Instead: mon's mon.cf, as `[monitor]` and tables of `[[watch]]`
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["ha_dir", "keys", "incron", "lsyncd"])]
+    pub mon: Option<PathBuf>,
+    /// With incron and lsyncd: the group whose owner has the truth
     #[arg(long, value_name = "NAME", conflicts_with = "ha_dir")]
     pub group: Option<String>,
 }
 
 /// Runs the command: the file goes to stdout, everything else to stderr.
 pub fn run(args: Args) -> ExitCode {
+    if let Some(path) = &args.mon {
+        return super::mon::migrate(path);
+    }
     let copiers = super::copiers::files(&args.incron, &args.lsyncd);
     if !copiers.is_empty() {
         return super::copiers::migrate(&copiers, args.group.as_deref());

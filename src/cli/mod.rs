@@ -21,6 +21,9 @@ pub mod keygen;
 mod link;
 mod maintenance;
 pub mod migrate;
+mod mon;
+#[cfg(feature = "monitor")]
+mod monitor;
 #[cfg(feature = "desk")]
 mod notify;
 #[cfg(feature = "desk")]
@@ -30,6 +33,8 @@ mod resource;
 mod run;
 mod status;
 mod sync;
+#[cfg(feature = "monitor")]
+mod trap;
 mod uplink;
 mod watchdog;
 mod witness;
@@ -145,6 +150,12 @@ enum Command {
     Sync(sync::Args),
     /// Show the ways out to the Internet; choose one.
     Uplink(uplink::Args),
+    /// Show the watched services; test, acknowledge, disable and enable them.
+    #[cfg(feature = "monitor")]
+    Monitor(monitor::Args),
+    /// Tell a watch how a service is, as mon's traps do.
+    #[cfg(feature = "monitor")]
+    Trap(trap::Args),
     /// Show what people were told of; try whether they are reached.
     #[cfg(feature = "desk")]
     Notify(notify::Args),
@@ -235,6 +246,10 @@ pub fn main() -> ExitCode {
         Command::Drbd(args) => drbd::run(&args),
         Command::Sync(args) => sync::run(&args),
         Command::Uplink(args) => uplink::run(&args),
+        #[cfg(feature = "monitor")]
+        Command::Monitor(args) => monitor::run(&args),
+        #[cfg(feature = "monitor")]
+        Command::Trap(args) => trap::run(&args),
         #[cfg(feature = "desk")]
         Command::Notify(args) => notify::run(&args),
         #[cfg(feature = "desk")]

@@ -174,6 +174,7 @@ fn screen(report: &Report, colour: bool) -> String {
         }
     }
     text.push_str(&super::uplink::line(report));
+    text.push_str(&super::mon::line(report));
     text.push_str("\nGROUP            STATE      OWNER            TERM\n");
     for group in &report.groups {
         text.push_str(&group_lines(group));

@@ -110,6 +110,7 @@ pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<Config> {
         desk: raw.desk,
         syncs: raw.syncs,
         uplinks: raw.uplinks,
+        monitor: raw.monitor,
         keys,
         links,
         groups,

@@ -25,6 +25,11 @@ pub(super) struct Content {
 
 /// Reads a file. The error is a sentence without the path.
 pub(super) fn read(path: &Path) -> Result<Content, String> {
+    read_up_to(path, FILE_MAX)
+}
+
+/// The same for a file that may have so many bytes.
+pub(super) fn read_up_to(path: &Path, largest: u64) -> Result<Content, String> {
     let say = |error: std::io::Error| match error.kind() {
         std::io::ErrorKind::NotFound => "there is no such file".to_string(),
         std::io::ErrorKind::PermissionDenied => {
@@ -40,9 +45,9 @@ pub(super) fn read(path: &Path) -> Result<Content, String> {
         return Err("it is not a regular file".to_string());
     }
     let mut bytes = Vec::new();
-    file.take(FILE_MAX + 1).read_to_end(&mut bytes).map_err(say)?;
-    if bytes.len() as u64 > FILE_MAX {
-        return Err(format!("it is larger than {FILE_MAX} bytes"));
+    file.take(largest + 1).read_to_end(&mut bytes).map_err(say)?;
+    if bytes.len() as u64 > largest {
+        return Err(format!("it is larger than {largest} bytes"));
     }
     let (bytes, converted) = encoding::decode(bytes);
     Ok(Content { bytes, mode: metadata.permissions().mode() & 0o7777, converted })

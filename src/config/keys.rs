@@ -41,6 +41,20 @@ pub(crate) fn sync_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido sync key v1", frame_key)
 }
 
+/// The same for nodes that tell each other what they know of watched services.
+pub(crate) fn monitor_key(frame_key: &[u8; 32]) -> [u8; 32] {
+    key_for(b"latido monitor key v1", frame_key)
+}
+
+impl Keys {
+    /// The keys of a companion, made by one of these functions; the active one first.
+    pub(crate) fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {
+        let mut keys: Vec<_> = self.keys.iter().map(|(number, key)| (*number, make(key))).collect();
+        keys.sort_by_key(|(number, _)| *number != self.active);
+        keys
+    }
+}
+
 fn key_for(purpose: &[u8], frame_key: &[u8; 32]) -> [u8; 32] {
     let mut key = [0; 32];
     Hkdf::<Sha256>::new(None, frame_key)

@@ -323,6 +323,7 @@ mod tests {
             desk: crate::config::Desk::default(),
             syncs: Vec::new(),
             uplinks: Vec::new(),
+            monitor: Default::default(),
             programs: Vec::new(),
             environment: Vec::new(),
             keys: Keys { authenticated: true, active: 1, keys: vec![(1, [1; 32])] },

@@ -87,6 +87,7 @@ pub fn migrate_with_keys(config: &Config, keys: &Path) -> String {
     text.push_str(&config.desk.tables());
     text.extend(config.syncs.iter().map(FileSync::table));
     text.extend(config.uplinks.iter().map(Uplink::table));
+    text.push_str(&config.monitor.tables());
     write_log(&mut text, &config.log);
     text
 }

@@ -27,6 +27,7 @@ pub mod lease;
 pub mod line;
 mod mac;
 mod migrate;
+pub mod monitor;
 mod monitoring;
 mod outline;
 mod panel;
@@ -69,10 +70,10 @@ pub(crate) use hooks::EVENTS;
 pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
-pub(crate) use keys::{desk_key, sync_key};
+pub(crate) use keys::{desk_key, monitor_key, sync_key};
 pub(crate) use kinds::drbd_condition;
 pub use kinds::{Mount, Ocf, Route, Run};
-pub use latido::{ETHERTYPE, PORT, link_of};
+pub use latido::{ETHERTYPE, PORT, link_of, plan_of};
 pub use line::{Bus, Direction, Flow, Line, Modem, Pace};
 pub use mac::Mac;
 pub use migrate::{KEYS_FILE, migrate, migrate_with_keys};
@@ -148,6 +149,8 @@ pub struct Config {
     pub syncs: Vec<FileSync>,
     /// Ways out to the Internet, best first.
     pub uplinks: Vec<Uplink>,
+    /// Whose services are watched, without what its `mon_cf` adds.
+    pub monitor: monitor::Plan,
     /// Keys that seal the frames.
     pub keys: Keys,
     /// Heartbeat links, in the order of the file.

@@ -37,6 +37,7 @@ pub(super) struct Raw {
     pub(super) desk: Desk,
     pub(super) syncs: Vec<FileSync>,
     pub(super) uplinks: Vec<Uplink>,
+    pub(super) monitor: super::monitor::Plan,
     /// `None`: they could not be read, which has been reported.
     pub(super) keys: Option<Keys>,
     pub(super) links: Vec<Located<Medium>>,

@@ -167,6 +167,14 @@ impl Client {
         self.report(&Request::of(Order::Uplink))
     }
 
+    /// What the companion `monitor` works by.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn monitor_settings(&mut self) -> Result<super::watched::MonitorSettings, ClientError> {
+        self.report(&Request::of(Order::Monitor))
+    }
+
     /// The next events of a connection that follows them; none now and then, while nothing happens.
     ///
     /// # Errors

@@ -27,6 +27,8 @@ pub struct DeskReport {
     pub certificate: Option<(String, String)>,
     /// The one directory that it may write to.
     pub place: PathBuf,
+    /// Services are watched on this node.
+    pub watches: bool,
     /// What could not be read, each with what to do.
     pub troubles: Vec<String>,
 }

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 /// Longest name of who gives a command, and longest text of what a companion notes.
 const TEXT_MAX: usize = 600;
 /// What a companion may note.
-const NOTED: [&str; 6] = ["acknowledged", "notified", "command", "data", "uplink", "name"];
+const NOTED: [&str; 7] = ["acknowledged", "notified", "command", "data", "uplink", "name", "watch"];
 
 /// The name of a defect: people cannot be told what happens.
 pub const UNTOLD: &str = "notify";

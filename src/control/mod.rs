@@ -32,6 +32,7 @@ pub mod safety;
 mod server;
 mod told;
 mod watchdog;
+pub mod watched;
 pub mod words;
 
 pub use client::{Client, ClientError, HEARD};

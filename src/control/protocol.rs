@@ -1,6 +1,7 @@
 //! One JSON object on one line each way.
 use super::checks::Finding;
 use super::told::{SyncReport, UplinksReport};
+use super::watched::WatchesReport;
 use crate::core::id::{GroupId, GroupSet};
 use crate::core::io::{Command, Refusal};
 use crate::history::Record;
@@ -69,6 +70,9 @@ pub struct Request {
     /// For `told`: how the ways out are.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uplinks: Option<UplinksReport>,
+    /// For `told`: how the watched services are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub watches: Option<WatchesReport>,
 }
 
 impl Request {
@@ -91,6 +95,7 @@ impl Request {
             event: None,
             sync: None,
             uplinks: None,
+            watches: None,
         }
     }
 }
@@ -145,8 +150,8 @@ pub enum Order {
     /// Note what a check has come to.
     Checked,
     /// From now on this connection may only ask for the status and the checks, and tell of checks
-    /// and conditions. With the name `desk`: it may do what the page offers. With `sync` or
-    /// `uplink`: what these companions do.
+    /// and conditions. With the name `desk`: it may do what the page offers. With `sync`,
+    /// `uplink` or `monitor`: what these companions do.
     Restrict,
     /// List what has happened; for the companion `desk`, too.
     Events,
@@ -158,10 +163,12 @@ pub enum Order {
     Sync,
     /// What the companion `uplink` works by.
     Uplink,
-    /// Note what one of these two tells.
+    /// Note what one of these two tells, or the companion `monitor`.
     Told,
     /// Use this way out, if it works; without a name: the best one that works.
     UseUplink,
+    /// What the companion `monitor` works by.
+    Monitor,
 }
 
 impl Order {
@@ -188,6 +195,14 @@ impl Order {
     /// Whether the companion `uplink` may give it.
     pub(super) fn is_for_uplink(self) -> bool {
         matches!(self, Order::Status | Order::Events | Order::Note | Order::Uplink | Order::Told)
+    }
+
+    /// Whether the companion `monitor` may give it.
+    pub(super) fn is_for_monitor(self) -> bool {
+        matches!(
+            self,
+            Order::Status | Order::Note | Order::Monitor | Order::Told | Order::Condition
+        )
     }
 
     /// Whether a companion may give it, which faces the network.
@@ -226,6 +241,7 @@ impl Order {
             Order::Sync => "sync",
             Order::Uplink => "uplink",
             Order::Told => "told",
+            Order::Monitor => "monitor",
             Order::UseUplink => "uplink use",
         }
     }
@@ -287,7 +303,7 @@ pub(super) fn command(request: &Request, names: &Names) -> Result<Option<Command
         Order::WatchdogTest | Order::WatchdogResume => None,
         Order::Condition | Order::Maintenance | Order::RestartResource => None,
         Order::ClearResource | Order::Checks | Order::Checked | Order::Restrict => None,
-        Order::Events | Order::Desk | Order::Note => None,
+        Order::Events | Order::Desk | Order::Note | Order::Monitor => None,
         Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
         Order::Unfit => Some(Command::Standby),
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),

@@ -100,6 +100,9 @@ pub struct Report {
     /// The ways out of this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uplinks: Option<UplinksReport>,
+    /// The services that are watched.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub watches: Option<super::watched::WatchesReport>,
     /// Other machines that have an address of a group that runs here.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rivals: Vec<RivalReport>,
@@ -501,6 +504,7 @@ pub fn report(
         }),
         syncs: facts.told.syncs(),
         uplinks: facts.told.uplinks(),
+        watches: facts.told.watches(),
         blocking: facts.defects.blocking(),
         defects: [facts.defects.list(), facts.references.warnings()].concat(),
         rivals,

@@ -9,6 +9,7 @@ use super::protocol::{Answer, Order, REQUEST_MAX, Request, TOO_MANY, command, pa
 use super::report::{Facts, report};
 use super::told::{self, SyncSettings, UplinkSettings};
 use super::watchdog;
+use super::watched::MonitorSettings;
 use crate::history::Journal;
 use crate::platform::clock;
 use crate::platform::process::Wake;
@@ -69,6 +70,8 @@ pub struct Hooks {
     pub sync: Box<dyn FnMut() -> Result<SyncSettings, Answer> + Send>,
     /// The same for the companion `uplink`.
     pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, Answer> + Send>,
+    /// The same for the companion `monitor`.
+    pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, Answer> + Send>,
     /// Keeps which way out somebody wants to be used; `None`: the best one that works.
     #[allow(clippy::type_complexity)]
     pub use_uplink: Box<dyn FnMut(Option<&str>) -> Result<(), Answer> + Send>,
@@ -440,6 +443,7 @@ impl Service {
                 Some("desk") => Order::is_for_desk,
                 Some("sync") => Order::is_for_sync,
                 Some("uplink") => Order::is_for_uplink,
+                Some("monitor") => Order::is_for_monitor,
                 _ => Order::is_harmless,
             };
             return client.reply(&Answer::done(None));
@@ -455,12 +459,11 @@ impl Service {
                 return;
             }
             Order::Note => return client.reply(&history::note(request, journal, &self.facts)),
-            Order::Desk => {
-                return client.reply_with((self.hooks.desk)());
-            }
+            Order::Desk => return client.reply_with((self.hooks.desk)()),
+            Order::Monitor => return client.reply_with((self.hooks.monitor)()),
             Order::Sync => return client.reply_with((self.hooks.sync)()),
             Order::Uplink | Order::UseUplink => return self.uplink(index, request),
-            Order::Told => return client.reply(&told::tell(request, &self.facts)),
+            Order::Told => return client.reply(&told::tell(request, journal, &self.facts)),
             _ => history::command(request, &client.stream, journal),
         }
         if request.command == Order::Checks {
@@ -553,6 +556,7 @@ impl Service {
                 "see `latido status`; reload again when that is done",
             )));
         }
+        self.facts.told.count_reload();
         let answer = match (self.hooks.reload)(sure) {
             Ok(Reloaded::Done(facts, answer)) => {
                 self.teller.rename(facts.names.clone());

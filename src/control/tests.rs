@@ -47,7 +47,8 @@ fn scene(name: &str, decide: impl Fn(Command) -> Option<Reply> + Send + 'static)
     let (sync, uplink) = (Box::new(|| Err(none())), Box::new(|| Err(none())));
     let use_uplink = Box::new(|_: Option<&str>| Err(none()));
     let reload = Box::new(reload);
-    let hooks = Hooks { reload, restore, desk, sync, uplink, use_uplink };
+    let monitor = Box::new(|| Ok(Default::default()));
+    let hooks = Hooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
     let (server, port) =
         Server::start(&crate::runtime::socket_path(&dir), facts, teller, hooks).expect("server");
     let end = Arc::new(std::sync::atomic::AtomicBool::new(false));
@@ -233,6 +234,7 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
         let settings = Settings { journal: true, ..Settings::default() };
         let (teller, _notices) = crate::tell::start(settings, Names::default()).expect("teller");
         let hooks = Hooks {
+            monitor: Box::new(|| Ok(Default::default())),
             reload: Box::new(|_| Err(Answer::no("", ""))),
             desk: Box::new(|| Err(none())),
             sync: Box::new(|| Err(none())),

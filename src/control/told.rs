@@ -1,9 +1,11 @@
-//! What the companions `sync` and `uplink` work by, and what they tell of their work.
+//! What the companions `sync` and `uplink` work by, and what they and `monitor` tell of their work.
 use super::facts::Facts;
 use super::protocol::{Answer, Request};
+use super::watched::WatchesReport;
 use super::words::Word;
 use crate::config::{FileSync, UPLINK_CONDITION, Uplink};
 use crate::core::time::Duration;
+use crate::history::Journal;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -182,9 +184,24 @@ struct Table {
     uplinks: Option<(UplinksReport, Instant)>,
     /// The way out that somebody wants to be used.
     wanted: Option<String>,
+    watches: Option<(WatchesReport, Instant)>,
+    /// How often somebody has said `reload`.
+    reloads: u64,
 }
 
 impl Told {
+    /// The watched services; `None`: nobody asks them.
+    pub fn watches(&self) -> Option<WatchesReport> {
+        let table = self.lock();
+        let fresh = table.watches.as_ref().filter(|(_, at)| at.elapsed() < HOLDS);
+        fresh.map(|(report, _)| report.clone())
+    }
+
+    /// The companion `monitor` reads its own files again when it hears of it.
+    pub(super) fn count_reload(&self) {
+        self.lock().reloads += 1;
+    }
+
     /// The files of each group.
     pub fn syncs(&self) -> Vec<SyncReport> {
         let table = self.lock();
@@ -218,7 +235,17 @@ impl Told {
 }
 
 /// Notes what a companion tells, and the condition that follows from it.
-pub(super) fn tell(request: &Request, facts: &Facts) -> Answer {
+pub(super) fn tell(request: &Request, journal: Option<&Journal>, facts: &Facts) -> Answer {
+    if let Some(watches) = &request.watches {
+        let mut told = facts.told.lock();
+        told.watches = Some((watches.clone(), Instant::now()));
+        // By these two it knows when to ask for the status, and when to read its files.
+        return Answer::done(Some(format!(
+            "{} {}",
+            journal.map_or(0, Journal::last),
+            told.reloads
+        )));
+    }
     let lasts = Some(Duration::from_millis(HOLDS.as_millis() as u64));
     let mut conditions = Vec::new();
     if let Some(sync) = &request.sync {
@@ -254,5 +281,6 @@ pub(super) fn tell(request: &Request, facts: &Facts) -> Answer {
 pub(super) fn problems(report: &super::report::Report) -> Vec<String> {
     let syncs = report.syncs.iter().flat_map(|sync| &sync.troubles);
     let ways = report.uplinks.iter().flat_map(|uplinks| &uplinks.troubles);
-    syncs.chain(ways).cloned().collect()
+    let watches = report.watches.iter().flat_map(WatchesReport::problems);
+    syncs.chain(ways).cloned().chain(watches).collect()
 }

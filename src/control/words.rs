@@ -4,6 +4,7 @@
 //! and shown; it equals no state that is known.
 use super::conditions::Quality;
 use super::told::{SyncRole, UplinkState};
+use super::watched::Standing;
 use crate::config::Cost;
 use crate::core::Rule;
 use crate::core::io::{LinkState, NodeState, Phase, Proof};
@@ -331,6 +332,12 @@ words!(UplinkState {
     Down => "down",
     Unknown => "unknown",
 });
+words!(Standing {
+    Well => "well",
+    Failing => "failing",
+    Untested => "untested",
+    Unknown => "unknown",
+});
 words!(ResourceKind {
     Address => "address",
     Service => "service",
@@ -383,5 +390,6 @@ mod tests {
         each_is_read_back::<ResourceState>();
         each_is_read_back::<SyncRole>();
         each_is_read_back::<UplinkState>();
+        each_is_read_back::<Standing>();
     }
 }

@@ -35,6 +35,7 @@ mod state;
 mod tls;
 mod trust;
 mod view;
+mod watches;
 
 pub(crate) use login::hash;
 pub use names::{ASKED_AGAIN, NameReport, names_told};

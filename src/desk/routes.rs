@@ -2,10 +2,10 @@
 use super::body::Text;
 use super::exchange;
 use super::login::{Refused, Session};
-use super::page::{self, Action, Language};
+use super::page::{self, Action, Filter, Language, Watched};
 use super::state::Desk;
 use super::view::View;
-use super::{metrics, orders};
+use super::{metrics, orders, watches};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{
@@ -128,7 +128,7 @@ pub(super) async fn answer(
             asked.metrics()
         }
         _ if !scope.page => asked.nothing(&path),
-        (Method::GET | Method::HEAD, path) => asked.look(path),
+        (Method::GET | Method::HEAD, path) => asked.look(path).await,
         (Method::POST, path) => match read(body, FORM_MAX).await {
             Some(body) => asked.post(path, form(&body)).await,
             None => asked.refuse(StatusCode::PAYLOAD_TOO_LARGE, "that is too much, or too slow"),
@@ -142,7 +142,7 @@ impl Asked<'_> {
         view(self.desk, self.session.as_ref())
     }
 
-    fn look(&self, path: &str) -> Answer {
+    async fn look(&self, path: &str) -> Answer {
         match path {
             "/style.css" => self.file("text/css; charset=utf-8", page::STYLE),
             "/page.js" => self.file("text/javascript; charset=utf-8", page::SCRIPT),
@@ -150,9 +150,18 @@ impl Asked<'_> {
             "/health" => self.health(),
             _ if self.must_log_in() => self.go("/login"),
             "/" => self.html(StatusCode::OK, page::whole(&self.view(), self.language)),
+            "/watches" if self.desk.known.watches => {
+                let (view, known) = (self.view(), watches::look(self.desk).await);
+                let page = Watched { view: &view, known: &known, filter: &self.filter() };
+                self.html(StatusCode::OK, page.whole(self.language))
+            }
             "/follow" => self.follow(),
             _ => self.refuse(StatusCode::NOT_FOUND, "there is no such page"),
         }
+    }
+
+    fn filter(&self) -> Filter {
+        Filter::of(&|name| self.query.get(name).cloned())
     }
 
     fn must_log_in(&self) -> bool {
@@ -201,6 +210,7 @@ impl Asked<'_> {
         let session = self.session.clone();
         let key = cookie(&self.head).filter(|_| session.is_some()).map(str::to_owned);
         let mut news = desk.news();
+        let filter = self.query.contains_key("page").then(|| self.filter());
         tokio::spawn(async move {
             let mut last = String::new();
             loop {
@@ -211,14 +221,21 @@ impl Asked<'_> {
                         return;
                     }
                 }
-                let part = page::part(&view(&desk, session.as_ref()), language);
+                let view = view(&desk, session.as_ref());
+                let part = match &filter {
+                    None => page::part(&view, language),
+                    Some(filter) => {
+                        let known = watches::look(&desk).await;
+                        Watched { view: &view, known: &known, filter }.part(language)
+                    }
+                };
                 let piece = if part == last { ALIVE.to_owned() } else { event(&part) };
                 last = part;
                 if sender.send(piece.into()).await.is_err() {
                     return;
                 }
                 // What comes together is one new page.
-                tokio::time::sleep(GATHER).await;
+                tokio::time::sleep(if filter.is_some() { BEAT } else { GATHER }).await;
                 let _ = timeout(BEAT, news.changed()).await;
             }
         });
@@ -252,6 +269,20 @@ impl Asked<'_> {
                 let mut answer = self.go("/");
                 put(&mut answer, SET_COOKIE, &format!("{SESSION}=; Max-Age=0; Path=/"));
                 answer
+            }
+            "/watch" => {
+                let (what, subject) = action.what.split_once(' ').unwrap_or_default();
+                match watches::carry_out(self.desk, &session.user, [what, subject, &get("why")])
+                    .await
+                {
+                    Ok(()) => {
+                        let mut answer = self.go("/");
+                        let (language, filter) = (self.language.code(), self.filter().query());
+                        put(&mut answer, LOCATION, &format!("/watches?lang={language}{filter}"));
+                        answer
+                    }
+                    Err(why) => self.refuse(StatusCode::CONFLICT, &why),
+                }
             }
             "/ask" => {
                 let text = page::confirm(&self.view(), self.language, &action);

@@ -6,6 +6,7 @@ use super::names::Names;
 use super::notify::Notices;
 use super::past::Counted;
 use super::settings;
+use super::watches::Watches;
 use crate::control::report::Report;
 use crate::control::{Answer, DeskReport, EventsReport, Request};
 use crate::history::{self, Record};
@@ -53,6 +54,8 @@ pub(super) struct Desk {
     pub(super) notices: Notices,
     /// Names in the Internet, and who was told what of them.
     pub(super) names: Names,
+    /// How the watched services were a moment ago.
+    pub(super) watches: Watches,
     /// Lets people in.
     pub(super) door: Door,
     users: Mutex<(Users, Instant)>,
@@ -118,6 +121,7 @@ impl Desk {
             events: broadcast::Sender::new(1024),
             notices,
             names,
+            watches: Watches::default(),
             door,
             users,
             troubles,

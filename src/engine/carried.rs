@@ -48,10 +48,8 @@ pub(super) fn sync_hook(
             let prefer = group.into_iter().flat_map(|group| &group.prefer);
             prefer.filter_map(|node| config.nodes.get(*node).cloned()).collect()
         };
-        let active = config.keys.active;
-        let keys = config.keys.keys.iter().filter(|_| config.keys.authenticated);
-        let mut keys: Vec<_> = keys.map(|(number, key)| (*number, sync_key(key))).collect();
-        keys.sort_by_key(|(number, _)| *number != active);
+        let mut keys = config.keys.derived(sync_key);
+        keys.retain(|_| config.keys.authenticated);
         Ok(SyncSettings {
             ok: true,
             cluster: config.cluster.clone(),

@@ -3,11 +3,11 @@
 //!
 //! `latido watch` asks the checks of resources: one process for most of them, and one more for each
 //! user whose programs are asked. `latido desk` serves the page and the metrics, and tells people
-//! what happens. What the configuration does not ask for is not started. A thread of its own looks
-//! after them, and nothing waits for it.
+//! what happens. `latido monitor run` watches everybody's services. What the configuration does
+//! not ask for is not started. A thread of its own looks after them, and nothing waits for it.
 use super::ways::{WaysOut, ways_of};
 use crate::config::{Config, Question, format_duration};
-use crate::control::{Client, Defects, UNNAMED, UNSERVED, UNTOLD};
+use crate::control::{Client, Defects, UNNAMED, UNSERVED, UNTOLD, watched};
 use crate::platform::output::Output;
 use crate::platform::process::{Child, End, Launch, spawn_connected, wait_readable};
 use crate::platform::thread;
@@ -52,10 +52,11 @@ pub(super) fn start(
     ways: Arc<WaysOut>,
 ) -> std::io::Result<()> {
     let jobs = users(config).into_iter().map(Job::Watch);
+    let monitor = config.monitor.is_wanted().then(|| Job::Monitor(watched::place(&desk)));
     let desk = config.desk.is_wanted().then_some(Job::Desk(desk));
     let sync = (!config.syncs.is_empty()).then_some(Job::Sync);
     let uplink = ways_of(config, node).next().is_some().then_some(Job::Uplink);
-    let jobs = jobs.chain(desk).chain(sync).chain(uplink);
+    let jobs = jobs.chain(desk).chain(sync).chain(uplink).chain(monitor);
     let mut companions: Vec<Companion> = jobs.map(Companion::new).collect();
     if companions.is_empty() {
         return Ok(());
@@ -64,7 +65,7 @@ pub(super) fn start(
     thread::start("companions", STACK, move || {
         loop {
             companions.iter_mut().for_each(|companion| companion.look_after(&runtime, &ways));
-            for word in ["checks", "desk", "sync", "uplink"] {
+            for word in ["checks", "desk", "sync", "uplink", "monitor"] {
                 let those = companions.iter().filter(|companion| companion.job.word() == word);
                 let wrong: Vec<&str> = those.filter_map(|one| one.wrong.as_deref()).collect();
                 match wrong.is_empty() {
@@ -105,6 +106,8 @@ enum Job {
     Sync,
     /// Ways out to the Internet.
     Uplink,
+    /// Everybody's services. It may write to this directory.
+    Monitor(PathBuf),
 }
 
 impl Job {
@@ -115,6 +118,7 @@ impl Job {
             Job::Desk(_) => "desk",
             Job::Sync => "sync",
             Job::Uplink => "uplink",
+            Job::Monitor(_) => "monitor",
         }
     }
 
@@ -125,6 +129,7 @@ impl Job {
             Job::Desk(_) => "desk",
             Job::Sync => "sync run",
             Job::Uplink => "uplink run",
+            Job::Monitor(_) => "monitor run",
         }
     }
 
@@ -136,13 +141,14 @@ impl Job {
             Job::Desk(_) => "page, metrics and notifications are missing".to_owned(),
             Job::Sync => "files are not copied between the nodes".to_owned(),
             Job::Uplink => "the ways out are not watched, and stay as they are".to_owned(),
+            Job::Monitor(_) => "no service is watched from this node".to_owned(),
         }
     }
 
     /// What it prints is worth this much of a line in the log.
     fn level(&self) -> Level {
         match self {
-            Job::Watch(_) | Job::Desk(_) => Level::Warn,
+            Job::Watch(_) | Job::Desk(_) | Job::Monitor(_) => Level::Warn,
             // It is their everyday work that they tell; what needs somebody stands in the status.
             Job::Sync | Job::Uplink => Level::Info,
         }
@@ -154,6 +160,8 @@ impl Job {
             Job::Watch(Some(name)) => User::find(name, None).map(Some),
             // It reads and writes everybody's files.
             Job::Sync => Ok(None),
+            // It runs programs as several users, and starts a process without rights for the rest.
+            Job::Monitor(_) => Ok(None),
             _ if rustix::process::geteuid().is_root() => User::without_rights().map(Some),
             _ => Ok(None),
         }
@@ -243,7 +251,7 @@ impl Companion {
         let connected = Client::connect(runtime).and_then(|client| match self.job {
             Job::Watch(_) => client.restricted(),
             Job::Desk(_) => client.restricted_to_desk(),
-            Job::Sync | Job::Uplink => client.restricted_to(self.job.word()),
+            Job::Sync | Job::Uplink | Job::Monitor(_) => client.restricted_to(self.job.word()),
         });
         let connection = match connected {
             Ok(connection) => connection,
@@ -271,8 +279,8 @@ impl Companion {
 
     fn spawn(&self, connection: rustix::fd::OwnedFd) -> Result<Process, String> {
         let user = self.job.user()?;
-        if let Job::Desk(place) = &self.job {
-            // Without it the desk forgets what people were told when it is started anew.
+        if let Job::Desk(place) | Job::Monitor(place) = &self.job {
+            // Without it it forgets what people were told when it is started anew.
             if let Err(error) = super::desk::make_place(place) {
                 warn!("{}: {error}: make it writable, or use --state-dir", place.display());
             }
@@ -289,7 +297,7 @@ impl Companion {
         let raw_sockets = routes || matches!(self.job, Job::Watch(None));
         let limits: &[(u32, u64)] = match self.job {
             Job::Watch(_) | Job::Uplink => &[],
-            Job::Sync => &[(CORE, 0)],
+            Job::Sync | Job::Monitor(_) => &[(CORE, 0)],
             // What is in it are secrets: no core file.
             Job::Desk(_) => &[(DATA, DESK_BYTES), (CORE, 0)],
         };

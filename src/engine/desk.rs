@@ -18,13 +18,22 @@ pub(super) fn place(state_dir: &Path, config: &Config, me: usize) -> PathBuf {
     state_dir.join(format!("desk-{}-{node}", config.cluster.replace('/', "_")))
 }
 
-/// Makes that directory, for the user that the desk runs as.
+/// Makes that directory, or that of another companion without rights, for the user that they run
+/// as.
 ///
 /// # Errors
 /// It cannot be made.
 pub(super) fn make_place(path: &Path) -> std::io::Result<()> {
     std::fs::DirBuilder::new().recursive(true).mode(0o755).create(path)?;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o700))?;
+    // That user has to pass the state directory, which a service manager may have made for root
+    // alone. What else is in it has permissions of its own.
+    if let Some(above) = path.parent()
+        && let Ok(mode) = above.metadata().map(|known| known.permissions().mode())
+        && mode & 0o001 == 0
+    {
+        std::fs::set_permissions(above, std::fs::Permissions::from_mode(mode | 0o001))?;
+    }
     match User::without_rights() {
         Ok(user) if rustix::process::geteuid().is_root() => {
             chown(path, Some(user.uid), Some(user.gid))
@@ -51,20 +60,17 @@ fn gather(config: &Config, me: usize, place: PathBuf) -> DeskReport {
     let mut troubles = Vec::new();
     let mut desk = config.desk.clone();
     complete(&mut desk, &mut troubles);
-    let active = config.keys.active;
-    let mut keys: Vec<(u8, [u8; 32])> =
-        config.keys.keys.iter().map(|(number, key)| (*number, desk_key(key))).collect();
-    keys.sort_by_key(|(number, _)| *number != active);
     DeskReport {
         ok: true,
         cluster: config.cluster.clone(),
         node: config.nodes.get(me).cloned().unwrap_or_default(),
         nodes: config.nodes.clone(),
-        keys,
+        keys: config.keys.derived(desk_key),
         users: users(&desk),
         certificate: certificate(&desk, &mut troubles),
         desk,
         place,
+        watches: config.monitor.is_wanted(),
         troubles,
     }
 }

@@ -30,6 +30,7 @@ mod startup;
 mod turn;
 mod voters;
 mod watchdog;
+mod watched;
 mod ways;
 mod wires;
 mod wishes;

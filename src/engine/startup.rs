@@ -365,9 +365,10 @@ fn control(
     let uplink = ways::settings_hook(known.clone(), me, runtime.share()?);
     let use_uplink = ways::wish_hook(known.clone(), me, runtime.share()?);
     let sync = carried::sync_hook(known.clone(), me, runtime.share()?);
+    let monitor = super::watched::hook(known.clone(), me, runtime.share()?);
     let desk = super::desk::hook(known, me, runtime.share()?);
     let (reload, restore) = (reload.hook(), Box::new(restore));
-    let hooks = Hooks { reload, restore, desk, sync, uplink, use_uplink };
+    let hooks = Hooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
     let troubles = facts.troubles.clone();
     let (server, port) = Server::start(&runtime.socket(), facts, teller.clone(), hooks)?;
     Ok((server, port, troubles))

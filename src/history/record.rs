@@ -4,7 +4,7 @@ use std::fmt;
 
 /// What can have happened, and in a few words what it means. docs/history.md has them, too.
 #[cfg_attr(program_only, allow(dead_code, reason = "library"))]
-pub const EVENTS: [(&str, &str); 29] = [
+pub const EVENTS: [(&str, &str); 30] = [
     ("takeover", "this node takes a group from a dead one"),
     ("switchover", "this node takes a group that was handed over"),
     ("group-running", "a group runs here"),
@@ -34,6 +34,7 @@ pub const EVENTS: [(&str, &str); 29] = [
     ("acknowledged", "somebody takes care of it"),
     ("notified", "people were told, or could not be"),
     ("name", "a name in the Internet leads to another address, or cannot be kept right"),
+    ("watch", "an alert of a watched service, of which people are to be told"),
 ];
 
 /// An event. Later versions add fields; a reader ignores those that it does not know.

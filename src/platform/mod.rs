@@ -22,6 +22,10 @@ pub mod neighbour;
 pub mod netlink;
 pub mod output;
 pub mod packet;
+#[cfg(feature = "monitor")]
+pub(crate) mod password;
+#[cfg(feature = "monitor")]
+pub(crate) mod pattern;
 pub mod prepared;
 pub mod presence;
 mod private;

@@ -167,6 +167,33 @@ pub fn spawn_serving(
     spawn_with(command, socket.into(), Some(answers.into()), launch)
 }
 
+/// As [`spawn_as`], with this as its standard input and that as its standard output. What it says
+/// on standard error goes to [`Launch::errors`].
+///
+/// # Errors
+/// As [`spawn_as`].
+pub fn spawn_between(
+    command: Command,
+    input: OwnedFd,
+    output: OwnedFd,
+    launch: &Launch<'_>,
+) -> io::Result<Child> {
+    spawn_with(command, input.into(), Some(output.into()), launch).map(|(child, _)| child)
+}
+
+/// The bytes as a file that nobody else has: the input of a child, which need not read it.
+///
+/// # Errors
+/// The kernel's.
+pub fn file_of(bytes: &[u8]) -> io::Result<OwnedFd> {
+    use std::io::{Seek, Write};
+    let file = rustix::fs::memfd_create(c"input", rustix::fs::MemfdFlags::CLOEXEC)?;
+    let mut file = std::fs::File::from(file);
+    file.write_all(bytes)?;
+    file.rewind()?;
+    Ok(file.into())
+}
+
 /// As [`spawn`], with these bytes on its standard input: as many as a pipe takes at once (4096 on
 /// every system).
 ///
@@ -388,6 +415,11 @@ impl Child {
             wait_readable(&[self.fd()], Some(TICK));
         }
         self.ended().is_some()
+    }
+
+    /// Kills what is left of its process group, without looking for more.
+    pub fn kill_group(&self) {
+        let _ = kill_process_group(self.pid, Signal::KILL);
     }
 
     /// Signals its group and the other groups of its session.

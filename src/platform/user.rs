@@ -93,6 +93,18 @@ impl User {
         [("USER", &self.name), ("LOGNAME", &self.name), ("HOME", &self.home)]
     }
 
+    /// Does something with this user's rights, on a thread that has no others.
+    ///
+    /// # Errors
+    /// Not permitted to become that user; or those of the work.
+    pub fn does(&self, work: &(dyn Fn() -> io::Result<()> + Sync)) -> io::Result<()> {
+        std::thread::scope(|scope| {
+            let thread = std::thread::Builder::new().stack_size(128 << 10);
+            let thread = thread.spawn_scoped(scope, || self.become_it().and_then(|()| work()))?;
+            thread.join().unwrap_or_else(|_| Err(io::ErrorKind::Other.into()))
+        })
+    }
+
     /// As [`User::become_it`], but this program keeps these rights (capabilities(7), "ambient").
     /// Where that is not permitted it loses them.
     ///

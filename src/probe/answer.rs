@@ -42,16 +42,20 @@ pub(super) fn not_asked<T>(why: impl Into<String>) -> Result<T, Trouble> {
 /// Text from outside, fit for a log, a terminal and a page: one line without anything that steers a
 /// terminal or turns the direction of writing, and cut.
 pub(super) fn clean(text: &[u8]) -> String {
-    let text = String::from_utf8_lossy(text);
-    let turns = ['\u{200b}'..='\u{200f}', '\u{2028}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
-    let steers = |c: char| c.is_control() || turns.iter().any(|range| range.contains(&c));
-    let plain: String = text.trim().chars().map(|c| if steers(c) { ' ' } else { c }).collect();
-    let mut letters = plain.trim().chars();
+    let plain = plain(&String::from_utf8_lossy(text));
+    let mut letters = plain.trim_start().chars();
     let mut kept: String = letters.by_ref().take(TEXT_MAX).collect();
     if letters.next().is_some() {
         kept.push('…');
     }
     kept
+}
+
+/// The same, whole and with its indentation.
+pub fn plain(text: &str) -> String {
+    let turns = ['\u{200b}'..='\u{200f}', '\u{2028}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
+    let steers = |c: char| c.is_control() || turns.iter().any(|range| range.contains(&c));
+    text.replace(steers, " ").trim_end().to_owned()
 }
 
 /// Until when the answer must be here, and by which way out it is asked.

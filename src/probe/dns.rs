@@ -15,6 +15,36 @@ struct Reply {
     addresses: Vec<IpAddr>,
     /// There are more than fit into the datagram.
     cut: bool,
+    authoritative: bool,
+    /// The other records, each as the number of its type and its data.
+    others: Vec<(u16, Vec<u8>)>,
+}
+
+/// The records that a name server has of a name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Records {
+    /// Why it tells none.
+    pub refusal: Option<Trouble>,
+    /// The name is in a zone of its own.
+    pub authoritative: bool,
+    /// It has told none, and would not by TCP.
+    pub is_empty: bool,
+    /// Those that are addresses.
+    pub addresses: Vec<IpAddr>,
+    /// The others, each as the number of its type and its data.
+    pub others: Vec<(u16, Vec<u8>)>,
+}
+
+/// Asks a name server for the records of a type.
+///
+/// # Errors
+/// It does not answer.
+pub fn records(server: &str, name: &str, kind: u16, limit: Limit) -> Result<Records, Trouble> {
+    let Reply { code, addresses, cut, authoritative, others } =
+        exchange((server, super::DNS_PORT), name, kind.into(), limit)?;
+    let refusal = (code != DnsRcode::NoError).then(|| refusal(code, name));
+    let is_empty = addresses.is_empty() && others.is_empty() && !cut;
+    Ok(Records { refusal, authoritative, is_empty, addresses, others })
 }
 
 /// Asks for the addresses of a name; `wanted` must be among them.
@@ -30,7 +60,8 @@ pub(super) fn ask(
         Some(Err(_)) => return not_asked("`answer` is no address"),
     };
     let v6 = address.is_some_and(|address| address.is_ipv6());
-    let reply = exchange((host, port), name, v6, limit)?;
+    let kind = if v6 { DnsQueryType::Aaaa } else { DnsQueryType::A };
+    let reply = exchange((host, port), name, kind, limit)?;
     let named: Vec<String> = reply.addresses.iter().map(ToString::to_string).collect();
     let said = match named.is_empty() {
         true => format!("it knows {name}, which has no address"),
@@ -47,7 +78,7 @@ pub(super) fn ask(
 
 /// Whether it answers for a name, even if with the word that there is none of that name.
 pub(super) fn knows(server: (&str, u16), name: &str, limit: Limit) -> Answer {
-    match exchange(server, name, false, limit)?.code {
+    match exchange(server, name, DnsQueryType::A, limit)?.code {
         DnsRcode::NoError | DnsRcode::NXDomain => Ok("it answers".to_owned()),
         code => Err(refusal(code, name)),
     }
@@ -55,7 +86,7 @@ pub(super) fn knows(server: (&str, u16), name: &str, limit: Limit) -> Answer {
 
 /// The IPv4 addresses of a name, as this server knows them.
 pub(super) fn find(server: (&str, u16), name: &str, limit: Limit) -> Result<Vec<IpAddr>, Trouble> {
-    let reply = exchange(server, name, false, limit)?;
+    let reply = exchange(server, name, DnsQueryType::A, limit)?;
     match reply.code {
         DnsRcode::NoError if !reply.addresses.is_empty() => Ok(reply.addresses),
         DnsRcode::NoError => bad(format!("{name} has no address")),
@@ -63,14 +94,19 @@ pub(super) fn find(server: (&str, u16), name: &str, limit: Limit) -> Result<Vec<
     }
 }
 
-fn exchange(server: (&str, u16), name: &str, v6: bool, limit: Limit) -> Result<Reply, Trouble> {
+fn exchange(
+    server: (&str, u16),
+    name: &str,
+    kind: DnsQueryType,
+    limit: Limit,
+) -> Result<Reply, Trouble> {
     let Some(labels) = labels(name) else { return not_asked(format!("`{name}` is no name")) };
     let mut id = [0; 2];
     if let Err(error) = getrandom(&mut id, GetRandomFlags::empty()) {
         return not_asked(format!("no random number: {error}"));
     }
     let id = u16::from_ne_bytes(id);
-    let request = request(id, &labels, v6);
+    let request = request(id, &labels, kind);
     reach::exchange(server, &request, limit, |reply| parse(reply, id))
 }
 
@@ -95,8 +131,7 @@ fn labels(name: &str) -> Option<Vec<u8>> {
     (labels.len() <= 255 && name.is_ascii()).then_some(labels)
 }
 
-fn request(id: u16, labels: &[u8], v6: bool) -> Vec<u8> {
-    let type_ = if v6 { DnsQueryType::Aaaa } else { DnsQueryType::A };
+fn request(id: u16, labels: &[u8], type_: DnsQueryType) -> Vec<u8> {
     let request = DnsRepr {
         transaction_id: id,
         opcode: DnsOpcode::Query,
@@ -115,7 +150,7 @@ fn parse(reply: &[u8], id: u16) -> Option<Reply> {
     if packet.transaction_id() != id || !flags.contains(DnsFlags::RESPONSE) {
         return None;
     }
-    let mut addresses = Vec::new();
+    let (mut addresses, mut others) = (Vec::new(), Vec::new());
     let mut rest = packet.payload();
     for _ in 0..packet.question_count() {
         rest = DnsQuestion::parse(rest).ok()?.0;
@@ -125,11 +160,14 @@ fn parse(reply: &[u8], id: u16) -> Option<Reply> {
         match record.data {
             DnsRecordData::A(address) => addresses.push(address.into()),
             DnsRecordData::Aaaa(address) => addresses.push(address.into()),
-            DnsRecordData::Cname(_) | DnsRecordData::Other(..) => {}
+            DnsRecordData::Cname(name) => others.push((DnsQueryType::Cname.into(), name.to_vec())),
+            DnsRecordData::Other(kind, data) => others.push((kind.into(), data.to_vec())),
         }
         rest = next;
     }
-    Some(Reply { code: packet.rcode(), addresses, cut: flags.contains(DnsFlags::TRUNCATED) })
+    let cut = flags.contains(DnsFlags::TRUNCATED);
+    let authoritative = flags.contains(DnsFlags::AUTHORITATIVE);
+    Some(Reply { code: packet.rcode(), addresses, cut, authoritative, others })
 }
 
 #[cfg(test)]

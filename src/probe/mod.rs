@@ -1,7 +1,8 @@
 //! Questions to servers, machines and programs: does it work?
 //!
 //! Each is asked once and waited for; none takes longer than it may. Whoever asks has a thread for
-//! it. The companion `watch` asks the checks of resources, `uplink` what is beyond each way out.
+//! it. The companion `watch` asks the checks of resources, `uplink` what is beyond each way out,
+//! `monitor` everybody's services.
 mod answer;
 mod dns;
 mod echo;
@@ -12,9 +13,14 @@ mod mock;
 mod ntp;
 mod program;
 mod reach;
+mod talk;
+mod verdict;
 
-pub use answer::{Answer, Limit, Trouble};
+pub use answer::{Answer, Limit, Trouble, plain};
+pub use dns::{Records, records};
 pub use reach::Way;
+pub use talk::{converse, exchange};
+pub(crate) use verdict::Verdict;
 
 use crate::config::{Check, Protocol, Question};
 use crate::platform::user::User;

@@ -7,7 +7,6 @@
 //!
 //! Each question takes a thread for as long as it lasts, so that a slow one holds up no other.
 mod round;
-mod verdict;
 
 pub use crate::probe::{Answer, Trouble, ask};
 

@@ -1,10 +1,9 @@
 //! Asks each check when it is due, and tells the engine what has come of it.
-use super::verdict::Verdict;
 use crate::config::Question;
 use crate::control::checks::{Finding, Place, PlacedCheck};
 use crate::control::{Client, ClientError, Order, Request};
 use crate::platform::{clock, thread};
-use crate::probe::{self, Answer, Trouble};
+use crate::probe::{self, Answer, Trouble, Verdict};
 use std::io::Write as _;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
@@ -135,8 +134,9 @@ impl Round {
             Err(Trouble::NotAsked(text)) => (None, format!("not asked: {text}")),
         };
         let news = one.told.as_ref().is_none_or(|(told, _)| told.text != text);
+        let steps = (one.placed.check.rise, one.placed.check.fall);
         match counts {
-            Some(well) => one.verdict.count(well, &one.placed.check, one.placed.is_young()),
+            Some(well) => one.verdict.count(well, steps, one.placed.is_young()),
             None if news => say(&one.placed, &text),
             None => {}
         }

@@ -24,7 +24,7 @@ const FUNCTION_LINES_MAX: usize = 80;
 /// `src/lib.rs` and CONTRIBUTING.md show the same order.
 const LAYERS: [&[&str]; 9] = [
     &["cli"],
-    &["engine", "witness", "watch", "desk", "sync", "uplink", "linktest", "lab"],
+    &["engine", "witness", "watch", "monitor", "desk", "sync", "uplink", "linktest", "lab"],
     &["control"],
     &["supervisor", "quality", "board", "probe"],
     &["runtime"],

@@ -62,7 +62,7 @@ pub(in crate::cli) fn run(args: &Args) -> ExitCode {
 }
 
 fn show(args: &Args) -> Result<bool, Trouble> {
-    let Found { records, mut last, client } = args.whose.read()?;
+    let Found { records, mut last, client, .. } = args.whose.read()?;
     let wanted = |record: &&Record| {
         args.group.is_none() || record.group == args.group || record.event == "started"
     };

@@ -25,6 +25,8 @@ pub(super) struct Found {
     pub(super) records: Vec<Record>,
     /// The number of the last one of this node.
     pub(super) last: u64,
+    /// Where they are kept.
+    pub(super) places: Vec<PathBuf>,
     /// The running daemon.
     pub(super) client: Option<Client>,
 }
@@ -60,7 +62,8 @@ impl Whose {
         }
         history::settle_times(&mut own);
         let others = places.iter().flat_map(|place: &PathBuf| history::others(Path::new(place)));
-        Ok(Found { records: history::merge(std::iter::once(own).chain(others)), last, client })
+        let records = history::merge(std::iter::once(own).chain(others));
+        Ok(Found { records, last, places, client })
     }
 }
 

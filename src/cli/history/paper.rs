@@ -34,6 +34,7 @@ fn why(outage: &Outage) -> &'static str {
         "unsuited" => "a condition was bad",
         "lease-over" => "its lease was over: no majority",
         "rival" | "contested" => "two nodes had it",
+        "watched" => "its monitor failed",
         _ => "it was stopped",
     }
 }
@@ -82,6 +83,25 @@ pub(super) fn text(title: &str, wanted: Span, groups: &[Served]) -> String {
         if !moves.is_empty() {
             let _ = writeln!(text, "  moved        {}", moves.join(", "));
         }
+    }
+    text
+}
+
+/// Watched services, for people: there may be many, so each has one line.
+pub(super) fn table(services: &[Served]) -> String {
+    let Some(width) = services.iter().map(|one| one.group.len().max(15)).max() else {
+        return String::new();
+    };
+    let line = |[name, well, nines, outages]: [&str; 4]| {
+        format!("{name:width$}  {well:12}  {nines:5}  {outages}\n")
+    };
+    let mut text = "\n".to_owned() + &line(["watched service", "well", "nines", "outages"]);
+    for one in services {
+        let nines = one.found.nines().map_or(String::new(), |nines| format!("{nines:.1}"));
+        let well = percent(one.found.ratio().unwrap_or(0.0));
+        let lasts = one.found.outages.last().is_some_and(|outage| outage.lasts);
+        let outages = sum(one, false) + if lasts { ", and it lasts" } else { "" };
+        text.push_str(&line([&one.group, &well, &nines, &outages]));
     }
     text
 }
@@ -155,7 +175,7 @@ fn cell(text: &str) -> String {
 }
 
 /// One object; times are seconds since 1970.
-pub(super) fn json(title: &str, wanted: Span, groups: &[Served]) -> String {
+pub(super) fn json(title: &str, wanted: Span, groups: &[Served], services: &[Served]) -> String {
     let outage = |outage: &Outage| {
         serde_json::json!({
             "from": outage.span.from,
@@ -179,9 +199,22 @@ pub(super) fn json(title: &str, wanted: Span, groups: &[Served]) -> String {
             "outages": one.found.outages.iter().map(outage).collect::<Vec<_>>(),
         })
     };
+    let service = |one: &Served| {
+        serde_json::json!({
+            "service": one.group,
+            "served": one.found.ratio(),
+            "nines": one.found.nines(),
+            "known_from": one.found.known.from,
+            "known_to": one.found.known.to,
+            "down_s": one.found.down(false),
+            "outages": one.found.outages.iter().map(outage).collect::<Vec<_>>(),
+        })
+    };
     let groups: Vec<_> = groups.iter().map(group).collect();
+    let services: Vec<_> = services.iter().map(service).collect();
     let whole = serde_json::json!({
         "schema": 1, "title": title, "from": wanted.from, "to": wanted.to, "groups": groups,
+        "services": services,
     });
     whole.to_string() + "\n"
 }
@@ -205,7 +238,7 @@ mod tests {
         assert!(text.contains("99.9800 % (3.7 nines)"), "{text}");
         assert!(text.contains("99.900 % reached") && text.contains("its node died"), "{text}");
         let json: serde_json::Value =
-            serde_json::from_str(&json("x", known, &groups)).expect("JSON");
+            serde_json::from_str(&json("x", known, &groups, &[])).expect("JSON");
         assert_eq!(json["groups"][0]["unplanned_s"], 20.0);
         assert_eq!(percent(1.0), "100 %");
         assert_eq!(percent(0.99999999), "99.9999990 %");

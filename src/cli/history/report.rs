@@ -1,10 +1,11 @@
-//! `latido report`: how much of a month each group was served.
+//! `latido report`: how much of a month each group was served, and each watched service well.
 use super::super::command::{Trouble, conclude};
 use super::{Whose, now, paper};
 use crate::control::Order;
 use crate::history::{Availability, Objective, Record, Span, availability};
 use crate::platform::calendar;
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::process::ExitCode;
 
 const DAY: f64 = 86_400.0;
@@ -33,7 +34,7 @@ pub(in crate::cli) struct Args {
     /// A page for a browser.
     #[arg(long, conflicts_with_all = ["csv", "json"])]
     html: bool,
-    /// For a spreadsheet: a line for each group.
+    /// For a spreadsheet: a line for each group, and for each watched service.
     #[arg(long, conflicts_with = "json")]
     csv: bool,
     /// For programs.
@@ -43,7 +44,7 @@ pub(in crate::cli) struct Args {
     whose: Whose,
 }
 
-/// One group in a report.
+/// One group in a report, or one watched service.
 pub(super) struct Served {
     pub(super) group: String,
     pub(super) found: Availability,
@@ -85,12 +86,27 @@ fn write(args: &Args) -> Result<String, Trouble> {
         Served { group, found, objective }
     });
     let groups: Vec<Served> = groups.filter(|one| one.found.ratio().is_some()).collect();
+    let services: Vec<Served> = found.places.iter().flat_map(|it| services(it, span)).collect();
     Ok(match (args.html, args.csv, args.json) {
-        (true, ..) => paper::html(&title, &groups),
-        (_, true, _) => paper::csv(&groups),
-        (.., true) => paper::json(&title, span, &groups),
-        _ => paper::text(&title, span, &groups),
+        (.., true) => paper::json(&title, span, &groups, &services),
+        (false, false, _) => paper::text(&title, span, &groups) + &paper::table(&services),
+        (html, ..) => {
+            let all: Vec<Served> = groups.into_iter().chain(services).collect();
+            if html { paper::html(&title, &all) } else { paper::csv(&all) }
+        }
     })
+}
+
+/// The watched services of the node whose history is kept here.
+#[cfg(feature = "monitor")]
+fn services(history: &Path, span: Span) -> Vec<Served> {
+    let all = crate::monitor::downtimes(&crate::control::watched::place(history), span);
+    all.into_iter().map(|(group, found)| Served { group, found, objective: None }).collect()
+}
+
+#[cfg(not(feature = "monitor"))]
+fn services(_history: &Path, _span: Span) -> Vec<Served> {
+    Vec::new()
 }
 
 /// The title of a report, and its time.

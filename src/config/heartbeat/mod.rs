@@ -85,6 +85,7 @@ pub(super) fn read(source: &Source, ring: KeyRing<'_>, report: &mut Diagnostics)
         desk: super::Desk::default(),
         syncs: Vec::new(),
         uplinks: Vec::new(),
+        monitor: super::monitor::Plan::default(),
         programs: hacf.programs,
         environment: hacf.environment,
         keys,

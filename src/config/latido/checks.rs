@@ -1,5 +1,6 @@
 //! `check = { http = "http://192.168.0.20/" }`: of a resource, one or a list of them.
 use super::super::diagnostic::{Diagnostics, Located};
+use super::super::monitor::EACH_HOST;
 use super::super::{Check, Protocol, Question, values};
 use super::table::Table;
 use std::time::Duration;
@@ -28,10 +29,15 @@ pub(super) fn read(table: &Table, report: &mut Diagnostics) -> Vec<Check> {
         }
         _ => table.tables("check", "a check", report),
     };
-    tables.iter().filter_map(|check| read_one(check, report)).collect()
+    tables.iter().filter_map(|check| read_one(check, false, report)).collect()
 }
 
-fn read_one(table: &Table, report: &mut Diagnostics) -> Option<Check> {
+/// The check of a watched service, in which `{host}` stands for each of its hosts.
+pub(super) fn of_watch(table: &Table, report: &mut Diagnostics) -> Option<Check> {
+    read_one(&table.table("check", "a check", report)?, true, report)
+}
+
+fn read_one(table: &Table, of_watch: bool, report: &mut Diagnostics) -> Option<Check> {
     let services = Protocol::ALL.map(Protocol::word);
     let kinds: Vec<&str> = KINDS.iter().map(|(key, _)| *key).chain(services).collect();
     // Those of http and https are the same.
@@ -56,7 +62,7 @@ fn read_one(table: &Table, report: &mut Diagnostics) -> Option<Check> {
             report.error(table.at(key), message, "remove it");
         }
     }
-    let question = question(table, kind, report)?;
+    let question = question(table, kind, of_watch, report)?;
     let mut check = Check::new(question);
     for (key, place) in [("every", &mut check.every), ("timeout", &mut check.timeout)] {
         let Some(span) = table.duration(key, report) else { continue };
@@ -71,7 +77,12 @@ fn read_one(table: &Table, report: &mut Diagnostics) -> Option<Check> {
     Some(check)
 }
 
-fn question(table: &Table, kind: &str, report: &mut Diagnostics) -> Option<Question> {
+fn question(
+    table: &Table,
+    kind: &str,
+    of_watch: bool,
+    report: &mut Diagnostics,
+) -> Option<Question> {
     let text = |key, report: &mut Diagnostics| table.string(key, report).map(|it| it.value);
     Some(match kind {
         "http" | "https" => {
@@ -86,7 +97,7 @@ fn question(table: &Table, kind: &str, report: &mut Diagnostics) -> Option<Quest
         }
         "icmp" => Question::Icmp { host: text("icmp", report)? },
         "dns" => {
-            let (host, port) = place(&table.string("dns", report)?, Some(53), report)?;
+            let (host, port) = place(&table.string("dns", report)?, Some(53), of_watch, report)?;
             let Some(name) = text("name", report) else {
                 let cure = "add `name = \"www.example.org\"`";
                 report.error(table.at, "this name server is asked for no name", cure);
@@ -106,7 +117,7 @@ fn question(table: &Table, kind: &str, report: &mut Diagnostics) -> Option<Quest
         service => {
             let protocol = Protocol::ALL.into_iter().find(|known| known.word() == service)?;
             let written = table.string(protocol.word(), report)?;
-            let (host, port) = place(&written, protocol.port(), report)?;
+            let (host, port) = place(&written, protocol.port(), of_watch, report)?;
             Question::Service { protocol, host, port }
         }
     })
@@ -134,6 +145,7 @@ fn full_url(url: &Located<String>, kind: &str, report: &mut Diagnostics) -> Stri
 fn place(
     written: &Located<String>,
     usual: Option<u16>,
+    of_watch: bool,
     report: &mut Diagnostics,
 ) -> Option<(String, u16)> {
     let text = written.value.trim();
@@ -149,7 +161,9 @@ fn place(
         }
         None => (text, None),
     };
-    if let Err(cure) = values::peer(host) {
+    if let Err(cure) = values::peer(host)
+        && !(of_watch && host == EACH_HOST)
+    {
         report.error(written.at, format!("`{host}` is no machine"), cure);
         return None;
     }

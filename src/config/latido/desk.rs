@@ -13,8 +13,8 @@ use std::time::Duration;
 use toml::de::DeValue;
 
 /// What people can be told of.
-const EVENTS: [&str; 8] =
-    ["node", "takeover", "switchover", "group", "resource", "link", "fence", "condition"];
+const EVENTS: [&str; 9] =
+    ["node", "takeover", "switchover", "group", "resource", "link", "fence", "condition", "watch"];
 /// Ready-made texts for web servers.
 const TEMPLATES: [&str; 6] = ["ntfy", "gotify", "slack", "discord", "telegram", "json"];
 /// What a text of one's own can have in braces.

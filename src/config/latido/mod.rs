@@ -9,6 +9,7 @@ mod health;
 mod hooks;
 mod kinds;
 mod link;
+mod monitor;
 mod monitoring;
 mod panel;
 mod programs;
@@ -28,6 +29,7 @@ use super::suggest::did_you_mean;
 use super::values;
 use super::{KeyRing, Keys, Log, Rule, Source, StopFailure, files, keys};
 pub use link::{ETHERTYPE, PORT};
+pub use monitor::plan_of;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 pub(super) use sync::own_place;
@@ -79,6 +81,7 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
         desk: desk::read(&document, report),
         syncs,
         uplinks,
+        monitor: monitor::read(&document, report),
         keys: read_keys(&document, path, ring, report),
         links: links.media,
         direct: links.direct,

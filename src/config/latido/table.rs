@@ -168,8 +168,10 @@ const KEYS: [(&str, &[&str]); 23] = [
 ];
 
 /// Keys that stand before the first table.
-pub(super) const TOP: [&str; 25] = [
+pub(super) const TOP: [&str; 27] = [
     "realtime",
+    "monitor",
+    "watch",
     "cluster",
     "witness",
     "timing",

@@ -85,6 +85,11 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
             vec![Moment(here(), Point::new(own(), Class::Node, Asked))]
         }
         "resource" => vec![line(record)],
+        // Its period has decided that it is worth telling, and says when it is again.
+        "watch" => {
+            let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
+            vec![Moment(subject, Point::new(format!("{cause}:{}", own()), Class::Watch, Serious))]
+        }
         "acknowledged" => {
             let by = record.by.clone().unwrap_or_default();
             vec![Acknowledged(cause.to_owned(), by)]
@@ -170,6 +175,7 @@ mod tests {
             "node-dead",
             "link-down",
             "fence-failed",
+            "watch",
         ];
         assert_eq!(told, expected);
     }

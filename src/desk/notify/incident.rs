@@ -69,6 +69,7 @@ pub(super) enum Class {
     Link,
     Fence,
     Condition,
+    Watch,
 }
 
 /// Who hears of it.
@@ -103,6 +104,7 @@ impl Class {
             Class::Link => "link",
             Class::Fence => "fence",
             Class::Condition => "condition",
+            Class::Watch => "watch",
         }
     }
 }

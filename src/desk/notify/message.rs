@@ -147,8 +147,10 @@ fn headline(part: &Part, scene: &Scene, language: Language) -> (Importance, Stri
         _ => incident.lines.last().map(|line| language.translate(&line.text)).unwrap_or_default(),
     };
     let moment = incident.ended == Some(incident.began);
+    let is_well = incident.points.last().is_some_and(|point| point.key.starts_with("up:"));
     let importance = match scene.is_urgent(incident) {
         true => Importance::Urgent,
+        false if kind == "watch" && is_well => Importance::News,
         false if incident.matters() && (!over || moment) => Importance::Trouble,
         false => Importance::News,
     };

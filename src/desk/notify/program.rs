@@ -3,10 +3,7 @@
 use super::super::http::Failure;
 use super::message::Message;
 use crate::platform::process::{self, End, Launch};
-use rustix::fd::OwnedFd;
-use rustix::fs::MemfdFlags;
 use serde_json::{Value, json};
-use std::io::{Seek, Write};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -65,7 +62,7 @@ fn wait(command: Command, input: &[u8]) -> Result<(), Failure> {
         let cure = "is it there, and may everybody run it?";
         Failure::Refused(format!("{name} cannot be run: {error}; {cure}"))
     };
-    let input = file_of(input).map_err(|error| Failure::Later(error.to_string()))?;
+    let input = process::file_of(input).map_err(|error| Failure::Later(error.to_string()))?;
     let (mut child, pipe) =
         process::spawn_connected(command, input, &Launch::default()).map_err(refused)?;
     let end = Instant::now() + PATIENCE;
@@ -103,13 +100,4 @@ fn wait(command: Command, input: &[u8]) -> Result<(), Failure> {
             Err(Failure::Later(format!("{name} was not done after 25 s and was killed{last}")))
         }
     }
-}
-
-/// The bytes as a file that nobody else has.
-fn file_of(bytes: &[u8]) -> std::io::Result<OwnedFd> {
-    let file = rustix::fs::memfd_create(c"message", MemfdFlags::CLOEXEC)?;
-    let mut file = std::fs::File::from(file);
-    file.write_all(bytes)?;
-    file.rewind()?;
-    Ok(file.into())
 }

@@ -51,7 +51,52 @@ labels! {
     Silent: "The daemon on {0} does not answer.", "El demonio de {0} no responde.";
     SilentCure: "This page cannot tell how the services are. Look there: ",
         "Esta página no sabe cómo están los servicios. Mire allí: ";
-    // What follows it.
+    // The page of the watched services.
+    Watched: "Watched services", "Servicios vigilados";
+    NoneFails: "None of {0} fails.", "No falla ninguno de {0}.";
+    SomeFail: "Failing: {0} of {1}.", "Con fallos: {0} de {1}.";
+    NothingFails: "Nothing fails.", "No falla nada.";
+    OneFails: "{0} fails.", "{0} falla.";
+    SeveralFail: "{0} services fail.", "Fallan {0} servicios.";
+    WatchingNeedsYou: "The watching needs you.", "La vigilancia necesita atención.";
+    WatchesSilent: "It is not known how the services are.", "No se sabe cómo están los servicios.";
+    TheCluster: "Nodes and groups", "Nodos y grupos";
+    Find: "Find", "Buscar";
+    OnlyTrouble: "only what is not well", "solo lo que no está bien";
+    LastLines: "the last {0}", "las últimas {0}";
+    Show: "Show", "Mostrar";
+    StatusTable: "Status", "Estado";
+    CrossView: "CrossView", "Vista cruzada";
+    Historic: "Historic", "Histórico";
+    Watch: "Watch", "Vigilancia";
+    Service: "Service", "Servicio";
+    Name: "Name", "Nombre";
+    State: "State", "Estado";
+    LastAt: "Last at", "Última vez";
+    NextIn: "Next in", "Próxima en";
+    When: "When", "Cuándo";
+    IsWell: "well", "bien";
+    Fails: "fails", "falla";
+    FailsSince: "since {0}", "desde {0}";
+    Untested: "not tested yet", "aún sin probar";
+    NotAskable: "cannot be asked", "no se puede consultar";
+    NobodyWatches: "not watched:", "sin vigilar:";
+    Disabled: "disabled", "desactivado";
+    DisabledBy: "disabled by {0}", "desactivado por {0}";
+    HostDisabled: "{0} (disabled)", "{0} (desactivado)";
+    Acknowledged: "acknowledged", "reconocido";
+    AcknowledgedBy: "acknowledged by {0}", "reconocido por {0}";
+    DependencyFails: "no alert: what it depends on fails", "sin alerta: falla algo de lo que depende";
+    WellAgain: "well again", "vuelve a estar bien";
+    WatchingBegan: "watched from now on", "vigilado desde ahora";
+    Change: "Do something", "Hacer algo";
+    ChangeWatch: "Disable or enable", "Desactivar o activar";
+    Why: "A word why", "El motivo";
+    TakeCare: "Acknowledge {0}", "Reconocer {0}";
+    TestNow: "Test {0} now", "Probar {0} ahora";
+    Disable: "Disable {0}", "Desactivar {0}";
+    Enable: "Enable {0}", "Activar {0}";
+    // What follows the first sentence.
     SecondReady: "If {0} fails, {1} takes over.", "Si {0} falla, {1} toma el relevo.";
     AnyReady: "If a node fails, another one takes over.", "Si un nodo falla, otro toma el relevo.";
     TwiceCure: "Both nodes write, and clients reach one or the other. Decide which one is to go \

@@ -19,10 +19,13 @@ mod samples;
 mod serving;
 mod times;
 mod verdict;
+mod watches;
 
 pub(super) use forms::Action;
 #[cfg(any(test, feature = "_sim"))]
 pub(super) use samples::pages as sample_pages;
+
+pub(super) use watches::{Filter, Watched};
 
 use super::view::View;
 use html::Html;
@@ -76,16 +79,22 @@ impl Language {
 pub(super) fn whole(view: &View, language: Language) -> String {
     let groups = serving::all(view);
     let verdict = Verdict::of(view, &groups, language);
-    let mut html = head(language, &verdict.title(view, language), verdict.mood.icon(), true);
+    let mut html = following(view, language, (&verdict.title(view, language), verdict.mood));
+    html.raw(">");
+    content(&mut html, view, &groups, &verdict);
+    html.raw("</main></html>");
+    html.finish()
+}
+
+/// A page that follows by itself, up to the attributes of its `<main>`.
+fn following(view: &View, language: Language, (title, mood): (&str, verdict::Mood)) -> Html {
+    let mut html = head(language, title, mood.icon(), true);
     html.raw("<p id=lost role=status").attribute("data-text", Label::Lost.of(language));
     html.raw("></p><p id=news class=sr role=status></p><noscript><p class=still>");
     html.say(Label::Still, &[&times::clock(view.now)]).raw(" ");
     way_back(&mut html, Label::Again);
     html.raw("</p></noscript><main").attribute("data-lang", language.code());
-    html.raw(">");
-    content(&mut html, view, &groups, &verdict);
-    html.raw("</main></html>");
-    html.finish()
+    html
 }
 
 /// What changes: the content of `<main>`. Its first heading tells the window's title.
@@ -147,7 +156,7 @@ fn way_back(html: &mut Html, label: Label) {
 }
 
 fn content(html: &mut Html, view: &View, groups: &[serving::Serving], verdict: &Verdict) {
-    top(html, view);
+    top(html, view, "/");
     verdict::write(html, view, groups, verdict);
     html.raw("<div class=now>");
     groups::write(html, view, groups);
@@ -155,19 +164,20 @@ fn content(html: &mut Html, view: &View, groups: &[serving::Serving], verdict: &
         network::write(html, view, groups, status);
     }
     conditions::write(html, view);
+    watches::link(html, view);
     html.raw("</div><div class=before>");
     events::write(html, view);
     days::write(html, view);
     html.raw("</div>");
 }
 
-/// Which cluster, and who answers; the language and the login.
-fn top(html: &mut Html, view: &View) {
+/// Which cluster, and who answers; the language and the login. `path`: of this page.
+fn top(html: &mut Html, view: &View, path: &str) {
     let other = html.language.other();
     html.raw("<header><p><b>").text(&view.cluster).raw("</b> <span id=from>");
     html.say(Label::AnsweredBy, &[&view.node]).raw("</span></p><nav");
     html.attribute("aria-label", Label::Options.of(html.language)).raw("><a");
-    html.attribute("href", &format!("/?lang={}", other.code()));
+    html.attribute("href", &format!("{path}?lang={}", other.code()));
     html.attribute("hreflang", other.code()).attribute("lang", other.code()).raw(">");
     html.label(Label::OtherLanguage).raw("</a>");
     if let Some(user) = &view.user {

@@ -58,7 +58,7 @@
   const connect = () => {
     if (source) source.close();
     asked = Date.now();
-    source = new EventSource('/follow?lang=' + main.dataset.lang);
+    source = new EventSource('/follow?lang=' + main.dataset.lang + (main.dataset.follow || ''));
     const hear = () => {
       heard = Date.now();
       clearTimeout(refused);

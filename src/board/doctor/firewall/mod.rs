@@ -127,6 +127,15 @@ fn complaints(
         let what = "files may not be copied between the nodes";
         found.extend(connections(config, (SYNC_PORT, what), tables, manager));
     }
+    if config.monitor.is_wanted() {
+        let what = "an alert may be sent again after a takeover";
+        found.extend(connections(
+            config,
+            (crate::config::monitor::WATCH_PORT, what),
+            tables,
+            manager,
+        ));
+    }
     found.extend(references(config, tables));
     found
 }

@@ -1,0 +1,140 @@
+//! What `latido check`, `migrate` and `status` say of watched services, and of mon's files.
+use super::check::plural;
+use crate::config::monitor::{Auth, MON_PORT, Plan, complete_plan, read_mon_cf};
+use crate::config::{Config, Diagnostic, Severity, colours, print_all};
+use crate::control::report::Report;
+use crate::platform::user::User;
+use std::path::Path;
+use std::process::ExitCode;
+
+/// A `latido.toml` has at most 128 KiB; so much of it is left for watches.
+const ROOM: usize = 120 << 10;
+
+/// A `mon.cf` and its `auth.cf`.
+fn read(path: &Path) -> (Plan, Option<Auth>, Vec<Diagnostic>) {
+    let (plan, mut found) = read_mon_cf(path);
+    let (auth, more) = Auth::of(&plan);
+    found.extend(more);
+    (plan, auth, found)
+}
+
+/// `latido check --mon`: 0, or 1 with errors.
+pub(super) fn check(path: &Path, json: bool) -> ExitCode {
+    let (plan, auth, found) = read(path);
+    let errors = found.iter().filter(|found| found.is_error()).count();
+    let text = if json {
+        let services = plan.services().map(|(watch, it)| format!("{}/{}", watch.name, it.name));
+        let file = serde_json::json!({
+            "source": path.to_string_lossy(),
+            "kind": "mon",
+            "ok": errors == 0,
+            "services": services.collect::<Vec<_>>(),
+            "diagnostics": found.iter().map(Diagnostic::json).collect::<Vec<_>>(),
+        });
+        let all = serde_json::json!({ "schema": 1, "ok": errors == 0, "configurations": [file] });
+        format!("{all:#}\n")
+    } else {
+        let styled = colours(&std::io::stdout());
+        let said: String = found.iter().map(|found| found.render(styled) + "\n\n").collect();
+        let verdict = if errors == 0 { "works" } else { "does not work as it is written" };
+        let (errors, warnings) = (plural(errors, "error"), plural(found.len() - errors, "warning"));
+        let (path, lines) = (path.display(), lines(&plan, auth.as_ref()));
+        format!("{said}{lines}{path}: {verdict}; {errors} and {warnings}\n")
+    };
+    if super::show(&text) && errors == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// `latido migrate --mon`: the tables go to stdout, everything else to stderr.
+pub(super) fn migrate(path: &Path) -> ExitCode {
+    let (plan, _, found) = read(path);
+    print_all(&found);
+    if found.iter().any(Diagnostic::is_error) {
+        super::complain(format_args!("{} has errors: correct them first", path.display()));
+        return ExitCode::FAILURE;
+    }
+    let tables = plan.standing_alone().tables();
+    if tables.len() > ROOM {
+        super::complain(
+            "that is more than a latido.toml takes: keep the file, and name it as `mon_cf` in \
+             [monitor]",
+        );
+        return ExitCode::FAILURE;
+    }
+    let origin = path.to_string_lossy().replace(char::is_control, " ");
+    let text = format!("# What {origin} watches. Add it to latido.toml on every node.\n{tables}");
+    if super::show(&text) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// The whole plan of a configuration, its rules, and what is to be said of them.
+fn complete(config: &Config) -> (Plan, Option<Auth>, Vec<Diagnostic>) {
+    let groups: Vec<String> = config.groups.iter().map(|group| group.name.clone()).collect();
+    let (plan, mut found) = complete_plan(&config.monitor, config.source.path(), Some(&groups));
+    let (auth, more) = Auth::of(&plan);
+    found.extend(more);
+    (plan, auth, found)
+}
+
+/// What `latido check` finds on a node. None of it keeps the node from starting.
+pub(super) fn look_here(config: &Config) -> Vec<Diagnostic> {
+    if !config.monitor.is_wanted() {
+        return Vec::new();
+    }
+    let (plan, _, mut found) = complete(config);
+    found.iter_mut().for_each(|found| found.severity = Severity::Warning);
+    let mut warn = |message: &str, cure: &str| {
+        found.push(Diagnostic::whole(Severity::Warning, config.source.path(), message, cure));
+    };
+    if cfg!(not(feature = "monitor")) {
+        warn("this program was built without watches", "install the whole one");
+    }
+    for name in ["user", "alert_user"].into_iter().filter_map(|key| plan.settings.text(key)) {
+        if let Err(why) = User::find(name, None) {
+            warn(&why, "make it, or name another one in [monitor]");
+        }
+    }
+    let tells = |line: &str| line.split_whitespace().next() == Some("notify.alert");
+    if config.desk.notify.is_empty() && plan.services().any(|(_, it)| it.alerts().any(tells)) {
+        warn("nobody is told when a watched service fails", "add a [[notify]]");
+    }
+    found
+}
+
+/// Lines for the summary of `latido check`.
+pub(super) fn summary(config: &Config) -> String {
+    if !config.monitor.is_wanted() {
+        return String::new();
+    }
+    let (plan, auth, _) = complete(config);
+    lines(&plan, auth.as_ref())
+}
+
+fn lines(plan: &Plan, auth: Option<&Auth>) -> String {
+    let watches = plan.watches.iter().filter(|watch| !watch.services.is_empty()).count();
+    let services = plural(plan.services().count(), "service");
+    let mut text = format!("watches   {watches}, with {services}\n");
+    let port = |keyword: &str| plan.settings.count(keyword).unwrap_or(MON_PORT.into());
+    let Some(auth) = auth else {
+        return text
+            + "          no auth.cf: neither mon's clients nor traps from other machines\n";
+    };
+    let (clients, traps) = (port("serverport"), port("trapport"));
+    text.push_str(&format!(
+        "          mon's clients at TCP port {clients}, traps at UDP port {traps}\n"
+    ));
+    let is_open = ["serverbind", "clientallow"].iter().all(|key| plan.settings.text(key).is_none());
+    if is_open && ["disable", "stop", "ack"].iter().any(|command| auth.allows(None, command)) {
+        text.push_str("          auth.cf lets everybody who reaches that port switch alerts off\n");
+    }
+    text
+}
+
+/// For `latido status`; nothing without watches.
+pub(super) fn line(report: &Report) -> String {
+    let Some(watches) = &report.watches else { return String::new() };
+    let state = match (watches.failing, watches.failing - watches.unattended.min(watches.failing)) {
+        (0, _) => "none fails".to_owned(),
+        (failing, 0) => format!("{failing} failing"),
+        (failing, attended) => format!("{failing} failing, {attended} acknowledged or disabled"),
+    };
+    format!("\nWATCHED\n  {}: {state}\n", plural(watches.services, "service"))
+}

@@ -1,0 +1,272 @@
+//! `latido monitor`: the watched services.
+use super::Where;
+use super::command::{Trouble, conclude_as};
+use crate::control::Client;
+use crate::control::watched::{self, Overview, Standing, WatchReport, WatchedService, escape};
+use crate::core::time;
+use crate::tell::span;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+const AFTER: &str = "\
+Examples:
+  latido monitor list                          what fails comes first
+  latido monitor test cluster/http             ask it now
+  latido monitor ack cluster/http \"disk full\"  no more alerts until it has been well
+  latido monitor disable printer --why sold    a watch, WATCH/SERVICE or a host
+
+Said on one node it counts on all. docs/mon.md explains watches.
+
+Exit codes: 0 done, or all is well; 1 refused, or a service fails; 3 no daemon runs here";
+/// So long `test` waits for the monitor.
+const PATIENCE: Duration = Duration::from_secs(60);
+/// Between two looks whether it has answered.
+const LOOK: Duration = Duration::from_millis(200);
+
+/// Arguments of `latido monitor`.
+#[derive(clap::Args, Clone, Debug)]
+#[command(after_help = AFTER)]
+pub(super) struct Args {
+    #[command(subcommand)]
+    what: What,
+    /// Runtime directory of the daemon.
+    #[arg(long, global = true, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR)]
+    runtime_dir: PathBuf,
+}
+
+#[derive(clap::Subcommand, Clone, Debug)]
+enum What {
+    /// Show every service, or those of one watch.
+    List {
+        /// A watch, or WATCH/SERVICE.
+        name: Option<String>,
+        /// For programs: one line of JSON, with cross views and the last alerts.
+        #[arg(long)]
+        json: bool,
+    },
+    /// Ask a service now, and show what has come of it.
+    Test {
+        /// WATCH/SERVICE.
+        name: String,
+        /// Send its alerts as a test instead.
+        #[arg(long)]
+        alert: bool,
+    },
+    /// Take care of a failure: nobody is alerted of it any more.
+    Ack {
+        /// WATCH/SERVICE.
+        name: String,
+        /// A word why, for the others.
+        why: Vec<String>,
+    },
+    /// Do not ask a watch or a host, or do not alert of a service.
+    Disable {
+        /// A watch, WATCH/SERVICE, or a host.
+        name: String,
+        /// A word why, for the others.
+        #[arg(long, value_name = "TEXT")]
+        why: Option<String>,
+    },
+    /// End that.
+    Enable {
+        /// A watch, WATCH/SERVICE, or a host.
+        #[arg(required_unless_present = "all")]
+        name: Option<String>,
+        /// Everything that is disabled or stopped.
+        #[arg(long, conflicts_with = "name")]
+        all: bool,
+    },
+    /// Reads mon's files and runs programs; the engine starts it.
+    #[command(hide = true)]
+    Run,
+    /// Watches; `run` starts it.
+    #[command(hide = true)]
+    Watcher,
+}
+
+pub(super) fn run(args: &Args) -> ExitCode {
+    let place = || place(&Where { runtime_dir: args.runtime_dir.clone() });
+    let (word, done) = match &args.what {
+        What::Run => return ExitCode::from(crate::monitor::run()),
+        What::Watcher => return ExitCode::from(crate::monitor::run_watcher()),
+        What::List { name, json } => {
+            ("list", place().and_then(|it| list(&it, name.as_deref(), *json)))
+        }
+        What::Test { name, alert: false } => ("test", place().and_then(|it| test(&it, name))),
+        what => {
+            let word = match what {
+                What::Test { .. } => "test",
+                What::Ack { .. } => "ack",
+                What::Disable { .. } => "disable",
+                _ => "enable",
+            };
+            return conclude_as(
+                &format!("monitor {word}"),
+                place().and_then(|it| order(&it, what)),
+            );
+        }
+    };
+    match done {
+        Ok((text, well)) => ExitCode::from(u8::from(!(super::show(&text) && well))),
+        Err(trouble) => conclude_as(&format!("monitor {word}"), Err(trouble)),
+    }
+}
+
+/// The directory of the running daemon's companion.
+pub(super) fn place(daemon: &Where) -> Result<PathBuf, Trouble> {
+    let settings = Client::connect(&daemon.runtime_dir)?.monitor_settings()?;
+    match settings.plan.is_empty() {
+        true => Err(Trouble::Failed("nothing is watched here: see docs/mon.md".to_owned())),
+        false => Ok(settings.place),
+    }
+}
+
+fn overview(place: &Path) -> Result<Overview, Trouble> {
+    Overview::of(place).map_err(Trouble::Failed)
+}
+
+/// `WATCH SERVICE`, of `WATCH/SERVICE`; mon's own ways to write it are understood, too.
+fn service(name: &str) -> String {
+    name.replacen(['/', ':', ','], " ", 1)
+}
+
+fn order(place: &Path, what: &What) -> Result<String, Trouble> {
+    let known = overview(place)?;
+    let subject = |name: &str| match name {
+        _ if known.watches.iter().any(|watch| watch.name == name) => format!("watch {name}"),
+        _ if name.contains('/') => format!("service {}", service(name)),
+        _ => format!("host {name}"),
+    };
+    let (commands, note) = match what {
+        What::Test { name, .. } => {
+            (vec![format!("test alert {} 1", service(name))], "its alerts are being sent")
+        }
+        What::Ack { name, why } => {
+            let command = format!("ack {} {}", service(name), escape(&why.join(" ")));
+            (vec![command], "no more alerts until it has been well")
+        }
+        What::Disable { name, why } => {
+            let why = format!("because {}", escape(why.as_deref().unwrap_or_default()));
+            (vec![why, format!("disable {}", subject(name))], "until `latido monitor enable`")
+        }
+        What::Enable { name: Some(name), .. } => {
+            (vec![format!("enable {}", subject(name))], "done")
+        }
+        _ => (everything(&known), "nothing is disabled"),
+    };
+    watched::ask(place, &commands).map_err(Trouble::Failed)?;
+    Ok(note.to_owned())
+}
+
+/// The commands that enable everything.
+fn everything(known: &Overview) -> Vec<String> {
+    let mut commands = Vec::from_iter(known.stopped.then(|| "start".to_owned()));
+    for WatchReport { name, disabled, disabled_hosts, services, .. } in &known.watches {
+        commands.extend(disabled.iter().map(|_| format!("enable watch {name}")));
+        commands.extend(disabled_hosts.iter().map(|host| format!("enable host {host}")));
+        let services = services.iter().filter(|service| service.disabled.is_some());
+        commands.extend(services.map(|service| format!("enable service {name} {}", service.name)));
+    }
+    commands
+}
+
+/// Keeps only what a name means.
+fn narrow(known: &mut Overview, name: &str) -> Result<(), Trouble> {
+    let name = service(name);
+    let (watch, service) = name.split_once(' ').unwrap_or((&name, ""));
+    known.watches.retain_mut(|known| {
+        known.services.retain(|known| service.is_empty() || known.name == service);
+        known.name == watch && !known.services.is_empty()
+    });
+    let none = || format!("{} is not watched: see `latido monitor list`", name.replace(' ', "/"));
+    if known.watches.is_empty() { Err(Trouble::Failed(none())) } else { Ok(()) }
+}
+
+/// The text, and whether all is well.
+fn list(place: &Path, name: Option<&str>, json: bool) -> Result<(String, bool), Trouble> {
+    let mut known = overview(place)?;
+    name.map_or(Ok(()), |name| narrow(&mut known, name))?;
+    let text = match json {
+        true => serde_json::to_string(&known).unwrap_or_default() + "\n",
+        false => screen(&known),
+    };
+    Ok((text, !known.watches.iter().any(WatchReport::is_failing)))
+}
+
+fn test(place: &Path, name: &str) -> Result<(String, bool), Trouble> {
+    let look = || {
+        let mut known = overview(place)?;
+        narrow(&mut known, name).map(|()| known)
+    };
+    // Times are whole seconds: the new answer is known by being asked in a later one.
+    let before = look()?.now;
+    while look()?.now == before {
+        std::thread::sleep(LOOK);
+    }
+    let known = look()?;
+    let watch = &known.watches[0];
+    if let Some(by) = watch.disabled.as_ref().or(known.stopped.then_some(&watch.name)) {
+        return Err(Trouble::Failed(format!(
+            "it is disabled ({by}): `latido monitor enable` first"
+        )));
+    }
+    let asked = watch.services.iter().filter(|service| service.next_in_s.is_some());
+    let commands: Vec<String> =
+        asked.map(|it| format!("test monitor {} {}", watch.name, it.name)).collect();
+    watched::ask(place, &commands).map_err(Trouble::Failed)?;
+    let began = Instant::now();
+    while began.elapsed() < PATIENCE {
+        let known = look()?;
+        let is_fresh = |it: &WatchedService| it.next_in_s.is_none() || it.last > Some(before);
+        if known.watches[0].services.iter().all(is_fresh) {
+            return Ok((screen(&known), !known.watches[0].is_failing()));
+        }
+        std::thread::sleep(LOOK);
+    }
+    let why = "no answer yet: its monitor is slow, or it is not asked now (`depend`, \
+               `exclude_period`, no host is left)";
+    Err(Trouble::Failed(why.to_owned()))
+}
+
+fn screen(known: &Overview) -> String {
+    let long = |seconds: u64| span(time::Duration::from_millis(seconds.saturating_mul(1000)));
+    let mut text: String = known.troubles.iter().map(|trouble| format!("! {trouble}\n")).collect();
+    for watch in known.in_order() {
+        let host = |host: &String| match watch.disabled_hosts.contains(host) {
+            true => format!(" {host} (disabled)"),
+            false => format!(" {host}"),
+        };
+        text.push_str(&format!(
+            "{}:{}\n",
+            watch.name,
+            watch.hosts.iter().map(host).collect::<String>()
+        ));
+        text.extend(watch.disabled.iter().map(|by| format!("  disabled by {by}\n")));
+        let width = watch.services.iter().map(|service| service.name.len()).max().unwrap_or(0);
+        for service in watch.in_order() {
+            let ago = |time: u64| long(known.now.saturating_sub(time));
+            let state = match (service.failing_since, service.last) {
+                (Some(since), _) => format!("FAILS for {}", ago(since)),
+                (None, Some(last)) if service.state == Standing::Well => {
+                    format!("well {} ago", ago(last))
+                }
+                _ => service.state.to_string(),
+            };
+            let said = if service.summary.is_empty() { "" } else { ": " };
+            text.push_str(&format!(
+                "  {:width$}  {state}{said}{}\n",
+                service.name, service.summary
+            ));
+            let mut notes: Vec<String> =
+                service.detail.lines().take(5).map(str::to_owned).collect();
+            notes.extend(service.acknowledged.iter().map(|by| format!("acknowledged by {by}")));
+            notes.extend(service.disabled.iter().map(|by| format!("disabled by {by}")));
+            notes.extend(
+                service.dependency_fails.then(|| "no alert: what it depends on fails".into()),
+            );
+            text.extend(notes.iter().map(|note| format!("  {:width$}  {note}\n", "")));
+        }
+    }
+    text
+}

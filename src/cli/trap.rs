@@ -1,0 +1,109 @@
+//! `latido trap send`: tells a watch how a service is.
+use super::Where;
+use super::command::{Trouble, conclude_as};
+use crate::config::monitor::MON_PORT;
+use crate::control::watched;
+use crate::monitor::Trap;
+use std::io;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+const AFTER: &str = "\
+Examples:
+  backup.sh; latido trap send nas/backup --status $?          on a node
+  latido trap send nas/backup --status 1 \"disk full\" --to 192.168.0.20
+
+With --to it is one datagram, which nobody answers: a service with `traptimeout` fails when none
+arrives. docs/mon.md explains traps.
+
+Exit codes: 0 sent; 1 failed; 3 no daemon runs here";
+/// So long it is waited for the word that nobody listens there.
+const REFUSAL: Duration = Duration::from_millis(100);
+
+/// Arguments of `latido trap`.
+#[derive(clap::Args, Clone, Debug)]
+#[command(after_help = AFTER)]
+pub(super) struct Args {
+    #[command(subcommand)]
+    what: What,
+}
+
+#[derive(clap::Subcommand, Clone, Debug)]
+enum What {
+    /// Send one.
+    #[command(after_help = AFTER)]
+    Send(Send),
+}
+
+#[derive(clap::Args, Clone, Debug)]
+struct Send {
+    /// WATCH/SERVICE.
+    service: String,
+    /// One line that says how it is.
+    summary: Option<String>,
+    /// More.
+    detail: Option<String>,
+    /// As a monitor's exit code: 0 is well.
+    #[arg(long, value_name = "CODE", default_value_t = 0)]
+    status: u8,
+    /// To Latido or mon on this machine, with its port if it is not 2583; default: the daemon here.
+    #[arg(long, value_name = "HOST")]
+    to: Option<String>,
+    /// Seal it for this user of auth.cf's trap section.
+    #[arg(long, value_name = "NAME", requires_all = ["password_file", "to"])]
+    user: Option<String>,
+    /// The file that holds his password, as auth.cf has it.
+    #[arg(long, value_name = "FILE", requires = "user")]
+    password_file: Option<PathBuf>,
+    #[command(flatten)]
+    place: Where,
+}
+
+pub(super) fn run(Args { what: What::Send(args) }: &Args) -> ExitCode {
+    conclude_as("trap send", send(args))
+}
+
+fn send(args: &Send) -> Result<String, Trouble> {
+    let wrong = || Trouble::Failed(format!("write `{}` as WATCH/SERVICE", args.service));
+    let (watch, service) = args.service.split_once(['/', ':']).ok_or_else(wrong)?;
+    let trap = Trap {
+        watch: watch.to_owned(),
+        service: service.to_owned(),
+        status: args.status.into(),
+        summary: args.summary.clone().unwrap_or_default(),
+        detail: args.detail.clone().unwrap_or_default(),
+    };
+    let Some(to) = &args.to else {
+        watched::ask(&super::monitor::place(&args.place)?, &[trap.command()])
+            .map_err(Trouble::Failed)?;
+        return Ok("taken".to_owned());
+    };
+    let read = |file: &PathBuf| {
+        std::fs::read_to_string(file)
+            .map_err(|why| Trouble::Failed(format!("{}: {why}", file.display())))
+    };
+    let password = args.password_file.as_ref().map(read).transpose()?;
+    let user = args.user.as_deref().zip(password.as_deref().map(str::trim));
+    let datagram = trap.datagram(super::history::now() as u64, user);
+    let sent = post(to, datagram.as_bytes()).map(|address| format!("sent to {address}"));
+    sent.map_err(|error| Trouble::Failed(format!("{to}: {error}")))
+}
+
+fn post(to: &str, datagram: &[u8]) -> io::Result<SocketAddr> {
+    let found = to.to_socket_addrs().or_else(|_| (to, MON_PORT).to_socket_addrs())?;
+    // mon listens by IPv4 alone, and so does Latido unless it is told otherwise.
+    let address = found.min_by_key(SocketAddr::is_ipv6).ok_or(io::ErrorKind::NotFound)?;
+    let socket = match address {
+        SocketAddr::V4(_) => UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)),
+        SocketAddr::V6(_) => UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)),
+    }?;
+    socket.connect(address)?;
+    socket.send(datagram)?;
+    socket.set_read_timeout(Some(REFUSAL))?;
+    match socket.recv(&mut [0]) {
+        Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => Err(error),
+        _ => Ok(address),
+    }
+}

@@ -1,0 +1,182 @@
+//! `[monitor]` and `[[watch]]`: everybody's services, by mon's keywords.
+use super::super::diagnostic::{Diagnostics, Located};
+use super::super::monitor::keywords::{
+    self, GLOBAL, INHERITED, Keywords, Kind, OWN_GLOBAL, OWN_SERVICE, PERIOD, SERVICE, TAG, is_tag,
+};
+use super::super::monitor::{Plan, Service, Settings, Watch, is_variable};
+use super::checks;
+use super::table::Table;
+use std::path::Path;
+use toml::de::{DeTable, DeValue};
+
+const OF_SERVICE: [Keywords; 3] = [SERVICE, INHERITED, OWN_SERVICE];
+/// What a service has that is no keyword of mon's kind.
+const SERVICE_PARTS: [&str; 5] = ["name", "check", "environment", "notify", "period"];
+
+/// Reads all of it.
+pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Plan {
+    let mut plan = Plan::default();
+    if let Some(table) = document.table("monitor", "[monitor]", report) {
+        plan.settings = settings(&table, &[GLOBAL, OWN_GLOBAL], &["alias", "view"], report);
+        super::desk::path(&table, "mon_cf", report);
+        plan.aliases = lists(&table.tables("alias", "[[monitor.alias]]", report), "lines", report);
+        plan.views = lists(&table.tables("view", "[[monitor.view]]", report), "watches", report);
+    }
+    for table in document.tables("watch", "[[watch]]", report) {
+        let Some(watch) = watch(&table, report) else { continue };
+        match plan.watch(&watch.name) {
+            Some(_) => report.error(table.at("name"), "this watch is there twice", "rename one"),
+            None => plan.watches.push(watch),
+        }
+    }
+    plan
+}
+
+/// The plan that [`Plan::tables`] has written.
+///
+/// # Errors
+/// The first thing that is wrong with the text.
+pub fn plan_of(text: &str) -> Result<Plan, String> {
+    let mut report = Diagnostics::default();
+    let file = report.file(Path::new("the watches"), text);
+    let document = DeTable::parse(text).map_err(|fault| fault.message().to_owned())?;
+    let plan = read(&Table::document(document.get_ref(), file), &mut report);
+    let error = report.finish().into_iter().find(|found| found.is_error());
+    error.map_or(Ok(plan), |error| Err(error.to_string()))
+}
+
+fn watch(table: &Table, report: &mut Diagnostics) -> Option<Watch> {
+    let name = name(table, report)?;
+    let hosts = table.has("hosts").then(|| texts(table, "hosts", report));
+    for host in hosts.iter().flatten() {
+        if host.value.is_empty() || host.value.contains(char::is_whitespace) {
+            let cure = "write each by itself: [\"www\", \"192.168.0.7\"]";
+            report.error(host.at, format!("`{}` is no host", host.value), cure);
+        }
+    }
+    let hosts = hosts.map(|hosts| hosts.into_iter().map(|host| host.value).collect());
+    let hosts = hosts.unwrap_or_else(|| vec![name.clone()]);
+    let mut watch = Watch { name, hosts, services: Vec::new() };
+    if ["check", "monitor", "traptimeout"].iter().any(|key| table.has(key)) {
+        // A watch with one service needs no table for it; both have the same name.
+        watch.services.extend(service(table, &Settings::default(), &["hosts"], report));
+        return Some(watch);
+    }
+    let shared = settings(table, &OF_SERVICE, &["name", "hosts", "service"], report);
+    for table in table.tables("service", "[[watch.service]]", report) {
+        let Some(service) = service(&table, &shared, &[], report) else { continue };
+        match watch.services.iter().any(|known| known.name == service.name) {
+            true => report.error(table.at("name"), "this service is there twice", "rename one"),
+            false => watch.services.push(service),
+        }
+    }
+    Some(watch)
+}
+
+/// `shared`: what its watch says for all its services. `others`: keys that are not the service's.
+fn service(
+    table: &Table,
+    shared: &Settings,
+    others: &[&str],
+    report: &mut Diagnostics,
+) -> Option<Service> {
+    let mut service = Service { name: name(table, report)?, ..Service::default() };
+    service.settings = settings(table, &OF_SERVICE, &[&SERVICE_PARTS, others].concat(), report);
+    service.settings.inherit(shared);
+    service.check = checks::of_watch(table, report);
+    if table.has("check") && table.has("monitor") {
+        let cure = "keep one of `check` and `monitor`, or make two services";
+        report.error(table.at("monitor"), "a service is asked in one way", cure);
+    }
+    for Located { value, at } in texts(table, "environment", report) {
+        match value.split_once('=').filter(|(name, _)| is_variable(name)) {
+            Some(_) => service.environment.push(value),
+            None => report.error(at, "this is no variable", "write \"NAME=value\""),
+        }
+    }
+    for table in table.tables("period", "[[watch.service.period]]", report) {
+        let when = table.string("when", report).map_or(String::new(), |when| when.value);
+        let name = table.string("name", report).map_or(when.clone(), |name| name.value);
+        service.add_period((&name, &when), table.at("when"), report);
+        let settings = settings(&table, &[PERIOD], &["name", "when"], report);
+        service.periods.last_mut()?.settings = settings;
+    }
+    if table.boolean("notify", report).unwrap_or(service.periods.is_empty()) {
+        // Told when it fails, when other hosts do, each day, and when it is over.
+        let fall = service.check.as_ref().map_or(1, |check| check.fall).to_string();
+        let told = [("alert", "notify.alert"), ("upalert", "notify.alert"), ("alertevery", "1d")];
+        service.add_period(("notify", ""), table.at("notify"), report);
+        let settings = &mut service.periods.last_mut()?.settings;
+        for (keyword, value) in told.into_iter().chain([("alertafter", fall.as_str())]) {
+            settings.set(keywords::find(&[PERIOD], keyword)?, value, table.at, report);
+        }
+    }
+    Some(service)
+}
+
+fn name(table: &Table, report: &mut Diagnostics) -> Option<String> {
+    if !table.has("name") {
+        report.error(table.at, "this has no name", "add `name = \"…\"`");
+    }
+    let name = table.string("name", report)?;
+    if !is_tag(&name.value) {
+        report.error(name.at, format!("`{}` cannot be its name", name.value), TAG);
+    }
+    Some(name.value)
+}
+
+/// Tables with a name and a list of texts.
+fn lists(
+    tables: &[Table],
+    key: &'static str,
+    report: &mut Diagnostics,
+) -> Vec<(String, Vec<String>)> {
+    let one = |table: &Table| {
+        table.only(&["name", key], report);
+        let items = texts(table, key, report).into_iter().map(|item| item.value).collect();
+        Some((name(table, report)?, items))
+    };
+    tables.iter().filter_map(one).collect()
+}
+
+/// One text, or a list of them.
+fn texts(table: &Table, key: &'static str, report: &mut Diagnostics) -> Vec<Located<String>> {
+    match table.value(key).map(|value| value.value) {
+        Some(DeValue::String(_)) => table.string(key, report).into_iter().collect(),
+        _ => table.strings(key, report).unwrap_or_default(),
+    }
+}
+
+/// The keywords of a table, which may have `others` besides.
+fn settings(
+    table: &Table,
+    known: &[Keywords],
+    others: &[&str],
+    report: &mut Diagnostics,
+) -> Settings {
+    table.only(&[&keywords::names(known), others].concat(), report);
+    let mut settings = Settings::default();
+    for &(key, kind) in known.iter().flat_map(|keywords| *keywords) {
+        let Some(value) = table.value(key) else { continue };
+        let values = match value.value {
+            DeValue::Boolean(yes) if kind == Kind::Flag => vec![yes.to_string()],
+            DeValue::Integer(number) => vec![number.to_string()],
+            _ => texts(table, key, report).into_iter().map(|text| text.value).collect(),
+        };
+        // Hosts and directories are lists, which mon writes on one line.
+        let values = match (kind, key) {
+            (Kind::Alerts, _) => values,
+            (_, "mondir" | "alertdir") => vec![values.join(":")],
+            (Kind::Command, _) if values.len() > 1 => {
+                let cure = "write it as mon does: \"tcp.monitor -p 631\"";
+                report.error(table.at(key), format!("`{key}` is one text"), cure);
+                Vec::new()
+            }
+            _ => vec![values.join(" ")],
+        };
+        for text in values {
+            settings.set((key, kind), &text, table.at(key), report);
+        }
+    }
+    settings
+}

@@ -1,0 +1,113 @@
+//! mon's `auth.cf`: who may give which command, and whose traps are taken.
+use super::super::diagnostic::{At, Diagnostic, Diagnostics};
+use super::super::files;
+use super::Plan;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+
+/// The rules. What they do not allow is refused.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Auth {
+    /// A command, and who may give it: a user, `all`, `AUTH_ANY`, or `!` and who may not.
+    pub commands: Vec<(String, String)>,
+    /// A host or `*`; a user or `*`; and the password, in the clear or as crypt(3) makes it.
+    pub traps: Vec<[String; 3]>,
+    /// Who may log in, each with what crypt(3) makes of the password.
+    pub users: Vec<(String, String)>,
+}
+
+impl std::fmt::Debug for Auth {
+    /// Without the passwords.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Auth({:?})", self.commands)
+    }
+}
+
+impl Auth {
+    /// The rules that belong to a plan; `None`: there are none, and no port is opened.
+    pub fn of(plan: &Plan) -> (Option<Auth>, Vec<Diagnostic>) {
+        let Some(path) = plan.auth_file() else { return (None, Vec::new()) };
+        let mut report = Diagnostics::default();
+        let mut auth = Auth::default();
+        if let Some((file, text)) = secret_text(&path, &mut report) {
+            auth.read_rules(file, &text, plan.settings.is_on("clear_passwords"), &mut report);
+        }
+        let by_file = plan.settings.text("authtype").is_some_and(|all| all.contains("userfile"));
+        let users = by_file.then(|| secret_text(&plan.path("userfile"), &mut report)).flatten();
+        for line in users.iter().flat_map(|(_, text)| text.lines()) {
+            let user = line.split_once(':').filter(|_| !line.trim_start().starts_with('#'));
+            auth.users.extend(user.map(|(name, hash)| (name.trim().into(), hash.trim().into())));
+        }
+        (Some(auth), report.finish())
+    }
+
+    /// Whether somebody may give a command; `None`: who has not logged in.
+    pub fn allows(&self, user: Option<&str>, command: &str) -> bool {
+        let has = |who: &str| self.commands.iter().any(|rule| rule.0 == command && rule.1 == who);
+        match user {
+            Some(user) if has(&format!("!{user}")) || has("!AUTH_ANY") => false,
+            Some(user) => has("all") || has("AUTH_ANY") || has(user),
+            None => has("all"),
+        }
+    }
+
+    fn read_rules(&mut self, file: usize, text: &str, clear: bool, report: &mut Diagnostics) {
+        let (mut traps, mut start) = (false, 0);
+        for line in text.split_inclusive('\n') {
+            let at = At::span(file, start, start + line.trim_end().len());
+            start += line.len();
+            let words: Vec<&str> = line.split_whitespace().collect();
+            match (&words[..], line.split_once(':')) {
+                ([], _) => {}
+                ([first, ..], _) if first.starts_with('#') => {}
+                ([section @ ("command" | "trap"), "section", ..], _) => traps = *section == "trap",
+                ([host, user, password], _) if traps => {
+                    if *user != "*" && !clear {
+                        let message = "traps with this password are taken only if they are sealed";
+                        let cure = "send them by `latido trap send --password-file`; mon's own \
+                                    senders need `clear_passwords = true` in [monitor]";
+                        report.warning(at, message, cure);
+                    }
+                    self.traps.push([host, user, password].map(|word| (*word).to_owned()));
+                }
+                _ if traps => report.error(at, "this is no rule for traps", "HOST USER PASSWORD"),
+                (_, Some((command, users))) => {
+                    let command = command.trim().to_ascii_lowercase();
+                    let rule = |user: &str| (command.clone(), user.trim().to_owned());
+                    self.commands.extend(users.split(',').map(rule));
+                }
+                _ => report.error(at, "this is no rule for a command", "such as `ack: ana, luis`"),
+            }
+        }
+    }
+}
+
+/// Reads a file whose lines are not shown: passwords stand in them.
+fn secret_text(path: &Path, report: &mut Diagnostics) -> Option<(usize, String)> {
+    match files::read(path) {
+        Ok(content) => {
+            let text = String::from_utf8_lossy(&content.bytes).replace('\u{feff}', "");
+            let file = report.file(path, &text);
+            report.hide(At::span(file, 0, text.len()));
+            Some((file, text))
+        }
+        Err(why) => {
+            let file = report.file(path, "");
+            report.error(At::file(file), why, "make it, or name another file");
+            None
+        }
+    }
+}
+
+impl Plan {
+    /// Where `auth.cf` is: where it is said to be, or where mon looks for it, or beside `mon.cf`.
+    pub(super) fn auth_file(&self) -> Option<PathBuf> {
+        let usual = self.path("authfile");
+        if self.settings.text("authfile").is_some() {
+            return Some(usual);
+        }
+        let beside = Path::new(self.settings.text("mon_cf")?).with_file_name("auth.cf");
+        let named = self.settings.text("cfbasedir").map(|_| usual.clone());
+        named.into_iter().chain([beside, usual]).find(|path| path.exists())
+    }
+}

@@ -1,0 +1,320 @@
+//! mon's keywords and Latido's own: where each may stand, and what its value must look like.
+use super::super::check::{CONDITION_NAME, is_condition};
+use super::super::diagnostic::{At, Diagnostics};
+use super::{Moment, Settings, depend, period};
+use std::ops::RangeInclusive;
+
+/// What a value is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in super::super) enum Kind {
+    Text,
+    Count,
+    Port,
+    Time,
+    Flag,
+    Period,
+    Depend,
+    Condition,
+    /// A program with its arguments.
+    Command,
+    /// The same behind an optional `exit=`; it may stand many times.
+    Alerts,
+    Exits,
+    AlertEvery,
+    AlertAfter,
+    OneOf(&'static [&'static str]),
+    /// It means nothing here, for this reason.
+    Answered(&'static str),
+}
+use Kind::{Alerts, Answered, Command, Count, Depend, Flag, OneOf, Port, Text, Time};
+
+/// Keywords with their kinds.
+pub(in super::super) type Keywords = &'static [(&'static str, Kind)];
+
+const IN_THE_LOG: Kind = Answered("Latido's own log has what mon wrote there");
+/// mon's global variables.
+pub(in super::super) const GLOBAL: Keywords = &[
+    ("alertdir", Text),
+    ("mondir", Text),
+    ("basedir", Text),
+    ("cfbasedir", Text),
+    ("statedir", Text),
+    ("logdir", Text),
+    ("authfile", Text),
+    ("authtype", Text),
+    ("userfile", Text),
+    ("serverport", Port),
+    ("trapport", Port),
+    ("serverbind", Text),
+    ("trapbind", Text),
+    ("clientallow", Text),
+    ("cltimeout", Time),
+    ("histlength", Count),
+    ("historicfile", Text),
+    ("historictime", Time),
+    ("maxprocs", Count),
+    ("randstart", Time),
+    ("dtlogging", Flag),
+    ("dtlogfile", Text),
+    ("dep_recur_limit", Count),
+    ("startupalerts_on_reset", Flag),
+    ("exclude_period", Kind::Period),
+    ("pidfile", Answered("Latido starts and ends the process that watches")),
+    ("monerrfile", IN_THE_LOG),
+    ("syslog_facility", IN_THE_LOG),
+    ("pamservice", Answered("a static program cannot ask PAM")),
+    ("monremote", Answered("the nodes tell each other what is enabled and disabled")),
+];
+/// What `[monitor]` has besides.
+pub(in super::super) const OWN_GLOBAL: Keywords = &[
+    ("mon_cf", Text),
+    ("on", Text),
+    ("user", Text),
+    ("alert_user", Text),
+    ("prefer_programs", Flag),
+    ("clear_passwords", Flag),
+    ("timeout", Time),
+    ("nodes", Text),
+];
+/// What a service has. In `mon.cf` it may be a global variable, too, for the services below it.
+pub(in super::super) const INHERITED: Keywords =
+    &[("dep_behavior", OneOf(&["a", "m", "hm"])), ("dep_memory", Time), ("unack_summary", Flag)];
+/// What only a service has.
+pub(in super::super) const SERVICE: Keywords = &[
+    ("description", Text),
+    ("interval", Time),
+    ("failure_interval", Time),
+    ("randskew", Time),
+    ("monitor", Command),
+    ("allow_empty_group", Flag),
+    ("exclude_hosts", Text),
+    ("exclude_period", Kind::Period),
+    ("traptimeout", Time),
+    ("trapduration", Time),
+    ("redistribute", Command),
+    ("depend", Depend),
+    ("alertdepend", Depend),
+    ("monitordepend", Depend),
+    ("hostdepend", Depend),
+];
+/// What it has besides. In `mon.cf` they are variables, which mon passes over: `LATIDO_ON=all`.
+pub(in super::super) const OWN_SERVICE: Keywords = &[("on", Text), ("condition", Kind::Condition)];
+/// What a period has.
+pub(in super::super) const PERIOD: Keywords = &[
+    ("alert", Alerts),
+    ("upalert", Alerts),
+    ("startupalert", Alerts),
+    ("ackalert", Alerts),
+    ("disablealert", Alerts),
+    ("alertevery", Kind::AlertEvery),
+    ("alertafter", Kind::AlertAfter),
+    ("upalertafter", Time),
+    ("numalerts", Count),
+    ("alertexitrange", Kind::Exits),
+    ("no_comp_alerts", Flag),
+    ("alerts_dont_count", Flag),
+];
+
+/// The longest time, in seconds: ten years.
+const LONGEST: f64 = 3660.0 * 86_400.0;
+/// What the name of a watch or a service is made of.
+pub(in super::super) const TAG: &str = "use letters without accents, digits, `_`, `.` and `-`";
+
+/// When a failure is the same as the one that was alerted last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sameness {
+    /// If the first line of the monitor's output is.
+    Summary,
+    /// If all of it is.
+    Detail,
+    /// Always, until the service has been well.
+    Outage,
+    /// Always.
+    Strict,
+}
+
+/// What must have happened before the first alert.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AlertAfter {
+    /// So many failures in a row.
+    Failures(u64),
+    /// It has failed for more than so many seconds.
+    Time(u64),
+    /// So many failures within so many seconds.
+    Within(u64, u64),
+}
+
+/// The keyword of this name.
+pub(in super::super) fn find(tables: &[Keywords], word: &str) -> Option<(&'static str, Kind)> {
+    tables.iter().flat_map(|table| *table).find(|(known, _)| *known == word).copied()
+}
+
+/// All their names.
+pub(in super::super) fn names(tables: &[Keywords]) -> Vec<&'static str> {
+    tables.iter().flat_map(|table| *table).map(|(name, _)| *name).collect()
+}
+
+/// Whether a watch or a service may be called so.
+pub(in super::super) fn is_tag(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c))
+}
+
+impl Settings {
+    /// Notes a value, or reports what is wrong with it. Whether it was noted.
+    pub(in super::super) fn set(
+        &mut self,
+        (keyword, kind): (&'static str, Kind),
+        value: &str,
+        at: At,
+        report: &mut Diagnostics,
+    ) -> bool {
+        if let Answered(why) = kind {
+            report.warning(at, format!("`{keyword}` has no effect: {why}"), "remove it");
+            return false;
+        }
+        if let Err(cure) = judge(kind, value) {
+            report.error(at, format!("`{value}` cannot be the value of `{keyword}`"), cure);
+            return false;
+        }
+        let value = match kind {
+            Flag => (flag(value) == Some(true)).to_string(),
+            Count | Port => value.parse::<u32>().unwrap_or_default().to_string(),
+            _ => value.to_owned(),
+        };
+        self.0.retain(|(known, _)| *known != keyword || kind == Alerts);
+        self.0.push((keyword, value));
+        self.sort();
+        true
+    }
+}
+
+/// The error is the cure.
+pub(in super::super) fn judge(kind: Kind, value: &str) -> Result<(), String> {
+    let is_command = |line: &str| words(line).is_some_and(|words| !words.is_empty());
+    let (valid, cure) = match kind {
+        _ if value.contains(|c: char| c.is_control() && c != '\t') => (false, "write one line"),
+        Text | Answered(_) => (true, ""),
+        Count => (value.parse::<u32>().is_ok(), "write a whole number"),
+        Port => (value.parse::<u16>().is_ok_and(|port| port > 0), "from 1 to 65535"),
+        Time => (seconds(value).is_some(), "write a number and its unit: 30s, 5m, 1.5h or 1d"),
+        Flag => (flag(value).is_some(), "write yes or no"),
+        Kind::Period => return period::evaluate(value, &Moment::default()).map(drop),
+        Depend => return depend::evaluate(value, &mut |_| true).map(drop),
+        Kind::Condition => (is_condition(value), CONDITION_NAME),
+        Command => (is_command(value), "name a program, and close every quote"),
+        Alerts => {
+            let command = alert(value).1;
+            let cure = "such as `mail.alert root` or `exit=2-3 mail.alert root`; close every quote";
+            (is_command(command) && !command.starts_with("exit="), cure)
+        }
+        Kind::Exits => (range(value).is_some(), "an exit code, or a range of them: 2 or 2-5"),
+        Kind::AlertEvery => {
+            let cure = "a time such as 1h; behind it observe_detail, ignore_summary or strict";
+            (alert_every(value).is_some(), cure)
+        }
+        Kind::AlertAfter => {
+            let cure = "failures in a row (3), a time (10m), or failures within a time (3 30m)";
+            (alert_after(value).is_some(), cure)
+        }
+        OneOf(all) if all.contains(&value) => (true, ""),
+        OneOf(all) => return Err(format!("one of {}", all.join(", "))),
+    };
+    if valid { Ok(()) } else { Err(cure.to_owned()) }
+}
+
+/// A time as mon writes it: `90s`, `1.5h`. Nothing is shorter than a second.
+pub(super) fn seconds(text: &str) -> Option<u64> {
+    let unit = match text.chars().next_back()?.to_ascii_lowercase() {
+        's' => 1.0,
+        'm' => 60.0,
+        'h' => 3600.0,
+        'd' => 86_400.0,
+        _ => return None,
+    };
+    let number = &text[..text.len() - 1];
+    let plain = number.chars().all(|c| c.is_ascii_digit() || c == '.');
+    let seconds = number.parse::<f64>().ok()? * unit;
+    (plain && seconds > 0.0 && seconds <= LONGEST).then(|| (seconds.round() as u64).max(1))
+}
+
+/// The keyword alone switches it on.
+pub(super) fn flag(text: &str) -> Option<bool> {
+    match text.to_ascii_lowercase().as_str() {
+        "" | "1" | "y" | "yes" | "true" | "on" => Some(true),
+        "0" | "n" | "no" | "false" | "off" => Some(false),
+        _ => None,
+    }
+}
+
+/// `2` or `2-5`.
+pub(super) fn range(text: &str) -> Option<RangeInclusive<i32>> {
+    let (from, to) = text.split_once('-').unwrap_or((text, text));
+    Some(from.trim().parse().ok()?..=to.trim().parse().ok()?)
+}
+
+/// The exit codes that an alert is meant for, and its program with the arguments.
+pub(super) fn alert(line: &str) -> (Option<RangeInclusive<i32>>, &str) {
+    let filtered = || {
+        let rest = line.strip_prefix("exit")?.trim_start().strip_prefix('=')?.trim_start();
+        let (exits, command) = rest.split_once(char::is_whitespace)?;
+        Some((Some(range(exits)?), command.trim_start()))
+    };
+    filtered().unwrap_or((None, line))
+}
+
+pub(super) fn alert_every(text: &str) -> Option<(u64, Sameness)> {
+    let (time, mode) = text.split_once(char::is_whitespace).unwrap_or((text, "summary"));
+    let sameness = match mode.trim().to_ascii_lowercase().as_str() {
+        "summary" => Sameness::Summary,
+        "observe_detail" => Sameness::Detail,
+        "ignore_summary" => Sameness::Outage,
+        "strict" => Sameness::Strict,
+        _ => return None,
+    };
+    Some((seconds(time)?, sameness))
+}
+
+pub(super) fn alert_after(text: &str) -> Option<AlertAfter> {
+    let count = |text: &str| text.parse::<u32>().ok().map(u64::from);
+    match text.split_once(char::is_whitespace) {
+        Some((failures, time)) => Some(AlertAfter::Within(count(failures)?, seconds(time.trim())?)),
+        None => count(text).map(AlertAfter::Failures).or(seconds(text).map(AlertAfter::Time)),
+    }
+}
+
+/// The words of a command line, as Perl's Text::ParseWords finds them: no shell reads it. `None`: a
+/// quote is not closed.
+pub fn words(line: &str) -> Option<Vec<String>> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut letters = line.chars();
+    while let Some(c) = letters.next() {
+        match (c, quote) {
+            ('\\', Some('\'')) => word.get_or_insert_default().extend([c, letters.next()?]),
+            ('\\', _) => word.get_or_insert_default().push(letters.next()?),
+            ('"' | '\'', None) => (quote, _) = (Some(c), word.get_or_insert_default()),
+            (_, Some(open)) if c == open => quote = None,
+            (_, None) if c.is_whitespace() => words.extend(word.take()),
+            _ => word.get_or_insert_default().push(c),
+        }
+    }
+    words.extend(word);
+    quote.is_none().then_some(words)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_are_read_as_mon_reads_them() {
+        let times = ["90s", "5M", "1.5h", "1d", "90", "0s", "-1s", "1e3s", "é"].map(seconds);
+        assert_eq!(times[..4], [Some(90), Some(300), Some(5400), Some(86_400)]);
+        assert_eq!(times[4..], [None; 5]);
+        assert_eq!(alert("exit = 2-3  page.alert x"), (Some(2..=3), "page.alert x"));
+        assert_eq!(alert("exits.alert a"), (None, "exits.alert a"));
+        let line = r#"mail.alert -S "web is \"down\"" 'a\d b' c\ d "" $(e)"#;
+        let expected = ["mail.alert", "-S", "web is \"down\"", r"a\d b", "c d", "", "$(e)"];
+        assert_eq!(words(line).expect("closed"), expected);
+        assert_eq!(words("a 'b"), None);
+    }
+}

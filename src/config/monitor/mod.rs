@@ -1,0 +1,256 @@
+//! Everybody's services, and who is alerted when they fail: `[monitor]` and `[[watch]]` of
+//! `latido.toml`, and mon's `mon.cf` and `auth.cf`.
+//!
+//! Both kinds of files use mon's keywords ([`keywords`]), and both become a [`Plan`]. It keeps each
+//! value as it was written, so that it can be written again, and shown to mon's clients.
+mod auth_cf;
+mod builtin;
+mod depend;
+pub(super) mod keywords;
+mod mon_cf;
+mod period;
+mod programs;
+mod write;
+
+pub use auth_cf::Auth;
+pub use builtin::{Builtin, Dns, Monitor};
+pub use depend::{depends_on, holds};
+pub use keywords::{AlertAfter, Sameness, words};
+pub(super) use mon_cf::is_variable;
+pub use mon_cf::{complete_plan, read_mon_cf};
+pub use period::{Moment, is_in_period};
+pub use programs::{AlertBy, MonitorBy};
+
+use super::Check;
+use keywords::{alert_after, alert_every, flag, range, seconds};
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+
+/// The port of mon's clients (TCP) and of its traps (UDP).
+pub const MON_PORT: u16 = 2583;
+/// The TCP port by which the nodes tell each other what they know of watched services.
+pub const WATCH_PORT: u16 = 7696;
+/// In a check of a watch it stands for each of the hosts.
+pub const EACH_HOST: &str = "{host}";
+
+/// Keywords with their values, in the order in which they were written. Each value is valid.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Settings(Vec<(&'static str, String)>);
+
+impl Settings {
+    /// The value of a keyword.
+    pub fn text(&self, keyword: &str) -> Option<&str> {
+        self.all(keyword).next()
+    }
+
+    /// The values of a keyword that may stand many times.
+    pub fn all<'a>(&'a self, keyword: &str) -> impl Iterator<Item = &'a str> {
+        let named = self.0.iter().filter(move |(known, _)| *known == keyword);
+        named.map(|(_, value)| value.as_str())
+    }
+
+    /// A time, in seconds.
+    pub fn seconds(&self, keyword: &str) -> Option<u64> {
+        seconds(self.text(keyword)?)
+    }
+
+    /// A number.
+    pub fn count(&self, keyword: &str) -> Option<u64> {
+        self.text(keyword)?.parse().ok()
+    }
+
+    /// Whether it is switched on.
+    pub fn is_on(&self, keyword: &str) -> bool {
+        self.text(keyword).and_then(flag).unwrap_or(false)
+    }
+
+    /// Takes over what `others` say and these do not.
+    pub(super) fn inherit(&mut self, others: &Settings) {
+        let missing = others.0.iter().filter(|(keyword, _)| self.text(keyword).is_none());
+        let missing: Vec<_> = missing.cloned().collect();
+        self.0.extend(missing);
+        self.sort();
+    }
+
+    /// In one order, however they were written: then equal settings are equal.
+    fn sort(&mut self) {
+        self.0.sort_by_key(|(keyword, _)| *keyword);
+    }
+}
+
+/// What is watched.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Plan {
+    /// `[monitor]`, and mon's global variables.
+    pub settings: Settings,
+    /// Hosts and their services.
+    pub watches: Vec<Watch>,
+    /// Cross views: a name, and the lines of mon's `alias`.
+    pub aliases: Vec<(String, Vec<String>)>,
+    /// What a client may want to see alone: a name, and watches.
+    pub views: Vec<(String, Vec<String>)>,
+}
+
+/// Hosts, and what they all should offer: mon's `hostgroup` with its `watch`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Watch {
+    /// Its name.
+    pub name: String,
+    /// Names or addresses.
+    pub hosts: Vec<String>,
+    /// None: it is a list of hosts only.
+    pub services: Vec<Service>,
+}
+
+/// Something that hosts offer, or that somebody reports by traps.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Service {
+    /// Its name.
+    pub name: String,
+    /// How it is asked, and when.
+    pub settings: Settings,
+    /// What is asked, if no monitor is named.
+    pub check: Option<Check>,
+    /// For monitors and alerts: each as `NAME=value`.
+    pub environment: Vec<String>,
+    /// Who is alerted when.
+    pub periods: Vec<Period>,
+}
+
+/// Alerts, and the times in which they are sent.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Period {
+    /// Its label, or else its times as they were written.
+    pub name: String,
+    /// Its times: [`is_in_period`].
+    pub when: String,
+    /// Its alerts, and how often they are sent.
+    pub settings: Settings,
+}
+
+/// Which node asks a service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum On<'a> {
+    /// The owner of this group; `None`: of the first one.
+    Owner(Option<&'a str>),
+    /// A node that does not own the first group.
+    Standby,
+    /// Each of them.
+    All,
+}
+
+/// What is not done while a service's dependencies fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dependency {
+    /// Nobody is alerted.
+    Alerts,
+    /// It is not asked.
+    Monitor,
+    /// Hosts that fail there are not asked.
+    Hosts,
+}
+
+impl Plan {
+    /// Whether there is anything to do.
+    pub fn is_wanted(&self) -> bool {
+        !self.watches.is_empty() || self.settings.text("mon_cf").is_some()
+    }
+
+    /// The watch of this name.
+    pub fn watch(&self, name: &str) -> Option<&Watch> {
+        self.watches.iter().find(|watch| watch.name == name)
+    }
+
+    /// The service of these names.
+    pub fn service(&self, watch: &str, service: &str) -> Option<&Service> {
+        self.watch(watch)?.services.iter().find(|known| known.name == service)
+    }
+
+    /// Every service with its watch.
+    pub fn services(&self) -> impl Iterator<Item = (&Watch, &Service)> {
+        let all = self.watches.iter();
+        all.flat_map(|watch| watch.services.iter().map(move |service| (watch, service)))
+    }
+
+    /// Which node asks a service. A condition is a fact about one node: each finds out its own.
+    pub fn on<'a>(&'a self, service: &'a Service) -> On<'a> {
+        match service.settings.text("on").or(self.settings.text("on")) {
+            _ if service.settings.text("condition").is_some() => On::All,
+            Some("all") => On::All,
+            Some("standby") => On::Standby,
+            group => On::Owner(group),
+        }
+    }
+
+    /// One of mon's files or directories, as mon finds it.
+    pub fn path(&self, keyword: &str) -> PathBuf {
+        let (base, usual) = match keyword {
+            "basedir" => return self.settings.text(keyword).unwrap_or("/usr/lib/mon").into(),
+            "cfbasedir" => return self.settings.text(keyword).unwrap_or("/etc/mon").into(),
+            "statedir" => ("basedir", "/var/lib/mon"),
+            "logdir" => ("basedir", "/var/log/mon"),
+            "authfile" => ("cfbasedir", "auth.cf"),
+            "userfile" => ("cfbasedir", "monusers.cf"),
+            "dtlogfile" => ("logdir", "downtime.log"),
+            _ => ("logdir", ""),
+        };
+        self.path(base).join(Path::new(self.settings.text(keyword).unwrap_or(usual)))
+    }
+}
+
+impl Service {
+    /// Seconds between two questions; `None`: it is not asked, and waits for traps.
+    pub fn interval(&self, failing: bool) -> Option<u64> {
+        let usual = match &self.check {
+            Some(check) => Some(check.every.as_secs().max(1)),
+            None => self.settings.text("monitor").and(Some(60)),
+        };
+        let soon = self.settings.seconds("failure_interval").filter(|_| failing);
+        usual.map(|usual| soon.or(self.settings.seconds("interval")).unwrap_or(usual))
+    }
+
+    /// The expression that must hold for this: [`holds`].
+    pub fn dependency(&self, of: Dependency) -> Option<&str> {
+        let (behavior, own) = match of {
+            Dependency::Alerts => ("a", "alertdepend"),
+            Dependency::Monitor => ("m", "monitordepend"),
+            Dependency::Hosts => ("hm", "hostdepend"),
+        };
+        let meant = self.settings.text("dep_behavior").unwrap_or("a") == behavior;
+        self.settings.text("depend").filter(|_| meant).or(self.settings.text(own))
+    }
+
+    /// Every alert that it may send, without `exit=`.
+    pub fn alerts(&self) -> impl Iterator<Item = &str> {
+        let of_periods = self.periods.iter().flat_map(|period| {
+            let alerts = period.settings.0.iter().filter(|(word, _)| word.ends_with("alert"));
+            alerts.map(|(_, line)| keywords::alert(line).1)
+        });
+        of_periods.chain(self.settings.text("redistribute"))
+    }
+}
+
+impl Period {
+    /// Within so many seconds the same is not alerted again; and what counts as the same.
+    pub fn every(&self) -> Option<(u64, Sameness)> {
+        alert_every(self.settings.text("alertevery")?)
+    }
+
+    /// What must have happened before the first alert.
+    pub fn after(&self) -> Option<AlertAfter> {
+        alert_after(self.settings.text("alertafter")?)
+    }
+
+    /// The exit codes that count; `None`: all.
+    pub fn exits(&self) -> Option<RangeInclusive<i32>> {
+        range(self.settings.text("alertexitrange")?)
+    }
+
+    /// The programs behind a keyword (`alert`, `upalert` …) that are meant for this exit code.
+    pub fn alerts<'a>(&'a self, keyword: &str, exit: i32) -> impl Iterator<Item = &'a str> {
+        let all = self.settings.all(keyword).map(keywords::alert);
+        let meant =
+            all.filter(move |(exits, _)| exits.as_ref().is_none_or(|it| it.contains(&exit)));
+        meant.map(|(_, command)| command)
+    }
+}

@@ -1,0 +1,395 @@
+//! mon's `mon.cf`, as mon(8) describes it. Where mon 1.3.6 does something else, that is said.
+//!
+//! A line that cannot be read is reported and left out: the rest is worth watching all the same.
+use super::super::characters::Syntax;
+use super::super::diagnostic::{At, Diagnostic, Diagnostics, Severity};
+use super::super::files;
+use super::super::suggest::did_you_mean;
+use super::keywords::{self, GLOBAL, INHERITED, Kind, OWN_SERVICE, PERIOD, SERVICE, TAG, is_tag};
+use super::{Period, Plan, Service, Settings, Watch, depend};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+/// Largest `mon.cf`, in bytes: enough for ten thousand services.
+const LARGEST: u64 = 4 << 20;
+
+/// Reads a `mon.cf` by itself.
+pub fn read_mon_cf(path: &Path) -> (Plan, Vec<Diagnostic>) {
+    let mut plan = Plan::default();
+    let whole = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    plan.settings.0.push(("mon_cf", whole.to_string_lossy().into_owned()));
+    complete_plan(&plan, path, None)
+}
+
+/// The plan of the file `source`, with what its `mon_cf` adds; and all that is to be said of it on
+/// this machine, which has these groups. What `[monitor]` says counts more than `mon.cf`.
+pub fn complete_plan(
+    own: &Plan,
+    source: &Path,
+    groups: Option<&[String]>,
+) -> (Plan, Vec<Diagnostic>) {
+    let mut reader = Reader { plan: own.clone(), own: own.watches.len(), ..Reader::default() };
+    if let Some(path) = own.settings.text("mon_cf") {
+        reader.read(Path::new(path));
+    }
+    let Reader { mut plan, globals, mut report, places, .. } = reader;
+    plan.settings.inherit(&globals);
+    let mut elsewhere = Vec::new();
+    let mut said = Vec::new();
+    for doubt in plan.doubts(groups) {
+        // A program that is missing is missing once, however many services name it.
+        if said.contains(&doubt.message) {
+            continue;
+        }
+        said.push(doubt.message.clone());
+        let (watch, service) = (doubt.watch, doubt.service);
+        match places.get(&format!("{watch} {service} {}", doubt.value)) {
+            Some(at) => report.warning(*at, doubt.message, doubt.cure),
+            None => {
+                let message = format!("{watch}/{service}: {}", doubt.message);
+                elsewhere.push(Diagnostic::whole(Severity::Warning, source, &message, &doubt.cure));
+            }
+        }
+    }
+    let mut found = report.finish();
+    found.extend(elsewhere);
+    (plan, found)
+}
+
+impl Plan {
+    /// The same plan without the `mon.cf` that it was read from: for `latido.toml`.
+    #[must_use]
+    pub fn standing_alone(&self) -> Plan {
+        let mut plan = self.clone();
+        plan.settings.0.retain(|(keyword, _)| !["mon_cf", "authfile"].contains(keyword));
+        let file = self.auth_file().map(|path| path.to_string_lossy().into_owned());
+        plan.settings.0.extend(file.map(|file| ("authfile", file)));
+        plan.settings.sort();
+        plan
+    }
+}
+
+/// What the lines belong to, until an empty one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Block {
+    #[default]
+    None,
+    /// The hosts of the watch with this number.
+    Hosts(usize),
+    Alias,
+    View,
+    /// The watch with this number; and whether its last service is being read.
+    Watch(usize, bool),
+    /// What cannot be used, which has been said.
+    Refused,
+}
+
+#[derive(Default)]
+struct Reader {
+    plan: Plan,
+    /// So many watches are those of `latido.toml`.
+    own: usize,
+    globals: Settings,
+    /// Global variables that are settings of the services below them.
+    inherited: Settings,
+    block: Block,
+    /// Where each value stands, by watch, service and value.
+    places: BTreeMap<String, At>,
+    /// The differences from mon 1.3.6 that have been said.
+    noted: Vec<&'static str>,
+    report: Diagnostics,
+}
+
+impl Reader {
+    fn read(&mut self, path: &Path) {
+        let text = match text_of(path) {
+            Ok(text) => text,
+            Err(why) => {
+                let file = self.report.file(path, "");
+                return self.report.error(At::file(file), why, "name mon's mon.cf");
+            }
+        };
+        let file = self.report.file(path, &text);
+        let text = files::plain(&mut self.report, file, &text, Syntax::Words);
+        let (mut joined, mut first, mut start) = (String::new(), None, 0);
+        for line in text.split_inclusive('\n').chain([""]) {
+            let (indent, words) = (line.len() - line.trim_start().len(), line.trim());
+            let at = At::span(file, start + indent, start + indent + words.len());
+            start += line.len();
+            if words.starts_with('#') {
+                continue;
+            }
+            let at = *first.get_or_insert(at);
+            joined.push_str(words.strip_suffix('\\').unwrap_or(words));
+            if !words.ends_with('\\') {
+                self.line(std::mem::take(&mut joined).trim(), at);
+                first = None;
+            }
+        }
+        if self.plan.services().next().is_none() {
+            self.report.warning(At::file(file), "it watches nothing", "add a `watch`");
+        }
+    }
+
+    fn line(&mut self, line: &str, at: At) {
+        let (word, rest) = split(line);
+        let variable = line.split_once('=').map(|(name, value)| (name.trim(), value.trim()));
+        let variable = variable.filter(|(name, _)| is_tag(name));
+        match (word, self.block, variable) {
+            ("", ..) => self.block = Block::None,
+            (_, Block::Watch(watch, true), Some((name, _))) if is_variable(name) => {
+                self.variable(watch, line, at);
+            }
+            (_, Block::None | Block::Hosts(_) | Block::View, Some(global)) => {
+                self.global(global, at)
+            }
+            ("hostgroup", ..) => self.host_group(rest, at),
+            ("alias" | "view", ..) if is_tag(split(rest).0) => {
+                let (name, watches) = split(rest);
+                let (all, block) = match word {
+                    "alias" => (&mut self.plan.aliases, Block::Alias),
+                    _ => (&mut self.plan.views, Block::View),
+                };
+                all.push((name.to_owned(), list(watches)));
+                self.block = block;
+            }
+            (_, Block::Alias, _) => {
+                self.plan.aliases.last_mut().into_iter().for_each(|it| it.1.push(line.to_owned()));
+            }
+            ("watch", ..) => self.watch(split(rest).0, at),
+            (_, Block::Hosts(watch), _) => self.plan.watches[watch].hosts.extend(list(line)),
+            (_, Block::View, _) => {
+                self.plan.views.last_mut().into_iter().for_each(|it| it.1.extend(list(line)));
+            }
+            ("service", Block::Watch(watch, _), _) => self.service(watch, rest, at),
+            (_, Block::Watch(watch, true), _) => self.setting(watch, (word, rest), at),
+            (_, Block::Watch(_, false), _) => {
+                self.report.error(
+                    at,
+                    "this line belongs to no service",
+                    "write `service NAME` above",
+                );
+            }
+            (_, Block::None, _) => {
+                let message =
+                    "from here to the next empty line nothing counts, as it does not for mon";
+                let cure = "an empty line ends a watch: remove the one above, or write `#` into it";
+                self.report.warning(at, message, cure);
+                self.block = Block::Refused;
+            }
+            (_, Block::Refused, _) => {}
+        }
+    }
+
+    fn global(&mut self, (name, value): (&str, &str), at: At) {
+        let inherited = keywords::find(&[INHERITED], name);
+        let Some(keyword) = inherited.or(keywords::find(&[GLOBAL], name)) else {
+            let cure = did_you_mean(name, &keywords::names(&[GLOBAL, INHERITED]), "remove it");
+            return self.report.error(at, format!("mon has no variable `{name}`"), cure);
+        };
+        let value = self.without_comment(keyword.1, value, at);
+        let settings = if inherited.is_some() { &mut self.inherited } else { &mut self.globals };
+        if settings.set(keyword, value, at, &mut self.report) {
+            self.note(name, value, at);
+        }
+    }
+
+    /// The number of the watch with this name, which is made if there is none.
+    fn named(&mut self, name: &str, at: At) -> Option<usize> {
+        self.block = Block::Refused;
+        let known = self.plan.watches.iter().position(|watch| watch.name == name);
+        if !is_tag(name) {
+            self.report.error(at, format!("`{name}` cannot be the name of a watch"), TAG);
+            return None;
+        }
+        if known.is_some_and(|number| number < self.own) {
+            self.report.error(at, format!("latido.toml has a watch {name}, too"), "rename one");
+            return None;
+        }
+        if known.is_none() {
+            self.plan.watches.push(Watch { name: name.to_owned(), ..Watch::default() });
+        }
+        Some(known.unwrap_or(self.plan.watches.len() - 1))
+    }
+
+    fn host_group(&mut self, rest: &str, at: At) {
+        let (name, hosts) = split(rest);
+        let Some(number) = self.named(name, at) else { return };
+        self.plan.watches[number].hosts = list(hosts);
+        self.block = Block::Hosts(number);
+    }
+
+    fn watch(&mut self, name: &str, at: At) {
+        let is_new = self.plan.watch(name).is_none();
+        let Some(number) = self.named(name, at) else { return };
+        let watch = &mut self.plan.watches[number];
+        if !watch.services.is_empty() {
+            return self.report.error(at, format!("watch {name} is there twice"), "join the two");
+        }
+        // Without a hostgroup its name is its one host.
+        watch.hosts.extend(is_new.then(|| name.to_owned()));
+        self.block = Block::Watch(number, false);
+    }
+
+    fn service(&mut self, watch: usize, name: &str, at: At) {
+        let name = self.without_comment(Kind::Count, name, at);
+        let services = &mut self.plan.watches[watch].services;
+        self.block = Block::Watch(watch, false);
+        if !is_tag(name) {
+            return self.report.error(at, format!("`{name}` cannot be the name of a service"), TAG);
+        }
+        if services.iter().any(|known| known.name == name) {
+            return self.report.error(at, format!("service {name} is there twice"), "rename one");
+        }
+        let settings = self.inherited.clone();
+        services.push(Service { name: name.to_owned(), settings, ..Service::default() });
+        self.block = Block::Watch(watch, true);
+    }
+
+    fn variable(&mut self, watch: usize, line: &str, at: At) {
+        let (name, value) = line.split_once('=').unwrap_or_default();
+        let own = name.strip_prefix("LATIDO_").map(str::to_ascii_lowercase);
+        let Some(service) = self.plan.watches[watch].services.last_mut() else { return };
+        match own.and_then(|name| keywords::find(&[OWN_SERVICE], &name)) {
+            Some(keyword) => _ = service.settings.set(keyword, value, at, &mut self.report),
+            None if is_variable(name) && !value.contains('\0') => {
+                service.environment.push(line.to_owned());
+            }
+            None => {
+                self.report.error(at, "this is no variable", "write NAME=value, without blanks")
+            }
+        }
+    }
+
+    fn setting(&mut self, number: usize, (word, value): (&str, &str), at: At) {
+        let keyword = keywords::find(&[SERVICE, INHERITED, PERIOD], word);
+        let kind = keyword.map_or(Kind::Period, |(_, kind)| kind);
+        let value = self.without_comment(kind, value, at);
+        let Watch { name: watch, services, .. } = &mut self.plan.watches[number];
+        let Some(service) = services.last_mut() else { return };
+        if word == "period" {
+            let label = value.split_once(':').filter(|(label, _)| is_tag(label.trim()));
+            let (name, when) = label.unwrap_or((value, value));
+            return service.add_period((name.trim(), when.trim()), at, &mut self.report);
+        }
+        let Some(keyword) = keyword else {
+            let known = [keywords::names(&[SERVICE, INHERITED, PERIOD]), vec!["service", "period"]];
+            let cure = did_you_mean(word, &known.concat(), "remove the line");
+            return self.report.error(at, format!("mon has no keyword `{word}`"), cure);
+        };
+        let settings = match (keywords::find(&[PERIOD], word), service.periods.last_mut()) {
+            (Some(_), Some(period)) => &mut period.settings,
+            (Some(_), None) => {
+                let message = format!("`{word}` belongs to a period");
+                return self.report.error(at, message, "write `period` above it: that is always");
+            }
+            (None, period) => {
+                if period.is_some() {
+                    let message = format!("mon refuses `{word}` behind a period; here it counts");
+                    self.report.warning(at, message, "move it above the first period");
+                }
+                &mut service.settings
+            }
+        };
+        if settings.set(keyword, value, at, &mut self.report) {
+            let command = keywords::alert(value).1;
+            self.places.insert(format!("{watch} {} {command}", service.name), at);
+            self.note(word, value, at);
+        }
+    }
+
+    /// mon takes a comment behind a value for a part of it, and so refuses most of them.
+    fn without_comment<'a>(&mut self, kind: Kind, value: &'a str, at: At) -> &'a str {
+        let is_free = matches!(kind, Kind::Text | Kind::Command | Kind::Alerts);
+        let Some((value, _)) = value.split_once('#').filter(|_| !is_free) else { return value };
+        let message = "mon knows no comment behind a value; here it is one";
+        self.report.warning(at, message, "write it on a line of its own");
+        value.trim_end()
+    }
+
+    /// Says, once, where this is done by mon's manual and not as mon 1.3.6 does it.
+    fn note(&mut self, keyword: &str, value: &str, at: At) {
+        let difference = match keyword {
+            "authtype" if value.contains("pam") || value.contains("getpwnam") => {
+                let message = "nobody can log in by this machine's own passwords";
+                return self.report.warning(at, message, "use `authtype = userfile`");
+            }
+            _ if keyword.ends_with("depend") && depend::lacks_operator(value) => {
+                "all of these must be well; mon 1.3.6 cannot read this, and never alerts"
+            }
+            "alertdepend" => "alerts are sent while this holds; mon 1.3.6 never sends them",
+            "upalertafter" => "shorter failures end without an upalert; mon 1.3.6 sends it",
+            "dep_memory" => "a dependency counts as failed for so long after; mon 1.3.6 ignores it",
+            "unack_summary" if value.is_empty() => "this switches it on; mon 1.3.6 refuses it",
+            "no_comp_alerts" => {
+                "every recovery has its upalert; mon 1.3.6 sends only one between two alerts"
+            }
+            "alertevery" if value.ends_with("strict") => {
+                "an upalert does not end this time; with mon 1.3.6 it does"
+            }
+            _ => return,
+        };
+        if !self.noted.contains(&difference) {
+            self.noted.push(difference);
+            self.report.warning(at, difference, "nothing to do: that is what mon's manual says");
+        }
+    }
+}
+
+impl Service {
+    /// Adds a period with this name and these times. Times that cannot be read mean always.
+    pub(in super::super) fn add_period(
+        &mut self,
+        (name, mut when): (&str, &str),
+        at: At,
+        report: &mut Diagnostics,
+    ) {
+        if let Err(cure) = keywords::judge(Kind::Period, when) {
+            report.error(at, format!("`{when}` is no period"), cure);
+            when = "";
+        }
+        let mut name = name.to_owned();
+        if self.periods.iter().any(|known| known.name == name) {
+            let cure = "give each its own label: `period day: hr {8-19}`, or `name = \"day\"`";
+            report.error(at, "this service has that period twice", cure);
+            name = format!("{name} ({})", self.periods.len() + 1);
+        }
+        self.periods.push(Period { name, when: when.to_owned(), ..Period::default() });
+    }
+}
+
+/// The text of the file, which m4 makes if its name says so. Letters of one byte are Latin-1.
+fn text_of(path: &Path) -> Result<String, String> {
+    let mut bytes = files::read_up_to(path, LARGEST)?.bytes;
+    if path.extension().is_some_and(|end| end == "m4") {
+        let made = Command::new("m4").arg(path).stdin(Stdio::null()).output();
+        let made = made.map_err(|error| format!("m4 cannot be run: {error}"))?;
+        if !made.status.success() {
+            return Err(format!("m4 says: {}", String::from_utf8_lossy(&made.stderr).trim()));
+        }
+        bytes = made.stdout;
+    }
+    let latin = |error: std::string::FromUtf8Error| {
+        error.as_bytes().iter().map(|byte| char::from(*byte)).collect()
+    };
+    Ok(String::from_utf8(bytes).unwrap_or_else(latin))
+}
+
+/// The first word, and the rest.
+fn split(line: &str) -> (&str, &str) {
+    let (word, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
+    (word, rest.trim_start())
+}
+
+/// The words before a comment.
+fn list(text: &str) -> Vec<String> {
+    let words = text.split_whitespace().take_while(|word| !word.starts_with('#'));
+    words.map(str::to_owned).collect()
+}
+
+/// Whether a variable for monitors and alerts may be called so.
+pub(in super::super) fn is_variable(name: &str) -> bool {
+    let fits = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
+    name.starts_with(|c: char| !c.is_ascii_digit()) && name.chars().all(fits)
+}

@@ -1,0 +1,194 @@
+//! Who does the work of a monitor or an alert on this machine: a program, or Latido itself. And
+//! what else can be said of a plan only when all of it is known.
+use super::keywords::words;
+use super::{AlertAfter, Builtin, On, Plan, Service, depends_on};
+use std::path::{Path, PathBuf};
+
+/// Who asks a service.
+#[derive(Clone, Debug, PartialEq)]
+pub enum MonitorBy {
+    /// Latido itself.
+    Builtin(Builtin),
+    /// This program, with these arguments.
+    Program(PathBuf, Vec<String>),
+}
+
+/// Who sends an alert.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AlertBy {
+    /// `mail.alert`: this machine's `sendmail`.
+    Mail,
+    /// `file.alert`: it is appended to a file.
+    File,
+    /// `notify.alert`: every `[[notify]]`.
+    Notify,
+    /// `restart.alert`: the resource that its argument names is started anew. `apache.alert` and
+    /// `dns.alert`: the one with one of these names, if it fails on this machine.
+    Restart(&'static [&'static str]),
+    /// This program.
+    Program(PathBuf),
+}
+
+/// Something that will not work as it is written.
+pub(super) struct Doubt<'a> {
+    pub(super) watch: &'a str,
+    pub(super) service: &'a str,
+    /// The value that it is about.
+    pub(super) value: &'a str,
+    pub(super) message: String,
+    pub(super) cure: String,
+}
+
+impl Plan {
+    /// The directories of `mondir` or `alertdir`.
+    fn directories(&self, keyword: &str) -> Vec<PathBuf> {
+        let usual = match keyword {
+            "mondir" => "/usr/local/lib/mon/mon.d:mon.d",
+            _ => "/usr/local/lib/mon/alert.d:alert.d",
+        };
+        let (all, base) = (self.settings.text(keyword).unwrap_or(usual), self.path("basedir"));
+        all.split(':').map(|directory| base.join(directory.trim())).collect()
+    }
+
+    /// The error says where it was looked for.
+    fn program(&self, keyword: &str, name: &str) -> Result<PathBuf, String> {
+        if name.starts_with('/') {
+            let path = Some(PathBuf::from(name)).filter(|path| path.is_file());
+            return path.ok_or_else(|| format!("there is no program {name}"));
+        }
+        let directories = self.directories(keyword);
+        let found = directories.iter().map(|place| place.join(name)).find(|path| path.is_file());
+        found.ok_or_else(|| {
+            let all: Vec<_> = directories.iter().map(|place| place.to_string_lossy()).collect();
+            format!("there is no program {name} in {}", all.join(", "))
+        })
+    }
+
+    /// Who does the work of a `monitor` line, and whether the hosts are added to its arguments.
+    ///
+    /// # Errors
+    /// Nobody can.
+    pub fn monitor_by(&self, line: &str) -> Result<(MonitorBy, bool), String> {
+        let alone = line.trim_end().strip_suffix(";;");
+        let words = words(alone.unwrap_or(line)).unwrap_or_default();
+        let (name, arguments) = words.split_first().ok_or("no monitor is named")?;
+        let preferred = self.settings.is_on("prefer_programs");
+        let by = match (Builtin::of(name, arguments), self.program("mondir", name)) {
+            (Some(Ok(builtin)), program) if !preferred || program.is_err() => {
+                MonitorBy::Builtin(builtin)
+            }
+            (_, Ok(program)) => MonitorBy::Program(program, arguments.to_vec()),
+            (Some(Err(why)), Err(none)) => {
+                return Err(format!("{name} is built in, but {why}, and {none}"));
+            }
+            (_, Err(none)) => return Err(none),
+        };
+        Ok((by, alone.is_none()))
+    }
+
+    /// Who does the work of an alert, and its arguments.
+    ///
+    /// # Errors
+    /// Nobody can.
+    pub fn alert_by(&self, line: &str) -> Result<(AlertBy, Vec<String>), String> {
+        let words = words(line).unwrap_or_default();
+        let (name, arguments) = words.split_first().ok_or("no alert is named")?;
+        // mon has no programs of the last two names: who has one has written it, and wants it.
+        let (builtin, stands_in) = match name.as_str() {
+            "mail.alert" => (Some(AlertBy::Mail), false),
+            "file.alert" => (Some(AlertBy::File), false),
+            "notify.alert" => (Some(AlertBy::Notify), false),
+            "restart.alert" => (Some(AlertBy::Restart(&[])), true),
+            "apache.alert" => (Some(AlertBy::Restart(&["httpd", "apache2", "apache"])), true),
+            "dns.alert" => (Some(AlertBy::Restart(&["named", "bind9", "bind"])), true),
+            _ => (None, true),
+        };
+        let preferred = stands_in || self.settings.is_on("prefer_programs");
+        let by = match (builtin, self.program("alertdir", name)) {
+            (Some(builtin), program) if !preferred || program.is_err() => builtin,
+            (_, program) => AlertBy::Program(program?),
+        };
+        Ok((by, arguments.to_vec()))
+    }
+
+    /// What will not work on this machine, which has these groups.
+    pub(super) fn doubts(&self, groups: Option<&[String]>) -> Vec<Doubt<'_>> {
+        let mut all = Vec::new();
+        for (watch, service) in self.services() {
+            let mut doubt = |value, message, cure: &str| {
+                let (watch, service, cure) = (&*watch.name, &*service.name, cure.to_owned());
+                all.push(Doubt { watch, service, value, message, cure });
+            };
+            self.doubt_programs(service, &mut doubt);
+            for keyword in ["depend", "alertdepend", "monitordepend", "hostdepend"] {
+                let Some(expression) = service.settings.text(keyword) else { continue };
+                for (other, name) in depends_on(expression) {
+                    let other = if other == "SELF" { &watch.name } else { other };
+                    if self.service(other, name).is_none() {
+                        let message = format!("there is no service {other}:{name}");
+                        doubt(expression, message, "correct it; until then it counts as well");
+                    }
+                }
+            }
+            if let On::Owner(Some(group)) = self.on(service)
+                && groups.is_some_and(|groups| !groups.iter().any(|known| known == group))
+            {
+                let cure = "name a group, `standby` or `all`; until then any node asks it";
+                doubt(group, format!("there is no group {group}"), cure);
+            }
+            for period in &service.periods {
+                if let (Some(AlertAfter::Within(failures, time)), Some(interval)) =
+                    (period.after(), service.interval(true))
+                    && failures.saturating_sub(1).saturating_mul(interval) > time
+                {
+                    let message = "so many failures cannot happen in that time".to_owned();
+                    let value = period.settings.text("alertafter").unwrap_or_default();
+                    doubt(value, message, "nobody would be alerted: allow more time");
+                }
+            }
+        }
+        all
+    }
+
+    fn doubt_programs<'a>(
+        &self,
+        service: &'a Service,
+        doubt: &mut dyn FnMut(&'a str, String, &str),
+    ) {
+        if let Some(line) = service.settings.text("monitor")
+            && let Err(why) = self.monitor_by(line)
+        {
+            doubt(line, why, "install it, or correct the line; until then it is not asked");
+        }
+        for line in service.alerts() {
+            match self.alert_by(line) {
+                Err(why) => doubt(line, why, "install it, or correct the line"),
+                Ok((AlertBy::Mail, _)) if !has_sendmail() => {
+                    let cure = "install a mail server, or use notify.alert and a [[notify]]";
+                    doubt(line, "this machine has no sendmail".to_owned(), cure);
+                }
+                Ok((AlertBy::File, words)) if !words.iter().any(|word| word == "-d") => {
+                    let place = words.last().map(Path::new).and_then(Path::parent);
+                    if let Some(place) = place.filter(|it| it.is_absolute() && !it.is_dir()) {
+                        let message = format!("there is no directory {}", place.display());
+                        doubt(line, message, "make it, for the user that alerts run as");
+                    }
+                }
+                Ok(_) => {}
+            }
+        }
+    }
+}
+
+impl AlertBy {
+    /// Where this machine has `sendmail`: by the search path, or where mail servers put it.
+    pub fn sendmail() -> Option<PathBuf> {
+        let path = std::env::var_os("PATH").unwrap_or_default();
+        let places = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/lib".into()]);
+        places.map(|place| place.join("sendmail")).find(|path| path.is_file())
+    }
+}
+
+fn has_sendmail() -> bool {
+    AlertBy::sendmail().is_some()
+}

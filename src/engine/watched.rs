@@ -1,0 +1,30 @@
+//! Gathers what the companion `monitor` works by. It reads mon's own files by itself: whatever is
+//! wrong with them keeps no node from starting.
+use super::carried::in_force;
+use crate::config::{Source, monitor_key};
+use crate::control::Answer;
+use crate::control::watched::{self, MonitorSettings};
+use crate::runtime::RuntimeDir;
+use std::path::PathBuf;
+
+/// What the control socket's thread asks when that companion does.
+pub(super) fn hook(
+    (source, state_dir): (Source, PathBuf),
+    me: usize,
+    runtime: RuntimeDir,
+) -> Box<dyn FnMut() -> Result<MonitorSettings, Answer> + Send> {
+    Box::new(move || {
+        let config = in_force(&source, &runtime)?;
+        Ok(MonitorSettings {
+            ok: true,
+            node: config.nodes.get(me).cloned().unwrap_or_default(),
+            groups: config.groups.iter().map(|group| group.name.clone()).collect(),
+            plan: config.monitor.tables(),
+            source: source.path().to_owned(),
+            keys: config.keys.derived(monitor_key),
+            place: watched::place(&super::desk::place(&state_dir, &config, me)),
+            runtime: runtime.path().to_owned(),
+            nodes: config.nodes,
+        })
+    })
+}

@@ -1,0 +1,97 @@
+//! An alert: from the decision that it is sent until it stands in the history.
+use serde::{Deserialize, Serialize};
+
+/// Why an alert is sent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Occasion {
+    #[default]
+    Failure,
+    Trap,
+    TrapTimeout,
+    Up,
+    Startup,
+    Ack,
+    Disable,
+    Test,
+}
+
+/// How mon calls an occasion in each place.
+pub(super) struct Names {
+    /// The keyword of the alerts that are meant.
+    pub(super) keyword: &'static str,
+    /// In the history.
+    pub(super) history: &'static str,
+    /// In `MON_ALERTTYPE`.
+    pub(super) variable: &'static str,
+    /// Among an alert's arguments.
+    pub(super) option: Option<&'static str>,
+}
+
+impl Occasion {
+    pub(super) fn names(self) -> Names {
+        let (keyword, history, variable, option) = match self {
+            Occasion::Failure => ("alert", "alert", "failure", None),
+            Occasion::Trap => ("alert", "trapalert", "trap", Some("-T")),
+            Occasion::TrapTimeout => ("alert", "traptimeoutalert", "traptimeout", Some("-O")),
+            Occasion::Up => ("upalert", "upalert", "up", Some("-u")),
+            Occasion::Startup => ("startupalert", "startupalert", "startup", None),
+            Occasion::Ack => ("ackalert", "ackalert", "ack", Some("-a")),
+            Occasion::Disable => ("disablealert", "disablealert", "disable", Some("-D")),
+            Occasion::Test => ("alert", "testalert", "test", None),
+        };
+        Names { keyword, history, variable, option }
+    }
+
+    /// Whether something has failed.
+    pub(super) fn is_failure(self) -> bool {
+        matches!(self, Occasion::Failure | Occasion::Trap | Occasion::TrapTimeout)
+    }
+}
+
+/// One call of one alert program.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Alert {
+    pub(super) occasion: Occasion,
+    pub(super) watch: String,
+    pub(super) service: String,
+    /// When it was decided, in seconds since 1970.
+    pub(super) time: u64,
+    /// The program with its arguments, as the configuration has it.
+    pub(super) line: String,
+    /// What the monitor has said; in the history only its first line.
+    pub(super) output: String,
+    /// The hosts of the watch that are not disabled.
+    pub(super) hosts: Vec<String>,
+    /// `MON_…`, each with its value.
+    pub(super) variables: Vec<(String, String)>,
+    /// The node that has to send it; `None`: it was sent.
+    pub(super) owed_by: Option<String>,
+}
+
+/// The first line of what a monitor has said.
+pub(super) fn summary(output: &str) -> &str {
+    let first = output.lines().next().filter(|line| !line.trim().is_empty());
+    first.unwrap_or("(NO SUMMARY)")
+}
+
+/// What follows it.
+pub(super) fn detail(output: &str) -> &str {
+    output.split_once('\n').map_or("", |(_, rest)| rest)
+}
+
+impl Alert {
+    /// What the history keeps of it.
+    pub(super) fn sent(self) -> Alert {
+        let output = super::course::one_line(summary(&self.output));
+        Alert { output, hosts: Vec::new(), variables: Vec::new(), owed_by: None, ..self }
+    }
+
+    /// Its line in mon's history.
+    pub(super) fn history_line(&self) -> String {
+        let Alert { watch, service, time, line, output, .. } = self;
+        let (program, arguments) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
+        let (kind, arguments) = (self.occasion.names().history, arguments.trim());
+        format!("{kind} {watch} {service} {time} {program} ({arguments}) {}", summary(output))
+    }
+}

@@ -1,0 +1,91 @@
+//! Several watchers in virtual time, through every order of takeovers and restarts.
+use super::super::downtime;
+use super::super::virtual_time::Site;
+use crate::config::monitor::Plan;
+use crate::config::plan_of;
+use crate::history::Span;
+use proptest::prelude::*;
+
+const START: u64 = 1_800_000_000;
+
+/// One service that is asked all ten seconds, and alerted once for each outage.
+fn plan(more: &str) -> Plan {
+    let text = format!(
+        "[[watch]]\nname = \"w\"\nmonitor = \"m\"\ninterval = \"10s\"\n{more}\n\
+         [[watch.period]]\nalert = \"a\"\nupalert = \"u\"\nnumalerts = 1\n"
+    );
+    plan_of(&text).expect("valid")
+}
+
+fn pass(site: &mut Site, seconds: u64, fails: bool) {
+    (0..seconds).for_each(|_| site.second(&|_, _, _, _| (fails.into(), "w\n".to_owned())));
+}
+
+fn lines(site: &Site) -> String {
+    site.sent.iter().map(|sent| sent.line.as_str()).collect()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
+
+    /// One node always lives, and has had the time to hear what the others knew.
+    #[test]
+    fn each_outage_has_one_alert_and_one_upalert_whatever_befalls_the_nodes(
+        on in prop::sample::select(vec!["", "on = \"standby\"", "on = \"all\""]),
+        phases in prop::collection::vec(prop::collection::vec((0..5_u8, 0..3_usize, 2..15_u64), 0..5), 2..8),
+    ) {
+        let mut site = Site::new(&plan(on), 3, START);
+        pass(&mut site, 20, false);
+        for (phase, faults) in phases.iter().enumerate() {
+            let fails = phase % 2 == 0;
+            for &(fault, node, seconds) in faults {
+                let alive = site.boards.iter().flatten().count();
+                match fault {
+                    0 if alive > 1 => site.kill(node),
+                    1 if alive > 1 || site.boards[node].is_none() => site.start(node),
+                    2 => site.owner = Some(node),
+                    3 => site.owner = None,
+                    _ => site.alerts_hang = !site.alerts_hang,
+                }
+                pass(&mut site, seconds, fails);
+            }
+            site.alerts_hang = false;
+            pass(&mut site, 40, fails);
+            prop_assert_eq!(lines(&site), &"au".repeat(4)[..=phase]);
+        }
+    }
+}
+
+#[test]
+fn after_a_power_cut_of_all_nodes_the_outage_goes_on_and_is_counted() {
+    let mut site = Site::new(&plan(""), 2, START);
+    pass(&mut site, 100, false);
+    pass(&mut site, 100, true);
+    (0..2).for_each(|node| site.kill(node));
+    site.start(1);
+    pass(&mut site, 100, true);
+    pass(&mut site, 700, false);
+    assert_eq!(lines(&site), "au");
+    let ledger = &site.boards[1].as_ref().expect("it is on").ledger;
+    let counted = downtime::count(ledger, Span { from: 0.0, to: site.time() as f64 });
+    let down = counted[0].1.down(false);
+    assert!((190.0..=210.0).contains(&down) && counted[0].0 == "w/w", "{counted:?}");
+}
+
+#[test]
+fn what_stays_as_it_is_writes_nothing_to_the_disk() {
+    for fails in [false, true] {
+        let mut site = Site::new(&plan("on = \"all\""), 2, START);
+        pass(&mut site, 60, fails);
+        let before = site.disks.clone();
+        pass(&mut site, 3600, fails);
+        assert_eq!(site.disks, before);
+    }
+}
+
+#[test]
+fn a_circle_of_dependencies_keeps_no_single_failure_secret() {
+    let mut site = Site::new(&plan("depend = \"SELF:w && nobody:knows\""), 1, START);
+    pass(&mut site, 30, true);
+    assert_eq!(lines(&site), "a");
+}

@@ -1,0 +1,258 @@
+//! What no node may forget: how each service has been, what people have switched off or
+//! acknowledged, which alerts are owed, and the history.
+//!
+//! Every node has all of it, as entries under keys. Each change gets a stamp that is higher than
+//! every stamp that its node has seen, and of two entries the one with the higher stamp counts: so
+//! the nodes come to the same ledger in whatever order they hear of changes.
+use super::alert::Alert;
+use super::course::Course;
+use super::now::Now;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+/// So many alerts that were sent are kept, and so many outages.
+const ALERTS_KEPT: usize = 2000;
+const OUTAGES_KEPT: usize = 5000;
+/// Seconds for which alerts are kept.
+const KEPT_FOR: u64 = 92 * 86_400;
+/// After so many changes it is looked what can be forgotten.
+const TIDY_AFTER: u64 = 500;
+/// The switch whose time says from when on all outages are known.
+pub(super) const FORGOTTEN: &str = "forgotten";
+
+/// One entry.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Entry {
+    stamp: u64,
+    /// The node that wrote it.
+    by: String,
+    item: Item,
+    /// Which change of this node's ledger it was.
+    #[serde(skip)]
+    number: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Item {
+    /// Under `course WATCH SERVICE`.
+    Course(Box<Course>),
+    /// Under `watch WATCH`, `service WATCH SERVICE`, `host HOST`, `ack WATCH SERVICE`, `stopped`.
+    Switch(Switch),
+    /// Under `seen WATCH SERVICE NODE`: the exit code and the output of one node's monitor.
+    Seen(i32, String),
+    /// Under `alert` and its first stamp.
+    Alert(Box<Alert>),
+    /// Under `outage` and its stamp.
+    Outage(Outage),
+}
+
+/// Somebody has disabled something, or has acknowledged it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Switch {
+    pub(super) on: bool,
+    /// When, in seconds since 1970.
+    pub(super) time: u64,
+    /// Who, and why.
+    pub(super) text: String,
+    /// Of an acknowledgement: [`Course::trouble`].
+    pub(super) trouble: u64,
+}
+
+/// A time in which a service failed.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Outage {
+    pub(super) watch: String,
+    pub(super) service: String,
+    pub(super) from: u64,
+    pub(super) to: u64,
+    /// Seconds between two questions: so exact are both times.
+    pub(super) interval: u64,
+    pub(super) summary: String,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Ledger {
+    node: String,
+    entries: BTreeMap<String, Entry>,
+    /// The keys of the alerts that are not sent yet.
+    owed: BTreeSet<String>,
+    /// The highest stamp.
+    clock: u64,
+    /// Counts the changes.
+    pub(super) changes: u64,
+    /// When it was tidied last, by that count.
+    tidied: u64,
+    /// It differs from what is on the disk in a way that matters.
+    pub(super) unsaved: bool,
+    /// A switch has changed since somebody has looked.
+    pub(super) switched: bool,
+}
+
+impl Ledger {
+    pub(super) fn new(node: &str) -> Ledger {
+        Ledger { node: node.to_owned(), ..Ledger::default() }
+    }
+
+    /// Its file in the companion's directory.
+    pub(super) fn file(place: &Path) -> PathBuf {
+        place.join("ledger")
+    }
+
+    /// What was kept there. Each entry has a line: what cannot be read is all that is lost.
+    pub(super) fn read(node: &str, place: &Path) -> Ledger {
+        let mut ledger = Ledger::new(node);
+        let text = std::fs::read(Ledger::file(place)).unwrap_or_default();
+        text.split(|byte| *byte == b'\n').for_each(|line| ledger.merge(line));
+        ledger.unsaved = false;
+        ledger
+    }
+
+    /// The lines of the entries that have changed after this change, oldest first, until they have
+    /// more than `most` bytes; and the number of the last change that is among them. `known_to`:
+    /// without what this node has written.
+    pub(super) fn lines(&self, after: u64, known_to: Option<&str>, most: usize) -> (Vec<u8>, u64) {
+        let fresh = self.entries.iter().filter(|(_, entry)| entry.number > after);
+        let fresh = fresh.filter(|(_, entry)| Some(entry.by.as_str()) != known_to);
+        let fresh: BTreeMap<u64, _> = fresh.map(|pair| (pair.1.number, pair)).collect();
+        let mut lines = Vec::new();
+        for (number, pair) in fresh {
+            lines.extend(serde_json::to_vec(&pair).unwrap_or_default());
+            lines.push(b'\n');
+            if lines.len() > most {
+                return (lines, number);
+            }
+        }
+        (lines, self.changes)
+    }
+
+    /// Takes one of these lines, if it is newer than what is known.
+    pub(super) fn merge(&mut self, line: &[u8]) {
+        let Ok((key, entry)) = serde_json::from_slice::<(String, Entry)>(line) else { return };
+        let rank = |entry: &Entry| (entry.stamp, entry.by.clone());
+        if self.entries.get(&key).is_none_or(|known| rank(known) < rank(&entry)) {
+            self.insert(key, entry);
+        }
+    }
+
+    pub(super) fn put(&mut self, key: String, item: Item, now: &Now) {
+        let stamp = self.next_stamp(now);
+        self.insert(key, Entry { stamp, by: self.node.clone(), item, number: 0 });
+    }
+
+    /// Adds an entry of the history. Keys are in the order of time, and no other node has the same.
+    pub(super) fn add(&mut self, item: Item, now: &Now) {
+        let kind = if matches!(item, Item::Alert(_)) { "alert" } else { "outage" };
+        self.put(format!("{kind} {:020} {}", self.next_stamp(now), self.node), item, now);
+    }
+
+    fn next_stamp(&self, now: &Now) -> u64 {
+        self.clock.saturating_add(1).max(now.wall.saturating_mul(1000))
+    }
+
+    fn insert(&mut self, key: String, mut entry: Entry) {
+        self.clock = self.clock.max(entry.stamp);
+        self.changes += 1;
+        entry.number = self.changes;
+        self.unsaved |= match (&entry.item, self.get(&key)) {
+            (Item::Course(course), Some(Item::Course(before))) => course.matters_after(before),
+            (item, _) => !matches!(item, Item::Seen(..)),
+        };
+        self.switched |= matches!(entry.item, Item::Switch(_));
+        match &entry.item {
+            Item::Alert(alert) if alert.owed_by.is_some() => _ = self.owed.insert(key.clone()),
+            _ => _ = self.owed.remove(&key),
+        }
+        self.entries.insert(key, entry);
+    }
+
+    pub(super) fn get(&self, key: &str) -> Option<&Item> {
+        self.entries.get(key).map(|entry| &entry.item)
+    }
+
+    /// `name`: `WATCH SERVICE`.
+    pub(super) fn course(&self, name: &str) -> Option<&Course> {
+        let Item::Course(course) = self.get(&["course ", name].concat())? else { return None };
+        Some(course)
+    }
+
+    /// A switch, if it is on.
+    pub(super) fn switch(&self, key: &str) -> Option<&Switch> {
+        let Item::Switch(switch) = self.get(key)? else { return None };
+        Some(switch).filter(|switch| switch.on)
+    }
+
+    /// The entries whose keys begin with this word, each with the rest of its key.
+    pub(super) fn all(&self, word: &str) -> impl DoubleEndedIterator<Item = (&str, &Item)> {
+        let skip = word.len() + 1;
+        let all = self.entries.range(format!("{word} ")..format!("{word}!"));
+        all.map(move |(key, entry)| (&key[skip..], &entry.item))
+    }
+
+    /// The history of alerts, oldest first.
+    pub(super) fn alerts(&self) -> impl DoubleEndedIterator<Item = &Alert> {
+        self.all("alert").filter_map(|(_, item)| match item {
+            Item::Alert(alert) => Some(&**alert),
+            _ => None,
+        })
+    }
+
+    /// The outages that are over, oldest first.
+    pub(super) fn outages(&self) -> impl Iterator<Item = &Outage> {
+        self.all("outage").filter_map(|(_, item)| match item {
+            Item::Outage(outage) => Some(outage),
+            _ => None,
+        })
+    }
+
+    /// The alerts that are not sent yet, oldest first, each with its key.
+    pub(super) fn owed(&self) -> impl Iterator<Item = (&String, &Alert)> {
+        self.owed.iter().filter_map(|key| match self.get(key)? {
+            Item::Alert(alert) => Some((key, &**alert)),
+            _ => None,
+        })
+    }
+
+    pub(super) fn owed_count(&self) -> usize {
+        self.owed.len()
+    }
+
+    /// Forgets the oldest history, now and then. Each node does that for itself.
+    pub(super) fn tidy(&mut self, now: &Now) {
+        if self.changes - self.tidied < TIDY_AFTER {
+            return;
+        }
+        self.tidied = self.changes;
+        let mut alerts = (self.all("alert").count() - self.owed.len()).saturating_sub(ALERTS_KEPT);
+        let mut outages = self.all("outage").count().saturating_sub(OUTAGES_KEPT);
+        let excess = |count: &mut usize| count.checked_sub(1).map(|less| *count = less).is_some();
+        let mut forgotten = None;
+        self.entries.retain(|_, entry| {
+            let is_old = now.since(entry.stamp / 1000) > KEPT_FOR;
+            match &entry.item {
+                Item::Alert(alert) => alert.owed_by.is_some() || !(excess(&mut alerts) || is_old),
+                Item::Outage(outage) if excess(&mut outages) => {
+                    forgotten = forgotten.max(Some(outage.to));
+                    false
+                }
+                Item::Seen(..) => !is_old,
+                Item::Outage(_) | Item::Switch(_) | Item::Course(_) => true,
+            }
+        });
+        let known = self.switch(FORGOTTEN).map_or(0, |switch| switch.time);
+        if let Some(time) = forgotten.filter(|time| *time > known) {
+            let switch = Switch { on: true, time, ..Switch::default() };
+            self.put(FORGOTTEN.to_owned(), Item::Switch(switch), now);
+        }
+    }
+}
+
+impl Outage {
+    /// Its line in mon's log of downtimes.
+    pub(super) fn line(&self) -> String {
+        let Outage { watch, service, from, to, interval, summary } = self;
+        format!("{to} {watch} {service} {from} {} {interval} {summary}", to.saturating_sub(*from))
+    }
+}

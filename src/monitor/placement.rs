@@ -1,0 +1,108 @@
+//! Which node decides about a service: one, whichever asks it.
+//!
+//! Each node works that out by itself, from who owns which group. It begins only when no other
+//! node says that it still does, and that one says so until it has told all that it knows.
+use crate::config::monitor::On;
+use std::collections::BTreeSet;
+
+/// A watcher that was not heard for so many seconds has no say.
+const SILENT: u64 = 4;
+/// Where nobody has listened for so many seconds there is no watcher.
+const ABSENT: u64 = 10;
+/// So many seconds a new watcher waits for the others to tell what it has missed.
+const CATCH_UP: u64 = 5;
+
+/// The cluster, as the engine and the other watchers tell it. Times are steady seconds.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Cluster {
+    pub(super) me: String,
+    /// All nodes, this one too, in the order of the configuration.
+    pub(super) nodes: Vec<Node>,
+    /// Each group and its owner; `None`: the engine has not said it yet.
+    pub(super) groups: Option<Vec<(String, Option<String>)>>,
+}
+
+/// A node and its watcher.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Node {
+    pub(super) name: String,
+    /// The engine hears it, since then.
+    pub(super) alive: Option<u64>,
+    /// Where its heartbeats come from.
+    pub(super) address: Option<String>,
+    /// When its watcher had last told everything.
+    pub(super) heard: Option<u64>,
+    /// Since when its machine says that nobody listens at the watchers' port.
+    pub(super) refusing: Option<u64>,
+    /// Why its watcher is not reached, and since when.
+    pub(super) trouble: Option<(String, u64)>,
+    /// The services of its configuration, each as `WATCH SERVICE`.
+    pub(super) has: BTreeSet<String>,
+    /// Those about which it decides.
+    pub(super) decides: BTreeSet<String>,
+}
+
+impl Node {
+    /// Whether its watcher is heard.
+    pub(super) fn is_heard(&self, now: u64) -> bool {
+        self.alive.is_some() && self.heard.is_some_and(|at| now.saturating_sub(at) < SILENT)
+    }
+
+    /// Whether it has a watcher, as far as is known. Behind a firewall there may well be one.
+    pub(super) fn may_watch(&self, now: u64) -> bool {
+        let absent = self.refusing.is_some_and(|at| now.saturating_sub(at) >= ABSENT);
+        self.is_heard(now) || (self.alive.is_some() && !absent)
+    }
+}
+
+impl Cluster {
+    pub(super) fn new(me: &str, nodes: &[String]) -> Cluster {
+        let node = |name: &String| Node { name: name.clone(), ..Node::default() };
+        Cluster { me: me.to_owned(), nodes: nodes.iter().map(node).collect(), groups: None }
+    }
+
+    pub(super) fn others(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| node.name != self.me)
+    }
+
+    pub(super) fn node(&mut self, name: &str) -> Option<&mut Node> {
+        self.nodes.iter_mut().find(|node| node.name == name)
+    }
+
+    /// Whether a watcher that began at `began` knows what has happened without it, or never will.
+    /// It waits for an engine that has just started to hear the other nodes, too.
+    pub(super) fn is_known(&self, began: u64, now: u64) -> bool {
+        let told = self.others().all(|node| node.is_heard(now));
+        self.groups.is_some() && (told || now.saturating_sub(began) >= CATCH_UP)
+    }
+
+    /// The other node that says that it decides about a service.
+    pub(super) fn holder(&self, service: &str, now: u64) -> Option<&str> {
+        let mut heard = self.others().filter(|node| node.is_heard(now));
+        heard.find(|node| node.decides.contains(service)).map(|node| node.name.as_str())
+    }
+
+    /// The node that should decide about a service. `mine`: this one does at present.
+    pub(super) fn decider(&self, service: &str, on: On<'_>, mine: bool, now: u64) -> &str {
+        let can = |node: &&Node| match node.is_heard(now) {
+            _ if node.name == self.me => true,
+            true => node.has.contains(service),
+            false => node.may_watch(now),
+        };
+        let able = || self.nodes.iter().filter(can).map(|node| node.name.as_str());
+        let mut groups = self.groups.iter().flatten();
+        let group = match on {
+            On::Owner(Some(name)) => groups.find(|(group, _)| group == name),
+            _ => groups.next(),
+        };
+        let owner = group.and_then(|(_, owner)| owner.as_deref());
+        let meant = match on {
+            On::Standby => owner.and_then(|owner| able().find(|node| *node != owner)),
+            _ => able().find(|node| Some(*node) == owner),
+        };
+        // While nobody owns the group it stays where it is: that is when alerts are needed.
+        let holder = self.holder(service, now);
+        let stays = able().find(|node| Some(*node) == holder || (mine && *node == self.me));
+        meant.or(stays).or(able().next()).unwrap_or(&self.me)
+    }
+}

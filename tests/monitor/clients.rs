@@ -1,0 +1,105 @@
+//! mon's own clients, as Debian has them, against a pair.
+use crate::scene::{ADDRESS, Site};
+
+/// `secret`, as crypt(3) makes it in two ways.
+const USERS: &str = "ana:abNANd1rDfiNc\nluis: $6$salt$egUxKNxDs8kPfh8iPMNcosMhb2eWah6d3R44JDm5Rj/j/XWR5E33QPd0YmHXoDHOIDR6kL5D3JcQcz0O8FHE00\n";
+const AUTH: &str = "list: all\nservertime: all\nack: AUTH_ANY\ntest: AUTH_ANY\nset: ana\nget: ana\n\
+    disable: AUTH_ANY, !luis\nenable: ana\nreset: ana\nstop: ana\nstart: ana\n";
+const MON_CF: &str = "authtype = userfile\nuserfile = {shared}/users\ndtlogging = yes\nlogdir = {shared}\n\
+    historicfile = history\n\nhostgroup servers www mail\n\nview some servers\n\n\
+    alias shop\nWhat customers use\nservice Orders\nwatch servers service http items www\n\n\
+    watch servers\nservice http\ndescription The \"shop\"\ninterval 1s\nmonitor file.monitor\n\
+    period day: hr {0-23}\nalertevery 1h\nalert note.alert note\nupalert note.alert note\n\
+    service imap\ninterval 1s\nmonitor file.monitor\ndepend SELF:http\n\n\
+    watch printer\nservice lpd\ninterval 1s\nmonitor file.monitor\n";
+
+fn site() -> Site {
+    let site = Site::new(MON_CF, AUTH, "");
+    site.shared.write("users", USERS);
+    site.shared.write("http", "www\nno <b>answer</b>\n");
+    site.start();
+    site.alerted("failure http www @pi");
+    site.until_service("laptop", "lpd", |it| it["state"] == "well");
+    site
+}
+
+fn has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "no `{part}` in:\n{text}");
+    }
+}
+
+#[test]
+fn moncmd_lists_and_commands_as_auth_cf_allows() {
+    let site = site();
+    let anybody = |words: &str| site.from_outside(&format!("moncmd -s {ADDRESS} {words}"));
+    let login = |user: &str, password: &str, command: &str| {
+        let input = format!("USER={user}\\nPASS={password}\\n{command}\\n");
+        site.from_outside(&format!("printf '{input}' | moncmd -a -s 10.77.0.2"))
+    };
+    let ana = |command: &str| login("ana", "secret", command);
+    has(&anybody("version"), &["version 9745"]);
+    has(
+        &anybody("list failures"),
+        &["group=servers service=http opstatus=0", "last_summary=www", "alerts_sent=1"],
+    );
+    has(&anybody("list group servers"), &["hostgroup servers www mail"]);
+    has(&anybody("list deps"), &["cmp servers imap servers:http"]);
+    has(&anybody("list aliases"), &["alias shop\nWhat customers use\n"]);
+    has(&anybody("list alerthist"), &[r"alert\20servers\20http\20"]);
+    has(&anybody("disable watch servers"), &["520"]);
+    has(&login("ana", "guess", "disable watch servers"), &["530"]);
+    has(&login("luis", "secret", "disable watch servers"), &["520"]);
+    has(&login("luis", "secret", "ack servers http on my way"), &["220 ack completed"]);
+    site.until_service("pi", "http", |it| it["acknowledged"] == "luis: on my way");
+    has(
+        &ana("disable host mail\\ndisable service printer lpd\\nlist disabled"),
+        &["group servers: mail", "watch printer service lpd"],
+    );
+    has(&ana("set servers http monitor /bin/evil"), &["520"]);
+    has(&ana("get servers http interval"), &["servers http interval='1'"]);
+    has(&ana("test alert servers http 1 day"), &["220 test alert completed"]);
+    site.alerted("test http test @laptop");
+    has(
+        &ana("test config\\nreset\\nstop\\nlist state\\nstart"),
+        &["no errors found", "220 reset PID", "scheduler stopped"],
+    );
+    site.shared.remove("http");
+    site.alerted("up http www @pi");
+    site.scene.wait("mon's own files", || {
+        let (history, downtimes) = (site.shared.read("history"), site.shared.read("downtime.log"));
+        (history.contains("upalert servers http") && downtimes.ends_with(" 1 www\n")).then_some(())
+    });
+    has(&anybody("list dtlog"), &[" servers http "]);
+    has(&site.done("laptop", &["events"]), &["ana: monitor disable host mail"]);
+}
+
+#[test]
+fn monshow_and_mon_cgi_show_it_and_mon_cgi_commands() {
+    let site = site();
+    let text = site.from_outside(&format!("monshow --full --server {ADDRESS}"));
+    let row =
+        |name: &str| text.lines().find(|line| line.contains(name)).unwrap_or_default().to_owned();
+    has(&row("http"), &["servers", "FAIL", "www"]);
+    assert!(row("lpd").contains("printer") && !row("lpd").contains("FAIL"), "{text}");
+    has(
+        &site.from_outside(&format!("monshow --detail servers,http --server {ADDRESS}")),
+        &["no <b>answer</b>", "The \"shop\""],
+    );
+
+    // It asks the machine that it runs on.
+    let cgi = |query: &str| {
+        let variables = format!(
+            "REQUEST_METHOD=GET QUERY_STRING='{query}' SERVER_NAME=pi SCRIPT_NAME=/mon.cgi"
+        );
+        site.shell("pi", &format!("{variables} /usr/lib/cgi-bin/mon.cgi 2>&1"))
+    };
+    has(&cgi("command=query_opstatus_full"), &["servers", "http", "www", "lpd", "running"]);
+    has(&cgi("command=svc_details&args=servers,http"), &["answer", "file.monitor"]);
+    has(&cgi("command=list_alerthist"), &["note.alert", "www"]);
+    cgi("command=mon_disable&args=watch,printer&username=ana&password=secret");
+    site.until("laptop", "a disabled watch", |all| all["watches"][1]["disabled"] == "ana");
+    has(&cgi("command=list_disabled"), &["printer"]);
+    cgi("command=mon_ack&args=servers,http&ackcomment=it+is+known&username=ana&password=secret");
+    site.until_service("laptop", "http", |it| it["acknowledged"] == "ana: it is known");
+}
