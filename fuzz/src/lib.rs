@@ -61,3 +61,8 @@ pub fn incron(data: &[u8]) {
 pub fn lsyncd(data: &[u8]) {
     bodies::lsyncd(data)
 }
+
+/// Any bytes as mon's `mon.cf` and `auth.cf`.
+pub fn mon_cf(data: &[u8]) {
+    bodies::mon_cf(data)
+}

@@ -14,6 +14,7 @@ fn fuzz_kept_files() {
     kept("authkeys", bodies::authkeys);
     kept("incron", bodies::incron);
     kept("lsyncd", bodies::lsyncd);
+    kept("mon_cf", bodies::mon_cf);
 }
 
 /// Words of a dictionary (libFuzzer's form: a quoted word a line) among noise.
@@ -66,6 +67,11 @@ proptest! {
     #[test]
     fn fuzz_incron(data in text("incron")) {
         bodies::incron(&data);
+    }
+
+    #[test]
+    fn fuzz_mon_cf(data in text("mon_cf")) {
+        bodies::mon_cf(&data);
     }
 
     #[test]

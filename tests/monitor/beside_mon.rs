@@ -19,8 +19,8 @@ const AUTUMN: u64 = 1_792_875_620;
 /// A service: its name, its lines, and how it is in each minute (`?`: by chance).
 type Case = (&'static str, &'static str, &'static str);
 
-/// All of it hangs on the time of the day, or is tried with long rows of failures by chance.
-const NIGHT: &[Case] = &[
+/// What counts failures and times: it is tried with long rows of them.
+const COUNTS: &[Case] = &[
     ("each", "period;alert a;upalert u", "?"),
     ("every", "period;alert a;upalert u;alertevery 5m", "?"),
     ("summary", "period;alert a;alertevery 7m summary", "?"),
@@ -36,6 +36,10 @@ const NIGHT: &[Case] = &[
         "period;alert exit=1 one;alert exit=2-4 more;period b:;alert c;alertexitrange 3",
         "?",
     ),
+];
+
+/// What hangs on the time of the day.
+const NIGHT: &[Case] = &[
     ("midnight", "period hr {23-0};alert a;upalert u;period wd {Sun} hr {1am 3am};alert b", "?"),
     ("two", "period hr {2};alert a;upalert u;alertevery 10m;period wd {Sat};alert b", "?"),
     (
@@ -50,7 +54,8 @@ const DAY: &[Case] = &[
     ("router", "interval 20s;period;alert a;numalerts 1", "....aaaa....bb......"),
     ("other", "interval 20s", "......aaaa.........."),
     ("behind", "depend SELF:router;period;alert a;upalert u", "..aaaaaaaa.aaaa....."),
-    ("deep", "depend w:behind;period;alert a", "...aaaaaaaaaaaaaa..."),
+    ("middle", "interval 20s;depend w:router", ".........a.........."),
+    ("deep", "depend w:middle;period;alert a", "...aaaaaaaaaaaaaa..."),
     ("either", "depend w:router || w:other;period;alert a", "..aaaaaaaaaaaaaa...."),
     ("unless", "depend !(w:router && w:other);period;alert a", "..aaaaaaaaaaaaaa...."),
     ("unasked", "depend w:router;dep_behavior m;period;alert a;upalert u", "..aaa.....aaaaa....."),
@@ -267,7 +272,7 @@ fn is_in_zone(test: &str) -> bool {
 fn the_same_alerts_in_the_night_that_loses_an_hour() {
     if is_in_zone("the_same_alerts_in_the_night_that_loses_an_hour") {
         let (theirs, ours) = both(NIGHT, &[], SPRING, 250);
-        assert!(!ours["two"].iter().any(|line| line.contains(" a |")), "there is no two o'clock");
+        assert!(!ours["two"].iter().any(|line| line[4..].starts_with("a |")), "there is no two o'clock");
         assert_same(NIGHT, (theirs, ours));
     }
 }
@@ -276,12 +281,17 @@ fn the_same_alerts_in_the_night_that_loses_an_hour() {
 fn the_same_alerts_in_the_night_that_has_an_hour_twice() {
     if is_in_zone("the_same_alerts_in_the_night_that_has_an_hour_twice") {
         let (theirs, ours) = both(NIGHT, &[], AUTUMN, 320);
-        let at_two = ours["two"].iter().filter(|line| line.contains(" a |"));
+        let at_two = ours["two"].iter().filter(|line| line[4..].starts_with("a |"));
         let hours: Vec<u64> =
             at_two.map(|it| it[..3].trim().parse::<u64>().expect("a minute") / 60).collect();
         assert_eq!((hours.first(), hours.last()), (Some(&3), Some(&4)), "two o'clock is twice");
         assert_same(NIGHT, (theirs, ours));
     }
+}
+
+#[test]
+fn the_same_alerts_by_alertevery_and_alertafter_in_all_their_forms() {
+    assert_same(COUNTS, both(COUNTS, &[], AUTUMN, 150));
 }
 
 #[test]

@@ -74,9 +74,12 @@ fn an_alert_has_a_resource_started_anew() {
     let site = Site::new(
         &mon_cf,
         OPEN,
-        "[[group]]\nname = \"www\"\nprefer = [\"pi\"]\nresources = [{ script = \"{dir}/resource.d/httpd\" }]\n",
+        "[[group]]\nname = \"www\"\nprefer = [\"pi\", \"laptop\"]\nresources = [{ script = \"{shared}/httpd\" }]\n",
     );
     site.scene.recorder("resource.d", "httpd");
+    let recorder = site.scene.lab.node("pi").dir().join("resource.d/httpd");
+    let text = std::fs::read_to_string(recorder).expect("it is there");
+    site.shared.write("httpd", &text.replace(".mark", ".$(uname -n)"));
     site.start();
     site.scene.settled("www", "pi");
     let before = site.scene.calls().len();

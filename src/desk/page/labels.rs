@@ -86,7 +86,8 @@ labels! {
     HostDisabled: "{0} (disabled)", "{0} (desactivado)";
     Acknowledged: "acknowledged", "reconocido";
     AcknowledgedBy: "acknowledged by {0}", "reconocido por {0}";
-    DependencyFails: "no alert: what it depends on fails", "sin alerta: falla algo de lo que depende";
+    DependencyFails: "no alert: what it depends on fails",
+        "sin alerta: falla algo de lo que depende";
     WellAgain: "well again", "vuelve a estar bien";
     WatchingBegan: "watched from now on", "vigilado desde ahora";
     Change: "Do something", "Hacer algo";

@@ -242,7 +242,7 @@ impl Watched<'_> {
             let since = times::moment(since as f64, now as f64, html.language);
             html.raw("<p>").say(Label::FailsSince, &[&since]).raw("</p>");
         }
-        service.detail.lines().for_each(|line| _ = html.raw("<p>").text(line).raw("</p>"));
+        service.detail.lines().for_each(|line| _ = html.raw("<p>").daemon(line).raw("</p>"));
         for (label, by) in
             [(Label::AcknowledgedBy, &service.acknowledged), (Label::DisabledBy, &service.disabled)]
         {

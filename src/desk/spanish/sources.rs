@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 mod source;
 
 /// Files and directories whose texts reach the page or a notification.
-const SPEAKERS: [&str; 33] = [
+const SPEAKERS: [&str; 34] = [
     "src/config/agents.rs",
     "src/control",
     "src/desk",
@@ -32,6 +32,7 @@ const SPEAKERS: [&str; 33] = [
     "src/fence",
     "src/history",
     "src/link",
+    "src/monitor",
     "src/platform/gate",
     "src/platform/memory.rs",
     "src/platform/sched.rs",
@@ -49,13 +50,18 @@ const SPEAKERS: [&str; 33] = [
 ];
 
 /// Those among them that speak to others, or otherwise, and to whom.
-const ELSEWHERE: [(&str, &str); 17] = [
+const ELSEWHERE: [(&str, &str); 22] = [
     ("src/control/client.rs", "whoever gives a command in a terminal"),
     ("src/desk/metrics.rs", "Prometheus"),
     ("src/desk/notify", "people, by its own words in both languages"),
     ("src/desk/page", "the same"),
     ("src/desk/spanish", "nobody"),
     ("src/link/board.rs", "whoever flashes a board"),
+    ("src/monitor/clients", "mon's clients, and the log"),
+    ("src/monitor/ledger.rs", "nobody: they are keys"),
+    ("src/monitor/now.rs", "mon's clients"),
+    ("src/monitor/trap.rs", "the log"),
+    ("src/monitor/virtual_time.rs", "tests"),
     ("src/resource/native.rs", "whoever starts an inner command by hand"),
     ("src/resource/pacemaker.rs", "agents, in the words of Pacemaker"),
     ("src/resource/survey.rs", "`latido check`"),

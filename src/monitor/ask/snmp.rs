@@ -1,4 +1,4 @@
-//! mon's `process.monitor`: asks Net-SNMP's agent whether the `proc` lines of its `snmpd.conf` hold.
+//! mon's `process.monitor`: asks Net-SNMP's agent whether the `proc` lines of `snmpd.conf` hold.
 //!
 //! That takes one kind of request of SNMP version 1 (RFC 1157), for one column of one table.
 use super::super::course::one_line;

@@ -63,7 +63,9 @@ impl Board {
     /// The same for what is no result of a monitor.
     pub(super) fn alert_of(&mut self, unit: usize, occasion: Occasion, output: &str, now: &Now) {
         let news = News { occasion, exit: 0, output, intended: None };
-        self.alert(unit, &mut self.course(unit), &news, now);
+        let mut course = self.course(unit);
+        self.redistribute(unit, &course, &news, now);
+        self.alert(unit, &mut course, &news, now);
     }
 
     /// Alerts that a service was acknowledged or disabled, on whichever node: once.

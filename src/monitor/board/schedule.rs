@@ -1,5 +1,6 @@
 //! What is due: which services this node asks, when, and of which hosts.
 use super::super::alert::Occasion;
+use super::super::course::Course;
 use super::super::now::Now;
 use super::{Board, Outcome};
 use crate::config::monitor::{Dependency, On, Plan, Settings};
@@ -173,9 +174,9 @@ impl Board {
         if let Some(next) = known.next {
             return Some(next.saturating_sub(now.steady));
         }
-        let course = self.ledger.course(&known.name)?;
-        let interval = known.of(&self.plan).1.interval(course.is_failing())?;
-        Some(interval.saturating_sub(now.since(course.last_check)))
+        let course = self.ledger.course(&known.name);
+        let interval = known.of(&self.plan).1.interval(course.is_some_and(Course::is_failing))?;
+        Some(interval.saturating_sub(now.since(course.map_or(0, |course| course.last_check))))
     }
 }
 

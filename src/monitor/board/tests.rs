@@ -4,6 +4,7 @@ use super::super::virtual_time::Site;
 use crate::config::monitor::Plan;
 use crate::config::plan_of;
 use crate::history::Span;
+use proptest::collection::vec;
 use proptest::prelude::*;
 
 const START: u64 = 1_800_000_000;
@@ -26,13 +27,15 @@ fn lines(site: &Site) -> String {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 64, failure_persistence: None, ..ProptestConfig::default()
+    })]
 
     /// One node always lives, and has had the time to hear what the others knew.
     #[test]
     fn each_outage_has_one_alert_and_one_upalert_whatever_befalls_the_nodes(
         on in prop::sample::select(vec!["", "on = \"standby\"", "on = \"all\""]),
-        phases in prop::collection::vec(prop::collection::vec((0..5_u8, 0..3_usize, 2..15_u64), 0..5), 2..8),
+        phases in vec(vec((0..5_u8, 0..3_usize, 2..15_u64), 0..5), 2..8),
     ) {
         let mut site = Site::new(&plan(on), 3, START);
         pass(&mut site, 20, false);

@@ -57,7 +57,7 @@ pub(super) enum Task {
 pub(super) struct Job {
     pub(super) number: u64,
     pub(super) task: Task,
-    /// The alert. For a monitor: its service, hosts and variables. For a file: the lines, as output.
+    /// The alert. For a monitor: its service, hosts and variables. For a file: its output.
     pub(super) alert: Alert,
 }
 

@@ -103,7 +103,7 @@ impl<'a> Call<'a> {
         };
         match (end, role) {
             (Some(_), Role::Alert) => {}
-            // Most leave nothing behind, and looking through all processes would cost more than they.
+            // Most leave nothing behind, and looking through all processes costs more than they do.
             (Some(_), Role::Monitor) if !open => child.kill_group(),
             _ => _ = child.kill(Duration::ZERO),
         }

@@ -1,4 +1,5 @@
 //! The readers of configuration files, fed with files: that is how the bytes come in.
+use latido::config::monitor;
 use latido::config::{Copier, Loaded, Source, differences, load, migrate_with_keys, read_copier};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -51,6 +52,19 @@ pub(crate) fn incron(data: &[u8]) {
 /// Any bytes as lsyncd's configuration.
 pub(crate) fn lsyncd(data: &[u8]) {
     copier(Copier::Lsyncd, data);
+}
+
+/// Any bytes as mon's `mon.cf`, and as its `auth.cf`. Whatever can be used of them is the same plan
+/// when it was written as TOML: that is how the companion's two processes pass it on.
+pub(crate) fn mon_cf(data: &[u8]) {
+    with_scratch(|dir| {
+        let (plan, mut found) = monitor::read_mon_cf(&dir.write("mon.cf", data));
+        assert_eq!(latido::config::plan_of(&plan.tables()).as_ref(), Ok(&plan));
+        dir.write("auth.cf", data);
+        let empty = monitor::read_mon_cf(&dir.write("mon.cf", b"")).0;
+        found.extend(monitor::Auth::of(&empty).1);
+        assert!(found.iter().all(|one| !one.render(true).is_empty() && !one.message.is_empty()));
+    });
 }
 
 /// What is made of it can be written into a configuration.
