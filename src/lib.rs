@@ -12,57 +12,58 @@
 
 pub mod core;
 
-#[cfg(feature = "std")]
+// With `core_apart` these are parts of the program instead: src/main.rs.
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod board;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod cli;
 // The fuzzer builds it alone; what uses the rest of it is above.
-#[cfg(feature = "config")]
+#[cfg(all(feature = "config", not(core_apart)))]
 #[cfg_attr(not(feature = "std"), allow(dead_code, unused_imports))]
 pub mod config;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod control;
-#[cfg(feature = "desk")]
+#[cfg(all(feature = "desk", not(core_apart)))]
 pub mod desk;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod engine;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod fence;
-#[cfg(feature = "_record")]
+#[cfg(all(feature = "_record", not(core_apart)))]
 pub mod flight;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod history;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod lab;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod link;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod linktest;
-#[cfg(feature = "monitor")]
+#[cfg(all(feature = "monitor", not(core_apart)))]
 pub mod monitor;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod platform;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod probe;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod quality;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod reference;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod resource;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod runtime;
 #[cfg(any(test, feature = "_sim"))]
 pub mod sim;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod supervisor;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod sync;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod tell;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod uplink;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod watch;
-#[cfg(feature = "std")]
+#[cfg(all(feature = "std", not(core_apart)))]
 pub mod witness;

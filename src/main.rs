@@ -3,7 +3,12 @@
 //! It is one call into the library. The compiler takes all that a library shows for used; so with
 //! `--cfg program_only` the same modules are private parts of the program, and whatever neither the
 //! program nor a note at its place accounts for is an error. `.ci/run` builds it so.
+//!
+//! A release is built so, too, but with `--cfg core_apart` besides: the core, and nothing else,
+//! then comes from the library. `packaging/core-apart` says why.
 #![cfg_attr(program_only, allow(unreachable_pub, unused_imports))]
+// A release is no check of what is used: one without the desk has things that only the desk calls.
+#![cfg_attr(core_apart, allow(dead_code, unfulfilled_lint_expectations))]
 
 #[cfg(program_only)]
 mod board;
@@ -13,7 +18,7 @@ mod cli;
 mod config;
 #[cfg(program_only)]
 mod control;
-#[cfg(program_only)]
+#[cfg(all(program_only, not(core_apart)))]
 mod core;
 #[cfg(all(program_only, feature = "desk"))]
 mod desk;
@@ -58,6 +63,9 @@ mod uplink;
 mod watch;
 #[cfg(program_only)]
 mod witness;
+
+#[cfg(all(program_only, core_apart))]
+use latido::core;
 
 fn main() -> std::process::ExitCode {
     #[cfg(not(program_only))]
