@@ -44,7 +44,7 @@ pub(super) async fn carry_out(
         "enable" | "disable" => format!("{what} {subject}"),
         other => return Err(format!("`{other}` cannot be done here; use the page's buttons")),
     };
-    let (login, reason) = (format!("login {}", escape(user)), format!("because {}", escape(why)));
+    let (login, reason) = (["login ", &escape(user)].concat(), ["because ", &escape(why)].concat());
     let done = ask(desk, vec![login, reason, command]).await;
     // What has changed is on the page at once.
     *desk.watches.0.lock().await = None;

@@ -75,7 +75,11 @@ impl Reload {
             ));
         };
         if new == self.config {
-            let answer = Answer::done(Some("nothing in it has changed".to_owned()));
+            let note = match new.monitor.settings.text("mon_cf") {
+                Some(file) => format!("nothing in it has changed; {file} is being read again"),
+                None => "nothing in it has changed".to_owned(),
+            };
+            let answer = Answer::done(Some(note));
             return Ok(Reloaded::Done(Box::new(self.facts.clone()), answer));
         }
         let me = new.local_node(self.options.node.as_deref()).map_err(|error| {

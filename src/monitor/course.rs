@@ -30,6 +30,8 @@ pub(super) struct Course {
     pub(super) failure: String,
     /// Since when it is watched.
     pub(super) since: u64,
+    /// Since when it is not; 0: it still is.
+    pub(super) until: u64,
     pub(super) last_check: u64,
     /// So many seconds the monitor took.
     pub(super) took: u64,
@@ -75,6 +77,7 @@ impl Default for Course {
             output: String::new(),
             failure: String::new(),
             since: 0,
+            until: 0,
             last_check: 0,
             took: 0,
             last_trap: 0,
@@ -115,7 +118,8 @@ impl Course {
     /// Whether it differs from what it was in a way that must outlive a power cut. A service that
     /// is asked and answers as before writes nothing to the disk.
     pub(super) fn matters_after(&self, before: &Course) -> bool {
-        let told = |it: &Course| (it.status, it.trouble, it.ack_alerted, it.disable_alerted);
+        let told =
+            |it: &Course| (it.status, it.trouble, it.ack_alerted, it.disable_alerted, it.until);
         told(self) != told(before) || self.periods != before.periods
     }
 

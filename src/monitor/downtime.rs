@@ -17,7 +17,8 @@ pub(super) fn count(ledger: &Ledger, wanted: Span) -> Vec<(String, Availability)
     let mut all = Vec::new();
     for (name, item) in ledger.all("course") {
         let Item::Course(course) = item else { continue };
-        let known = Span { from: forgotten.max(course.since) as f64, to: wanted.to }.within(wanted);
+        let to = if course.until == 0 { wanted.to } else { course.until as f64 };
+        let known = Span { from: forgotten.max(course.since) as f64, to }.within(wanted);
         if course.since == 0 || known.seconds() == 0.0 {
             continue;
         }
@@ -34,7 +35,7 @@ pub(super) fn count(ledger: &Ledger, wanted: Span) -> Vec<(String, Availability)
                 counted = span.to;
                 outages.push(Outage {
                     span,
-                    lasts: to.is_none(),
+                    lasts: to.is_none() && course.until == 0,
                     planned: false,
                     cause: CAUSE.into(),
                 });

@@ -76,6 +76,12 @@ impl Cluster {
         self.groups.is_some() && (told || now.saturating_sub(began) >= CATCH_UP)
     }
 
+    /// Whether no node has just come back whose watcher has yet to tell what it knows.
+    pub(super) fn has_heard_all(&self, now: u64) -> bool {
+        let is_new = |node: &&Node| node.alive.is_some_and(|at| now.saturating_sub(at) < CATCH_UP);
+        self.others().filter(is_new).all(|node| node.is_heard(now))
+    }
+
     /// The other node that says that it decides about a service.
     pub(super) fn holder(&self, service: &str, now: u64) -> Option<&str> {
         let mut heard = self.others().filter(|node| node.is_heard(now));

@@ -272,7 +272,10 @@ fn is_in_zone(test: &str) -> bool {
 fn the_same_alerts_in_the_night_that_loses_an_hour() {
     if is_in_zone("the_same_alerts_in_the_night_that_loses_an_hour") {
         let (theirs, ours) = both(NIGHT, &[], SPRING, 250);
-        assert!(!ours["two"].iter().any(|line| line[4..].starts_with("a |")), "there is no two o'clock");
+        assert!(
+            !ours["two"].iter().any(|line| line[4..].starts_with("a |")),
+            "there is no two o'clock"
+        );
         assert_same(NIGHT, (theirs, ours));
     }
 }

@@ -34,10 +34,11 @@ fn moncmd_lists_and_commands_as_auth_cf_allows() {
     let site = site();
     let anybody = |words: &str| site.from_outside(&format!("moncmd -s {ADDRESS} {words}"));
     let login = |user: &str, password: &str, command: &str| {
-        let input = format!("USER={user}\\nPASS={password}\\n{command}\\n");
-        site.from_outside(&format!("printf '{input}' | moncmd -a -s 10.77.0.2"))
+        let input = format!("PASS={password}\\n{command}\\n");
+        site.from_outside(&format!("printf '{input}' | moncmd -a -l {user} -s 10.77.0.2"))
     };
     let ana = |command: &str| login("ana", "secret", command);
+    assert_eq!(site.list("laptop")["cross_views"][0]["services"][0]["failed"][0], "www (http)");
     has(&anybody("version"), &["version 9745"]);
     has(
         &anybody("list failures"),
@@ -87,12 +88,14 @@ fn monshow_and_mon_cgi_show_it_and_mon_cgi_commands() {
         &["no <b>answer</b>", "The \"shop\""],
     );
 
-    // It asks the machine that it runs on. Its view `full` dies in today's Perl, with mon too.
+    // It asks the machine that it runs on. Its forms call two functions that CGI.pm has renamed.
     let cgi = |query: &str| {
         let variables = format!(
             "REQUEST_METHOD=GET QUERY_STRING='{query}' SERVER_NAME=pi SCRIPT_NAME=/mon.cgi"
         );
-        site.shell("pi", &format!("{variables} /usr/lib/cgi-bin/mon.cgi 2>&1"))
+        let script = r#"*CGI::startform = \&CGI::start_form; *CGI::endform = \&CGI::end_form;
+            do "/usr/lib/cgi-bin/mon.cgi"; die $@ if $@"#;
+        site.shell("pi", &format!("{variables} perl -T -MCGI -e '{script}' 2>&1"))
     };
     has(&cgi("command=query_opstatus"), &["servers", "http", "www", "lpd", "running"]);
     has(&cgi("command=svc_details&args=servers,http"), &["answer", "file.monitor"]);

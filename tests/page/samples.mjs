@@ -80,6 +80,7 @@ const PICTURES = [
   ['two-owners-phone', 'two-owners.es.html', 'phone', 'light', true],
   ['without-javascript', 'dead-node.es.html', 'desk', 'dark', false],
   ['logged-in', 'logged-in.en.html', 'desk', 'light', true],
+  ['watches', 'watches.en.html', 'desk', 'light', true],
 ];
 
 async function draw() {

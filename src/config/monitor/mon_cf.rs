@@ -112,6 +112,12 @@ impl Reader {
         };
         let file = self.report.file(path, &text);
         let text = files::plain(&mut self.report, file, &text, Syntax::Words);
+        // They have been reported. As blanks they leave every other letter in its place.
+        let blank = |c: char| match c.is_control() && !"\t\n".contains(c) {
+            true => " ".repeat(c.len_utf8()),
+            false => c.to_string(),
+        };
+        let text: String = text.chars().map(blank).collect();
         let (mut joined, mut first, mut start) = (String::new(), None, 0);
         for line in text.split_inclusive('\n').chain([""]) {
             let (indent, words) = (line.len() - line.trim_start().len(), line.trim());
@@ -353,7 +359,9 @@ impl Service {
         if self.periods.iter().any(|known| known.name == name) {
             let cure = "give each its own label: `period day: hr {8-19}`, or `name = \"day\"`";
             report.error(at, "this service has that period twice", cure);
-            name = format!("{name} ({})", self.periods.len() + 1);
+        }
+        while self.periods.iter().any(|known| known.name == name) {
+            name.push('+');
         }
         self.periods.push(Period { name, when: when.to_owned(), ..Period::default() });
     }

@@ -1,10 +1,11 @@
 //! Situations that the page must tell at a glance, made as the desk makes them: from reports of the
 //! nodes and from records.
-use super::{Action, Language};
+use super::{Action, Filter, Language, Watched};
 use crate::control::report::{
     CheckReport, GroupReport, LinkReport, MaintenanceReport, NodeReport, PeerLinkReport, Quorum,
     Report, ResourceReport, TermReport,
 };
+use crate::control::watched::Overview;
 use crate::control::{ConditionReport, words::Word};
 use crate::core::io::{LinkState, NodeState, Phase};
 use crate::desk::view::{Neighbour, Served, View};
@@ -42,6 +43,11 @@ pub(in crate::desk) fn pages() -> Vec<(String, String)> {
             add(&format!("{name}.{}.html", language.code()), super::whole(&view, language));
         }
     }
+    let (known, filter) = (Ok(watched()), Filter::default());
+    for (view, language) in [(well(), English), (logged_in(), Spanish)] {
+        let page = Watched { view: &view, known: &known, filter: &filter };
+        add(&format!("watches.{}.html", language.code()), page.whole(language));
+    }
     let view = logged_in();
     let (what, node, group) = ("takeover".into(), "debian".into(), "mail".into());
     let action = Action { what, node, group, ..Action::default() };
@@ -50,6 +56,38 @@ pub(in crate::desk) fn pages() -> Vec<(String, String)> {
     add("login.es.html", super::login(&view, Spanish, None));
     add("message.en.html", super::message(English, "No", "web does not run: `latido status`"));
     pages
+}
+
+/// Watched services in every state.
+pub(super) fn watched() -> Overview {
+    let now = NOW as u64;
+    let well = |name: &str| serde_json::json!({ "name": name, "state": "well", "last": now - 20, "next_in_s": 40 });
+    let past = |ago: u64, kind: &str, service: &str| {
+        serde_json::json!({
+            "kind": kind, "watch": "servers", "service": service, "time": now - ago,
+            "summary": "mail.lan",
+        })
+    };
+    let all = serde_json::json!({
+        "now": now,
+        "watches": [
+            { "name": "backup", "hosts": ["nas"], "services": [{ "name": "night", "state": "untested" }] },
+            { "name": "printer", "hosts": ["printer"], "disabled": "luis: sold", "services": [well("ipp")] },
+            { "name": "routers", "hosts": ["fibre", "mobile"], "services": [well("ping")] },
+            { "name": "servers", "hosts": ["www.lan", "mail.lan"], "services": [well("http"), {
+                "name": "imap", "description": "Mailboxes", "state": "failing", "summary": "mail.lan",
+                "detail": "mail.lan: connection refused: nobody listens there", "last": now - 5,
+                "next_in_s": 55, "failing_since": now - 600, "acknowledged": "ana: on my way",
+            }] },
+        ],
+        "cross_views": [{ "name": "office", "description": "What people use", "services": [
+            { "name": "Mail", "failed": ["mail.lan (imap)"], "url": "javascript:alert(1)" },
+            { "name": "Shop", "url": "http://www.lan/" },
+            { "name": "Fax", "unknown": ["fax/ping"] },
+        ] }],
+        "history": [past(600, "alert", "imap"), past(90_000, "upalert", "http"), past(90_300, "alert", "http")],
+    });
+    Overview::read(&all.to_string()).unwrap_or_default()
 }
 
 fn texts<const N: usize>(names: [&str; N]) -> Vec<String> {

@@ -210,3 +210,21 @@ fn the_language_is_what_is_asked_for_or_what_the_browser_likes_best() {
     assert_eq!(choose(Some("ñ"), Some("fr")), English);
     assert_eq!(choose(None, None), English);
 }
+
+#[test]
+fn watched_services_stand_in_minotaurs_order_and_can_be_filtered() {
+    let (view, known) = (samples::logged_in(), Ok(samples::watched()));
+    let page = |query: &[(&str, &str)]| {
+        let field = |name: &str| query.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
+        Watched { view: &view, known: &known, filter: &Filter::of(&field) }.part(Language::English)
+    };
+    let rows = |page: String| {
+        let names = page.split("<tr id=\"s:").skip(1).filter_map(|rest| rest.split('"').next());
+        names.collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(rows(page(&[])), "servers:imap servers:http printer:ipp backup:night routers:ping");
+    assert_eq!(rows(page(&[("only", "on")])), "servers:imap printer:ipp backup:night");
+    assert_eq!(rows(page(&[("find", "FIBRE")])), "routers:ping");
+    assert!(page(&[]).contains("well again") && !page(&[("hours", "1")]).contains("well again"));
+    assert!(page(&[]).contains("href=\"http://www.lan/\"") && !page(&[]).contains("javascript:"));
+}

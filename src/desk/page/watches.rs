@@ -255,8 +255,13 @@ impl Watched<'_> {
         let last = service.last.map(|last| times::moment(last as f64, now as f64, html.language));
         let next = service.next_in_s.filter(|_| watch.disabled.is_none());
         let next = next.map(|next| format!("{}:{:02}", next / 60, next % 60));
-        html.raw("</td><td class=time>").text(&last.unwrap_or_default());
-        html.raw("</td><td class=time>").text(&next.unwrap_or_default()).raw("</td>");
+        // A phone has no room for the heads of the columns.
+        for (label, time) in [(Label::LastAt, last), (Label::NextIn, next)] {
+            let label = label.of(html.language);
+            html.raw("</td><td class=time").attribute("data-label", label).raw(">");
+            html.text(&time.unwrap_or_default());
+        }
+        html.raw("</td>");
     }
 
     fn buttons(&self, html: &mut Html, watch: &WatchReport, service: &WatchedService) {

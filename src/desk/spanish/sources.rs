@@ -76,7 +76,7 @@ const ELSEWHERE: [(&str, &str); 22] = [
 ];
 
 /// Beginnings of texts that need no pair, and why.
-const EXCEPTIONS: [(&str, &str); 46] = [
+const EXCEPTIONS: [(&str, &str); 49] = [
     (" still answers for its addresses", "a sign by which a whole sentence is known again"),
     (" still beats", "the same"),
     (": it is us", "the same"),
@@ -109,6 +109,9 @@ const EXCEPTIONS: [(&str, &str); 46] = [
     ("watchdog test: end", "the name of a command"),
     ("uplink run", "the same"),
     ("sync run", "the same"),
+    ("monitor run", "the same"),
+    ("trap timeout\n", "mon's own words, which alerts look for"),
+    ("To: {to}\nSubject", "the same"),
     ("AllowUsers root", "the configuration of sshd"),
     ("\nHost *", "the configuration of ssh"),
     ("file has vanished", "a sign by which a line of rsync is known"),

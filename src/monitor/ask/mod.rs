@@ -17,6 +17,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// So many hosts of one service are asked at once.
 const AT_ONCE: usize = 32;
 const STACK: usize = 128 << 10;
+/// So many more threads may be started for that, by all services together.
+static SPARE: AtomicUsize = AtomicUsize::new(512);
 
 /// Asks a service, unless that takes a program. `builtin`: the `monitor` lines that take none.
 pub(super) fn by_itself(
@@ -108,13 +110,18 @@ fn each(subjects: &[String], ask: &(dyn Fn(&str) -> Answer + Sync)) -> Vec<Answe
             lock(&answers)[at] = answer;
         }
     };
+    let wanted = subjects.len().clamp(1, AT_ONCE) - 1;
+    let take = |spare: usize| Some(spare.saturating_sub(wanted));
+    let spare = SPARE.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
+    let helpers = spare.unwrap_or(0).min(wanted);
     std::thread::scope(|scope| {
-        for _ in 1..subjects.len().min(AT_ONCE) {
+        for _ in 0..helpers {
             // Without it the others do its share.
             let _ = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, work);
         }
         work();
     });
+    SPARE.fetch_add(helpers, Ordering::Relaxed);
     std::mem::take(&mut lock(&answers))
 }
 

@@ -6,7 +6,7 @@ use super::super::alert::{Alert, Occasion, summary};
 use super::super::course::{Course, News, one_line};
 use super::super::ledger::Item;
 use super::super::now::Now;
-use super::{Board, Outcome};
+use super::{Board, Outcome, Subject};
 use crate::config::monitor::Dependency;
 
 /// Alerts under way at once.
@@ -75,7 +75,7 @@ impl Board {
         }
         let mut course = self.course(unit);
         let ack = self.acknowledgement(unit, &course).filter(|it| it.trouble != course.ack_alerted);
-        let off = self.ledger.switch(&format!("service {}", self.units[unit].name));
+        let off = self.disabled(Subject::Service(unit));
         let off = off.filter(|switch| switch.time != course.disable_alerted);
         let (ack, off) = (ack.cloned(), off.cloned());
         if let Some(ack) = &ack {
@@ -185,7 +185,7 @@ impl Board {
 
     /// The alerts that this node sends now. Those of one service and one program go in their order.
     pub(in super::super) fn due_alerts(&mut self, now: &Now) -> Vec<Sending> {
-        if !self.ready {
+        if !self.ready || self.ending {
             return Vec::new();
         }
         self.adopt(now);
@@ -237,7 +237,7 @@ impl Board {
             self.sending.remove(at);
         }
         let Sending { key, alert } = sending;
-        let about = format!("alert {}", alert.line);
+        let about = ["alert ", &alert.line].concat();
         let name = format!("{}/{}", alert.watch, alert.service);
         let program = alert.line.split_whitespace().next().unwrap_or_default();
         let last = outcome.output.lines().rfind(|line| !line.trim().is_empty());

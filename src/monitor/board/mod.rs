@@ -26,6 +26,9 @@ use crate::probe::Verdict;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+/// Longest text of a trouble, in characters.
+const TROUBLE_MAX: usize = 500;
+
 /// Everything that the watcher knows.
 pub(super) struct Board {
     pub(super) plan: Arc<Plan>,
@@ -180,6 +183,8 @@ impl Board {
     /// Says for so many seconds that something does not work, unless it is mended before.
     pub(super) fn complain(&mut self, about: &str, text: String, lasts: u64, now: &Now) {
         let until = now.steady.saturating_add(lasts);
+        // It may quote a file, and has to fit into a request to the engine.
+        let text: String = crate::probe::plain(&text).chars().take(TROUBLE_MAX).collect();
         let before = self.troubles.insert(about.to_owned(), (text.clone(), until));
         if before.is_none_or(|(said, _)| said != text) {
             super::watcher::say(&text);

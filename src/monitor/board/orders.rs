@@ -74,9 +74,9 @@ impl Board {
 
     fn key(&self, subject: Subject) -> String {
         match subject {
-            Subject::Watch(name) => format!("watch {name}"),
-            Subject::Service(unit) => format!("service {}", self.units[unit].name),
-            Subject::Host(name) => format!("host {name}"),
+            Subject::Watch(name) => ["watch ", name].concat(),
+            Subject::Service(unit) => ["service ", &self.units[unit].name].concat(),
+            Subject::Host(name) => ["host ", name].concat(),
             Subject::Scheduler => STOPPED.to_owned(),
         }
     }

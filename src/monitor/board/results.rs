@@ -35,6 +35,11 @@ impl Outcome {
     }
 }
 
+/// The key of what one node's monitor has said of a service.
+fn seen_by(service: &str, node: &str) -> String {
+    ["seen", service, node].join(" ")
+}
+
 impl Board {
     /// Takes the answer to a question.
     pub(in super::super) fn answered(&mut self, question: &Question, outcome: &Outcome, now: &Now) {
@@ -68,7 +73,7 @@ impl Board {
         *why = format!("{watch}/{service}: {}", one_line(summary(&outcome.output)));
         let mut outcome = outcome.clone();
         if plan.on(known) == On::All {
-            let (key, seen) = (format!("seen {name} {}", self.cluster.me), outcome.output.clone());
+            let (key, seen) = (seen_by(&name, &self.cluster.me), outcome.output.clone());
             self.ledger.put(key, Item::Seen(exit, seen), now);
             outcome = self.seen_by_all(&name, now).unwrap_or(outcome);
         }
@@ -91,8 +96,7 @@ impl Board {
         for node in &self.cluster.nodes {
             let counts = node.name == self.cluster.me
                 || (node.is_heard(now.steady) && node.has.contains(name));
-            if let Some(Item::Seen(exit, output)) =
-                self.ledger.get(&format!("seen {name} {}", node.name))
+            if let Some(Item::Seen(exit, output)) = self.ledger.get(&seen_by(name, &node.name))
                 && counts
                 && *exit != 0
             {
@@ -114,7 +118,7 @@ impl Board {
         now: &Now,
     ) {
         let exit = outcome.exit.unwrap_or_default();
-        course.exit = Some(exit);
+        (course.exit, course.until) = (Some(exit), 0);
         course.since = if course.since == 0 { now.wall } else { course.since };
         if exit == 0 {
             let before = course.output.clone();
@@ -164,6 +168,32 @@ impl Board {
             self.ledger.add(Item::Outage(outage), now);
         }
         course.recover(&service.periods, now);
+    }
+
+    /// Notes that services which no node has any more are not watched: their outages end, and
+    /// reports say nothing of them from now on.
+    pub(super) fn retire(&mut self, now: &Now) {
+        if !self.ready || !self.cluster.others().all(|node| node.is_heard(now.steady)) {
+            return;
+        }
+        let is_gone = |name: &str| {
+            self.find(name).is_none() && self.cluster.others().all(|node| !node.has.contains(name))
+        };
+        let mut gone = Vec::new();
+        for (name, item) in self.ledger.all("course") {
+            if let Item::Course(course) = item
+                && course.until == 0
+                && is_gone(name)
+            {
+                gone.push((
+                    ["course ", name].concat(),
+                    Course { until: now.wall, ..*course.clone() },
+                ));
+            }
+        }
+        for (key, course) in gone {
+            self.ledger.put(key, Item::Course(Box::new(course)), now);
+        }
     }
 
     /// The conditions that services set, each with why it is bad; `None`: it is good.

@@ -11,6 +11,8 @@ const ASKING_MAX: u64 = 128;
 const FIRST_EACH_SECOND: u64 = 20;
 /// A node that begins to wait for a trap waits at least so many seconds.
 const TRAP_GRACE: u64 = 60;
+/// Once in so many seconds it is looked for services that were taken out of the configuration.
+const RETIRE_EVERY: u64 = 30;
 
 /// A monitor is to be run.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -29,13 +31,17 @@ impl Board {
         if !self.ready {
             return;
         }
-        let plan = self.plan.clone();
+        if now.steady.is_multiple_of(RETIRE_EVERY) {
+            self.retire(now);
+        }
+        let (plan, informed) = (self.plan.clone(), self.cluster.has_heard_all(now.steady));
         for unit in 0..self.units.len() {
             let known = &self.units[unit];
             let (name, mine, service) = (&known.name, known.decides, known.of(&plan).1);
             let on = plan.on(service);
             let meant = self.cluster.decider(name, on, mine, now.steady) == self.cluster.me;
-            let decides = meant && (mine || self.cluster.holder(name, now.steady).is_none());
+            let is_free = || informed && self.cluster.holder(name, now.steady).is_none();
+            let decides = meant && (mine || is_free());
             if decides != mine {
                 (self.units[unit].decides, self.claims) = (decides, self.claims + 1);
                 self.wind_up(unit, now);
@@ -46,11 +52,11 @@ impl Board {
             if asks != self.units[unit].next.is_some() {
                 self.units[unit].next = asks.then(|| self.first_question(unit, now));
             }
-            if self.starting && decides {
+            if self.starting && informed && decides {
                 self.alert_of(unit, Occasion::Startup, "", now);
             }
         }
-        self.starting = false;
+        self.starting &= !informed;
     }
 
     /// A service that another node has asked keeps its rhythm.

@@ -92,3 +92,14 @@ fn a_circle_of_dependencies_keeps_no_single_failure_secret() {
     pass(&mut site, 30, true);
     assert_eq!(lines(&site), "a");
 }
+
+#[test]
+fn the_outage_of_a_service_that_was_taken_out_ends_with_it() {
+    let mut site = Site::new(&plan(""), 1, START);
+    pass(&mut site, 100, true);
+    site.boards[0].as_mut().expect("it is on").follow(Plan::default(), false, &site.now);
+    pass(&mut site, 1000, true);
+    let ledger = &site.boards[0].as_ref().expect("it is on").ledger;
+    let counted = downtime::count(ledger, Span { from: 0.0, to: site.time() as f64 });
+    assert!((90.0..=130.0).contains(&counted[0].1.down(false)), "{counted:?}");
+}

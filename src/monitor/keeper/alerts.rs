@@ -5,7 +5,7 @@ use super::super::course::one_line;
 use super::super::now::in_words;
 use super::programs::{Call, Role, user};
 use crate::config::monitor::{AlertBy, Plan};
-use crate::control::{Client, ClientError, Order, Request};
+use crate::control::{Client, Order, Request};
 use std::io::Write as _;
 use std::net::{ToSocketAddrs, UdpSocket};
 use std::os::unix::fs::OpenOptionsExt;
@@ -144,17 +144,20 @@ fn fails_here(alert: &Alert, hosts: &[String]) -> bool {
     })
 }
 
-/// Has the engine stop and start the first of these resources that there is.
+/// Has the engine stop and start the resource with one of these names. A script has it at the end of
+/// its path, a unit before its suffix.
 fn restart(names: &[&str], runtime: &Path) -> Result<Outcome, String> {
-    let mut client = Client::connect(runtime).map_err(|error| error.to_string())?;
-    let mut refusal = None;
-    for name in names {
-        let (name, by) = (Some((*name).to_owned()), Some("an alert".to_owned()));
-        match client.send(&Request { name, by, ..Request::of(Order::RestartResource) }) {
-            Ok(_) => return Ok(Outcome::of(0, String::new())),
-            Err(error @ ClientError::Refused(_)) => _ = refusal.get_or_insert(error.to_string()),
-            Err(error) => return Err(error.to_string()),
-        }
-    }
-    Err(refusal.unwrap_or_else(|| "name a resource behind it".to_owned()))
+    let first = names.first().ok_or("name a resource behind it")?;
+    let ask = || {
+        let mut client = Client::connect(runtime)?;
+        let all = client.status()?.groups.into_iter().flat_map(|group| group.resources);
+        let is_meant = |name: &String| {
+            let last = name.rsplit('/').next().unwrap_or_default();
+            names.contains(&last.trim_end_matches(".service"))
+        };
+        let name = all.map(|resource| resource.name).find(is_meant).or(Some((*first).to_owned()));
+        let by = Some("an alert".to_owned());
+        client.send(&Request { name, by, ..Request::of(Order::RestartResource) })
+    };
+    ask().map(|_| Outcome::of(0, String::new())).map_err(|error| error.to_string())
 }

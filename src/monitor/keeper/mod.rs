@@ -116,9 +116,10 @@ pub fn run() -> u8 {
 
 fn keep() -> Result<u8, Box<dyn std::error::Error>> {
     let engine = std::io::stdin().as_fd().try_clone_to_owned()?;
-    let settings = Client::inherited(engine.try_clone()?.into()).monitor_settings();
-    let own_use = |_| "this command is for Latido's own use: see `latido --help`";
-    let settings = settings.map_err(own_use)?;
+    let Ok(settings) = Client::inherited(engine.try_clone()?.into()).monitor_settings() else {
+        println!("this command is for Latido's own use: see `latido --help`");
+        return Ok(1);
+    };
     let (ours, theirs) = UnixStream::pair()?;
     let user = rustix::process::geteuid().is_root().then(User::without_rights).transpose()?;
     let mut command = Command::new("/proc/self/exe");

@@ -35,7 +35,7 @@ impl Keeper {
             }
             lock(&shared.0).gone = true;
         };
-        spawn("keeper", read).then_some(()).ok_or("no thread")?;
+        spawn("keeper", read).then_some(()).ok_or("this machine has no thread left for it")?;
         Ok(Keeper { writer: Mutex::new((stream, 0)), done })
     }
 

@@ -61,7 +61,7 @@ pub fn run() -> u8 {
     match Watcher::new() {
         Ok(watcher) => Arc::new(watcher).work(),
         Err(why) => {
-            say(&format!("this command is for Latido's own use: see `latido --help` ({why})"));
+            eprintln!("this command is for Latido's own use: see `latido --help` ({why})");
             1
         }
     }
@@ -216,7 +216,7 @@ impl Watcher {
     fn log(&self, task: Task, lines: String) {
         let mut job = Job::of(task);
         job.alert.output = lines;
-        let (outcome, about) = (self.keeper.call(job), format!("log {}", task as u8));
+        let (outcome, about) = (self.keeper.call(job), format!("{task:?}"));
         self.with(|board, now| match outcome.exit {
             Some(0) => board.mended(&about),
             _ => board.complain(&about, outcome.output, 3600, now),

@@ -12,7 +12,9 @@ mod witness;
 
 pub(crate) use cluster::cluster;
 #[cfg(feature = "std")]
-pub(crate) use files::{authkeys, ha_cf, haresources, incron, key_file, latido_toml, lsyncd, mon_cf};
+pub(crate) use files::{
+    authkeys, ha_cf, haresources, incron, key_file, latido_toml, lsyncd, mon_cf,
+};
 pub(crate) use flight::flight;
 pub(crate) use frame::frame;
 pub(crate) use line::line;
