@@ -1,7 +1,8 @@
 //! What `latido check`, `migrate` and `status` say of watched services, and of mon's files.
 use super::check::plural;
 use crate::config::monitor::{Auth, MON_PORT, Plan, complete_plan, read_mon_cf};
-use crate::config::{Config, Diagnostic, Severity, colours, print_all};
+use crate::config::{Config, Diagnostic, Severity, colours, plan_of, print_all};
+use crate::control::Client;
 use crate::control::report::Report;
 use crate::platform::user::User;
 use std::path::Path;
@@ -99,6 +100,13 @@ pub(super) fn look_here(config: &Config) -> Vec<Diagnostic> {
     found
 }
 
+/// The first error in mon's files of the daemon that runs, which reads them only after a reload.
+pub(super) fn mistake(runtime: &Path) -> Option<String> {
+    let settings = Client::connect(runtime).and_then(|mut it| it.monitor_settings()).ok()?;
+    let (plan, found) = complete_plan(&plan_of(&settings.plan).ok()?, &settings.source, None);
+    found.into_iter().chain(Auth::of(&plan).1).find(Diagnostic::is_error).map(|it| it.to_string())
+}
+
 /// Lines for the summary of `latido check`.
 pub(super) fn summary(config: &Config) -> String {
     if !config.monitor.is_wanted() {
@@ -122,6 +130,11 @@ fn lines(plan: &Plan, auth: Option<&Auth>) -> String {
         "          mon's clients at TCP port {clients}, traps at UDP port {traps}\n"
     ));
     let is_open = ["serverbind", "clientallow"].iter().all(|key| plan.settings.text(key).is_none());
+    let types = plan.settings.text("authtype").unwrap_or_default();
+    let can_log_in = types.contains("userfile") || types.contains("trustlocal");
+    if !can_log_in && auth.commands.iter().any(|(_, who)| who != "all") {
+        text.push_str("          nobody can log in there: that takes `authtype = userfile`\n");
+    }
     if is_open && ["disable", "stop", "ack"].iter().any(|command| auth.allows(None, command)) {
         text.push_str("          auth.cf lets everybody who reaches that port switch alerts off\n");
     }

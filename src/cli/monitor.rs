@@ -230,7 +230,10 @@ fn test(place: &Path, name: &str) -> Result<(String, bool), Trouble> {
 }
 
 fn screen(known: &Overview) -> String {
-    let long = |seconds: u64| span(time::Duration::from_millis(seconds.saturating_mul(1000)));
+    let long = |seconds: u64| match seconds {
+        ..60 => format!("{seconds} s"),
+        _ => span(time::Duration::from_millis(seconds.saturating_mul(1000))),
+    };
     let mut text: String = known.troubles.iter().map(|trouble| format!("! {trouble}\n")).collect();
     for watch in known.in_order() {
         let host = |host: &String| match watch.disabled_hosts.contains(host) {

@@ -38,7 +38,12 @@ pub(super) struct ReloadArgs {
 }
 
 pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
-    conclude(Order::Reload, read_again(&args.place.runtime_dir, false, args.wait))
+    let done = read_again(&args.place.runtime_dir, false, args.wait);
+    let checked = |note| match super::mon::mistake(&args.place.runtime_dir) {
+        Some(mistake) => Err(Trouble::Failed(format!("latido.toml is in force, but {mistake}"))),
+        None => Ok(note),
+    };
+    conclude(Order::Reload, done.and_then(checked))
 }
 
 /// What has changed is in force once a new engine answers, and done once it has started what is

@@ -118,6 +118,7 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
     let mut hands = Guard::new(args.runtime_dir.clone());
     let _shown = show(args, Part::Supervisor);
     let code = supervisor::run(&plan, &signals, &mut hands);
+    crate::control::watched::wait_for_last_alerts(&args.runtime_dir);
     if code != 0 && reboots_on_failure() {
         // An end before that is a failure to systemd whatever the exit code, and this machine would
         // start, fail and reboot for ever.

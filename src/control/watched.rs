@@ -4,12 +4,17 @@ use super::words::Word;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How long the companion may take for an answer.
 const PATIENCE: Duration = Duration::from_secs(10);
+/// So long the companion waits at its end for alerts that are under way.
+pub const LAST_ALERTS: Duration = Duration::from_secs(20);
+/// In the runtime directory: the companion that runs has a lock on it.
+const RUNS: &str = "monitor.lock";
 /// Longest answer, in bytes.
 const ANSWER_MAX: u64 = 16 << 20;
 
@@ -242,6 +247,27 @@ impl Overview {
 pub fn place(beside: &Path) -> PathBuf {
     let name = beside.file_name().unwrap_or_default().to_string_lossy();
     beside.with_file_name(format!("monitor-{}", name.split_once('-').unwrap_or_default().1))
+}
+
+/// Waits until the companion of this runtime directory has ended, if one runs: it outlives its
+/// engine by [`LAST_ALERTS`] at most. `meanwhile` is called again and again. Whoever keeps the file
+/// is the one that runs.
+pub fn take_turn(runtime: &Path, meanwhile: &dyn Fn()) -> Option<std::fs::File> {
+    let mut options = std::fs::File::options();
+    let file = options.append(true).create(true).mode(0o600).open(runtime.join(RUNS)).ok()?;
+    let began = Instant::now();
+    while file.try_lock().is_err() && began.elapsed() < LAST_ALERTS + Duration::from_secs(3) {
+        meanwhile();
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    Some(file)
+}
+
+/// The same for who ends: a service manager kills whatever is left then.
+pub fn wait_for_last_alerts(runtime: &Path) {
+    if runtime.join(RUNS).exists() {
+        take_turn(runtime, &|| ());
+    }
 }
 
 /// Does something with the path of its socket. A socket's path has at most 107 bytes, and the

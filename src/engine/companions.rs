@@ -301,10 +301,11 @@ impl Companion {
             // What is in it are secrets: no core file.
             Job::Desk(_) => &[(DATA, DESK_BYTES), (CORE, 0)],
         };
-        let launch =
-            Launch { user: user.as_ref(), raw_sockets, routes, limits, ..Launch::default() };
+        // It ends by itself when its connection does, after the alerts that are under way.
+        let (user, outlives) = (user.as_ref(), matches!(self.job, Job::Monitor(_)));
+        let launch = Launch { user, raw_sockets, routes, limits, outlives, ..Launch::default() };
         let (child, pipe) = spawn_connected(command, connection, &launch).map_err(|error| {
-            let user = user.as_ref().map_or("this user", |user| &user.name);
+            let user = user.map_or("this user", |user| &user.name);
             format!("`latido {name}` cannot be started as {user}: {error}")
         })?;
         let output = Output::new(pipe, self.job.word(), format!("latido {name}"), self.job.level());

@@ -81,6 +81,12 @@ pub(super) fn detail(output: &str) -> &str {
 }
 
 impl Alert {
+    /// About how much memory it takes.
+    pub(super) fn bytes(&self) -> usize {
+        let variables = self.variables.iter().map(|(_, value)| value);
+        variables.chain(&self.hosts).chain([&self.output]).map(|text| 64 + text.len()).sum()
+    }
+
     /// What the history keeps of it.
     pub(super) fn sent(self) -> Alert {
         let output = super::course::one_line(summary(&self.output));

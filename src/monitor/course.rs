@@ -36,6 +36,8 @@ pub(super) struct Course {
     /// So many seconds the monitor took.
     pub(super) took: u64,
     pub(super) last_trap: u64,
+    /// The last trap for whose sake it was written to the disk.
+    pub(super) saved_trap: u64,
     pub(super) trap_host: String,
     pub(super) last_success: u64,
     /// When the present outage began; 0: there is none.
@@ -81,6 +83,7 @@ impl Default for Course {
             last_check: 0,
             took: 0,
             last_trap: 0,
+            saved_trap: 0,
             trap_host: String::new(),
             last_success: 0,
             first_failure: 0,
@@ -120,7 +123,9 @@ impl Course {
     pub(super) fn matters_after(&self, before: &Course) -> bool {
         let told =
             |it: &Course| (it.status, it.trouble, it.ack_alerted, it.disable_alerted, it.until);
-        told(self) != told(before) || self.periods != before.periods
+        told(self) != told(before)
+            || self.saved_trap != before.saved_trap
+            || self.periods != before.periods
     }
 
     /// Notes a failure. Its output is noted after the alerts, which compare it with the one before.
@@ -156,6 +161,20 @@ impl Course {
         (self.trouble, self.failures) = (self.trouble + 1, 1);
         for tally in self.periods.values_mut() {
             *tally = Tally { sent: tally.sent, ..Tally::default() };
+        }
+    }
+
+    /// A period without a label is known by its times. If somebody has changed them, it goes on with
+    /// what was counted under the old ones.
+    pub(super) fn follow(&mut self, periods: &[Period]) {
+        for period in periods {
+            let is_gone = |name: &&String| !periods.iter().any(|known| known.name == **name);
+            if !self.periods.contains_key(&period.name)
+                && let Some(old) = self.periods.keys().find(is_gone).cloned()
+                && let Some(tally) = self.periods.remove(&old)
+            {
+                self.periods.insert(period.name.clone(), tally);
+            }
         }
     }
 

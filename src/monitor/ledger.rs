@@ -16,6 +16,9 @@ const ALERTS_KEPT: usize = 2000;
 const OUTAGES_KEPT: usize = 5000;
 /// Seconds for which alerts are kept.
 const KEPT_FOR: u64 = 92 * 86_400;
+/// So many bytes of alerts may wait to be sent: of one service, and of all.
+const SERVICE_DEBT_MAX: usize = 256 << 10;
+const DEBT_MAX: usize = 8 << 20;
 /// After so many changes it is looked what can be forgotten.
 const TIDY_AFTER: u64 = 500;
 /// The switch whose time says from when on all outages are known.
@@ -79,6 +82,8 @@ pub(super) struct Ledger {
     entries: BTreeMap<String, Entry>,
     /// The keys of the alerts that are not sent yet.
     owed: BTreeSet<String>,
+    /// About how many bytes these have, for each service that has some.
+    debts: BTreeMap<String, usize>,
     /// The highest stamp.
     clock: u64,
     /// Counts the changes.
@@ -161,9 +166,14 @@ impl Ledger {
             (item, _) => !matches!(item, Item::Seen(..)),
         };
         self.switched |= matches!(entry.item, Item::Switch(_));
-        match &entry.item {
-            Item::Alert(alert) if alert.owed_by.is_some() => _ = self.owed.insert(key.clone()),
-            _ => _ = self.owed.remove(&key),
+        if let Some((service, bytes)) = self.get(&key).and_then(debt) {
+            let left = self.debts.remove(&service).unwrap_or(0).saturating_sub(bytes);
+            self.debts.extend((left > 0).then_some((service, left)));
+            self.owed.remove(&key);
+        }
+        if let Some((service, bytes)) = debt(&entry.item) {
+            *self.debts.entry(service).or_default() += bytes;
+            self.owed.insert(key.clone());
         }
         self.entries.insert(key, entry);
     }
@@ -215,8 +225,10 @@ impl Ledger {
         })
     }
 
-    pub(super) fn owed_count(&self) -> usize {
-        self.owed.len()
+    /// Whether one more alert of this service may wait. One that floods leaves room for the others.
+    pub(super) fn has_room_for(&self, service: &str) -> bool {
+        self.debts.get(service).is_none_or(|bytes| *bytes < SERVICE_DEBT_MAX)
+            && self.debts.values().sum::<usize>() < DEBT_MAX
     }
 
     /// Forgets the oldest history, now and then. Each node does that for itself.
@@ -247,6 +259,12 @@ impl Ledger {
             self.put(FORGOTTEN.to_owned(), Item::Switch(switch), now);
         }
     }
+}
+
+/// Of an alert that is owed: its `WATCH SERVICE`, and about how many bytes it has.
+fn debt(item: &Item) -> Option<(String, usize)> {
+    let Item::Alert(alert) = item else { return None };
+    alert.owed_by.as_ref().map(|_| (format!("{} {}", alert.watch, alert.service), alert.bytes()))
 }
 
 impl Outage {

@@ -1,12 +1,15 @@
 //! Ports at which others speak, each served by threads of a bounded number.
 use super::watcher::{Watcher, spawn};
+use crate::platform::thread::lock;
 use std::io;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Connections that are served at once at one port.
 const GUESTS_MAX: usize = 32;
+/// So many of them may come from one address: it cannot keep all others out.
+const EACH_MAX: usize = 8;
 /// Between two tries to listen: an address may come later, and mon may still run.
 const AGAIN: Duration = Duration::from_secs(2);
 
@@ -34,18 +37,18 @@ pub(super) fn insist<T>(watcher: &Watcher, place: &str, bind: &dyn Fn() -> io::R
 /// Serves each connection on a thread of its own. Whoever comes when all are taken is sent away.
 pub(super) fn serve<S: Send + 'static>(
     watcher: &Arc<Watcher>,
-    accept: &dyn Fn() -> io::Result<S>,
+    accept: &dyn Fn() -> io::Result<(S, Option<IpAddr>)>,
     work: fn(&Watcher, S),
 ) {
-    let guests = Arc::new(AtomicUsize::new(0));
+    let guests = Guests::default();
     loop {
-        let Ok(connection) = accept() else {
+        let Ok((connection, from)) = accept() else {
             // Out of descriptors, most likely: that passes.
             std::thread::sleep(AGAIN / 10);
             continue;
         };
-        if guests.load(Ordering::Relaxed) < GUESTS_MAX {
-            let (watcher, seat) = (watcher.clone(), Seat::take(&guests));
+        if let Some(seat) = Seat::take(&guests, from) {
+            let watcher = watcher.clone();
             spawn("guest", move || {
                 work(&watcher, connection);
                 drop(seat);
@@ -54,18 +57,28 @@ pub(super) fn serve<S: Send + 'static>(
     }
 }
 
+/// Where each connection comes from; `None`: by this machine's own socket.
+type Guests = Arc<Mutex<Vec<Option<IpAddr>>>>;
+
 /// Counts as long as it lives, also if its thread was never started.
-struct Seat(Arc<AtomicUsize>);
+struct Seat(Guests, Option<IpAddr>);
 
 impl Seat {
-    fn take(guests: &Arc<AtomicUsize>) -> Seat {
-        guests.fetch_add(1, Ordering::Relaxed);
-        Seat(guests.clone())
+    fn take(guests: &Guests, from: Option<IpAddr>) -> Option<Seat> {
+        let mut all = lock(guests);
+        let own = all.iter().filter(|known| from.is_some() && **known == from).count();
+        (all.len() < GUESTS_MAX && own < EACH_MAX).then(|| {
+            all.push(from);
+            Seat(guests.clone(), from)
+        })
     }
 }
 
 impl Drop for Seat {
     fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::Relaxed);
+        let mut all = lock(&self.0);
+        if let Some(at) = all.iter().position(|known| *known == self.1) {
+            all.swap_remove(at);
+        }
     }
 }

@@ -62,7 +62,7 @@ pub(super) fn hear(watcher: &Arc<Watcher>) {
         };
         both().or_else(|_: io::Error| TcpListener::bind((Ipv4Addr::UNSPECIFIED, WATCH_PORT)))
     });
-    let accept = || listener.accept().map(|(stream, _)| stream);
+    let accept = || listener.accept().map(|(stream, from)| (stream, Some(from.ip())));
     listen::serve(watcher, &accept, |watcher, stream| _ = read_letters(watcher, stream));
 }
 

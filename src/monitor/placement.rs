@@ -9,7 +9,10 @@ use std::collections::BTreeSet;
 const SILENT: u64 = 4;
 /// Where nobody has listened for so many seconds there is no watcher.
 const ABSENT: u64 = 10;
-/// So many seconds a new watcher waits for the others to tell what it has missed.
+/// One that is not reached for so many seconds may be there or not. Then this node goes on as if it
+/// was not: an alert twice is better than none.
+const UNREACHED: u64 = 30;
+/// So many seconds it is waited for the watcher of a node that is newly heard.
 const CATCH_UP: u64 = 5;
 
 /// The cluster, as the engine and the other watchers tell it. Times are steady seconds.
@@ -18,7 +21,7 @@ pub(super) struct Cluster {
     pub(super) me: String,
     /// All nodes, this one too, in the order of the configuration.
     pub(super) nodes: Vec<Node>,
-    /// Each group and its owner; `None`: the engine has not said it yet.
+    /// Each group and its owner; `None`: the engine is not ready yet.
     pub(super) groups: Option<Vec<(String, Option<String>)>>,
 }
 
@@ -45,13 +48,25 @@ pub(super) struct Node {
 impl Node {
     /// Whether its watcher is heard.
     pub(super) fn is_heard(&self, now: u64) -> bool {
-        self.alive.is_some() && self.heard.is_some_and(|at| now.saturating_sub(at) < SILENT)
+        self.alive.is_some() && self.speaks(now)
     }
 
-    /// Whether it has a watcher, as far as is known. Behind a firewall there may well be one.
+    /// Whether its watcher still speaks, also after its engine has ended: it finishes its alerts.
+    pub(super) fn speaks(&self, now: u64) -> bool {
+        self.heard.is_some_and(|at| now.saturating_sub(at) < SILENT)
+    }
+
+    /// Whether it has been alive for long without its watcher being reached.
+    pub(super) fn is_unreached(&self, now: u64) -> bool {
+        let since =
+            self.trouble.as_ref().zip(self.alive).map(|((_, since), alive)| alive.max(*since));
+        since.is_some_and(|since| now.saturating_sub(since) >= UNREACHED)
+    }
+
+    /// Whether it has a watcher, as far as is known.
     pub(super) fn may_watch(&self, now: u64) -> bool {
         let absent = self.refusing.is_some_and(|at| now.saturating_sub(at) >= ABSENT);
-        self.is_heard(now) || (self.alive.is_some() && !absent)
+        self.is_heard(now) || (self.alive.is_some() && !absent && !self.is_unreached(now))
     }
 }
 
@@ -67,13 +82,6 @@ impl Cluster {
 
     pub(super) fn node(&mut self, name: &str) -> Option<&mut Node> {
         self.nodes.iter_mut().find(|node| node.name == name)
-    }
-
-    /// Whether a watcher that began at `began` knows what has happened without it, or never will.
-    /// It waits for an engine that has just started to hear the other nodes, too.
-    pub(super) fn is_known(&self, began: u64, now: u64) -> bool {
-        let told = self.others().all(|node| node.is_heard(now));
-        self.groups.is_some() && (told || now.saturating_sub(began) >= CATCH_UP)
     }
 
     /// Whether no node has just come back whose watcher has yet to tell what it knows.

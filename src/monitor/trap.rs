@@ -18,6 +18,8 @@ const VERSION: f64 = 0.3807;
 const CLOCKS: u64 = 300;
 /// So many sealed traps of that time are told apart.
 const SEEN_MAX: usize = 1 << 18;
+/// So many bytes of its summary and detail are kept: thousands may wait for another node.
+const TEXT_MAX: usize = 4 << 10;
 
 /// What a trap says.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -82,12 +84,15 @@ impl Trap {
         let Some(found) = names.iter().position(|name| board.find(name).is_some()) else {
             return Err(format!("there is no service {meant}"));
         };
+        let mut output = format!("{summary}\n{detail}");
+        output.truncate(output.floor_char_boundary(TEXT_MAX));
         let deed = Deed {
             service: names[found].clone(),
             what: "trap".to_owned(),
-            outcome: Outcome::of(*status, format!("{summary}\n{detail}")),
+            outcome: Outcome::of(*status, output),
             from: from.to_owned(),
             intended: (found > 0).then_some(meant),
+            waits_since: 0,
         };
         board.order(deed, now);
         Ok(())

@@ -48,6 +48,8 @@ pub struct Site {
     pub owner: Option<usize>,
     /// Alerts wait: they are decided, and not sent.
     pub alerts_hang: bool,
+    /// The watchers do not reach each other, though their engines do.
+    pub is_cut: bool,
     /// All alerts so far.
     pub sent: Vec<Sent>,
 }
@@ -64,6 +66,7 @@ impl Site {
             now: Now::at(time, 1000),
             owner: Some(0),
             alerts_hang: false,
+            is_cut: false,
             sent: Vec::new(),
         };
         (0..nodes).for_each(|node| site.start(node));
@@ -99,7 +102,8 @@ impl Site {
         for (node, board) in self.boards.iter_mut().enumerate() {
             let Some(board) = board else { continue };
             for (known, alive) in board.cluster.nodes.iter_mut().zip(&alive) {
-                known.alive = alive.then_some(0);
+                known.alive = alive.then(|| known.alive.unwrap_or(now.steady));
+                known.trouble = self.is_cut.then(|| ("no answer".to_owned(), 0));
             }
             let owner = self.owner.map(|owner| self.names[owner].clone());
             board.cluster.groups = Some(vec![("group".to_owned(), owner)]);
@@ -116,7 +120,9 @@ impl Site {
                 self.disks[node] = board.ledger.lines(0, None, usize::MAX).0;
             }
         }
-        self.exchange();
+        if !self.is_cut {
+            self.exchange();
+        }
     }
 
     fn exchange(&mut self) {

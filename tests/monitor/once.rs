@@ -93,7 +93,8 @@ fn handovers_reloads_and_a_killed_watcher_repeat_no_alert() {
 
     // A mistake changes nothing, and is said; the right file comes into force.
     site.write_mon_cf(&(watch(&["down", "new"]) + "alertevery soon\n"));
-    site.done("pi", &["reload"]);
+    let (code, text) = site.scene.latido("pi", &["reload"]);
+    assert!(code == 1 && text.contains("`soon`"), "{text}");
     site.scene.wait_status("pi", "the mistake", |it| {
         it["problems"].to_string().contains("`soon`").then_some(())
     });
@@ -206,4 +207,59 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
         by_mon("allowed now");
         site.shared.read("alerts").contains("trap disk allowed now").then_some(())
     });
+}
+
+#[test]
+fn an_alert_that_is_under_way_is_finished_at_a_reload_and_at_a_stop() {
+    let mon_cf = watch(&["calm"]) + &service("first", "hang") + &service("second", "hang");
+    let site = Site::new(&mon_cf, OPEN, "");
+    site.start();
+    let pi = site.scene.lab.node("pi");
+    for (name, command) in [("first", "reload"), ("second", "stop")] {
+        site.shared.write("hang", "");
+        site.shared.write(name, "host\n");
+        site.scene
+            .wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
+        let file = pi.dir().join("latido.toml");
+        let text = std::fs::read_to_string(&file).expect("it is there");
+        std::fs::write(&file, text.replace("[monitor]", "[monitor]\nmaxprocs = 9"))
+            .expect("written");
+        let engine = pi.engine().expect("it runs").pid;
+        let alerts = || pi.processes().into_iter().filter(|it| it.command.contains(&"hang".into()));
+        let alert = alerts().next().expect("it runs").pid;
+        site.scene.signal("pi", if command == "stop" { Signal::TERM } else { Signal::HUP });
+        site.scene.wait("the end of that engine", || {
+            pi.engine().is_none_or(|it| it.pid != engine).then_some(())
+        });
+        if command == "stop" {
+            site.asked_again("laptop", "calm");
+            assert!(pi.daemon().is_some(), "a service manager would kill the alert now");
+        }
+        assert!(alerts().any(|it| it.pid == alert), "it was cut off");
+        site.shared.remove("hang");
+        site.alerted(&format!("failure {name} host @pi"));
+        site.shared.remove("waits");
+        site.asked_again(if command == "stop" { "laptop" } else { "pi" }, name);
+        std::fs::write(&file, text).expect("written");
+    }
+    site.scene.wait_for_end("pi");
+    assert_eq!(site.alerts(), ["failure first host @pi", "failure second host @pi"]);
+}
+
+#[test]
+fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
+    let site = Site::new(&watch(&["down"]), OPEN, "");
+    site.shared.write("down", "host\n");
+    site.start();
+    site.alerted("failure down host @pi");
+    let laptop = site.scene.lab.node("laptop");
+    laptop.power_cut().expect("it was on");
+    std::fs::remove_dir_all(laptop.dir().join("state")).expect("it was there");
+    laptop.power_on().expect("it is on");
+    site.shell("laptop", "nft 'add table inet t; add chain inet t c { type filter hook input priority 0; policy drop; }'");
+    site.scene.start("laptop");
+    (0..5).for_each(|_| site.asked_again("pi", "down"));
+    site.shell("laptop", "nft delete table inet t");
+    site.until_service("laptop", "down", |it| it["state"] == "failing" && it["node"] == "pi");
+    assert_eq!(site.alerts(), ["failure down host @pi"]);
 }

@@ -54,7 +54,10 @@ pub enum Monitor {
     /// How many processes of a name this machine has: `named:1-2`.
     Processes,
     /// How much room this machine's disks have: `/var:10%`.
-    Room,
+    Room {
+        /// Each directory must be where a disk is mounted.
+        mounted: bool,
+    },
 }
 
 /// What name servers are asked. Without any of it: whether they answer.
@@ -157,6 +160,9 @@ impl Builtin {
     fn with(name: &str, options: Options) -> Result<Builtin, String> {
         let path = options.text("u").unwrap_or_else(|| "/".to_owned());
         let mut seconds = options.number("t")?;
+        if let Some(pattern) = options.text("m").or(options.text("l")).filter(|it| needs_perl(it)) {
+            return Err(format!("only Perl understands `{pattern}`"));
+        }
         let (monitor, port, usual_seconds) = match name {
             "fping" => {
                 let tries = options.number("r")?.unwrap_or(3.0) + 1.0;
@@ -184,7 +190,7 @@ impl Builtin {
                 (Monitor::Snmp(options.text("c").unwrap_or_else(|| "public".into())), 161, 10.0)
             }
             "process" | "ps" => (Monitor::Processes, 0, 10.0),
-            "disk" | "freespace" => (Monitor::Room, 0, 10.0),
+            "disk" | "freespace" => (Monitor::Room { mounted: name == "freespace" }, 0, 10.0),
             _ => {
                 let protocol = Protocol::ALL.into_iter().find(|known| known.word() == name);
                 let protocol = protocol.unwrap_or(Protocol::Tcp);
@@ -199,6 +205,14 @@ impl Builtin {
         let timeout = Duration::from_secs_f64(seconds.unwrap_or(usual_seconds).clamp(0.01, 3600.0));
         Ok(Builtin { monitor, port, timeout, arguments: options.arguments })
     }
+}
+
+/// Whether a regular expression has more than POSIX's, and than `\d`, `\s`, `\w` and `\b`.
+fn needs_perl(pattern: &str) -> bool {
+    let plain = pattern.trim_start_matches("(?i)").replace("\\\\", "").replace("(?:", "");
+    let is_other =
+        |rest: &str| rest.starts_with(|c: char| c.is_alphabetic() && !"dswbDSWB".contains(c));
+    plain.contains("(?") || plain.split('\\').skip(1).any(is_other)
 }
 
 /// `named:1-`, and no IPv6 address.

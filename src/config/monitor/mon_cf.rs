@@ -103,7 +103,8 @@ struct Reader {
 
 impl Reader {
     fn read(&mut self, path: &Path) {
-        let text = match text_of(path) {
+        let users = ["user", "alert_user"].map(|keyword| self.plan.settings.text(keyword));
+        let text = match text_of(path, users.iter().any(|it| matches!(it, Some("root" | "0")))) {
             Ok(text) => text,
             Err(why) => {
                 let file = self.report.file(path, "");
@@ -368,9 +369,14 @@ impl Service {
 }
 
 /// The text of the file, which m4 makes if its name says so. Letters of one byte are Latin-1.
-fn text_of(path: &Path) -> Result<String, String> {
-    let mut bytes = files::read_up_to(path, LARGEST)?.bytes;
-    if path.extension().is_some_and(|end| end == "m4") {
+/// `by_root`: programs that it names run as root.
+fn text_of(path: &Path, by_root: bool) -> Result<String, String> {
+    let files::Content { mut bytes, mode, .. } = files::read_up_to(path, LARGEST)?;
+    let is_made = path.extension().is_some_and(|end| end == "m4");
+    if mode & 0o002 != 0 && (by_root || is_made) {
+        return Err("everybody can change it, and so run anything as root: chmod o-w".to_owned());
+    }
+    if is_made {
         let made = Command::new("m4").arg(path).stdin(Stdio::null()).output();
         let made = made.map_err(|error| format!("m4 cannot be run: {error}"))?;
         if !made.status.success() {

@@ -160,8 +160,18 @@ impl Plan {
         {
             doubt(line, why, "install it, or correct the line; until then it is not asked");
         }
+        if let Some(interval) = service.settings.text("interval")
+            && service.interval(false).is_none()
+            && service.settings.text("traptimeout").is_none()
+        {
+            let message = format!("{} has an interval, and nothing that asks it", service.name);
+            doubt(interval, message, "name a `monitor`; without one it waits for traps");
+        }
         for line in service.alerts() {
             match self.alert_by(line) {
+                Ok((AlertBy::Mail | AlertBy::Restart([]), words)) if words.is_empty() => {
+                    doubt(line, format!("{line} names nobody"), "write an address or a resource");
+                }
                 Err(why) => doubt(line, why, "install it, or correct the line"),
                 Ok((AlertBy::Mail, _)) if !has_sendmail() => {
                     let cure = "install a mail server, or use notify.alert and a [[notify]]";

@@ -1,6 +1,6 @@
 //! mon's `dns.monitor`: name servers have the master's zones, or know some names, or just answer.
 use super::super::board::Outcome;
-use super::{bad, each, sum_up};
+use super::{bad, each_host, sum_up};
 use crate::config::monitor::Dns;
 use crate::probe::{self, Answer, Limit, Records, Trouble};
 use std::time::Duration;
@@ -18,7 +18,7 @@ pub(super) fn ask(wanted: &Dns, servers: &[String], timeout: Duration) -> Outcom
     let mut newest = Vec::new();
     for zone in &wanted.zones {
         let answers =
-            each(&wanted.masters, &|master| serial(master, zone).map(|it| it.to_string()));
+            each_host(&wanted.masters, &|master| serial(master, zone).map(|it| it.to_string()));
         let serials: Vec<u32> = answers.iter().flatten().filter_map(|it| it.parse().ok()).collect();
         let failed = |exit| Outcome { exit: Some(exit), ..sum_up(&wanted.masters, &answers) };
         match serials.len() {
@@ -46,7 +46,7 @@ pub(super) fn ask(wanted: &Dns, servers: &[String], timeout: Duration) -> Outcom
         }
         Ok(String::new())
     };
-    let answers = each(servers, &one);
+    let answers = each_host(servers, &one);
     let failed = answers.iter().filter(|answer| answer.is_err()).count().min(250);
     Outcome { exit: i32::try_from(failed).ok(), ..sum_up(servers, &answers) }
 }

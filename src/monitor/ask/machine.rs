@@ -32,30 +32,47 @@ pub(super) fn processes(wanted: &[String]) -> Vec<Answer> {
     wanted.iter().map(one).collect()
 }
 
-/// As mon's `freespace.monitor` has it: `/var:10%`, `/var:500000` (KiB), `/var:2G:1000` (inodes).
-pub(super) fn room(word: &str) -> Answer {
+/// As Debian's `freespace.monitor` has it: `/var:10%`, `/var:500000` (KiB), and inodes behind that:
+/// `/var:2G:1000`. `mounted`: a disk must be mounted just there, which tells when one is lost.
+pub(super) fn room(word: &str, mounted: bool) -> Answer {
     let mut parts = word.split(':');
-    let (path, least) = (parts.next().unwrap_or_default(), parts.next().unwrap_or("10%"));
+    let path = parts.next().unwrap_or_default();
     let disk = rustix::fs::statvfs(path).or_else(|error| bad(error.to_string()))?;
+    if mounted && !is_mount_point(path) {
+        return bad("no disk is mounted there");
+    }
     let (free, block) = (disk.f_bavail as f64, disk.f_frsize as f64);
     // As df(1) counts: what is kept for root is neither used nor free.
     let usable = (disk.f_blocks.saturating_sub(disk.f_bfree) + disk.f_bavail) as f64;
-    let number = least.trim_end_matches(|c: char| !c.is_ascii_digit());
-    let unit = match least[number.len()..].to_ascii_uppercase().as_str() {
-        "%" => Some(usable * block / 100.0),
-        unit => ["K", "M", "G", "T"].iter().zip(1..).find_map(|(name, power)| {
-            (unit == *name || unit.is_empty()).then(|| 1024_f64.powi(power))
-        }),
-    };
-    let inodes = parts.next().map_or(Some(0), |text| text.parse().ok());
-    let (Ok(number), Some(unit), Some(inodes)) = (number.parse::<f64>(), unit, inodes) else {
+    let bytes = least(parts.next(), usable * block, 1024.0);
+    let (Some(bytes), Some(inodes)) = (bytes, least(parts.next(), disk.f_files as f64, 1.0)) else {
         return Err(Trouble::NotAsked("write it as /var:10% or /var:2G".to_owned()));
     };
-    if free * block < number * unit {
+    if free * block < bytes {
         return bad(format!("only {} MiB are free", (free * block) as u64 >> 20));
     }
-    match disk.f_favail < inodes {
+    match (disk.f_favail as f64) < inodes {
         true => bad(format!("only {} inodes are free", disk.f_favail)),
         false => Ok(String::new()),
     }
+}
+
+/// How much of `whole` must be free: a tenth, unless it is written. `plain`: what a number without
+/// a unit counts.
+fn least(written: Option<&str>, whole: f64, plain: f64) -> Option<f64> {
+    let written = written.unwrap_or("10%");
+    let number = written.trim_end_matches(|c: char| !c.is_ascii_digit());
+    let unit = match written[number.len()..].to_ascii_uppercase().as_str() {
+        "" => plain,
+        "%" => whole / 100.0,
+        unit => 1024_f64.powi((1..).zip(["K", "M", "G", "T"]).find(|it| it.1 == unit)?.0),
+    };
+    Some(number.parse::<f64>().ok()? * unit)
+}
+
+fn is_mount_point(path: &str) -> bool {
+    let path = std::fs::canonicalize(path).unwrap_or_default();
+    let path = path.to_string_lossy().replace(' ', "\\040");
+    let mounts = std::fs::read("/proc/self/mounts").unwrap_or_default();
+    String::from_utf8_lossy(&mounts).lines().any(|line| line.split(' ').nth(1) == Some(&path))
 }

@@ -11,6 +11,7 @@ use crate::config::{Check, Question};
 use crate::platform::thread::lock;
 use crate::platform::user::User;
 use crate::probe::{self, Answer, Limit, Trouble};
+use std::net::ToSocketAddrs;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -36,7 +37,7 @@ pub(super) fn by_itself(
     let words = words(alone.unwrap_or(line))?;
     let (name, arguments) = words.split_first()?;
     let builtin = Builtin::of(name, arguments)?.ok()?;
-    let is_local = matches!(builtin.monitor, Monitor::Processes | Monitor::Room);
+    let is_local = matches!(builtin.monitor, Monitor::Processes | Monitor::Room { .. });
     let added = hosts.iter().filter(|_| alone.is_none() && !is_local);
     Some(by_builtin(&builtin, &builtin.arguments.iter().chain(added).cloned().collect::<Vec<_>>()))
 }
@@ -46,11 +47,11 @@ fn by_builtin(builtin: &Builtin, subjects: &[String]) -> Outcome {
     let answers = match &builtin.monitor {
         Monitor::Dns(wanted) => return dns::ask(wanted, subjects, builtin.timeout),
         Monitor::Processes => machine::processes(subjects),
-        Monitor::Room => each(subjects, &machine::room),
+        Monitor::Room { mounted } => each(subjects, &|word| machine::room(word, *mounted)),
         Monitor::Snmp(community) => {
-            each(subjects, &|host| snmp::ask((host, builtin.port), community, limit()))
+            each_host(subjects, &|host| snmp::ask((host, builtin.port), community, limit()))
         }
-        _ => each(subjects, &|host| services::ask(builtin, host)),
+        _ => each_host(subjects, &|host| services::ask(builtin, host)),
     };
     let mut outcome = sum_up(subjects, &answers);
     if matches!(builtin.monitor, Monitor::Ping { any: true, .. })
@@ -70,14 +71,9 @@ pub(super) fn is_for_each(check: &Check) -> bool {
 pub(super) fn by_check(check: &Check, hosts: &[String], user: Option<&User>) -> Outcome {
     let alone = [check.question.text()];
     let subjects = if is_for_each(check) { hosts } else { &alone };
-    let answers = each(subjects, &|host| probe::ask(&for_host(check, host), user));
-    // As with the checks of resources: that `curl` is missing says nothing about the service.
-    match answers.iter().all(|answer| matches!(answer, Err(Trouble::NotAsked(_)))) {
-        true if !answers.is_empty() => {
-            Outcome::not_run(super::alert::detail(&sum_up(subjects, &answers).output))
-        }
-        _ => sum_up(subjects, &answers),
-    }
+    let ask = |host: &str| probe::ask(&for_host(check, host), user);
+    let answers = if is_for_each(check) { each_host(hosts, &ask) } else { each(subjects, &ask) };
+    sum_up(subjects, &answers)
 }
 
 fn for_host(check: &Check, name: &str) -> Check {
@@ -97,6 +93,14 @@ fn for_host(check: &Check, name: &str) -> Check {
 /// An IPv6 address stands in brackets.
 fn in_url(host: &str) -> String {
     if host.contains(':') { format!("[{host}]") } else { host.to_owned() }
+}
+
+/// As [`each`]. A host whose name nobody knows has failed, as it has for its clients.
+fn each_host(hosts: &[String], ask: &(dyn Fn(&str) -> Answer + Sync)) -> Vec<Answer> {
+    each(hosts, &|host| match ask(host) {
+        Err(Trouble::NotAsked(why)) if (host, 0).to_socket_addrs().is_err() => bad(why),
+        answer => answer,
+    })
 }
 
 /// The answer for each. They are asked at the same time: one that hangs holds up no other.
@@ -134,6 +138,10 @@ fn sum_up(subjects: &[String], answers: &[Answer]) -> Outcome {
     }
     match failed.is_empty() {
         true => Outcome::of(0, String::new()),
+        // That `curl` is missing says nothing about the service.
+        false if !answers.iter().any(|answer| matches!(answer, Err(Trouble::Bad(_)))) => {
+            Outcome::not_run(detail.lines().next().unwrap_or_default())
+        }
         false => Outcome::of(1, format!("{}\n{detail}", failed.join(" "))),
     }
 }

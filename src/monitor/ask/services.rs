@@ -91,12 +91,14 @@ fn page(server: (&str, u16), request: &str, pattern: Option<&str>, limit: Limit)
     let status = first.strip_prefix("HTTP/").and_then(|rest| rest.split(' ').nth(1));
     match (status, wanted) {
         (None, _) if first.is_empty() => bad("it hung up without an answer"),
-        (status, _) if !status.is_some_and(|status| STATUSES.contains(&status)) => bad(first),
-        (_, Some(wanted)) if !wanted.is_in(&text) => bad(format!(
-            "{first}, but `{}` does not stand in the page",
-            pattern.unwrap_or_default()
-        )),
-        _ => Ok(first),
+        // As with mon, what is looked for counts more than the status.
+        (_, Some(wanted)) if wanted.is_in(&text) => Ok(first),
+        (_, Some(_)) => {
+            let pattern = pattern.unwrap_or_default();
+            bad(format!("{first}, but `{pattern}` does not stand in the page"))
+        }
+        (Some(status), None) if STATUSES.contains(&status) => Ok(first),
+        _ => bad(first),
     }
 }
 

@@ -11,8 +11,8 @@ use crate::config::monitor::Dependency;
 
 /// Alerts under way at once.
 const SENDING_MAX: usize = 16;
-/// So many may wait; further ones are not sent, which is said.
-const OWED_MAX: usize = 4000;
+/// So many that stand in no history may wait; further ones are not sent, which is said.
+const LOOSE_MAX: usize = 1024;
 /// For so many seconds it is said that an alert was not sent, unless the same works again.
 const SAID_FOR: u64 = 3600;
 
@@ -46,8 +46,9 @@ impl Board {
                 course.begin_anew();
             }
         }
+        course.follow(&service.periods);
         for period in &service.periods {
-            if self.ledger.owed_count() >= OWED_MAX {
+            if !self.ledger.has_room_for(&self.units[unit].name) {
                 // Nothing is noted as sent: the next failure is alerted.
                 return self.overflow(now);
             }
@@ -118,7 +119,7 @@ impl Board {
     }
 
     fn send_loose(&mut self, alert: Alert, now: &Now) {
-        match self.loose.len() < OWED_MAX {
+        match self.loose.len() < LOOSE_MAX {
             true => self.loose.push_back(alert),
             false => self.overflow(now),
         }
@@ -216,7 +217,10 @@ impl Board {
     fn adopt(&mut self, now: &Now) {
         let is_orphan = |alert: &Alert| {
             let debtor = alert.owed_by.as_deref().unwrap_or_default();
-            let mut watching = self.cluster.others().filter(|node| node.may_watch(now.steady));
+            let mut watching = self
+                .cluster
+                .others()
+                .filter(|it| it.speaks(now.steady) || it.may_watch(now.steady));
             debtor != self.cluster.me
                 && !watching.any(|node| node.name == debtor)
                 && self

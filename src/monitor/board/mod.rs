@@ -42,10 +42,8 @@ pub(super) struct Board {
     pub(super) claims: u64,
     /// Something is to be done before the next second.
     pub(super) urgent: bool,
-    /// Another process is to take the place of this one.
+    /// This process ends as soon as the alerts are sent that are under way.
     pub(super) ending: bool,
-    /// When this process began, in steady seconds.
-    began: u64,
     /// It knows what has happened without it.
     ready: bool,
     /// The startup alerts are still to be sent.
@@ -118,7 +116,6 @@ impl Board {
             claims: 0,
             urgent: true,
             ending: false,
-            began: now.steady,
             ready: false,
             starting,
             asking: 0,

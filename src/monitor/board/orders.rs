@@ -12,6 +12,8 @@ use serde::{Deserialize, Serialize};
 const DEEDS_MAX: usize = 10_000;
 /// So many bytes of traps go to another node at once.
 const BATCH: usize = 256 << 10;
+/// What has waited for so many seconds is forgotten: newer traps may have come by another node.
+const STALE: u64 = 60;
 const STOPPED: &str = "stopped";
 
 /// What can be disabled.
@@ -41,6 +43,9 @@ pub(in super::super) struct Deed {
     pub(in super::super) from: String,
     /// The unknown service that it was meant for.
     pub(in super::super) intended: Option<String>,
+    /// Since when it has waited on this node, in steady seconds.
+    #[serde(skip)]
+    pub(in super::super) waits_since: u64,
 }
 
 impl Board {
@@ -134,11 +139,14 @@ impl Board {
             let text = "traps come faster than the node that watches takes them: some are lost";
             return self.complain("deeds", text.to_owned(), 600, now);
         }
-        self.deeds.push_back(deed);
+        self.deeds.push_back(Deed { waits_since: now.steady, ..deed });
     }
 
     /// Does what has waited, of the services about which this node decides by now.
     pub(super) fn do_deeds(&mut self, now: &Now) {
+        while self.deeds.front().is_some_and(|deed| deed.waits_since + STALE < now.steady) {
+            self.deeds.pop_front();
+        }
         if self.deeds.is_empty()
             || std::mem::replace(&mut self.deeds_seen, self.claims) == self.claims
         {
@@ -206,6 +214,11 @@ impl Board {
                 known.trap_due = after("traptimeout");
                 known.trap_over = after("trapduration").filter(|_| deed.outcome.exit != Some(0));
                 (course.last_trap, course.trap_host) = (now.wall, deed.from.clone());
+                // After a power cut of all nodes the time on the disk must not look like silence.
+                let timeout = service.settings.seconds("traptimeout");
+                if timeout.is_some_and(|timeout| now.since(course.saved_trap) >= timeout / 2) {
+                    course.saved_trap = now.wall;
+                }
                 let result = (Occasion::Trap, &deed.outcome, deed.intended.as_deref());
                 self.conclude(unit, course, result, now);
             }

@@ -14,8 +14,6 @@ const NAMED: usize = 8;
 const HISTORY: usize = 500;
 /// So many characters of a failure's detail.
 const DETAIL: usize = 600;
-/// Another node's watcher may be out of reach for so many seconds before it is worth a word.
-const PATIENCE: u64 = 30;
 
 impl Board {
     pub(in super::super) fn overview(&self, now: &Now) -> Overview {
@@ -132,15 +130,12 @@ impl Board {
         let stopped = "nothing is watched: somebody has said `stop`; `latido monitor enable --all`";
         let mut all: Vec<String> =
             self.is_stopped().then(|| stopped.to_owned()).into_iter().collect();
-        for node in self.cluster.others().filter(|node| node.alive.is_some()) {
-            let Some((why, since)) = &node.trouble else { continue };
-            if now.steady.saturating_sub((*since).max(node.alive.unwrap_or(0))) >= PATIENCE {
-                all.push(format!(
-                    "{} is not told what is watched here, and may alert again after a takeover: \
-                     {why}; it needs the same [monitor], and TCP port {WATCH_PORT} open",
-                    node.name
-                ));
-            }
+        for node in self.cluster.others().filter(|node| node.is_unreached(now.steady)) {
+            let (name, why) = (&node.name, node.trouble.as_ref().map_or("", |(why, _)| why));
+            all.push(format!(
+                "{name} is not told what is watched here, and may send the same alerts: {why}; it \
+                 needs the same [monitor], and TCP port {WATCH_PORT} open"
+            ));
         }
         all.extend(self.troubles.values().take(NAMED).map(|(text, _)| text.clone()));
         all

@@ -144,10 +144,10 @@ impl Board {
         self.keep(unit, course, now);
     }
 
-    /// `trapduration` is over: the service counts as well, of which nobody is told.
-    pub(super) fn end_quietly(&mut self, unit: usize, now: &Now) {
+    /// Ends a failure, of which nobody is told: `trapduration` is over, or no host is left.
+    pub(super) fn end_quietly(&mut self, unit: usize, status: u8, now: &Now) {
         let mut course = self.course(unit);
-        course.set_status(WELL);
+        course.set_status(status);
         self.end_outage(unit, &mut course, now);
         self.keep(unit, course, now);
     }

@@ -1,6 +1,6 @@
 //! What is due: which services this node asks, when, and of which hosts.
 use super::super::alert::Occasion;
-use super::super::course::Course;
+use super::super::course::{Course, UNTESTED, WELL};
 use super::super::now::Now;
 use super::{Board, Outcome};
 use crate::config::monitor::{Dependency, On, Plan, Settings};
@@ -27,7 +27,7 @@ pub(in super::super) struct Question {
 impl Board {
     /// Works out anew about which services this node decides, and which it asks.
     pub(in super::super) fn place(&mut self, now: &Now) {
-        self.ready |= self.cluster.is_known(self.began, now.steady);
+        self.ready |= self.cluster.groups.is_some() && self.cluster.has_heard_all(now.steady);
         if !self.ready {
             return;
         }
@@ -97,7 +97,7 @@ impl Board {
             (0..self.units.len()).for_each(|unit| self.alert_switches(unit, now));
         }
         let plan = self.plan.clone();
-        if self.is_stopped() || is_excluded(&plan.settings, now) {
+        if self.ending || self.is_stopped() || is_excluded(&plan.settings, now) {
             // As long as nothing is asked, no trap is late.
             let timers = self.units.iter_mut().filter_map(|unit| unit.trap_due.as_mut());
             timers.for_each(|due| *due = (*due).max(now.steady + TRAP_GRACE));
@@ -125,7 +125,7 @@ impl Board {
 
     fn look_at_traps(&mut self, unit: usize, now: &Now) {
         if self.units[unit].trap_over.take_if(|over| *over <= now.steady).is_some() {
-            self.end_quietly(unit, now);
+            self.end_quietly(unit, WELL, now);
         }
         if self.units[unit].trap_due.is_some_and(|due| due < now.steady) {
             let settings = &self.units[unit].of(&self.plan).1.settings;
@@ -157,11 +157,16 @@ impl Board {
         let failing = self.failing_hosts(unit, now);
         let mut hosts = self.enabled_hosts(watch);
         hosts.retain(|host| !excluded.split_whitespace().any(|it| it == host));
+        let has_none = hosts.is_empty();
         hosts.retain(|host| !failing.contains(host));
         let needs_none = service.settings.is_on("allow_empty_group")
             || service.settings.text("monitor").is_some_and(|line| line.ends_with(";;"))
             || service.check.as_ref().is_some_and(|check| !super::super::ask::is_for_each(check));
         if hosts.is_empty() && !needs_none {
+            // Nothing would ever end its failure.
+            if has_none && course.is_failing() && self.units[unit].decides {
+                self.end_quietly(unit, UNTESTED, now);
+            }
             return None;
         }
         (self.units[unit].asked, self.asking) = (Some(now.steady), self.asking + 1);

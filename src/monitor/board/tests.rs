@@ -1,6 +1,6 @@
 //! Several watchers in virtual time, through every order of takeovers and restarts.
-use super::super::downtime;
 use super::super::virtual_time::Site;
+use super::super::{Trap, downtime};
 use crate::config::monitor::Plan;
 use crate::config::plan_of;
 use crate::history::Span;
@@ -102,4 +102,56 @@ fn the_outage_of_a_service_that_was_taken_out_ends_with_it() {
     let ledger = &site.boards[0].as_ref().expect("it is on").ledger;
     let counted = downtime::count(ledger, Span { from: 0.0, to: site.time() as f64 });
     assert!((90.0..=130.0).contains(&counted[0].1.down(false)), "{counted:?}");
+}
+
+#[test]
+fn a_node_watches_by_itself_when_the_owners_watcher_is_not_reached() {
+    let mut site = Site::new(&plan(""), 2, START);
+    site.is_cut = true;
+    pass(&mut site, 45, true);
+    assert_eq!(site.sent.iter().map(|sent| sent.node).collect::<Vec<_>>(), [0, 1]);
+    let report = site.boards[1].as_ref().expect("it is on").report(&site.now);
+    assert!(report.troubles[0].contains("TCP port 7696"), "{report:?}");
+}
+
+#[test]
+fn a_power_cut_is_no_reason_to_miss_traps_that_have_come() {
+    let text = "[[watch]]\nname = 'w'\ntraptimeout = '10m'";
+    let mut site = Site::new(&plan_of(text).expect("valid"), 1, START);
+    for minute in 0..60 {
+        pass(&mut site, 120, false);
+        site.trap(0, &Trap { watch: "w".into(), service: "w".into(), ..Trap::default() });
+        pass(&mut site, 1, false);
+        if minute % 7 == 6 {
+            site.start(0);
+        }
+    }
+    assert_eq!(lines(&site), "");
+}
+
+#[test]
+fn other_times_of_a_period_repeat_no_alert_and_lose_no_upalert() {
+    let mut site = Site::new(&plan(""), 1, START);
+    pass(&mut site, 30, true);
+    let changed = plan_of(&(plan("").tables() + "when = 'hr {0-23}'")).expect("valid");
+    site.boards[0].as_mut().expect("it is on").follow(changed, false, &site.now);
+    pass(&mut site, 30, true);
+    pass(&mut site, 30, false);
+    assert_eq!(lines(&site), "au");
+}
+
+#[test]
+fn a_flood_of_one_services_alerts_is_bounded_and_leaves_room_for_the_others() {
+    let flood = "[[watch]]\nname = 'f'\ntraptimeout = '1d'\n[[watch.period]]\nalert = 'f'";
+    let mut site = Site::new(&plan_of(&(plan("").tables() + flood)).expect("valid"), 1, START);
+    pass(&mut site, 5, false);
+    site.alerts_hang = true;
+    let (watch, service, detail) = ("f".into(), "f".into(), "x".repeat(60_000));
+    let trap = Trap { watch, service, status: 1, detail, ..Trap::default() };
+    (0..2000).for_each(|_| assert!(site.trap(0, &trap)));
+    pass(&mut site, 20, true);
+    assert!(site.disks[0].len() < 1 << 20);
+    site.alerts_hang = false;
+    pass(&mut site, 1, true);
+    assert!(lines(&site).contains('a'));
 }

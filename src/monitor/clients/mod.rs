@@ -40,7 +40,7 @@ pub(super) fn serve_network(watcher: &Arc<Watcher>) {
     let (host, port) = place(&settings(watcher), ("serverbind", "serverport"));
     let bind = || TcpListener::bind((host.as_str(), port));
     let listener = listen::insist(watcher, &format!("{host}, TCP port {port}"), &bind);
-    let accept = || listener.accept().map(|(stream, _)| stream);
+    let accept = || listener.accept().map(|(stream, from)| (stream, Some(from.ip())));
     listen::serve(watcher, &accept, |watcher, stream: TcpStream| {
         let settings = settings(watcher);
         let from = stream.peer_addr().map(|address| address.ip().to_canonical());
@@ -74,7 +74,7 @@ pub(super) fn serve_this_machine(watcher: &Arc<Watcher>) {
         })
     };
     let listener = listen::insist(watcher, &watcher.place.to_string_lossy(), &bind);
-    let accept = || listener.accept().map(|(stream, _)| stream);
+    let accept = || listener.accept().map(|(stream, _)| (stream, None));
     listen::serve(watcher, &accept, |watcher, stream: UnixStream| {
         let patience = Some(Duration::from_secs(PATIENCE));
         let _ = stream.set_read_timeout(patience).and(stream.set_write_timeout(patience));

@@ -73,13 +73,14 @@ fn mail(alert: &Alert, call: &Call, (to, said): (&str, &str)) -> String {
     let Alert { watch, service, .. } = alert;
     let word = if alert.occasion == Occasion::Up { "UPALERT" } else { "ALERT" };
     format!(
-        "To: {to}\nSubject: {word} {watch}/{service}: {said} ({})\nX-Mailer: latido\n\
+        "To: {to}\nSubject: {word} {watch}/{service}: {} ({})\nX-Mailer: latido\n\
          Auto-Submitted: auto-generated\nMIME-Version: 1.0\n\
          Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n\
          Summary output        : {said}\n\nGroup                 : {watch}\n\
          Service               : {service}\nTime noticed          : {}\n\
          Members               : {}\n\nDetailed text (if any) follows:\n\
          -------------------------------\n{}",
+        in_head(said),
         short_time(alert),
         in_words(alert.time),
         call.hosts().join(" "),
@@ -90,6 +91,7 @@ fn mail(alert: &Alert, call: &Call, (to, said): (&str, &str)) -> String {
 /// As mon's `file.alert` writes it. A line with a dot ends it, so none of the monitor's is one.
 fn entry(alert: &Alert, call: &Call, said: &str) -> String {
     let Alert { watch, service, time, .. } = alert;
+    let without_end = |line| if line == ".\n" { "..\n" } else { line };
     let status = alert.variables.iter().find(|(name, _)| name == "MON_OPSTATUS");
     format!(
         "{} {watch} {service} {time} ({}) {said}\nDESCR={}\nOPSTATUS={}\n{}.\n",
@@ -97,17 +99,28 @@ fn entry(alert: &Alert, call: &Call, said: &str) -> String {
         short_time(alert),
         call.service.settings.text("description").unwrap_or_default(),
         status.map_or(String::new(), |(_, status)| one_line(status)),
-        lines(detail(&alert.output)),
+        lines(detail(&alert.output)).split_inclusive('\n').map(without_end).collect::<String>(),
     )
 }
 
-/// Text from outside, line by line without what steers a terminal or ends an entry.
+/// Text from outside, line by line without what steers a terminal.
 fn lines(text: &str) -> String {
-    let line = |line: &str| match crate::probe::plain(line) {
-        dot if dot == "." => "..\n".to_owned(),
-        line => line + "\n",
+    text.lines().map(|line| crate::probe::plain(line) + "\n").collect()
+}
+
+/// A text for the head of a mail, which has ASCII only: RFC 2047, in words that are short enough.
+fn in_head(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_owned();
+    }
+    let word = |letters: &[char]| {
+        let bytes = String::from_iter(letters).into_bytes();
+        format!(
+            "=?utf-8?Q?{}?=",
+            bytes.iter().map(|byte| format!("={byte:02X}")).collect::<String>()
+        )
     };
-    text.lines().map(line).collect()
+    text.chars().collect::<Vec<_>>().chunks(5).map(word).collect::<Vec<_>>().join("\n ")
 }
 
 /// Adds lines to the file that this keyword names.

@@ -11,11 +11,10 @@ use super::watcher::{say, spawn};
 use crate::config::monitor::{Auth, MonitorBy, Plan, complete_plan};
 use crate::config::{Diagnostic, plan_of};
 use crate::control::Client;
-use crate::control::watched::MonitorSettings;
+use crate::control::watched::{self, MonitorSettings};
 use crate::platform::process::{End, Launch, spawn_between, wait_readable};
 use crate::platform::thread::lock;
 use crate::platform::user::User;
-use rustix::process::{Signal, set_parent_process_death_signal};
 use serde::{Deserialize, Serialize};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::fd::AsFd;
@@ -106,8 +105,6 @@ struct Keeper {
 pub fn run() -> u8 {
     // It was started as /proc/self/exe, and `top` would know it as "exe".
     let _ = rustix::thread::set_name(c"latido-keeper");
-    // A companion that is stopped would outlive its engine.
-    let _ = set_parent_process_death_signal(Some(Signal::KILL));
     keep().unwrap_or_else(|why| {
         say(&why.to_string());
         1
@@ -120,6 +117,7 @@ fn keep() -> Result<u8, Box<dyn std::error::Error>> {
         println!("this command is for Latido's own use: see `latido --help`");
         return Ok(1);
     };
+    let _turn = watched::take_turn(&settings.runtime, &|| say(""));
     let (ours, theirs) = UnixStream::pair()?;
     let user = rustix::process::geteuid().is_root().then(User::without_rights).transpose()?;
     let mut command = Command::new("/proc/self/exe");

@@ -35,7 +35,8 @@ pub(super) fn follow(watcher: &Arc<Watcher>) {
             watcher.with(|board, now| board.complain("files", text, u64::MAX, now));
         }
         curious = if before.is_some_and(|before| before.0 == event) { curious } else { AFTER_NEWS };
-        if curious > 0 || round % IDLE == 0 {
+        let waits = watcher.with(|board, _| board.cluster.groups.is_none());
+        if waits || curious > 0 || round % IDLE == 0 {
             curious = curious.saturating_sub(1);
             let status = lock(&watcher.engine).status();
             status
@@ -58,7 +59,10 @@ fn see(board: &mut Board, status: &Report, now: &Now) {
         node.address = known.address.clone().or(node.address.take());
     }
     let groups = status.groups.iter().map(|group| (group.name.clone(), group.owner.clone()));
-    board.cluster.groups = Some(groups.collect());
+    // An engine that has just started waits for its peers: a switch's port may take half a minute.
+    if status.ready {
+        board.cluster.groups = Some(groups.collect());
+    }
     board.place(now);
     board.urgent = true;
 }

@@ -11,6 +11,7 @@ use super::placement::Cluster;
 use super::{clients, peers};
 use crate::config::monitor::{AlertBy, Auth, Plan};
 use crate::config::{Outlives, plan_of, replace_file};
+use crate::control::watched::LAST_ALERTS;
 use crate::control::{Client, ClientError};
 use crate::platform::seal::random;
 use crate::platform::thread::{self, lock};
@@ -250,9 +251,11 @@ impl Watcher {
         Ok(())
     }
 
-    /// Ends this process when its alerts are sent. The engine starts another one at once.
+    /// Ends this process when the alerts are sent that are under way: one that is cut off would be
+    /// sent again, and may have stopped a server that it has yet to start.
     fn end(&self) -> ! {
-        self.wait(5 * SECOND, |board, _| board.is_quiet());
+        self.with(|board, _| board.ending = true);
+        self.wait(LAST_ALERTS, |board, _| board.is_quiet());
         // Whoever has asked for it gets the answer, and the other nodes the last news.
         std::thread::sleep(SECOND / 4);
         self.save();

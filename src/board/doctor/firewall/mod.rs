@@ -128,7 +128,7 @@ fn complaints(
         found.extend(connections(config, (SYNC_PORT, what), tables, manager));
     }
     if config.monitor.is_wanted() {
-        let what = "an alert may be sent again after a takeover";
+        let what = "each node may send the alerts of watched services";
         found.extend(connections(
             config,
             (crate::config::monitor::WATCH_PORT, what),
