@@ -303,3 +303,28 @@ const LINKS: &str = r#"find . -name '*.md' | while read -r page; do
         [ "$target" = https ] || [ -e "$(dirname "$page")/$target" ] || echo "$page: $target"
     done
 done"#;
+
+#[test]
+fn companions_without_rights_keep_what_they_know_also_under_the_hardened_unit() {
+    let [pi, laptop] = pair();
+    let tables =
+        "[page]\n[[watch]]\nname = \"nobody\"\ncheck = { tcp = \"127.0.0.1:9\", fall = 1 }\n";
+    let config = CONFIG.lines().filter(|line| !line.contains("/etc/site/"));
+    let config = config.collect::<Vec<_>>().join("\n").replace("{ service = \"database\" },", "");
+    laptop.does("mkdir -p /etc/systemd/system/latido.service.d");
+    for node in [&pi, &laptop] {
+        install(node);
+        node.does(&format!("cat > /etc/latido/latido.toml <<'END'\n{config}\n{tables}END"));
+        node.does("cp /etc/site/keys /etc/latido/");
+        node.run("cp /usr/share/doc/latido/examples/hardening.conf /etc/systemd/system/latido.service.d/");
+        node.does("systemctl daemon-reload && systemctl start latido");
+    }
+    assert_eq!([&pi, &laptop].map(|node| node.unit("NoNewPrivileges")), ["no", "yes"]);
+    for node in [&pi, &laptop] {
+        let kept = "grep -q notify.alert /var/lib/latido/monitor-site-*/ledger \
+                    && ls /var/lib/latido/desk-site-*/*/*";
+        node.until("both have written", || node.run(kept).code == Some(0));
+        let page = "curl -s --noproxy '*' http://127.0.0.1:7694/watches";
+        node.until("the page shows it", || node.run(page).text.contains("nobody/nobody fails."));
+    }
+}

@@ -32,11 +32,11 @@ fn has(text: &str, parts: &[&str]) {
 #[test]
 fn moncmd_lists_and_commands_as_auth_cf_allows() {
     let site = site(AUTH);
-    let anybody = |words: &str| site.from_outside(&format!("moncmd -s {ADDRESS} {words}"));
+    let anybody = |words: &str| site.as_client(&format!("moncmd -s {ADDRESS} {words}"));
     let login = |user: &str, password: &str, command: &str| {
         // It swallows the line that follows the password.
         let input = format!("PASS={password}\\n\\n{command}\\n");
-        site.from_outside(&format!("printf '{input}' | moncmd -a -l {user} -s 10.77.0.2"))
+        site.as_client(&format!("printf '{input}' | moncmd -a -l {user} -s 10.77.0.2"))
     };
     let ana = |command: &str| login("ana", "secret", command);
     assert_eq!(site.list("laptop")["cross_views"][0]["services"][0]["failed"][0], "www (http)");
@@ -79,13 +79,13 @@ fn moncmd_lists_and_commands_as_auth_cf_allows() {
 #[test]
 fn monshow_and_mon_cgi_show_it_and_mon_cgi_commands() {
     let site = site(OPEN);
-    let text = site.from_outside(&format!("monshow --full --server {ADDRESS}"));
+    let text = site.as_client(&format!("monshow --full --server {ADDRESS}"));
     let row =
         |name: &str| text.lines().find(|line| line.contains(name)).unwrap_or_default().to_owned();
     has(&row("http"), &["servers", "FAIL", "www"]);
     assert!(row("lpd").contains("printer") && !row("lpd").contains("FAIL"), "{text}");
     has(
-        &site.from_outside(&format!("monshow --detail servers,http --server {ADDRESS}")),
+        &site.as_client(&format!("monshow --detail servers,http --server {ADDRESS}")),
         &["no <b>answer</b>", "The \"shop\""],
     );
 
@@ -108,4 +108,28 @@ fn monshow_and_mon_cgi_show_it_and_mon_cgi_commands() {
     site.until_service("laptop", "http", |it| {
         it["acknowledged"].as_str().is_some_and(|it| it.ends_with("it is known"))
     });
+}
+
+/// Minotaur's script runs on no Perl of today as it stands. These are its calls of mon's library.
+#[test]
+fn what_minotaur_asks_is_answered() {
+    let site = site(AUTH);
+    let script = r#"use Mon::Client;
+        $c = Mon::Client->new(host => $ARGV[0], username => "ana", password => "secret");
+        $c->prot("0.38");
+        sub done { die $c->error if $c->error }
+        for (["connect"], ["login"], ["servertime"], ["test", "monitor", "servers", "http"],
+            ["disable_host", "mail"], ["disable_service", "printer", "lpd"]) {
+            ($method, @words) = @$_; $c->$method(@words); done;
+        }
+        %off = $c->list_disabled; %all = $c->list_opstatus; %alias = $c->list_aliases; done;
+        print "off: @{[%{$off{hosts}{servers}}, %{$off{services}{printer}}]}\n";
+        print "status: @{$all{servers}{http}}{qw(opstatus last_summary)}\n";
+        print "members: @{[$c->list_group(q(servers))]}\n";
+        print "past: @$_{qw(type watch service summary)}\n" for $c->list_alerthist;
+        print "alias: @{[keys %{$alias{shop}{service}}]}\n";"#;
+    let text = site.as_client(&format!("perl -e '{script}' {ADDRESS}"));
+    let expected = "off: mail 1 lpd 1\nstatus: 0 www\nmembers: www *mail\n\
+                    past: alert servers http www\nalias: Orders\n";
+    assert_eq!(text, expected);
 }

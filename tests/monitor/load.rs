@@ -53,7 +53,7 @@ fn monitors_that_hang_fork_or_print_garbage_hold_up_nothing_and_leave_nothing() 
         status["problems"].to_string().contains("there is no program absent.alert")
     };
     site.scene.wait_status("pi", "the alert that is missing", |it| said(it).then_some(()));
-    let listed = site.from_outside("moncmd -s 10.77.0.1 list failures");
+    let listed = site.as_client("moncmd -s 10.77.0.1 list failures");
     assert!(listed.is_ascii() && listed.lines().count() == 7, "{listed}");
     site.done("pi", &["monitor", "disable", "host"]);
     site.scene.wait("no process of theirs to be left", || {
@@ -125,9 +125,7 @@ fn traps(site: &Site, each_second: u32) {
     });
     for address in ["10.77.0.1", "10.77.0.2"] {
         let outages = || {
-            site.from_outside(&format!("moncmd -s {address} list dtlog"))
-                .matches(" default t")
-                .count()
+            site.as_client(&format!("moncmd -s {address} list dtlog")).matches(" default t").count()
         };
         site.scene.wait(format!("every outage at {address}"), || {
             (outages() == count as usize / 2).then_some(())

@@ -166,11 +166,11 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
     );
     site.start();
     let file = site.shared.write("password", "s3cret\n");
-    let send = |words: &str| site.from_outside(&format!("{PROGRAM} trap send {words}"));
+    let send = |words: &str| site.as_client(&format!("{PROGRAM} trap send {words}"));
     let sealed = format!("--user cron --password-file {}", file.display());
     // With no password, and with one in the clear: as mon's own client sends it.
     let by_mon = |summary: &str| {
-        site.from_outside(&format!(
+        site.as_client(&format!(
             "perl -MMon::Client -e 'Mon::Client->new(host => \"{ADDRESS}\", username => \"old\", \
              password => \"secret\")->send_trap(group => \"nas\", service => \"disk\", retval => 1, \
              opstatus => \"fail\", summary => \"{summary}\", detail => \"\") or die'"

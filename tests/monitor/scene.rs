@@ -150,7 +150,7 @@ impl Site {
     }
 
     /// The same on the machine of the clients, whatever comes of it.
-    pub(crate) fn from_outside(&self, line: &str) -> String {
+    pub(crate) fn as_client(&self, line: &str) -> String {
         let line = format!("exec 2>&1; {line}");
         let run = move || Command::new("sh").args(["-c", &line]).output().expect("a shell");
         String::from_utf8_lossy(&self.scene.lab.client(CLIENT).run(run).stdout).into_owned()
