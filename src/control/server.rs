@@ -556,7 +556,6 @@ impl Service {
                 "see `latido status`; reload again when that is done",
             )));
         }
-        self.facts.told.count_reload();
         let answer = match (self.hooks.reload)(sure) {
             Ok(Reloaded::Done(facts, answer)) => {
                 self.teller.rename(facts.names.clone());
@@ -612,6 +611,7 @@ impl Service {
     }
 
     fn tell_reload(&self, answer: Answer) -> Answer {
+        self.facts.told.count_reload();
         self.teller.reopen();
         if answer.ok {
             let note = answer.note.as_deref().unwrap_or("in force");

@@ -197,7 +197,7 @@ impl Told {
         fresh.map(|(report, _)| report.clone())
     }
 
-    /// The companion `monitor` reads its own files again when it hears of it.
+    /// The companion `monitor` reads its files and its keys again when it hears of it.
     pub(super) fn count_reload(&self) {
         self.lock().reloads += 1;
     }

@@ -12,7 +12,7 @@ use crate::config::PAGE_PORT;
 use crate::control::report::Report;
 use crate::control::{Answer, Request};
 use crate::history::{self, Record, Ring};
-use crate::platform::seal::{open, random, seal, to_hex};
+use crate::platform::seal::{random, seal, to_hex};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::client::conn::http1::{SendRequest, handshake};
@@ -110,7 +110,7 @@ impl Tickets {
 
 /// Answers a question of another desk; `None`: it is from none.
 pub(super) async fn answer(desk: &Arc<Desk>, sealed: &[u8]) -> Option<Vec<u8>> {
-    let text = open(&desk.known.keys, b"question", sealed)?;
+    let text = desk.open(b"question", sealed).await?;
     let question: Question = serde_json::from_slice(&text).ok()?;
     let mut words = Words::default();
     if let Some((ticket, order)) = &question.order {
@@ -138,7 +138,7 @@ pub(super) async fn answer(desk: &Arc<Desk>, sealed: &[u8]) -> Option<Vec<u8>> {
     words.ticket = desk.tickets.give();
     words.time = now();
     // Bound to the question: nobody can send an older answer in its place.
-    Some(seal(&desk.known.keys, &purpose(sealed), &serde_json::to_vec(&words).ok()?))
+    Some(seal(&desk.keys(), &purpose(sealed), &serde_json::to_vec(&words).ok()?))
 }
 
 /// What an answer to this question is sealed for.
@@ -284,7 +284,7 @@ async fn send(
     question: &Question,
 ) -> Result<Words, String> {
     let text = serde_json::to_vec(question).map_err(|error| error.to_string())?;
-    let sealed = seal(&desk.known.keys, b"question", &text);
+    let sealed = seal(&desk.keys(), b"question", &text);
     let purpose = purpose(&sealed);
     let request = hyper::Request::post(PATH).header("host", "desk");
     let request =
@@ -296,7 +296,7 @@ async fn send(
         let status = response.status();
         let body = Limited::new(response.into_body(), WORDS_MAX).collect().await;
         let body = body.map_err(|error| say(&error))?.to_bytes();
-        let text = open(&desk.known.keys, &purpose, &body);
+        let text = desk.open(&purpose, &body).await;
         let text = text.ok_or_else(|| match status.is_success() {
             true => "its answer is not sealed by a key of this cluster".to_owned(),
             false => format!("it refuses our questions ({status}): is the key file the same?"),
@@ -364,7 +364,7 @@ pub(super) async fn order(desk: &Desk, node: &str, order: Request) -> Answer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::seal;
+    use crate::platform::seal::{self, open};
 
     #[test]
     fn a_ticket_permits_one_order() {

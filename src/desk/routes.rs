@@ -105,11 +105,11 @@ pub(super) async fn answer(
     let session = match cookie {
         Some(cookie) => {
             let users = desk.users(USERS_KNOWN).await;
-            match Session::read(cookie, &desk.known.keys, &users) {
+            match Session::read(cookie, &desk.keys(), &users) {
                 // The user may have been added, or the password changed, since we asked.
                 None => {
                     let users = desk.users(USERS_RENEWED).await;
-                    Session::read(cookie, &desk.known.keys, &users)
+                    Session::read(cookie, &desk.keys(), &users)
                 }
                 session => session,
             }
@@ -217,7 +217,7 @@ impl Asked<'_> {
                 // Whoever was removed from the users meanwhile sees no more.
                 if let Some(key) = &key {
                     let users = desk.users(USERS_KNOWN).await;
-                    if Session::read(key, &desk.known.keys, &users).is_none() {
+                    if Session::read(key, &desk.keys(), &users).is_none() {
                         return;
                     }
                 }
@@ -312,7 +312,7 @@ impl Asked<'_> {
             Ok(session) => {
                 let mut answer = self.go("/");
                 let secure = if self.visitor.secure { "; Secure" } else { "" };
-                let cookie = session.cookie(&self.desk.known.keys);
+                let cookie = session.cookie(&self.desk.keys());
                 let cookie =
                     format!("{SESSION}={cookie}; Path=/; HttpOnly; SameSite=Strict{secure}");
                 put(&mut answer, SET_COOKIE, &cookie);

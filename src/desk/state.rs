@@ -10,6 +10,7 @@ use super::watches::Watches;
 use crate::control::report::Report;
 use crate::control::{Answer, DeskReport, EventsReport, Request};
 use crate::history::{self, Record};
+use crate::platform::seal::open;
 use crate::platform::thread::lock;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -59,6 +60,8 @@ pub(super) struct Desk {
     /// Lets people in.
     pub(super) door: Door,
     users: Mutex<(Users, Instant)>,
+    /// They change without a new process, and are asked for together with the users.
+    keys: Mutex<Vec<(u8, [u8; 32])>>,
     /// What is wrong with the desk itself.
     troubles: Mutex<Vec<String>>,
     /// What could not be done, and when.
@@ -108,6 +111,7 @@ impl Desk {
         let troubles = Mutex::new(known.troubles.clone());
         let users = Mutex::new((known.users.clone().into(), Instant::now()));
         Desk {
+            keys: Mutex::new(known.keys.clone()),
             known,
             engine,
             status: Mutex::default(),
@@ -175,9 +179,26 @@ impl Desk {
             return known;
         }
         let report = self.engine.ask::<DeskReport>(&settings::request()).await;
+        if let Ok(report) = &report {
+            lock(&self.keys).clone_from(&report.keys);
+        }
         let users: Users = report.map_or(known, |report| report.users.into());
         *lock(&self.users) = (users.clone(), Instant::now());
         users
+    }
+
+    /// By which the desks know each other and their visitors, as of the last [`Desk::users`].
+    pub(super) fn keys(&self) -> Vec<(u8, [u8; 32])> {
+        lock(&self.keys).clone()
+    }
+
+    /// Opens what another desk has sealed, also with a key that was added a moment ago.
+    pub(super) async fn open(&self, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+        if let Some(text) = open(&self.keys(), purpose, sealed) {
+            return Some(text);
+        }
+        self.users(WATCHED).await;
+        open(&self.keys(), purpose, sealed)
     }
 
     /// The number of the last event that is known of each node.

@@ -164,8 +164,8 @@ impl Course {
         }
     }
 
-    /// A period without a label is known by its times. If somebody has changed them, it goes on with
-    /// what was counted under the old ones.
+    /// A period without a label is known by its times. If somebody has changed them, it goes on
+    /// with what was counted under the old ones.
     pub(super) fn follow(&mut self, periods: &[Period]) {
         for period in periods {
             let is_gone = |name: &&String| !periods.iter().any(|known| known.name == **name);

@@ -73,7 +73,7 @@ fn read_letters(watcher: &Watcher, mut stream: TcpStream) -> Option<()> {
     // In one piece: a stranger who says it byte by byte keeps no thread.
     let mut greeting = [0; 1024];
     let length = stream.read(&mut greeting).ok()?;
-    let names = open(&watcher.keys, &purpose.next(), &greeting[..length])?;
+    let names = open(&watcher.keys(), &purpose.next(), &greeting[..length])?;
     let (sender, receiver) = std::str::from_utf8(&names).ok()?.split_once(' ')?;
     (receiver == watcher.node && sender != receiver).then_some(())?;
     loop {
@@ -83,7 +83,7 @@ fn read_letters(watcher: &Watcher, mut stream: TcpStream) -> Option<()> {
         let length = usize::try_from(u32::from_be_bytes(length)).ok()?;
         let mut sealed = vec![0; Some(length).filter(|length| *length <= LETTER_MAX)?];
         stream.read_exact(&mut sealed).ok()?;
-        let letter = open(&watcher.keys, &purpose.next(), &sealed)?;
+        let letter = open(&watcher.keys(), &purpose.next(), &sealed)?;
         watcher.with(|board, now| take(board, sender, &letter, now))?;
     }
 }
@@ -196,7 +196,7 @@ fn greet(watcher: &Watcher, node: &str, address: &SocketAddr) -> io::Result<(Tcp
     let mut purpose = Purpose { challenge: [0; 16], count: 0 };
     stream.read_exact(&mut purpose.challenge)?;
     let names = format!("{} {node}", watcher.node);
-    stream.write_all(&seal(&watcher.keys, &purpose.next(), names.as_bytes()))?;
+    stream.write_all(&seal(&watcher.keys(), &purpose.next(), names.as_bytes()))?;
     let refusal = |_| io::Error::other("it does not know this node, or has another key");
     stream.read_exact(&mut [0]).map_err(refusal)?;
     Ok((stream, purpose))
@@ -216,7 +216,7 @@ fn write_letters(
     loop {
         watcher.wait(BEAT, |board, now| told.lacks(board, node, now));
         let (letter, deeds) = watcher.with(|board, now| told.letter(board, node, now));
-        let sealed = seal(&watcher.keys, &purpose.next(), &letter);
+        let sealed = seal(&watcher.keys(), &purpose.next(), &letter);
         let length = u32::try_from(sealed.len()).unwrap_or(u32::MAX).to_be_bytes();
         let sent = stream.write_all(&[&length[..], &sealed].concat());
         if let Err(error) = sent.and_then(|()| stream.read_exact(&mut [0])) {

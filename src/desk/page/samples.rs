@@ -61,7 +61,11 @@ pub(in crate::desk) fn pages() -> Vec<(String, String)> {
 /// Watched services in every state.
 pub(super) fn watched() -> Overview {
     let now = NOW as u64;
-    let well = |name: &str| serde_json::json!({ "name": name, "state": "well", "last": now - 20, "next_in_s": 40 });
+    let well = |name: &str| {
+        serde_json::json!({
+            "name": name, "state": "well", "last": now - 20, "next_in_s": 40,
+        })
+    };
     let past = |ago: u64, kind: &str, service: &str| {
         serde_json::json!({
             "kind": kind, "watch": "servers", "service": service, "time": now - ago,
@@ -71,11 +75,14 @@ pub(super) fn watched() -> Overview {
     let all = serde_json::json!({
         "now": now,
         "watches": [
-            { "name": "backup", "hosts": ["nas"], "services": [{ "name": "night", "state": "untested" }] },
-            { "name": "printer", "hosts": ["printer"], "disabled": "luis: sold", "services": [well("ipp")] },
+            { "name": "backup", "hosts": ["nas"],
+              "services": [{ "name": "night", "state": "untested" }] },
+            { "name": "printer", "hosts": ["printer"], "disabled": "luis: sold",
+              "services": [well("ipp")] },
             { "name": "routers", "hosts": ["fibre", "mobile"], "services": [well("ping")] },
             { "name": "servers", "hosts": ["www.lan", "mail.lan"], "services": [well("http"), {
-                "name": "imap", "description": "Mailboxes", "state": "failing", "summary": "mail.lan",
+                "name": "imap", "description": "Mailboxes", "state": "failing",
+                "summary": "mail.lan",
                 "detail": "mail.lan: connection refused: nobody listens there", "last": now - 5,
                 "next_in_s": 55, "failing_since": now - 600, "acknowledged": "ana: on my way",
             }] },
@@ -85,7 +92,11 @@ pub(super) fn watched() -> Overview {
             { "name": "Shop", "url": "http://www.lan/" },
             { "name": "Fax", "unknown": ["fax/ping"] },
         ] }],
-        "history": [past(600, "alert", "imap"), past(90_000, "upalert", "http"), past(90_300, "alert", "http")],
+        "history": [
+            past(600, "alert", "imap"),
+            past(90_000, "upalert", "http"),
+            past(90_300, "alert", "http"),
+        ],
     });
     Overview::read(&all.to_string()).unwrap_or_default()
 }

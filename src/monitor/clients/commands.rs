@@ -279,27 +279,30 @@ fn test_alerts(board: &mut Board, (keyword, rest): (&str, &str), now: &Now) -> R
 mod tests {
     use super::super::super::virtual_time::Site;
     use super::*;
+    use crate::config::plan_of;
+    use proptest::collection::vec;
     use proptest::prelude::*;
 
-    const WORDS: &str = "list set get test ack disable enable clear setview stop start watch service \
-        host monitor alert timers opstatus maxkeep failures deps alerthist dtlog aliases group \
-        disabled w w,w w: 0 1 99999999999999999999 _op_status depend \\0a220\\20x \\ ' é";
+    const WORDS: &str = "list set get test ack disable enable clear setview stop start watch \
+        service host monitor alert timers opstatus maxkeep failures deps alerthist dtlog aliases \
+        group disabled w w,w w: 0 1 99999999999999999999 _op_status depend \\0a220\\20x \\ ' é";
 
     proptest! {
         #[test]
         fn no_command_panics_and_no_data_looks_like_the_end_of_an_answer(
-            words in prop::collection::vec(prop::sample::select(WORDS.split(' ').collect::<Vec<_>>()), 200),
+            words in vec(prop::sample::select(Vec::from_iter(WORDS.split(' '))), 200),
             said in any::<String>(),
         ) {
             let plan = "[[watch]]\nname = 'w'\nmonitor = 'm'\ninterval = '1s'\ndepend = 'SELF:w'";
-            let mut site = Site::new(&crate::config::plan_of(plan).expect("valid"), 1, 1_800_000_000);
+            let mut site = Site::new(&plan_of(plan).expect("valid"), 1, 1_800_000_000);
             let mut session = Session::from(None);
             for line in words.chunks(5) {
                 site.second(&|_, _, _, _| (1, format!("220 {said}\n520 {said}")));
                 let (board, now) = (site.boards[0].as_mut().expect("it is on"), site.now);
                 for rest in (1..=5).map(|end| line[1..end].join(" ")) {
                     let data = session.on_board(board, (line[0], &rest), &now).unwrap_or_default();
-                    prop_assert!(!data.lines().any(|it| it.starts_with("220 ") || it.starts_with("520 ")));
+                    let is_end = |line: &str| line.starts_with("220 ") || line.starts_with("520 ");
+                    prop_assert!(!data.lines().any(is_end));
                 }
                 let _ = Trap::read(&said);
             }

@@ -157,8 +157,8 @@ fn fails_here(alert: &Alert, hosts: &[String]) -> bool {
     })
 }
 
-/// Has the engine stop and start the resource with one of these names. A script has it at the end of
-/// its path, a unit before its suffix.
+/// Has the engine stop and start the resource with one of these names. A script has it at the end
+/// of its path, a unit before its suffix.
 fn restart(names: &[&str], runtime: &Path) -> Result<Outcome, String> {
     let first = names.first().ok_or("name a resource behind it")?;
     let ask = || {

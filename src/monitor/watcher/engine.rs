@@ -27,12 +27,8 @@ pub(super) fn follow(watcher: &Arc<Watcher>) {
         // The engine answers with the number of its last event, and how often it was reloaded.
         let (event, reloads) = note.split_once(' ').unwrap_or_default();
         let before = marks.replace((event.to_owned(), reloads.to_owned()));
-        if before.as_ref().is_some_and(|before| before.1 != reloads)
-            && let Err(why) = watcher.read_again(true)
-        {
-            let first = why.lines().next().unwrap_or_default();
-            let text = format!("what is watched stays as it was: {first}; then `latido reload`");
-            watcher.with(|board, now| board.complain("files", text, u64::MAX, now));
+        if before.as_ref().is_some_and(|before| before.1 != reloads) {
+            watcher.reload();
         }
         curious = if before.is_some_and(|before| before.0 == event) { curious } else { AFTER_NEWS };
         let waits = watcher.with(|board, _| board.cluster.groups.is_none());
@@ -68,6 +64,18 @@ fn see(board: &mut Board, status: &Report, now: &Now) {
 }
 
 impl Watcher {
+    /// Somebody has said `latido reload`, or has changed the keys.
+    fn reload(&self) {
+        if let Ok(settings) = lock(&self.engine).monitor_settings() {
+            *lock(&self.keys) = settings.keys;
+        }
+        if let Err(why) = self.read_again(true) {
+            let first = why.lines().next().unwrap_or_default();
+            let text = format!("what is watched stays as it was: {first}; then `latido reload`");
+            self.with(|board, now| board.complain("files", text, u64::MAX, now));
+        }
+    }
+
     /// The note of the answer.
     fn tell(&self, request: &Request) -> Result<String, ClientError> {
         lock(&self.engine).send(request).map(|answer| answer.note.unwrap_or_default())

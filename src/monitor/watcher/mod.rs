@@ -37,8 +37,8 @@ const PORTS: [&str; 4] = ["serverbind", "serverport", "trapbind", "trapport"];
 /// What the threads share.
 pub(super) struct Watcher {
     pub(super) node: String,
-    /// By which the watchers know each other.
-    pub(super) keys: Vec<(u8, [u8; 32])>,
+    /// They change without a new process.
+    keys: Mutex<Vec<(u8, [u8; 32])>>,
     /// The one directory that it may write to.
     pub(super) place: PathBuf,
     board: Mutex<Board>,
@@ -96,7 +96,7 @@ impl Watcher {
         complain_of_files(&mut board, &brief, &now);
         Ok(Watcher {
             node: settings.node,
-            keys: settings.keys,
+            keys: Mutex::new(settings.keys),
             place: settings.place,
             board: Mutex::new(board),
             news: Condvar::new(),
@@ -119,6 +119,11 @@ impl Watcher {
         let (now, board) = (Now::read(), lock(&self.board));
         let waited = self.news.wait_timeout_while(board, longest, |board| !holds(board, &now));
         drop(waited.unwrap_or_else(PoisonError::into_inner));
+    }
+
+    /// By which the watchers know each other at present.
+    pub(super) fn keys(&self) -> Vec<(u8, [u8; 32])> {
+        lock(&self.keys).clone()
     }
 
     /// The rules of `auth.cf`; `None`: there is none.
