@@ -80,6 +80,8 @@ pub(super) struct Outage {
 pub(super) struct Ledger {
     node: String,
     entries: BTreeMap<String, Entry>,
+    /// Their keys by the numbers of their changes.
+    order: BTreeMap<u64, String>,
     /// The keys of the alerts that are not sent yet.
     owed: BTreeSet<String>,
     /// About how many bytes these have, for each service that has some.
@@ -88,6 +90,8 @@ pub(super) struct Ledger {
     clock: u64,
     /// Counts the changes.
     pub(super) changes: u64,
+    /// Counts those that matter.
+    pub(super) events: u64,
     /// When it was tidied last, by that count.
     tidied: u64,
     /// It differs from what is on the disk in a way that matters.
@@ -119,15 +123,14 @@ impl Ledger {
     /// more than `most` bytes; and the number of the last change that is among them. `known_to`:
     /// without what this node has written.
     pub(super) fn lines(&self, after: u64, known_to: Option<&str>, most: usize) -> (Vec<u8>, u64) {
-        let fresh = self.entries.iter().filter(|(_, entry)| entry.number > after);
-        let fresh = fresh.filter(|(_, entry)| Some(entry.by.as_str()) != known_to);
-        let fresh: BTreeMap<u64, _> = fresh.map(|pair| (pair.1.number, pair)).collect();
+        let fresh = self.order.range(after + 1..);
+        let fresh = fresh.filter_map(|(_, key)| self.entries.get_key_value(key));
         let mut lines = Vec::new();
-        for (number, pair) in fresh {
+        for pair in fresh.filter(|(_, entry)| Some(entry.by.as_str()) != known_to) {
             lines.extend(serde_json::to_vec(&pair).unwrap_or_default());
             lines.push(b'\n');
             if lines.len() > most {
-                return (lines, number);
+                return (lines, pair.1.number);
             }
         }
         (lines, self.changes)
@@ -161,10 +164,11 @@ impl Ledger {
         self.clock = self.clock.max(entry.stamp);
         self.changes += 1;
         entry.number = self.changes;
-        self.unsaved |= match (&entry.item, self.get(&key)) {
+        let matters = match (&entry.item, self.get(&key)) {
             (Item::Course(course), Some(Item::Course(before))) => course.matters_after(before),
             (item, _) => !matches!(item, Item::Seen(..)),
         };
+        (self.unsaved, self.events) = (self.unsaved || matters, self.events + u64::from(matters));
         self.switched |= matches!(entry.item, Item::Switch(_));
         if let Some((service, bytes)) = self.get(&key).and_then(debt) {
             let left = self.debts.remove(&service).unwrap_or(0).saturating_sub(bytes);
@@ -175,7 +179,10 @@ impl Ledger {
             *self.debts.entry(service).or_default() += bytes;
             self.owed.insert(key.clone());
         }
-        self.entries.insert(key, entry);
+        self.order.insert(entry.number, key.clone());
+        if let Some(before) = self.entries.insert(key, entry) {
+            self.order.remove(&before.number);
+        }
     }
 
     pub(super) fn get(&self, key: &str) -> Option<&Item> {
@@ -253,6 +260,7 @@ impl Ledger {
                 Item::Outage(_) | Item::Switch(_) | Item::Course(_) => true,
             }
         });
+        self.order.retain(|_, key| self.entries.contains_key(key));
         let known = self.switch(FORGOTTEN).map_or(0, |switch| switch.time);
         if let Some(time) = forgotten.filter(|time| *time > known) {
             let switch = Switch { on: true, time, ..Switch::default() };

@@ -131,10 +131,7 @@ impl Told {
     ) -> (Vec<u8>, Vec<Deed>) {
         // At first it gets its own entries, too: it may have lost them.
         let known_to = Some(node).filter(|_| self.claims != 0);
-        let (lines, last) = match self.changes == board.ledger.changes {
-            true => (Vec::new(), self.changes),
-            false => board.ledger.lines(self.changes, known_to, BATCH),
-        };
+        let (lines, last) = board.ledger.lines(self.changes, known_to, BATCH);
         self.changes = last;
         let whole = last == board.ledger.changes;
         let mut head = Head { whole, claims: None, deeds: board.deeds_for(node, now) };

@@ -106,8 +106,11 @@ impl Site {
                 known.trouble = self.is_cut.then(|| ("no answer".to_owned(), 0));
             }
             let owner = self.owner.map(|owner| self.names[owner].clone());
-            board.cluster.groups = Some(vec![("group".to_owned(), owner)]);
-            board.place(&now);
+            let groups = Some(vec![("group".to_owned(), owner)]);
+            if std::mem::replace(&mut board.cluster.groups, groups) != board.cluster.groups {
+                board.place(&now);
+            }
+            board.look_around(&now);
             for question in board.tick(&now) {
                 let name = format!("{} {}", question.watch, question.service);
                 let (exit, output) = monitors(node, &name, &question.hosts, now.wall);

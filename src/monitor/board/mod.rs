@@ -22,6 +22,7 @@ use super::ledger::{Item, Ledger};
 use super::now::Now;
 use super::placement::Cluster;
 use crate::config::monitor::{Plan, Service, Watch};
+use crate::control::watched::WatchesReport;
 use crate::probe::Verdict;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -44,6 +45,10 @@ pub(super) struct Board {
     pub(super) urgent: bool,
     /// This process ends as soon as the alerts are sent that are under way.
     pub(super) ending: bool,
+    /// The claims, and how the other watchers were, when [`Board::look_around`] last placed.
+    placed: (u64, Vec<bool>),
+    /// What fails, and by which events of the ledger and which claims.
+    reported: ((u64, u64), WatchesReport),
     /// It knows what has happened without it.
     ready: bool,
     /// The startup alerts are still to be sent.
@@ -116,6 +121,8 @@ impl Board {
             claims: 0,
             urgent: true,
             ending: false,
+            placed: (0, Vec::new()),
+            reported: Default::default(),
             ready: false,
             starting,
             asking: 0,

@@ -142,10 +142,15 @@ impl Board {
     }
 
     /// What `latido status` says of it.
-    pub(in super::super) fn report(&self, now: &Now) -> WatchesReport {
-        let troubles = self.troubles(now);
-        let mut report =
-            WatchesReport { services: self.units.len(), troubles, ..Default::default() };
+    pub(in super::super) fn report(&mut self, now: &Now) -> WatchesReport {
+        if self.reported.0 != (self.ledger.events, self.claims) {
+            self.reported = ((self.ledger.events, self.claims), self.failing());
+        }
+        WatchesReport { troubles: self.troubles(now), ..self.reported.1.clone() }
+    }
+
+    fn failing(&self) -> WatchesReport {
+        let mut report = WatchesReport { services: self.units.len(), ..WatchesReport::default() };
         for (unit, known) in self.units.iter().enumerate() {
             let Some(course) = self.ledger.course(&known.name).filter(|it| it.is_failing()) else {
                 continue;

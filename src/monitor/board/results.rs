@@ -91,18 +91,25 @@ impl Board {
     }
 
     /// A service that every node asks fails if it does for any of them; `None`: for none.
-    fn seen_by_all(&self, name: &str, now: &Now) -> Option<Outcome> {
+    fn seen_by_all(&mut self, name: &str, now: &Now) -> Option<Outcome> {
         let (mut worst, mut summaries, mut details) = (None, Vec::new(), String::new());
         for node in &self.cluster.nodes {
-            let counts = node.name == self.cluster.me
-                || (node.is_heard(now.steady) && node.has.contains(name));
-            if let Some(Item::Seen(exit, output)) = self.ledger.get(&seen_by(name, &node.name))
-                && counts
-                && *exit != 0
+            let key = seen_by(name, &node.name);
+            let Some(Item::Seen(exit, output)) = self.ledger.get(&key) else {
+                continue;
+            };
+            if *exit == 0 {
+                continue;
+            }
+            if node.name == self.cluster.me
+                || (node.is_heard(now.steady) && node.has.contains(name))
             {
                 worst = worst.max(Some(*exit));
                 summaries.push(format!("{} (on {})", summary(output), node.name));
                 details.push_str(detail(output));
+            } else if self.find(name).is_some_and(|unit| self.units[unit].decides) {
+                // When that node is back, its old failure is no new one.
+                self.ledger.put(key, Item::Seen(0, String::new()), now);
             }
         }
         worst.map(|exit| Outcome::of(exit, format!("{}\n{details}", summaries.join(" "))))

@@ -25,14 +25,25 @@ pub(in super::super) struct Question {
 }
 
 impl Board {
+    /// Once in a second: mere time may have made another node's watcher count as gone.
+    pub(in super::super) fn look_around(&mut self, now: &Now) {
+        if now.steady.is_multiple_of(RETIRE_EVERY) {
+            self.retire(now);
+        }
+        let nodes = self.cluster.others();
+        let nodes = nodes.flat_map(|it| [it.is_heard(now.steady), it.may_watch(now.steady)]);
+        let seen = (self.claims, nodes.chain([self.cluster.has_heard_all(now.steady)]).collect());
+        if self.placed != seen {
+            self.placed = seen;
+            self.place(now);
+        }
+    }
+
     /// Works out anew about which services this node decides, and which it asks.
     pub(in super::super) fn place(&mut self, now: &Now) {
         self.ready |= self.cluster.groups.is_some() && self.cluster.has_heard_all(now.steady);
         if !self.ready {
             return;
-        }
-        if now.steady.is_multiple_of(RETIRE_EVERY) {
-            self.retire(now);
         }
         let (plan, informed) = (self.plan.clone(), self.cluster.has_heard_all(now.steady));
         for unit in 0..self.units.len() {

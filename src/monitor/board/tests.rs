@@ -110,7 +110,7 @@ fn a_node_watches_by_itself_when_the_owners_watcher_is_not_reached() {
     site.is_cut = true;
     pass(&mut site, 45, true);
     assert_eq!(site.sent.iter().map(|sent| sent.node).collect::<Vec<_>>(), [0, 1]);
-    let report = site.boards[1].as_ref().expect("it is on").report(&site.now);
+    let report = site.boards[1].as_mut().expect("it is on").report(&site.now);
     assert!(report.troubles[0].contains("TCP port 7696"), "{report:?}");
 }
 
@@ -154,4 +154,20 @@ fn a_flood_of_one_services_alerts_is_bounded_and_leaves_room_for_the_others() {
     site.alerts_hang = false;
     pass(&mut site, 1, true);
     assert!(lines(&site).contains('a'));
+}
+
+#[test]
+fn what_a_node_saw_before_it_died_is_no_failure_when_it_is_back() {
+    let mut site = Site::new(&plan("on = \"all\""), 2, START);
+    pass(&mut site, 30, true);
+    site.kill(1);
+    pass(&mut site, 30, false);
+    for _ in 0..10 {
+        // In each of the seconds between two questions, and gone before it has asked.
+        site.start(1);
+        pass(&mut site, 2, false);
+        site.kill(1);
+        pass(&mut site, 9, false);
+    }
+    assert_eq!(lines(&site), "au");
 }

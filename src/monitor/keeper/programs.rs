@@ -5,12 +5,14 @@ use super::super::board::Outcome;
 use crate::config::format_duration;
 use crate::config::monitor::{MonitorBy, Plan, Service, Watch};
 use crate::platform::process::{End, Launch, file_of, spawn_connected, wait_readable};
+use crate::platform::thread::lock;
 use crate::platform::user::User;
 use crate::resource::refuse_strangers;
 use rustix::io::Errno;
 use std::os::fd::AsFd;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// Seconds that a program may take, unless `timeout` says otherwise.
@@ -19,6 +21,8 @@ const PATIENCE: u64 = 300;
 const LOOK: Duration = Duration::from_millis(200);
 /// A program that prints more than is kept gets so much time to print the next part.
 const FLOOD: Duration = Duration::from_millis(10);
+/// A user is looked up no more often than this: that reads all groups of the machine.
+const USER_KNOWN: Duration = Duration::from_secs(10);
 /// The exit code of what was killed, as a shell has it: this, and the number of the signal.
 const KILLED: i32 = 128;
 /// The exit code of what took too long, as timeout(1) has it.
@@ -145,15 +149,26 @@ fn is_mons(name: &str) -> bool {
 
 /// Whom programs run as; `None`: as this process, which is not root.
 pub(super) fn user(plan: &Plan, role: Role) -> Result<Option<User>, String> {
+    /// For each role: the name that was asked for, who was found, and when.
+    type Known = (Option<String>, User, Instant);
+    static KNOWN: Mutex<[Option<Known>; 2]> = Mutex::new([None, None]);
     if !rustix::process::geteuid().is_root() {
         return Ok(None);
     }
     let own = plan.settings.text("alert_user").filter(|_| role == Role::Alert);
-    match own.or(plan.settings.text("user")) {
-        Some(name) => User::find(name, None).map(Some),
-        // Debian's mon runs as a user of its own, who owns its directories.
-        None => User::find("mon", None).or_else(|_| User::without_rights()).map(Some),
+    let name = own.or(plan.settings.text("user"));
+    let kept = &mut lock(&KNOWN)[role as usize];
+    let is_good = |it: &&Known| it.0.as_deref() == name && it.2.elapsed() < USER_KNOWN;
+    if let Some((_, user, _)) = kept.as_ref().filter(is_good) {
+        return Ok(Some(user.clone()));
     }
+    let user = match name {
+        Some(name) => User::find(name, None)?,
+        // Debian's mon runs as a user of its own, who owns its directories.
+        None => User::find("mon", None).or_else(|_| User::without_rights())?,
+    };
+    *kept = Some((name.map(str::to_owned), user.clone(), Instant::now()));
+    Ok(Some(user))
 }
 
 /// Runs the monitor of a service.

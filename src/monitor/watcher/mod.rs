@@ -170,7 +170,7 @@ impl Watcher {
     fn turn(self: &Arc<Watcher>, second: &mut u64) {
         let (questions, alerts, downtimes) = self.with(|board, now| {
             if std::mem::replace(second, now.steady) != now.steady {
-                board.place(now);
+                board.look_around(now);
                 say("");
             }
             (board.tick(now), board.due_alerts(now), std::mem::take(&mut board.downtimes))
