@@ -83,6 +83,12 @@ fn an_alert_has_a_resource_started_anew() {
     site.start();
     site.scene.settled("www", "pi");
     let before = site.scene.calls().len();
+    site.done("pi", &["maintenance", "on"]);
+    site.shared.write("http", "10.77.0.1 in a maintenance\n");
+    site.until("pi", "its alert", |all| all["history"][0]["kind"] == "alert");
+    site.asked_again("pi", "http");
+    assert_eq!(site.scene.acted("pi", "stop", before), [""; 0]);
+    site.done("pi", &["maintenance", "off"]);
     site.shared.write("http", "10.77.0.1\n");
     site.scene
         .wait("a restart", || (site.scene.acted("pi", "start", before) == ["httpd"]).then_some(()));

@@ -265,6 +265,12 @@ impl Board {
         self.urgent = true;
     }
 
+    /// An alert cannot be sent by this process any more, which ends: it stays owed.
+    pub(in super::super) fn leave_to_successor(&mut self, sending: &Sending) {
+        self.sending.retain(|known| known != sending);
+        self.ending = true;
+    }
+
     /// Whether no alert is under way.
     pub(in super::super) fn is_quiet(&self) -> bool {
         self.sending.is_empty()

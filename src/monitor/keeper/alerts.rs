@@ -5,7 +5,7 @@ use super::super::course::one_line;
 use super::super::now::in_words;
 use super::programs::{Call, Role, user};
 use crate::config::monitor::{AlertBy, Plan};
-use crate::control::{Client, Order, Request};
+use crate::control::{Answer, Client, Order, Request};
 use std::io::Write as _;
 use std::net::{ToSocketAddrs, UdpSocket};
 use std::os::unix::fs::OpenOptionsExt;
@@ -163,7 +163,12 @@ fn restart(names: &[&str], runtime: &Path) -> Result<Outcome, String> {
     let first = names.first().ok_or("name a resource behind it")?;
     let ask = || {
         let mut client = Client::connect(runtime)?;
-        let all = client.status()?.groups.into_iter().flat_map(|group| group.resources);
+        let status = client.status()?;
+        // People are at work, and have asked that nothing is done about what fails.
+        if status.maintenance.is_some() {
+            return Ok(Answer::done(None));
+        }
+        let all = status.groups.into_iter().flat_map(|group| group.resources);
         let is_meant = |name: &String| {
             let last = name.rsplit('/').next().unwrap_or_default();
             names.contains(&last.trim_end_matches(".service"))

@@ -109,8 +109,8 @@ impl Watcher {
         }
     }
 
-    /// `notify.alert`: an event, of which the desks tell people.
-    pub(super) fn notify(&self, alert: &Alert) -> Outcome {
+    /// `notify.alert`: an event, of which the desks tell people. `None`: the engine has ended.
+    pub(super) fn notify(&self, alert: &Alert) -> Option<Outcome> {
         let name = format!("{}/{}", alert.watch, alert.service);
         let said = one_line(summary(&alert.output));
         let text = match alert.occasion {
@@ -123,8 +123,9 @@ impl Watcher {
         };
         let cause = Some(alert.occasion.names().variable.to_owned());
         match self.note(Record { cause, peer: Some(name), ..Record::new("watch", "info", text) }) {
-            Ok(_) => Outcome::of(0, String::new()),
-            Err(error) => Outcome::not_run(error.to_string()),
+            Ok(_) => Some(Outcome::of(0, String::new())),
+            Err(error @ ClientError::Refused(_)) => Some(Outcome::not_run(error.to_string())),
+            Err(_) => None,
         }
     }
 }

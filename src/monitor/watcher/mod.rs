@@ -209,7 +209,10 @@ impl Watcher {
         let is_notice = matches!(plan.alert_by(&alert.line), Ok((AlertBy::Notify, _)));
         let outcome = match is_notice {
             true => self.notify(alert),
-            false => self.keeper.call(Job { alert: alert.clone(), ..Job::of(Task::Alert) }),
+            false => Some(self.keeper.call(Job { alert: alert.clone(), ..Job::of(Task::Alert) })),
+        };
+        let Some(outcome) = outcome else {
+            return self.with(|board, _| board.leave_to_successor(&sending));
         };
         let line = sending.is_noted().then(|| alert.clone().sent().history_line());
         self.with(|board, now| board.sent(sending, &outcome, now));
