@@ -12,8 +12,8 @@
 //!                        └── the other nodes' watchers
 //! ```
 //!
-//! [`Board`] decides, without a clock and without input or output. What it must not forget stands
-//! in the [`ledger`], which every node has: so a node that takes a watch over goes on in the middle
+//! The board decides, without a clock and without input or output. What it must not forget stands
+//! in the ledger, which every node has: so a node that takes a watch over goes on in the middle
 //! of an outage.
 mod alert;
 mod ask;
@@ -39,6 +39,3 @@ pub use downtime::downtimes;
 pub use keeper::run;
 pub use trap::Trap;
 pub use watcher::run as run_watcher;
-
-#[cfg(doc)]
-use board::Board;
