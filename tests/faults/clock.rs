@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 /// The wall clock cannot be set for a test without setting the machine's; so the other half is
 /// shown: nothing that decides knows it. It is read where lines and events get their time stamps,
 /// where people see them, by the companion that looks outward, where it is compared with the times
-/// that files bear (copying and watching them), and in the tests' own laboratory, nowhere else.
+/// that files bear (copying and watching them), for the periods of alerts, which are times of the
+/// day, and in the tests' own laboratory, nowhere else.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 12] = [
+    const STAMPS: [&str; 13] = [
         "platform/calendar.rs",
         "platform/changes/unwatched.rs",
         "tell/",
@@ -18,6 +19,7 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "engine/flight.rs",
         "desk/",
         "sync/",
+        "monitor/now.rs",
         "cli/heartbeat/",
         "cli/history/",
         "cli/explain/",
