@@ -1,8 +1,8 @@
 //! Everybody's services, and who is alerted when they fail: `[monitor]` and `[[watch]]` of
 //! `latido.toml`, and mon's `mon.cf` and `auth.cf`.
 //!
-//! Both kinds of files use mon's keywords (`keywords.rs`), and both become a [`Plan`]. It keeps each
-//! value as it was written, so that it can be written again, and shown to mon's clients.
+//! Both kinds of files use mon's keywords (`keywords.rs`), and both become a [`Plan`]. It keeps
+//! each value as it was written, so that it can be written again, and shown to mon's clients.
 mod auth_cf;
 mod builtin;
 mod depend;
