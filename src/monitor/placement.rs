@@ -15,6 +15,19 @@ const UNREACHED: u64 = 30;
 /// So many seconds it is waited for the watcher of a node that is newly heard.
 const CATCH_UP: u64 = 5;
 
+/// So many seconds a stand-in waits. The nodes do not hear of a new owner at the same moment, and
+/// the one that has heard it first may have begun.
+pub(super) const STAND_IN_WAITS: u64 = 3;
+
+/// Whose turn it is to decide about a service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Turn {
+    Ours,
+    Theirs,
+    /// Nobody's, and this is the first of the nodes that could.
+    StandIn,
+}
+
 /// The cluster, as the engine and the other watchers tell it. Times are steady seconds.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Cluster {
@@ -96,8 +109,8 @@ impl Cluster {
         heard.find(|node| node.decides.contains(service)).map(|node| node.name.as_str())
     }
 
-    /// The node that should decide about a service. `mine`: this one does at present.
-    pub(super) fn decider(&self, service: &str, on: On<'_>, mine: bool, now: u64) -> &str {
+    /// Whether this node should decide about a service. `mine`: it does at present.
+    pub(super) fn turn(&self, service: &str, on: On<'_>, mine: bool, now: u64) -> Turn {
         let can = |node: &&Node| match node.is_heard(now) {
             _ if node.name == self.me => true,
             true => node.has.contains(service),
@@ -117,6 +130,11 @@ impl Cluster {
         // While nobody owns the group it stays where it is: that is when alerts are needed.
         let holder = self.holder(service, now);
         let stays = able().find(|node| Some(*node) == holder || (mine && *node == self.me));
-        meant.or(stays).or(able().next()).unwrap_or(&self.me)
+        match meant.or(stays) {
+            Some(node) if node == self.me => Turn::Ours,
+            None if able().count() == 1 => Turn::Ours,
+            None if able().next() == Some(&self.me) => Turn::StandIn,
+            _ => Turn::Theirs,
+        }
     }
 }

@@ -46,6 +46,8 @@ pub struct Site {
     pub(super) now: Now,
     /// Who owns the group.
     pub owner: Option<usize>,
+    /// This node has not heard yet who owns it.
+    pub(super) unaware: Option<usize>,
     /// Alerts wait: they are decided, and not sent.
     pub alerts_hang: bool,
     /// The watchers do not reach each other, though their engines do.
@@ -65,6 +67,7 @@ impl Site {
             told: (0..nodes).map(|_| (0..nodes).map(|_| Told::default()).collect()).collect(),
             now: Now::at(time, 1000),
             owner: Some(0),
+            unaware: None,
             alerts_hang: false,
             is_cut: false,
             sent: Vec::new(),
@@ -105,7 +108,8 @@ impl Site {
                 known.alive = alive.then(|| known.alive.unwrap_or(now.steady));
                 known.trouble = self.is_cut.then(|| ("no answer".to_owned(), 0));
             }
-            let owner = self.owner.map(|owner| self.names[owner].clone());
+            let owner = self.owner.filter(|_| self.unaware != Some(node));
+            let owner = owner.map(|owner| self.names[owner].clone());
             let groups = Some(vec![("group".to_owned(), owner)]);
             if std::mem::replace(&mut board.cluster.groups, groups) != board.cluster.groups {
                 board.place(&now);

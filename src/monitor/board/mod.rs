@@ -51,8 +51,6 @@ pub(super) struct Board {
     reported: ((u64, u64), WatchesReport),
     /// It knows what has happened without it.
     ready: bool,
-    /// The startup alerts are still to be sent.
-    starting: bool,
     /// Monitors that are under way.
     asking: usize,
     /// More were due than may be.
@@ -85,6 +83,10 @@ pub(super) struct Unit {
     place: (usize, usize),
     /// This node decides about it.
     pub(super) decides: bool,
+    /// When this node begins to, unless it becomes somebody's turn before.
+    stands_in: Option<u64>,
+    /// Its startup alerts are still to be sent, unless another node decides about it first.
+    starting: bool,
     /// When it is asked next; `None`: not on this node.
     next: Option<u64>,
     /// When the question began that is under way.
@@ -124,7 +126,6 @@ impl Board {
             placed: (0, Vec::new()),
             reported: Default::default(),
             ready: false,
-            starting,
             asking: 0,
             throttled: false,
             sending: Vec::new(),
@@ -154,7 +155,8 @@ impl Board {
                 }
                 self.places.insert(name.clone(), self.units.len());
                 let known = known.cloned().unwrap_or_default();
-                self.units.push(Unit { name, place: (outer, inner), ..known });
+                let starting = starting || known.starting;
+                self.units.push(Unit { name, place: (outer, inner), starting, ..known });
             }
         }
         let length = plan.settings.count("histlength").unwrap_or(100);
@@ -167,7 +169,6 @@ impl Board {
             self.wind_up(unit, now);
         }
         (self.claims, self.urgent) = (self.claims + 1, true);
-        self.starting |= starting;
     }
 
     /// The unit of `WATCH SERVICE`.

@@ -2,6 +2,7 @@
 use super::super::alert::Occasion;
 use super::super::course::{Course, UNTESTED, WELL};
 use super::super::now::Now;
+use super::super::placement::{STAND_IN_WAITS, Turn};
 use super::{Board, Outcome};
 use crate::config::monitor::{Dependency, On, Plan, Settings};
 
@@ -33,7 +34,7 @@ impl Board {
         let nodes = self.cluster.others();
         let nodes = nodes.flat_map(|it| [it.is_heard(now.steady), it.may_watch(now.steady)]);
         let seen = (self.claims, nodes.chain([self.cluster.has_heard_all(now.steady)]).collect());
-        if self.placed != seen {
+        if self.placed != seen || self.units.iter().any(|unit| unit.stands_in.is_some()) {
             self.placed = seen;
             self.place(now);
         }
@@ -50,9 +51,13 @@ impl Board {
             let known = &self.units[unit];
             let (name, mine, service) = (&known.name, known.decides, known.of(&plan).1);
             let on = plan.on(service);
-            let meant = self.cluster.decider(name, on, mine, now.steady) == self.cluster.me;
-            let is_free = || informed && self.cluster.holder(name, now.steady).is_none();
-            let decides = meant && (mine || is_free());
+            let turn = self.cluster.turn(name, on, mine, now.steady);
+            let due = known.stands_in.unwrap_or(now.steady + STAND_IN_WAITS);
+            let stands_in = (turn == Turn::StandIn).then_some(due);
+            let meant = turn == Turn::Ours || stands_in.is_some_and(|due| due <= now.steady);
+            let is_held = self.cluster.holder(name, now.steady).is_some();
+            let decides = meant && (mine || (informed && !is_held));
+            self.units[unit].stands_in = stands_in;
             if decides != mine {
                 (self.units[unit].decides, self.claims) = (decides, self.claims + 1);
                 self.wind_up(unit, now);
@@ -63,11 +68,11 @@ impl Board {
             if asks != self.units[unit].next.is_some() {
                 self.units[unit].next = asks.then(|| self.first_question(unit, now));
             }
-            if self.starting && informed && decides {
+            if decides && self.units[unit].starting {
                 self.alert_of(unit, Occasion::Startup, "", now);
             }
+            self.units[unit].starting &= !(decides || is_held);
         }
-        self.starting &= !informed;
     }
 
     /// A service that another node has asked keeps its rhythm.

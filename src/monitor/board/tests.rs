@@ -171,3 +171,37 @@ fn what_a_node_saw_before_it_died_is_no_failure_when_it_is_back() {
     }
     assert_eq!(lines(&site), "au");
 }
+
+#[test]
+fn the_startup_alert_is_sent_once_whoever_hears_late_of_the_owner() {
+    let plan = plan_of(&(plan("").tables() + "startupalert = 's'")).expect("valid");
+    for (owner, unaware) in (0..9).map(|pair| (pair / 3, pair % 3)) {
+        for seconds in 0..8 {
+            let mut site = Site::new(&plan, 3, START);
+            (site.owner, site.unaware) = (Some(owner), Some(unaware));
+            pass(&mut site, seconds, false);
+            site.unaware = None;
+            pass(&mut site, 20, false);
+            assert_eq!(lines(&site), "s", "{owner} owns, {unaware} hears it after {seconds} s");
+        }
+    }
+}
+
+#[test]
+fn an_alert_of_a_dead_node_is_sent_once_whoever_hears_late_of_the_next_owner() {
+    let mut site = Site::new(&plan(""), 3, START);
+    site.alerts_hang = true;
+    pass(&mut site, 20, true);
+    site.kill(0);
+    (site.owner, site.unaware, site.alerts_hang) = (Some(2), Some(1), false);
+    pass(&mut site, 20, true);
+    assert_eq!(lines(&site), "a");
+}
+
+#[test]
+fn services_are_watched_though_nobody_ever_owns_the_group() {
+    let mut site = Site::new(&plan(""), 2, START);
+    site.owner = None;
+    pass(&mut site, 10, true);
+    assert_eq!(lines(&site), "a");
+}
