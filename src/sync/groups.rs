@@ -218,9 +218,15 @@ impl Groups {
         outbox.unfit().map_or(Ok(()), Err)
     }
 
-    /// Whether something stands in the way of what is to be done: it may go any moment.
+    /// Whether something may change any moment of which no event tells: what stands in the way may
+    /// go, or another node may claim a group.
     pub(super) fn is_waiting(&self) -> bool {
-        self.parts.iter().any(|part| !part.lock().troubles.is_empty())
+        let waits = |state: &State| match &state.work {
+            Work::Nothing | Work::Hindered(_) => true,
+            Work::Receives(.., receiver) => !receiver.state().connected,
+            Work::Sends(..) => !state.troubles.is_empty(),
+        };
+        self.parts.iter().any(|part| waits(&part.lock()))
     }
 
     /// Has everything compared, of this group or (empty) of all. What will be done, in words.
@@ -392,5 +398,45 @@ fn lacks(receiver: &Receiver, node: &str) -> Option<String> {
              aside there when {node} is back (`latido sync kept`)",
             known.bytes.div_ceil(1024)
         )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::scratch::Scratch;
+    use super::*;
+
+    #[test]
+    fn a_node_that_has_handed_over_looks_out_for_the_next_owner() {
+        let dir = Scratch::new("next-owner");
+        let (files, hour) = (dir.0.join("files"), Duration::from_secs(3600));
+        std::fs::create_dir(&files).expect("a directory");
+        let sync = FileSync {
+            group: "www".to_owned(),
+            paths: vec![files],
+            exclude: Vec::new(),
+            full: hour,
+            lag: hour,
+            kept_for: hour,
+            kept_mib: 1,
+            hosts: Vec::new(),
+        };
+        let groups = Arc::new(Groups::new(SyncSettings {
+            node: "pi".to_owned(),
+            syncs: vec![sync],
+            members: vec![vec!["pi".to_owned(), "laptop".to_owned()]],
+            place: dir.0.join("state"),
+            ..SyncSettings::default()
+        }));
+        let status = |owner: Option<&str>| {
+            let owner = owner.map(str::to_owned);
+            let (name, local) = ("www".to_owned(), Phase::Stopped.into());
+            let group = GroupReport { name, owner, local, ..GroupReport::default() };
+            Report { node: "pi".to_owned(), groups: vec![group], ..Report::default() }
+        };
+        groups.follow(&status(Some("pi")));
+        assert!(!groups.is_waiting());
+        groups.follow(&status(None));
+        assert!(groups.is_waiting());
     }
 }

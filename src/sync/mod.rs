@@ -149,7 +149,6 @@ impl Course {
     }
 
     fn turn(&mut self, fresh: bool) -> Result<(), ClientError> {
-        // Whoever is being set up waits for it.
         let soon = if self.groups.is_waiting() { TICK } else { LOOK };
         if fresh || self.looked.is_none_or(|at| at.elapsed() >= soon) {
             let report = self.client.status()?;

@@ -318,7 +318,7 @@ fn figures_of_latido() {
 /// An sshd on the laptop that lets pi in with a key: its process.
 fn sshd(files: &Files) -> i32 {
     files.run("laptop", &["mount", "-t", "tmpfs", "none", "/run"]);
-    files.run("laptop", &["mkdir", "-m", "755", "/run/sshd"]);
+    files.run("laptop", &["mkdir", "-p", "-m", "755", "/run/sshd"]);
     let key = files.scene.lab.dir().join("key").display().to_string();
     files.run("pi", &["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", &key]);
     let keys = format!("AuthorizedKeysFile={key}.pub");
