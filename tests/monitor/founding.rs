@@ -42,6 +42,37 @@ const FILES: [(&str, &str); 5] = [
     ),
     ("snmpd.conf", "rocommunity public\nproc named\nproc absent\n"),
 ];
+/// What only the test of all built-in monitors asks. The last two stand in for real ones.
+const MORE_SERVERS: [(&str, &str); 7] = [
+    ("snmpd", "SNMP_PERSISTENT_DIR=/usr/srv exec snmpd -f -Lo -C -c snmpd.conf"),
+    (
+        "https",
+        "openssl req -x509 -newkey ed25519 -nodes -subj /CN=pi -keyout key.pem -out cert.pem
+         exec openssl s_server -accept 443 -key key.pem -cert cert.pem -www",
+    ),
+    (
+        "ftp",
+        "printf '%s\\n' listen=YES background=NO seccomp_sandbox=NO secure_chroot_dir=/usr/alertas \
+         > vsftpd.conf; exec vsftpd /usr/srv/vsftpd.conf",
+    ),
+    (
+        "ssh",
+        "ssh-keygen -q -t ed25519 -N '' -f host
+         exec unshare -m sh -ec 'mount -t tmpfs tmpfs /run; mkdir -m 755 /run/sshd
+         exec /usr/sbin/sshd -De -f /dev/null -h /usr/srv/host'",
+    ),
+    ("smtp", "exec smtp-sink -u nobody 0.0.0.0:25 9"),
+    (
+        "ntp",
+        r#"exec perl -MIO::Socket -e '$s = IO::Socket::INET->new(LocalPort => 123, Proto => "udp");
+           $s->send("\x24\x02" . "\0" x 22 . substr($d, 40) x 3) while $s->recv($d, 48)'"#,
+    ),
+    (
+        "echo",
+        r#"exec perl -MIO::Socket -e '$s = IO::Socket::INET->new(LocalPort => 7, Proto => "udp");
+           $s->send($d) while $s->recv($d, 99)'"#,
+    ),
+];
 
 /// Gives each node a /usr of its own, the names of the cluster, and its servers.
 fn equip(site: &Site) {
@@ -186,6 +217,15 @@ fn the_built_in_monitors_ask_real_servers() {
         ("http.monitor -m 'since never'", false),
         ("http.monitor -u /gone", false),
         ("https.monitor -p 80", false),
+        ("https.monitor", true),
+        ("ftp.monitor", true),
+        ("ftp.monitor -p 22", false),
+        ("ssh.monitor", true),
+        ("ssh.monitor -p 21 -t 2", false),
+        ("smtp.monitor", true),
+        ("smtp.monitor -p 143 -t 2", false),
+        ("ntp.monitor", true),
+        ("ntp.monitor -p 7 -t 2", false),
         ("imap.monitor", true),
         ("pop3.monitor -p 143", false),
         ("tcp.monitor -p 80", true),
@@ -220,23 +260,10 @@ fn the_built_in_monitors_ask_real_servers() {
         "",
     );
     equip(&site);
-    let echo = "use IO::Socket; $s = IO::Socket::INET->new(LocalPort => 7, Proto => 'udp'); $s->send($d) while $s->recv($d, 99)";
-    let pi = site.scene.lab.node("pi");
-    pi.spawn("echo", ["perl", "-e", echo]).expect("it starts");
-    pi.spawn(
-        "snmpd",
-        [
-            "env",
-            "SNMP_PERSISTENT_DIR=/usr/srv",
-            "snmpd",
-            "-f",
-            "-Lo",
-            "-C",
-            "-c",
-            "/usr/srv/snmpd.conf",
-        ],
-    )
-    .expect("it starts");
+    for (name, line) in MORE_SERVERS {
+        let line = format!("cd /usr/srv; {line}");
+        site.scene.lab.node("pi").spawn(name, ["sh", "-ec", &line]).expect("it starts");
+    }
     site.start();
     for (number, (line, well)) in monitors.iter().enumerate() {
         println!("{line}");
