@@ -192,8 +192,10 @@ impl Desk {
         lock(&self.keys).clone()
     }
 
-    /// Opens what another desk has sealed, also with a key that was added a moment ago.
+    /// Opens what another desk has sealed, also with a key that was added a moment ago. One that
+    /// was retired opens nothing after [`IDLE`].
     pub(super) async fn open(&self, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+        self.users(IDLE).await;
         if let Some(text) = open(&self.keys(), purpose, sealed) {
             return Some(text);
         }

@@ -1,6 +1,9 @@
 //! What strangers can do: nothing that the pair would notice.
 use super::scene::{ADDRESS, add_user, curl, pair, until};
 use crate::world::Scene;
+use chacha20poly1305::aead::AeadInOut;
+use chacha20poly1305::{KeyInit, XChaCha20Poly1305};
+use latido::control::Client;
 use latido::lab::CLIENT;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -107,4 +110,22 @@ fn without_its_desk_a_node_misses_nothing_but_the_page() {
     }
     scene.settled("web", "pi");
     assert!(!scene.log("laptop").contains(" is late"), "{}", scene.log("laptop"));
+}
+
+#[test]
+fn whoever_has_a_key_that_was_retired_is_a_stranger() {
+    let scene = pair(PAGE);
+    let engine = Client::connect(&scene.lab.node("pi").runtime_dir());
+    let (number, key) = engine.and_then(|mut it| it.desk()).expect("root may ask").keys[0];
+    // As a desk seals it: the key's number, the nonce, the tag, the question.
+    let (nonce, mut question) = ([0; 24], *b"{}");
+    let tag = XChaCha20Poly1305::new(&key.into())
+        .encrypt_inout_detached(&nonce.into(), b"question", question.as_mut_slice().into())
+        .expect("it is short");
+    let file = scene.lab.dir().join("question");
+    std::fs::write(&file, [&[number][..], &nonce, &tag, &question].concat()).expect("written");
+    let ask = [&format!("{ADDRESS}/exchange"), "--data-binary", &format!("@{}", file.display())];
+    until(&scene, &ask, "an answer", |reply| reply.status == 200);
+    scene.change_keys();
+    until(&scene, &ask, "a refusal", |reply| reply.status == 403);
 }

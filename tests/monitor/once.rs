@@ -268,15 +268,7 @@ fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
 fn watchers_and_desks_know_each_other_after_a_change_of_keys_and_a_restart_of_one() {
     let site = Site::new(&watch(&["down"]), OPEN, "[page]\n");
     site.start();
-    let (old, new) = (format!("1 {}\n", "5a".repeat(32)), format!("2 {}\n", "7c".repeat(32)));
-    for keys in
-        [format!("use 1\n{old}{new}"), format!("use 2\n{old}{new}"), format!("use 2\n{new}")]
-    {
-        for node in ["pi", "laptop"] {
-            site.scene.write(node, "keys", &keys);
-            site.done(node, &["reload"]);
-        }
-    }
+    site.scene.change_keys();
     site.scene.lab.node("laptop").power_cut().expect("it was on");
     site.scene.boot("laptop");
     site.shared.write("down", "host\n");

@@ -244,6 +244,20 @@ impl Scene {
         }
     }
 
+    /// Has all daemons accept a second key, send with it, and retire the first.
+    pub fn change_keys(&self) {
+        let (old, new) = (format!("1 {}\n", "5a".repeat(32)), format!("2 {}\n", "7c".repeat(32)));
+        for keys in
+            [format!("use 1\n{old}{new}"), format!("use 2\n{old}{new}"), format!("use 2\n{new}")]
+        {
+            for node in self.lab.nodes() {
+                self.write(node.name(), "keys", &keys);
+                let (code, text) = self.latido(node.name(), &["reload"]);
+                assert_eq!(code, 0, "{text}");
+            }
+        }
+    }
+
     /// Starts all daemons.
     pub fn start_all(&self) {
         for node in self.lab.nodes() {
