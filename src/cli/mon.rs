@@ -1,10 +1,11 @@
 //! What `latido check`, `migrate` and `status` say of watched services, and of mon's files.
 use super::check::plural;
-use crate::config::monitor::{Auth, MON_PORT, Plan, complete_plan, read_mon_cf};
+use crate::config::monitor::{AlertBy, Auth, MON_PORT, Plan, complete_plan, read_mon_cf};
 use crate::config::{Config, Diagnostic, Severity, colours, plan_of, print_all};
 use crate::control::Client;
 use crate::control::report::Report;
 use crate::platform::user::User;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -97,7 +98,26 @@ pub(super) fn look_here(config: &Config) -> Vec<Diagnostic> {
     if config.desk.notify.is_empty() && plan.services().any(|(_, it)| it.alerts().any(tells)) {
         warn("nobody is told when a watched service fails", "add a [[notify]]");
     }
+    let lines: BTreeSet<&str> = plan.services().flat_map(|(_, it)| it.alerts()).collect();
+    for line in lines {
+        if let Ok((AlertBy::Restart([]), names)) = plan.alert_by(line)
+            && !names.is_empty()
+            && !names.iter().any(|name| has_resource(config, name))
+        {
+            let cure = "write its name as `latido resource list` has it";
+            warn(&format!("`{line}` names no resource of any group"), cure);
+        }
+    }
     found
+}
+
+/// Whether `restart.alert` finds a resource by this name, or by `GROUP/NAME`.
+fn has_resource(config: &Config, name: &str) -> bool {
+    config.groups.iter().any(|group| {
+        let within = name.strip_prefix(&format!("{}/", group.name));
+        let mut all = group.resources.iter();
+        all.any(|it| AlertBy::restarts(name, &it.name) || within == Some(&it.name))
+    })
 }
 
 /// The first error in mon's files of the daemon that runs, which reads them only after a reload.

@@ -81,8 +81,9 @@ fn send(args: &Send) -> Result<String, Trouble> {
         return Ok("taken".to_owned());
     };
     let read = |file: &PathBuf| {
+        let cure = "name a file that holds the password, and that you may read";
         std::fs::read_to_string(file)
-            .map_err(|why| Trouble::Failed(format!("{}: {why}", file.display())))
+            .map_err(|why| Trouble::Failed(format!("{}: {why}; {cure}", file.display())))
     };
     let password = args.password_file.as_ref().map(read).transpose()?;
     let user = args.user.as_deref().zip(password.as_deref().map(str::trim));

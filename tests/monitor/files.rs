@@ -1,6 +1,6 @@
 //! What `latido check --mon` and `latido migrate --mon` make of mon's files.
-use crate::scene::Directory;
-use crate::world::{fixture, run};
+use crate::scene::{Directory, Site};
+use crate::world::{PROGRAM, fixture, run};
 use latido::config::monitor::read_mon_cf;
 use latido::config::plan_of;
 use std::path::Path;
@@ -74,4 +74,25 @@ fn each_mistake_is_said_with_its_line_and_the_rest_is_watched() {
         ["mail.alert root"]
     );
     assert_eq!(run(&["migrate", "--mon", &file.to_string_lossy()]).0, 1);
+}
+
+#[test]
+fn another_file_is_not_taken_for_one_without_watches() {
+    let directory = Directory::new();
+    let (code, said) = check(&directory.write("mon.cf", "root:x:0:0:root:/root:/bin/sh\n"));
+    assert!(code == 1 && said.contains("no service can be read in it"), "{said}");
+    let (code, said) = check(&directory.write("mon.cf", "# Nothing yet.\nmaxprocs = 5\n"));
+    assert!(code == 0 && said.contains("it watches nothing"), "{said}");
+}
+
+#[test]
+fn a_restart_of_a_resource_that_nobody_has_is_said() {
+    let site = Site::new("", "", "");
+    let alerts = ["10.77.0.100/24", "web/10.77.0.100/24", "htpd"];
+    let alerts: String = alerts.map(|name| format!("alert restart.alert {name}\n")).concat();
+    site.write_mon_cf(&format!("watch a\nservice b\ntraptimeout 1h\nperiod\n{alerts}"));
+    let file = site.scene.lab.node("pi").dir().join("latido.toml").display().to_string();
+    let said = site.shell("pi", &format!("{PROGRAM} check --config {file} 2>&1"));
+    assert!(said.contains("`restart.alert htpd` names no resource"), "{said}");
+    assert_eq!(said.matches("names no resource").count(), 1, "{said}");
 }

@@ -42,8 +42,8 @@ const FILES: [(&str, &str); 5] = [
     ),
     ("snmpd.conf", "rocommunity public\nproc named\nproc absent\n"),
 ];
-/// What only the test of all built-in monitors asks. The last two stand in for real ones.
-const MORE_SERVERS: [(&str, &str); 7] = [
+/// What only the test of all built-in monitors asks. The last three stand in for real ones.
+const MORE_SERVERS: [(&str, &str); 8] = [
     ("snmpd", "SNMP_PERSISTENT_DIR=/usr/srv exec snmpd -f -Lo -C -c snmpd.conf"),
     (
         "https",
@@ -62,6 +62,11 @@ const MORE_SERVERS: [(&str, &str); 7] = [
          exec /usr/sbin/sshd -De -f /dev/null -h /usr/srv/host'",
     ),
     ("smtp", "exec smtp-sink -u nobody 0.0.0.0:25 9"),
+    (
+        "pop3",
+        r#"exec perl -MIO::Socket -e '$s = IO::Socket::INET->new(LocalPort => 110, Listen => 9);
+           print $c "+OK\r\n" while $c = $s->accept'"#,
+    ),
     (
         "ntp",
         r#"exec perl -MIO::Socket -e '$s = IO::Socket::INET->new(LocalPort => 123, Proto => "udp");
@@ -227,6 +232,7 @@ fn the_built_in_monitors_ask_real_servers() {
         ("ntp.monitor", true),
         ("ntp.monitor -p 7 -t 2", false),
         ("imap.monitor", true),
+        ("pop3.monitor", true),
         ("pop3.monitor -p 143", false),
         ("tcp.monitor -p 80", true),
         ("tcp.monitor -p81", false),

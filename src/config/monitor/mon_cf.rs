@@ -98,6 +98,8 @@ struct Reader {
     places: BTreeMap<String, At>,
     /// The differences from mon 1.3.6 that have been said.
     noted: Vec<&'static str>,
+    /// Some line stands outside of every block.
+    has_strays: bool,
     report: Diagnostics,
 }
 
@@ -134,7 +136,13 @@ impl Reader {
                 first = None;
             }
         }
-        if self.plan.services().next().is_none() {
+        let has_services = self.plan.watches[self.own..].iter().any(|it| !it.services.is_empty());
+        if self.has_strays && !has_services {
+            // Taken for a file without watches, it would end all of them at a reload.
+            let cure = "is it mon's mon.cf? There each `service` follows its `watch`, with no empty \
+                        line between them";
+            self.report.error(At::file(file), "no service can be read in it", cure);
+        } else if self.plan.services().next().is_none() {
             self.report.warning(At::file(file), "it watches nothing", "add a `watch`");
         }
     }
@@ -183,7 +191,7 @@ impl Reader {
                     "from here to the next empty line nothing counts, as it does not for mon";
                 let cure = "an empty line ends a watch: remove the one above, or write `#` into it";
                 self.report.warning(at, message, cure);
-                self.block = Block::Refused;
+                (self.block, self.has_strays) = (Block::Refused, true);
             }
             (_, Block::Refused, _) => {}
         }

@@ -191,6 +191,13 @@ impl Plan {
 }
 
 impl AlertBy {
+    /// Whether a name of [`AlertBy::Restart`] means the resource that is called so. A script has it
+    /// at the end of its path, a unit before its suffix.
+    pub fn restarts(name: &str, resource: &str) -> bool {
+        let last = resource.rsplit('/').next().unwrap_or_default();
+        name == resource || name == last.trim_end_matches(".service")
+    }
+
     /// Where this machine has `sendmail`: by the search path, or where mail servers put it.
     pub fn sendmail() -> Option<PathBuf> {
         let path = std::env::var_os("PATH").unwrap_or_default();

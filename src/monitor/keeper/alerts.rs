@@ -157,8 +157,7 @@ fn fails_here(alert: &Alert, hosts: &[String]) -> bool {
     })
 }
 
-/// Has the engine stop and start the resource with one of these names. A script has it at the end
-/// of its path, a unit before its suffix.
+/// Has the engine stop and start the resource with one of these names.
 fn restart(names: &[&str], runtime: &Path) -> Result<Outcome, String> {
     let first = names.first().ok_or("name a resource behind it")?;
     let ask = || {
@@ -169,10 +168,7 @@ fn restart(names: &[&str], runtime: &Path) -> Result<Outcome, String> {
             return Ok(Answer::done(None));
         }
         let all = status.groups.into_iter().flat_map(|group| group.resources);
-        let is_meant = |name: &String| {
-            let last = name.rsplit('/').next().unwrap_or_default();
-            names.contains(&last.trim_end_matches(".service"))
-        };
+        let is_meant = |resource: &String| names.iter().any(|it| AlertBy::restarts(it, resource));
         let name = all.map(|resource| resource.name).find(is_meant).or(Some((*first).to_owned()));
         let by = Some("an alert".to_owned());
         client.send(&Request { name, by, ..Request::of(Order::RestartResource) })
