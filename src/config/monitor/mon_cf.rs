@@ -139,8 +139,8 @@ impl Reader {
         let has_services = self.plan.watches[self.own..].iter().any(|it| !it.services.is_empty());
         if self.has_strays && !has_services {
             // Taken for a file without watches, it would end all of them at a reload.
-            let cure = "is it mon's mon.cf? There each `service` follows its `watch`, with no empty \
-                        line between them";
+            let cure = "is it mon's mon.cf? There each `service` follows its `watch`, with no \
+                        empty line between them";
             self.report.error(At::file(file), "no service can be read in it", cure);
         } else if self.plan.services().next().is_none() {
             self.report.warning(At::file(file), "it watches nothing", "add a `watch`");
