@@ -3,8 +3,8 @@
 //! `core` decides everything and knows nothing of Linux; the other modules move its frames, carry
 //! out its decisions and talk to people. Each module uses only those to the right of an arrow:
 //! `cli → {engine, witness, watch, monitor, desk, sync, uplink, linktest, lab} → control →
-//! {supervisor, quality, board, probe} → runtime → tell → {link, resource, reference, fence,
-//! flight, history} → {platform, config, sim} → core`.
+//! {supervisor, quality, board, probe} → runtime → tell → {link, resource, replica, reference,
+//! fence, flight, history} → {platform, config, sim} → core`.
 //!
 //! `control` knows nothing of the engine: the engine opens the control socket and holds one end of
 //! the queues behind it ([`control::EnginePort`]); commands and programs hold the other end.
@@ -49,6 +49,8 @@ pub mod probe;
 pub mod quality;
 #[cfg(all(feature = "std", not(core_apart)))]
 pub mod reference;
+#[cfg(all(feature = "std", not(core_apart)))]
+mod replica;
 #[cfg(all(feature = "std", not(core_apart)))]
 pub mod resource;
 #[cfg(all(feature = "std", not(core_apart)))]

@@ -48,6 +48,8 @@ mod quality;
 #[cfg(program_only)]
 mod reference;
 #[cfg(program_only)]
+mod replica;
+#[cfg(program_only)]
 mod resource;
 #[cfg(program_only)]
 mod runtime;

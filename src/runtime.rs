@@ -9,6 +9,8 @@
 //! | `vouch` | words that outlive SIGKILL ([`Vouch`]) |
 //! | `supervisor` | process and start time of the engine's supervisor ([`supervisor`]) |
 //! | `not-stopped` | what the last engine left running ([`not_stopped`]) |
+//! | `uncopied-GROUP` | which files a group's last stop left behind |
+//! | `generation-GROUP` | the generation record of a group's files |
 //! | `addresses` | what the supervisor removes when the engine cannot be restarted |
 //! | `services` | what the supervisor ends when a lease is over and the engine hangs |
 //! | `last-good.toml`, `last-good.keys` | the configuration in force |
@@ -26,6 +28,7 @@ mod services;
 pub use gaps::Gaps;
 pub use memory::{MEMORY_FILE_MAX, Memory};
 pub use notes::{not_stopped, supervisor};
+pub(crate) use notes::{uncopied, uncopied_file};
 pub use others::{Running, occupied, others, rival, running};
 pub use services::{NotedService, Whose, noted_services};
 

@@ -1,5 +1,5 @@
 //! Commands that change something: they wait for the outcome and report it.
-use super::Where;
+use super::{Where, switchover};
 use crate::board::doctor::gate;
 use crate::control::report::{GroupReport, NodeReport, Report};
 use crate::control::words::Word;
@@ -23,6 +23,8 @@ const STANDBY: &str = "\
 Without --group this node hands everything over and takes nothing while another node can, until
 `latido failback`. With --group only these groups move; they stay with the new owner until
 `latido failback --group NAME`.
+
+With [[sync]], the files are copied first while the group still runs. If they cannot be, it stays.
 
 Example:  latido standby --group ftp    ->  standby: ftp handed over to debian in 0.21 s
 
@@ -58,11 +60,21 @@ Exit codes: 0 they run, 1 refused or failed, 3 no daemon runs here";
 /// Where, and how long to wait.
 #[derive(clap::Args, Clone, Debug)]
 struct Patience {
-    /// Wait at most so long for the outcome.
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
-    wait: u32,
+    /// Wait at most so long for the outcome [default: 60, and as long as files are copied]
+    #[arg(long, value_name = "SECONDS")]
+    wait: Option<u32>,
     #[command(flatten)]
     place: Where,
+}
+
+impl Patience {
+    fn seconds(&self) -> u32 {
+        self.wait.unwrap_or(60)
+    }
+
+    fn limit(&self) -> Duration {
+        Duration::from_secs(self.seconds().into())
+    }
 }
 
 /// Which groups.
@@ -74,20 +86,29 @@ struct Groups {
 }
 
 macro_rules! moving {
-    ($name:ident, $help:expr) => {
+    ($name:ident, $help:expr, $run:ident, $order:expr) => {
         #[derive(clap::Args, Clone, Debug)]
         #[command(after_help = $help)]
         pub(super) struct $name {
             #[command(flatten)]
             groups: Groups,
+            /// Move the groups even if their newest files cannot be copied first.
+            #[arg(long)]
+            force: bool,
             #[command(flatten)]
             patience: Patience,
         }
+
+        pub(super) fn $run(args: &$name) -> ExitCode {
+            let (names, patience) = (&args.groups.names, &args.patience);
+            let forced = if args.force { force(names, patience) } else { Ok(()) };
+            conclude($order, forced.and_then(|()| move_groups($order, names, patience)))
+        }
     };
 }
-moving!(StandbyArgs, STANDBY);
-moving!(TakeoverArgs, TAKEOVER);
-moving!(FailbackArgs, FAILBACK);
+moving!(StandbyArgs, STANDBY, standby, Order::Standby);
+moving!(TakeoverArgs, TAKEOVER, takeover, Order::Takeover);
+moving!(FailbackArgs, FAILBACK, failback, Order::Failback);
 
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = STOP)]
@@ -108,16 +129,9 @@ pub(super) struct StartArgs {
     patience: Patience,
 }
 
-pub(super) fn standby(args: &StandbyArgs) -> ExitCode {
-    conclude(Order::Standby, move_groups(Order::Standby, &args.groups.names, &args.patience))
-}
-
-pub(super) fn takeover(args: &TakeoverArgs) -> ExitCode {
-    conclude(Order::Takeover, move_groups(Order::Takeover, &args.groups.names, &args.patience))
-}
-
-pub(super) fn failback(args: &FailbackArgs) -> ExitCode {
-    conclude(Order::Failback, move_groups(Order::Failback, &args.groups.names, &args.patience))
+fn force(names: &[String], patience: &Patience) -> Result<(), Trouble> {
+    Client::connect(&patience.place.runtime_dir)?.order(Order::Force, names)?;
+    Ok(())
 }
 
 pub(super) fn start(args: &StartArgs) -> ExitCode {
@@ -135,7 +149,7 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
     let outcome = match end_daemon(&args.patience) {
         Err(Trouble::Client(ClientError::NotRunning(path))) => {
             match crate::runtime::supervisor(&args.patience.place.runtime_dir) {
-                Some((pid, process)) => end_supervisor(pid, &process, args.patience.wait),
+                Some((pid, process)) => end_supervisor(pid, &process, args.patience.seconds()),
                 None => Ok(nothing_runs(&path, &args.patience.place.runtime_dir)),
             }
         }
@@ -223,19 +237,40 @@ pub(super) fn carry_out(
     wait: u32,
     place: &Where,
 ) -> Result<String, Trouble> {
-    move_groups(order, groups, &Patience { wait, place: place.clone() })
+    move_groups(order, groups, &Patience { wait: Some(wait), place: place.clone() })
 }
 
 fn move_groups(order: Order, names: &[String], patience: &Patience) -> Result<String, Trouble> {
     let mut client = Client::connect(&patience.place.runtime_dir)?;
-    let mut course = Course::new(order, client.status()?, names);
-    client.order(order, names)?;
+    let before = client.status()?;
+    let mut course = Course::new(order, before.clone(), names);
+    if let Err(error) = client.order(order, names) {
+        let lacking = switchover::lacking(&before, names);
+        return Err(match (error, lacking) {
+            (error @ ClientError::Refused(_), Some(why)) => {
+                Trouble::Failed(format!("refused: {error}\n{why}"))
+            }
+            (error, _) => error.into(),
+        });
+    }
     let started = Instant::now();
-    let deadline = started + Duration::from_secs(patience.wait.into());
+    let mut deadline = started + patience.limit();
+    let mut copying = false;
     let mut last: Option<String> = None;
     let mut moved = started;
     loop {
-        match client.status() {
+        let report = client.status();
+        if let Ok(report) = &report {
+            if let Some(why) = switchover::refusal(&before, report, &course.names()) {
+                switchover::call_off(&mut client, order, &before, names);
+                return Err(Trouble::Failed(why));
+            }
+            copying = report.groups.iter().any(switchover::is_copying);
+            if copying && patience.wait.is_none() {
+                deadline = Instant::now() + patience.limit();
+            }
+        }
+        match report {
             Ok(report) => match course.look(&report) {
                 Verdict::Done(text) => return Ok(timed(&text, started)),
                 Verdict::Failed(text) => return Err(Trouble::Failed(text)),
@@ -258,10 +293,14 @@ fn move_groups(order: Order, names: &[String], patience: &Patience) -> Result<St
             }
         }
         if Instant::now() >= deadline {
-            let state = last.unwrap_or_else(|| "the daemon does not answer".into());
+            let mut state = last.unwrap_or_else(|| "the daemon does not answer".into());
+            if copying {
+                switchover::call_off(&mut client, order, &before, names);
+                state += "; files were still being copied, so the switchover is called off";
+            }
             return Err(Trouble::Failed(format!(
                 "not done after {} s: {state}; see `latido status`",
-                patience.wait
+                patience.seconds()
             )));
         }
         std::thread::sleep(LOOK);
@@ -347,6 +386,10 @@ impl Course {
 }
 
 impl Course {
+    fn names(&self) -> Vec<&str> {
+        self.groups.iter().map(|group| group.0.as_str()).collect()
+    }
+
     /// Why nothing will move any more; `None`: something is still under way.
     fn stuck(&self, now: &Report) -> Option<String> {
         let busy = |state: &Word<Phase>| state.known().is_some_and(is_under_way);
@@ -356,7 +399,8 @@ impl Course {
         };
         // A silent node may be dead soon, and its groups free.
         let late = now.nodes.iter().any(|node| node.state == NodeState::Late);
-        if late || groups().any(|group| busy(&group.state) || busy(&group.local)) {
+        let moves = |group: &GroupReport| busy(&group.state) || busy(&group.local);
+        if late || groups().any(|group| moves(group) || switchover::is_copying(group)) {
             return None;
         }
         let me = Some(now.node.as_str());
@@ -531,25 +575,39 @@ fn end_daemon(patience: &Patience) -> Result<String, Trouble> {
     let processes: Vec<OwnedFd> = pids.into_iter().flatten().filter_map(watch).collect();
     client.order(Order::Stop, &[])?;
     let started = Instant::now();
-    let deadline = started + Duration::from_secs(patience.wait.into());
+    let mut deadline = started + patience.limit();
+    let owned = before.groups.iter().filter(|group| group.local != Phase::Stopped);
+    let owned: Vec<String> = owned.map(|group| group.name.clone()).collect();
     let mut last = before;
     for process in &processes {
         while !ended(process) {
             if let Ok(report) = client.status() {
                 last = report;
             }
+            if patience.wait.is_none() && last.groups.iter().any(switchover::is_copying) {
+                deadline = Instant::now() + patience.limit();
+            }
             if Instant::now() >= deadline {
                 let runs = |group: &&GroupReport| group.local != Phase::Stopped;
                 let busy = last.groups.iter().filter(runs).map(state);
                 return Err(Trouble::Failed(format!(
                     "not ended after {} s: {}; it goes on by itself, see its log",
-                    patience.wait,
+                    patience.seconds(),
                     busy.collect::<Vec<_>>().join(", ")
                 )));
             }
         }
     }
-    outcome_of_end(&last.node, &crate::runtime::not_stopped(&patience.place.runtime_dir), started)
+    let runtime = &patience.place.runtime_dir;
+    for group in &owned {
+        if let Some(why) = crate::runtime::uncopied(runtime, group) {
+            super::complain(format_args!(
+                "stop: not all files of {group} were copied ({why}). They are kept here, and are \
+                 copied or reported when Latido runs here again"
+            ));
+        }
+    }
+    outcome_of_end(&last.node, &crate::runtime::not_stopped(runtime), started)
 }
 
 fn outcome_of_end(node: &str, not_stopped: &[String], started: Instant) -> Result<String, Trouble> {

@@ -32,6 +32,7 @@ mod reload;
 mod resource;
 mod run;
 mod status;
+mod switchover;
 mod sync;
 #[cfg(feature = "monitor")]
 mod trap;

@@ -1,12 +1,15 @@
 //! `latido sync`: files that are the same on all nodes of a group.
 mod kept;
+mod preview;
+mod resolve;
 
 use super::command::{Trouble, conclude_as};
 use super::status::wrapped;
 use crate::config::{SYNC_DOOR, parse_duration};
 use crate::control::report::Report;
-use crate::control::{Client, SyncPeerReport, SyncReport, SyncRole};
+use crate::control::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings};
 use crate::core::time::Duration;
+use crate::sync::Files;
 use crate::tell::span;
 use std::io::{BufRead as _, Write as _};
 use std::os::unix::net::UnixStream;
@@ -18,18 +21,22 @@ Run it once on each node, in any order: the command waits for the others, and en
 know each other. A node takes new keys for ten minutes after it was run there. Run it again on all
 nodes when one was installed anew.
 
+It shows first whose files replace whose. At a terminal it asks if a node has files of its own.
+
 The files go from node to node by ssh with these keys, at TCP port 7695. The machine's own sshd, its
 users and its settings are neither used nor changed.
 
 Exit codes: 0 the nodes know each other, 1 what is in the way was said, 3 no daemon runs here";
 
 const AFTER: &str = "\
-The owner of a group sends, the other nodes receive. What a node has that the owner never had is put
-aside before it is overwritten or removed: `latido sync kept`.
+The owner of a group sends, the other nodes receive. What a node has that the owner never had is
+saved as a conflict copy before it is overwritten or removed.
 
 Examples:
   latido sync setup        once on each node: the nodes get to know each other
   latido sync status       who has what, and how old it is
+  latido sync pending      what is not copied yet
+  latido sync resolve      what needs a decision
   latido sync now          compare everything now
 
 Exit codes: 0 done, 1 refused or failed, 3 no daemon runs here";
@@ -53,7 +60,24 @@ enum What {
         /// Wait so long for the other nodes.
         #[arg(long, value_name = "TIME", default_value = "10m", value_parser = parse_duration)]
         wait: std::time::Duration,
+        /// Only show whose files would replace whose.
+        #[arg(long)]
+        dry_run: bool,
+        /// Do not ask.
+        #[arg(long)]
+        yes: bool,
     },
+    /// List the files that are not copied yet.
+    Pending {
+        /// Only the files of this group.
+        #[arg(long, value_name = "NAME")]
+        group: Option<String>,
+        /// Print an object on a line for each file.
+        #[arg(long)]
+        json: bool,
+    },
+    /// Decide whose files count, after a conflict or when a node is lost.
+    Resolve(resolve::Args),
     /// Show how old the files are on each node.
     Status {
         /// For programs: one line of JSON.
@@ -66,7 +90,7 @@ enum What {
         #[arg(long, value_name = "NAME")]
         group: Option<String>,
     },
-    /// Show what was put aside on this node before it was overwritten; get it back, or remove it.
+    /// List, restore, acknowledge or remove conflict copies.
     Kept(kept::Args),
     /// Copies the files; the engine starts it.
     #[command(hide = true)]
@@ -88,8 +112,17 @@ pub(super) fn run(args: &Args) -> ExitCode {
         What::Serve { node, place } => {
             return ExitCode::from(crate::sync::serve(node, &args.runtime_dir, place));
         }
-        What::Setup { wait } => {
-            return conclude_as("sync setup", set_up(&args.runtime_dir, *wait));
+        What::Setup { wait, dry_run, yes } => {
+            return conclude_as("sync setup", set_up(&args.runtime_dir, *wait, *dry_run, *yes));
+        }
+        What::Resolve(resolve) => {
+            return conclude_as("sync resolve", resolve::run(resolve, &args.runtime_dir));
+        }
+        What::Pending { group, json } => {
+            match pending(&args.runtime_dir, group.as_deref(), *json) {
+                Ok(text) => Ok(text),
+                Err(trouble) => return conclude_as("sync pending", Err(trouble)),
+            }
         }
         What::Kept(kept) => return kept::run(kept, &args.runtime_dir),
         What::Status { json } => status(&args.runtime_dir, *json),
@@ -105,7 +138,73 @@ pub(super) fn run(args: &Args) -> ExitCode {
     }
 }
 
-fn set_up(runtime: &Path, wait: std::time::Duration) -> Result<String, Trouble> {
+/// What the daemon knows of the cluster's files.
+struct Cluster {
+    settings: SyncSettings,
+    report: Report,
+}
+
+impl Cluster {
+    fn ask(runtime: &Path) -> Result<Cluster, Trouble> {
+        let mut client = Client::connect(runtime)?;
+        Ok(Cluster { settings: client.sync_settings()?, report: client.status()? })
+    }
+
+    /// The files of one group, or of all that have any.
+    fn files(&self, name: Option<&str>) -> Result<Vec<Files<'_>>, Trouble> {
+        let Cluster { settings, report } = self;
+        let copied = |name: &str| settings.syncs.iter().any(|sync| sync.group == name);
+        let groups = report.groups.iter().filter(|group| copied(&group.name));
+        let groups = groups.filter(|group| name.is_none_or(|name| group.name == name));
+        let all: Vec<Files<'_>> = groups.map(|group| Files { settings, report, group }).collect();
+        if all.is_empty() {
+            let of = name.map_or(String::new(), |name| format!(" of {name}"));
+            return Err(Trouble::Failed(format!(
+                "no files{of} are copied: see `latido sync status`"
+            )));
+        }
+        Ok(all)
+    }
+}
+
+fn pending(runtime: &Path, group: Option<&str>, json: bool) -> Result<String, Trouble> {
+    let (cluster, mut sum) = (Cluster::ask(runtime)?, 0);
+    let mut text = String::new();
+    for one in cluster.files(group)? {
+        let listed = one.pending(&mut |file| {
+            sum += 1;
+            super::show(&match json {
+                true => serde_json::to_string(&file).unwrap_or_default() + "\n",
+                false => {
+                    let (age, path) =
+                        (Duration::from_millis(file.age_s * 1000), file.path.as_ref());
+                    let (size, path) = (kept::size(file.bytes), kept::plain(path));
+                    format!("{:<12} {:>10} {size:>12}  {path}\n", file.node, span(age))
+                }
+            });
+        });
+        listed.map_err(Trouble::Failed)?;
+    }
+    if !json {
+        // The list only has changes that the owner has seen; the rest is in these lines.
+        text = format!("{} changed and not copied yet\n{}", files(sum), lines(&cluster.report));
+    }
+    Ok(text)
+}
+
+fn set_up(
+    runtime: &Path,
+    wait: std::time::Duration,
+    dry: bool,
+    yes: bool,
+) -> Result<String, Trouble> {
+    let replaces = preview::show_plan(&Cluster::ask(runtime)?);
+    if dry {
+        return Ok("dry run, nothing was changed".to_owned());
+    }
+    if replaces && !yes {
+        preview::confirm()?;
+    }
     let mut client = Client::connect(runtime)?;
     let mut say = |line: &str| _ = super::show(&format!("{line}\n"));
     crate::sync::set_up(&mut client, wait, &mut say)?.map_err(Trouble::Failed)
@@ -132,8 +231,9 @@ fn status(runtime_dir: &Path, json: bool) -> Done {
         return Err((super::FAILED, why.to_owned()));
     }
     let mut text = String::new();
-    for trouble in report.syncs.iter().flat_map(|sync| &sync.troubles) {
-        text.push_str(&wrapped("  ! ", "    ", trouble));
+    let troubles = report.syncs.iter().flat_map(|sync| sync.troubles.clone());
+    for trouble in crate::control::file_problems(&report).into_iter().chain(troubles) {
+        text.push_str(&wrapped("  ! ", "    ", &trouble));
     }
     Ok(text + &lines(&report))
 }
@@ -167,7 +267,7 @@ pub(super) fn lines(report: &Report) -> String {
             });
         }
         if sync.kept > 0 {
-            all.push(format!("{} put aside: latido sync kept", files(sync.kept)));
+            all.push(format!("{} kept as conflict copies: latido sync kept", files(sync.kept)));
         }
         for (place, line) in all.iter().enumerate() {
             text.push_str(&wrapped(if place == 0 { &head } else { &indent }, &indent, line));

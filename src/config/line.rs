@@ -146,8 +146,12 @@ impl Config {
     pub fn frame_on_line(&self) -> u64 {
         let voters = self.nodes.len() + self.witnesses.len();
         frame_on_line(voters, self.witnesses.len(), self.groups.len())
+            + RECORD_ON_LINE * self.syncs.len() as u64
     }
 }
+
+/// What the generation record of a group's files adds to a frame, at most.
+const RECORD_ON_LINE: u64 = 40;
 
 /// How long `bytes` take, in microseconds.
 pub fn bytes_us(bytes: u64, baud: u32) -> u64 {

@@ -92,7 +92,7 @@ pub use settings::core_config;
 pub(crate) use settings::{micros, settings, span};
 pub(crate) use suggest::suggest;
 pub(crate) use sync::SYNC_DOOR;
-pub use sync::{FileSync, SYNC_PORT};
+pub use sync::{FileSync, SYNC_PORT, WhenUnsure};
 pub use uplink::{UPLINK_CONDITION, Uplink};
 pub use values::{format_duration, parse_duration};
 pub use watchdog::Watchdog;

@@ -23,12 +23,29 @@ pub struct FileSync {
     pub full: Duration,
     /// A node whose files are older than this is a worse place for the group.
     pub lag: Duration,
-    /// What was put aside is kept for so long.
+    /// Conflict copies that were reviewed, and deleted files, are kept for so long.
     pub kept_for: Duration,
     /// All of that together takes no more room than this, in MiB.
     pub kept_mib: u32,
     /// Addresses of the nodes, for links from which none is known (raw Ethernet, serial lines).
     pub hosts: Vec<String>,
+    /// What a node does that starts alone.
+    #[serde(default)]
+    pub when_unsure: WhenUnsure,
+    /// Files are sent to each node at no more than so many KiB per second.
+    #[serde(default)]
+    pub bwlimit: Option<u32>,
+}
+
+/// What a node does that cannot know whether another node has newer files.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum WhenUnsure {
+    /// It serves its own, and reports that.
+    #[default]
+    Serve,
+    /// It waits for the other node, or for a person.
+    Wait,
 }
 
 impl FileSync {
@@ -36,13 +53,13 @@ impl FileSync {
     pub(super) const FULL: Duration = Duration::from_secs(3600);
     /// How old files may be, unless written.
     pub(super) const LAG: Duration = Duration::from_secs(60);
-    /// How long what was put aside is kept, unless written: 30 days.
+    /// How long saved copies are kept, unless written: 30 days.
     pub(super) const KEPT_FOR: Duration = Duration::from_secs(30 * 86_400);
     /// How much room that may take, unless written, in MiB.
     pub(super) const KEPT_MIB: u32 = 1024;
 
     /// One directory, of which nothing else is said; it belongs to no group yet.
-    pub(super) fn of(path: PathBuf) -> FileSync {
+    pub(crate) fn of(path: PathBuf) -> FileSync {
         FileSync {
             group: String::new(),
             paths: vec![path],
@@ -52,6 +69,8 @@ impl FileSync {
             kept_for: FileSync::KEPT_FOR,
             kept_mib: FileSync::KEPT_MIB,
             hosts: Vec::new(),
+            when_unsure: WhenUnsure::Serve,
+            bwlimit: None,
         }
     }
 
@@ -92,6 +111,10 @@ impl FileSync {
         if self.kept_mib != FileSync::KEPT_MIB {
             text.push_str(&format!("kept_mib = {}\n", self.kept_mib));
         }
+        if self.when_unsure == WhenUnsure::Wait {
+            text.push_str("when_unsure = \"wait\"\n");
+        }
+        text.extend(self.bwlimit.map(|limit| format!("bwlimit = {limit}\n")));
         text
     }
 }

@@ -8,6 +8,7 @@ pub mod board;
 pub mod checks;
 mod client;
 mod conditions;
+mod copies;
 mod copy;
 mod defects;
 mod desk;
@@ -37,6 +38,8 @@ pub mod words;
 
 pub use client::{Client, ClientError, HEARD};
 pub use conditions::{ConditionReport, Conditions, Quality};
+pub use copies::CopyReport;
+pub(crate) use copies::file_problems;
 pub use copy::CopySender;
 pub use defects::{Defects, Trouble, Troubles};
 pub use desk::DeskReport;

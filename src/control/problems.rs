@@ -29,6 +29,7 @@ pub fn problems(report: &Report) -> Vec<String> {
         problems.extend(super::resources::problems(group, report));
     }
     problems.extend(condition_problems(report));
+    problems.extend(super::file_problems(report));
     problems.extend(super::told::problems(report));
     // This may be the reason why a group runs nowhere.
     problems.extend(report.groups.iter().filter_map(super::other_files::waits));
@@ -162,6 +163,9 @@ pub fn group_problem(group: &GroupReport, report: &Report) -> Option<String> {
         return Some(alone);
     }
     if group.owner.is_none() && report.ready && !report.shutting_down {
+        if let Some(why) = super::copies::why_not_started(group, report) {
+            return Some(why);
+        }
         let silent = report.nodes.iter().find(|node| {
             let away = matches!(node.state.known(), Some(NodeState::Dead | NodeState::Seen));
             node.name != report.node && away && group.prefer.contains(&node.name)
@@ -227,6 +231,7 @@ fn alone(group: &GroupReport, report: &Report) -> Option<String> {
             && !node.standby
             && !node.config_differs
             && !node.links.is_empty()
+            && !group.copy_on(&node.name).is_some_and(|copy| copy.barred)
     };
     let others: Vec<&NodeReport> = report.nodes.iter().filter(may).collect();
     let could = |node: &&NodeReport| group.candidates.contains(&node.name);

@@ -169,6 +169,10 @@ pub enum Order {
     UseUplink,
     /// What the companion `monitor` works by.
     Monitor,
+    /// The next move of these groups does not wait for their files.
+    Force,
+    /// Forget what was asked for of these groups, if they have not moved yet.
+    CallOff,
 }
 
 impl Order {
@@ -228,6 +232,8 @@ impl Order {
             Order::WatchdogResume => "watchdog test: end",
             Order::Unfit => "unfit",
             Order::Fit => "fit",
+            Order::Force => "force",
+            Order::CallOff => "call-off",
             Order::Condition => "condition",
             Order::Maintenance => "maintenance",
             Order::RestartResource => "resource restart",
@@ -317,6 +323,8 @@ pub(super) fn command(request: &Request, names: &Names) -> Result<Option<Command
         Order::Standby => Some(Command::HandOver(groups)),
         Order::Takeover => Some(Command::Takeover(groups)),
         Order::Failback => Some(Command::Failback(groups)),
+        Order::Force => Some(Command::Force(groups)),
+        Order::CallOff => Some(Command::CallOff(groups)),
         Order::Stop => Some(Command::Shutdown),
         Order::StopGroup | Order::StartGroup if request.groups.is_empty() => {
             return Err(Answer::no(

@@ -307,6 +307,9 @@ pub struct GroupReport {
     pub prefer: Vec<String>,
     /// What it consists of.
     pub resources: Vec<ResourceReport>,
+    /// With `[[sync]]`: each node's copy of its files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub copies: Vec<super::CopyReport>,
     /// The part of the time in which it is to be served: 0.999.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub objective: Option<f64>,
@@ -654,6 +657,7 @@ fn group_report(group: GroupId, known: &GroupStatus, facts: &Facts) -> GroupRepo
         objective: facts.objectives.get(group.index()).copied().flatten(),
         waits_for: known.waits_for.map(|node| names.node(node).to_owned()),
         resources: resources::report(group, facts),
+        copies: super::copies::report(&known.copies, names),
     }
 }
 

@@ -84,7 +84,7 @@ pub struct SyncReport {
     pub role: Word<SyncRole>,
     /// Who receives from this node, or the one that sends to it.
     pub peers: Vec<SyncPeerReport>,
-    /// Files that were put aside on this node, and still are.
+    /// Conflict copies that this node keeps.
     pub kept: u64,
     /// What needs somebody, each with what to do.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -187,6 +187,17 @@ struct Table {
     watches: Option<(WatchesReport, Instant)>,
     /// How often somebody has said `reload`.
     reloads: u64,
+    on_record: Option<OnRecord>,
+}
+
+/// What is called with a group's name when its generation record may have changed.
+#[derive(Clone)]
+struct OnRecord(Arc<dyn Fn(&str) + Send + Sync>);
+
+impl std::fmt::Debug for OnRecord {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("OnRecord")
+    }
 }
 
 impl Told {
@@ -200,6 +211,11 @@ impl Told {
     /// The companion `monitor` reads its files and its keys again when it hears of it.
     pub(super) fn count_reload(&self) {
         self.lock().reloads += 1;
+    }
+
+    /// Has this called, on the server's thread, whenever the companion `sync` speaks of a group.
+    pub(crate) fn on_record(&self, call: impl Fn(&str) + Send + Sync + 'static) {
+        self.lock().on_record = Some(OnRecord(Arc::new(call)));
     }
 
     /// The files of each group.
@@ -245,6 +261,11 @@ pub(super) fn tell(request: &Request, journal: Option<&Journal>, facts: &Facts) 
             journal.map_or(0, Journal::last),
             told.reloads
         )));
+    }
+    let group = request.sync.as_ref().map(|sync| &sync.group).or(request.name.as_ref());
+    let on_record = facts.told.lock().on_record.clone();
+    if let Some((group, OnRecord(call))) = group.zip(on_record) {
+        call(group);
     }
     let lasts = Some(Duration::from_millis(HOLDS.as_millis() as u64));
     let mut conditions = Vec::new();

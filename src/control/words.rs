@@ -7,7 +7,9 @@ use super::told::{SyncRole, UplinkState};
 use super::watched::Standing;
 use crate::config::Cost;
 use crate::core::Rule;
+use crate::core::generation::Relation;
 use crate::core::io::{LinkState, NodeState, Phase, Proof};
+use crate::core::replica::Integrity;
 use crate::reference::Cause;
 use crate::tell::Level;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -322,6 +324,21 @@ words!(Quality {
     Bad => "bad",
     Unknown => "unknown",
 });
+words!(Integrity {
+    Empty => "empty",
+    Foreign => "foreign",
+    Partial => "partial",
+    Damaged => "damaged",
+    Altered => "altered",
+    Complete => "complete",
+});
+words!(Relation {
+    Equal => "equal",
+    Older => "older",
+    Newer => "newer",
+    Diverged => "diverged",
+    Unrelated => "unrelated",
+});
 words!(SyncRole {
     Sends => "sends",
     Receives => "receives",
@@ -388,6 +405,8 @@ mod tests {
         each_is_read_back::<ResourceKind>();
         each_is_read_back::<Quality>();
         each_is_read_back::<ResourceState>();
+        each_is_read_back::<Integrity>();
+        each_is_read_back::<Relation>();
         each_is_read_back::<SyncRole>();
         each_is_read_back::<UplinkState>();
         each_is_read_back::<Standing>();

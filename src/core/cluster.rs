@@ -32,6 +32,7 @@ use super::peer_configs::PeerConfigs;
 use super::power::PowerRequest;
 use super::quality::Reception;
 use super::rekey::Trying;
+use super::replicas::Replicas;
 use super::saving::Saving;
 use super::strangers::Strangers;
 use super::time::Instant;
@@ -58,6 +59,9 @@ pub struct Cluster {
     pub(super) leases: Leases,
     pub(super) guard: Guard,
     pub(super) strangers: Strangers,
+    /// All nodes' copies of the groups' files. Saved apart: `saved.rs`.
+    #[cfg_attr(feature = "_record", serde(skip))]
+    pub(super) replicas: Replicas,
 
     // What this node does.
     pub(super) groups: [Group; GROUPS_MAX],
@@ -109,6 +113,7 @@ impl Cluster {
             leases: Leases::EMPTY,
             guard: Guard::default(),
             strangers: Strangers::default(),
+            replicas: Replicas::default(),
             groups: Default::default(),
             standby: false,
             maintained: false,
@@ -154,9 +159,21 @@ impl Cluster {
         let now = now.max(self.now);
         self.leases.awake = true;
         self.notice_pause(now);
-        let mut changed = now > self.now;
+        let later = now > self.now;
         self.now = now;
         let saved = !matches!(input, Input::NotRemembered) && self.remembered();
+        if self.take_input(input, later, show) || saved || now >= self.due.at {
+            self.turn();
+        }
+    }
+
+    /// Brings an input into the tables. Whether anything has changed; `changed`: the time has.
+    fn take_input(
+        &mut self,
+        input: Input<'_>,
+        mut changed: bool,
+        show: impl FnOnce(&[u8]),
+    ) -> bool {
         match input {
             Input::Tick => {}
             // Frames that change nothing cause no decisions before some are due: a flood costs
@@ -212,15 +229,21 @@ impl Cluster {
                 self.noted(number);
                 changed = true;
             }
+            Input::Replica { group, replica } => {
+                self.take_replica(group, replica);
+                changed = true;
+            }
+            Input::Copied { group, job, all } => {
+                self.copied(group, job, all);
+                changed = true;
+            }
             Input::Keys { keys } => self.rekey(keys),
             Input::Command { id, command } => {
                 self.reply = Some((id, self.command(command)));
                 changed = true;
             }
         }
-        if changed || saved || now >= self.due.at {
-            self.turn();
-        }
+        changed
     }
 
     /// The next thing to do, or `None`: wait for the next input.
@@ -257,6 +280,9 @@ impl Cluster {
         }
         if let Some((group, job)) = self.unissued(|kind| kind == JobKind::Probe) {
             return Some(Output::Probe { group, job });
+        }
+        if let Some(copy) = self.unissued_copy() {
+            return Some(copy);
         }
         if let Some(group) = self.unannounced() {
             return Some(Output::Announce { group });

@@ -26,6 +26,14 @@ impl Cluster {
             Command::TryKey(key) => return self.try_key(key),
             Command::KeepStopped(groups) => return self.say(chosen(groups), true),
             Command::Start(groups) => return self.say(chosen(groups), false),
+            Command::Force(groups) => {
+                chosen(groups).iter().for_each(|id| self.force(id));
+                return Ok(());
+            }
+            Command::CallOff(groups) => {
+                chosen(groups).iter().for_each(|id| self.call_off(id));
+                return Ok(());
+            }
             _ => {}
         }
         if self.parting.begun {
@@ -51,8 +59,11 @@ impl Cluster {
             | Command::ConfirmDead(_)
             | Command::KeepStopped(_)
             | Command::Start(_)
+            | Command::Force(_)
+            | Command::CallOff(_)
             | Command::TryKey(_) => Ok(()),
         }?;
+        all.iter().for_each(|id| self.try_again(id));
         self.saving.dirty = true;
         self.outbox.urgent = true;
         Ok(())

@@ -14,7 +14,7 @@ use super::mutation::{Mutation, on};
 use super::time::{Duration, Instant};
 
 /// The score of a node on which a resource of the group fails again and again.
-const SCORE_FAILING: u8 = 1;
+pub(super) const SCORE_FAILING: u8 = 1;
 /// The score of a node where a condition is bad that the group needs.
 const SCORE_UNSUITED: u8 = 2;
 

@@ -72,6 +72,11 @@ impl Cluster {
         self.peers[node.index()].alive(self.now, self.dead(node))
     }
 
+    /// Whether this node is shutting down.
+    pub fn is_leaving(&self) -> bool {
+        self.parting.begun
+    }
+
     /// Whether claims are made.
     pub fn is_ready(&self) -> bool {
         self.ready
@@ -98,6 +103,7 @@ impl Cluster {
             guard,
             // For texts, and only without a peer.
             strangers: _,
+            replicas,
             groups,
             standby,
             maintained,
@@ -136,6 +142,9 @@ impl Cluster {
             peers[node.index()].identify(config.links(), hasher);
             theirs[node.index()].hash(hasher);
             fences[node.index()].identify(hasher);
+        }
+        for group in replicas.used.iter() {
+            replicas.groups[group.index()].hash(hasher);
         }
         for group in config.group_ids() {
             groups[group.index()].identify(hasher);

@@ -1,6 +1,8 @@
 //! The whole surface of the core: what goes in, what comes out, and what can be looked at.
 use super::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term};
 use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+use super::newest::CopiesStatus;
+use super::replica::Replica;
 use super::seal::Keys;
 use super::time::{Duration, Instant};
 use super::wire::NameHash;
@@ -138,6 +140,23 @@ pub enum Input<'a> {
         /// What.
         command: Command,
     },
+    /// What is known of this node's copy of a group's files. A group of which this is told runs on
+    /// the best copy that is known; it is to be told before the first tick.
+    Replica {
+        /// Which group.
+        group: GroupId,
+        /// The copy.
+        replica: Replica,
+    },
+    /// [`Output::Copy`] has ended.
+    Copied {
+        /// Which group.
+        group: GroupId,
+        /// The job's number; an outdated one is ignored.
+        job: JobId,
+        /// Whether the other node has all but the changes of the last moments.
+        all: bool,
+    },
     /// From now on these keys: nothing else changes, no frame is left out and none repeats.
     // Never saved as an input; the others keep their numbers because this one is the last.
     #[cfg_attr(feature = "_record", serde(skip))]
@@ -199,6 +218,10 @@ pub enum Command {
     TryKey(u8),
     /// Hands everything over, says goodbye, ends.
     Shutdown,
+    /// The move of these groups that is asked for next happens even if files cannot be copied.
+    Force(GroupSet),
+    /// Takes back what was asked for of those of these groups that have not moved yet.
+    CallOff(GroupSet),
 }
 
 /// The answer to a command. `Ok` means begun: the outcome is seen in [`Status`].
@@ -333,6 +356,16 @@ pub enum Output {
     Renew,
     /// Everything is stopped and the goodbye is sent: the program may end.
     Exit,
+    /// Bring a node's copy of the group's files up to date while the group runs: it is to get the
+    /// group. Answered by [`Input::Copied`]. The rest is copied as a part of [`Output::Stop`].
+    Copy {
+        /// Which group.
+        group: GroupId,
+        /// To whom.
+        to: NodeId,
+        /// The number the answer must carry.
+        job: JobId,
+    },
 }
 
 /// What the watchdog is told.
@@ -453,6 +486,9 @@ pub enum Event {
     Namesake(NodeId),
     /// So many events were lost because too many happened at once.
     Lost(u32),
+    // A group again: records number the events by their order.
+    /// A group stays here, because its files could not be copied to this node.
+    SwitchoverRefused(GroupId, NodeId),
 }
 
 /// What an event is about.
@@ -513,6 +549,7 @@ impl Event {
             | Event::StopFailed(group, _)
             | Event::Reset(group)
             | Event::NobodyAble(group)
+            | Event::SwitchoverRefused(group, _)
             | Event::HeldBack(group, ..)
             | Event::Rival(group, ..) => Subject::Group(group),
             Event::Ready
@@ -633,6 +670,8 @@ pub enum StopReason {
     Failing,
     /// A condition that it needs is bad here.
     Unsuited,
+    /// This node has a better copy of its files.
+    BetterFiles(NodeId),
 }
 
 /// When [`Input::Tick`] is due, and why.
@@ -846,6 +885,8 @@ pub struct GroupStatus {
     pub varies: bool,
     /// It is not started here, because this node may run a part of it under another name.
     pub waits_for: Option<NodeId>,
+    /// The copies of its files.
+    pub copies: CopiesStatus,
 }
 
 /// What was counted since the start.

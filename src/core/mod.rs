@@ -152,6 +152,7 @@
 //! compile time, and nothing of the question is left.
 #![forbid(unsafe_code)]
 
+mod appendix;
 mod back_off;
 mod cluster;
 mod command;
@@ -162,6 +163,7 @@ mod failed_starts;
 mod fence;
 mod fitness;
 pub mod framing;
+pub mod generation;
 mod group;
 mod guard;
 mod hangup;
@@ -178,6 +180,7 @@ mod memory;
 #[cfg_attr(not(feature = "_mutate"), allow(dead_code, unreachable_pub))]
 pub mod mutation;
 mod names;
+mod newest;
 mod outbox;
 pub mod outline;
 mod ownership;
@@ -193,12 +196,15 @@ pub mod quality;
 mod quorum;
 mod receive;
 mod rekey;
+pub mod replica;
+mod replicas;
 #[cfg(feature = "_record")]
 mod saved;
 mod saving;
 pub mod seal;
 mod status;
 mod strangers;
+mod switchover;
 pub mod time;
 mod told;
 mod transmit;
@@ -214,6 +220,7 @@ pub use config::{Config, ConfigError, GroupSettings, Identity, Rule, Settings, S
 #[cfg(any(test, feature = "_sim"))]
 pub use inspect::{Inspected, identify_body};
 pub use memory::{MEMORY_MAX, rename_groups};
+pub use newest::{Bar, CopiesStatus, CopyStatus};
 pub use outline::Outline;
 #[cfg(feature = "_record")]
 pub use saved::seal_for_replay;

@@ -64,10 +64,41 @@ pub enum Mutation {
     OwnTimesOnly,
     /// Rule 15: a node takes a group back at once that has just failed on it.
     FailedTakesBack,
+    /// Rule 16: a group starts although a node that is heard has a better copy of its files.
+    StartsOnOlderFiles,
+    /// Rule 16: an owner goes on although such a node has come.
+    StaysOnOlderFiles,
+    /// Rule 16: of two owners the one with the higher term goes on, whatever its files are.
+    TermBeatsFiles,
+    /// Rule 16: copies are compared by their generations, even if their files have gone.
+    IgnoresIntegrity,
+    /// Rule 16: a copy that is not whole is served while the node with a whole one is away.
+    ServesPartOfTheFiles,
+    /// Rule 16: a chain that a reinstalled node began alone counts like the real one.
+    TrustsNewChains,
+    /// Rule 16: of equal copies any one starts, not the one that was written last.
+    ForgetsLastOwner,
+    /// Rule 16: a node that is to wait for its peers serves alone.
+    NeverWaits,
+    /// Rule 17: a group is stopped for a switchover before its files are copied.
+    HandsOverUncopied,
 }
 
 impl Mutation {
-    /// Every one.
+    /// Those that concern a group's files.
+    pub const OF_FILES: [Mutation; 9] = [
+        Mutation::StartsOnOlderFiles,
+        Mutation::StaysOnOlderFiles,
+        Mutation::TermBeatsFiles,
+        Mutation::IgnoresIntegrity,
+        Mutation::ServesPartOfTheFiles,
+        Mutation::TrustsNewChains,
+        Mutation::ForgetsLastOwner,
+        Mutation::NeverWaits,
+        Mutation::HandsOverUncopied,
+    ];
+
+    /// All that concern ownership.
     pub const ALL: [Mutation; 29] = [
         Mutation::NewestOnly,
         Mutation::ClaimNumbered,

@@ -141,8 +141,13 @@ impl Tail<'_> {
             Ok((_, after)) => after,
             Err(_) => rest,
         };
-        let (mark, tail) = rest.split_first()?;
-        (*mark == MARK).then(|| postcard::from_bytes(tail).ok()).flatten()
+        Tail::split(rest).map(|(tail, _)| tail)
+    }
+
+    /// The tail with which `bytes` begin, and what follows it.
+    pub(super) fn split(bytes: &[u8]) -> Option<(Tail<'_>, &[u8])> {
+        let (mark, tail) = bytes.split_first()?;
+        (*mark == MARK).then(|| postcard::take_from_bytes(tail).ok()).flatten()
     }
 
     /// Writes it into `out`; the length. Where there is no room for all of it, the text is left out

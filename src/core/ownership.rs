@@ -7,6 +7,7 @@ use super::group::{Claim, JobKind, part};
 use super::id::{GroupId, JobId, NodeId, Term};
 use super::io::{Event, Held, NodeState, Outcome, Phase, Reason, StopReason, Timer};
 use super::mutation::{Mutation, on};
+use super::newest::Duel;
 use super::time::{Duration, Instant};
 
 /// A blocked stop is tried again after so long.
@@ -22,6 +23,7 @@ impl Cluster {
         if self.config.rule.counts_majority() {
             self.give_freed_vote(id);
         }
+        self.watch_copies(id);
         self.watch_owner(id);
         self.watch_better(id);
         self.watch_connected(id);
@@ -61,7 +63,8 @@ impl Cluster {
         {
             claim.waits_since = self.now;
         }
-        if !self.claim_stands(id) || self.score(id) == 0 || self.is_stopped_by_hand(id) {
+        let unfit = self.score(id) == 0 || self.is_barred(id, self.config.me);
+        if !self.claim_stands(id) || unfit || self.is_stopped_by_hand(id) {
             self.withdraw(id);
         } else if self.may_take(id) {
             self.start(id);
@@ -81,28 +84,45 @@ impl Cluster {
         }
         if let Some((term, rival, up)) = self.rival(id) {
             let ours = self.groups[id.index()].claim.map_or(Term::default(), |claim| claim.term);
+            let duel = if up && term > ours { self.duel(id, rival, term) } else { Duel::Wins };
+            if duel == Duel::Waits {
+                return;
+            }
             let met = self.groups[id.index()].rival.replace(rival) != Some(rival);
             if met {
+                let ours = self.groups[id.index()].claim.map_or(ours, |claim| claim.term);
                 let held = self.held(id, rival);
                 self.events.push(Event::Rival(id, rival, ours.max(term), held));
             }
-            if up && term > ours {
+            if duel == Duel::Loses {
                 return self.stop(id, StopReason::Rival(rival));
             }
             self.groups[id.index()].announce |= met;
-        } else if self.groups[id.index()].rival.take().is_some() {
+        } else {
             // The rival has let go: clients that went to it must learn that the address is here.
-            self.groups[id.index()].announce = true;
+            let group = &mut self.groups[id.index()];
+            group.announce |= group.rival.take().is_some();
+            self.copies_mut(id).rival_since = None;
         }
+        let running = self.groups[id.index()].phase == Phase::Running;
         if self.parting.begun {
-            return self.stop(id, StopReason::Shutdown);
+            let heir = self.successor(id, true).filter(|_| running);
+            if heir.is_none_or(|(_, to)| self.files_allow(id, to, StopReason::Shutdown)) {
+                self.stop(id, StopReason::Shutdown);
+            }
+            return;
         }
         if self.is_stopped_by_hand(id) {
             return self.stop(id, StopReason::ByHand);
         }
-        if self.groups[id.index()].phase == Phase::Running
-            && let Some(reason) = self.should_hand_over(id)
-        {
+        if let Some(node) = self.better_files(id) {
+            // Whatever its services still write, this copy has lost.
+            self.stop(id, StopReason::BetterFiles(node));
+            return self.announce_copy(id, |own| own.conceded = true);
+        }
+        let handover = if running { self.should_hand_over(id) } else { None };
+        let Some((reason, to)) = handover else { return self.stays(id) };
+        if self.files_allow(id, to, reason) {
             if reason == StopReason::HandOver {
                 self.groups[id.index()].handed_back = Some(self.now);
             }
@@ -247,6 +267,7 @@ impl Cluster {
         if failed {
             group.fitness.moved = Some(now);
         }
+        self.takes_back(id);
         self.count_unsteady(id, reason, failed);
         self.saving.dirty = true;
         self.outbox.urgent = true;
@@ -449,7 +470,9 @@ impl Cluster {
         }
         self.saving.dirty = true;
         self.outbox.urgent = true;
+        self.copies_mut(id).rival_since = None;
         if owned {
+            self.await_successor(id);
             self.events.push(Event::Released(id));
         }
     }
@@ -514,7 +537,7 @@ impl Cluster {
     }
 
     /// What falls due for a group.
-    pub(super) fn group_deadlines(&self, id: GroupId) -> [Option<(Instant, Timer)>; 15] {
+    pub(super) fn group_deadlines(&self, id: GroupId) -> [Option<(Instant, Timer)>; 16] {
         let group = &self.groups[id.index()];
         let [failed, again] = group.failed.deadlines();
         let placement = |at: Option<Instant>| at.map(|at| (at, Timer::Placement));
@@ -533,6 +556,7 @@ impl Cluster {
             placement(group.retry_at),
             placement(failback),
             placement(turn),
+            placement(self.copies(id).switchover.deadline()),
             claim.map(|claim| lease(claim.waits_since + self.claim_lasts(id))),
             group.grant.map(|grant| lease(grant.until)),
             self.lease_until(id).map(|end| lease(end - self.config.stop_budget(id))),

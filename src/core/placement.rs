@@ -48,7 +48,7 @@ impl Cluster {
 
     /// The same, where somebody has said (`told`) that other voters shall not matter.
     pub(super) fn rank_if(&self, group: GroupId, node: NodeId, told: bool) -> Option<Rank> {
-        let place = self.place(group, node)?;
+        let place = self.place(group, node).filter(|_| !self.is_barred(group, node))?;
         let state = &self.groups[group.index()];
         let (score, last_resort, wanted) = if node == self.config.me {
             let last_resort = self.standby || state.declined;
@@ -95,7 +95,7 @@ impl Cluster {
     /// The best node other than this one that could take `group` from it, if the reason to give it
     /// away is `pressing`. Otherwise only a node that is no last resort and not late: a group that
     /// runs well is not given to a node that may be about to fail.
-    fn successor(&self, group: GroupId, pressing: bool) -> Option<(Rank, NodeId)> {
+    pub(super) fn successor(&self, group: GroupId, pressing: bool) -> Option<(Rank, NodeId)> {
         self.successor_if(group, pressing, self.moved_by_hand(group))
     }
 
@@ -130,7 +130,7 @@ impl Cluster {
 
     /// Whether `node` would claim `group` if it were free, as far as it shows: nothing is handed
     /// over in vain.
-    fn could_take(&self, group: GroupId, node: NodeId) -> bool {
+    pub(super) fn could_take(&self, group: GroupId, node: NodeId) -> bool {
         let peer = &self.peers[node.index()];
         let free = |other: NodeId| {
             let phase = part(&self.peers[other.index()].body, group).phase;
@@ -157,17 +157,17 @@ impl Cluster {
         self.peers[node.index()].alive(self.now, self.warn(node))
     }
 
-    /// Whether this node, which runs `group`, should hand it over, and why.
-    pub(super) fn should_hand_over(&self, group: GroupId) -> Option<StopReason> {
+    /// Whether this node, which runs `group`, should hand it over: why, and to whom.
+    pub(super) fn should_hand_over(&self, group: GroupId) -> Option<(StopReason, NodeId)> {
         let state = &self.groups[group.index()];
         if !self.maintained
             && let Some((reason, exceeded)) = self.shortcoming(group)
         {
             // For a bad condition no node is troubled that is to stand back, nor one that is late.
             let pressing = reason != StopReason::Unsuited;
-            let better = |(rank, _): (Rank, NodeId)| rank.lacks < u8::MAX - exceeded;
-            if self.successor(group, pressing).is_some_and(better) {
-                return Some(reason);
+            let better = |(rank, _): &(Rank, NodeId)| rank.lacks < u8::MAX - exceeded;
+            if let Some((_, node)) = self.successor(group, pressing).filter(better) {
+                return Some((reason, node));
             }
         }
         let is_due = |at: Option<Instant>| !self.maintained && at.is_some_and(|at| self.now >= at);
@@ -178,10 +178,10 @@ impl Cluster {
         if !reason && !state.hand_back && !self.config.others().any(wants) {
             return None;
         }
-        let (rank, _) = self.successor(group, false)?;
+        let (rank, node) = self.successor(group, false)?;
         let asked = !rank.unasked || state.hand_back && rank.place < self.own_place(group);
         let why = if connected { StopReason::Connected } else { StopReason::HandOver };
-        (asked || reason).then_some(why)
+        (asked || reason).then_some((why, node))
     }
 
     /// The place of `node` among those that may own `group`; the smallest is preferred.

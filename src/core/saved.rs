@@ -2,6 +2,7 @@
 //!
 //! No key is among them, only the keys' numbers. Read back, each number has a key that everybody
 //! knows: whoever replays what was recorded seals the frames anew with these.
+use super::appendix::{self, Mark};
 use super::cluster::Cluster;
 use super::config::{Config, Settings};
 use super::seal::{KEYS_MAX, Keys, cipher, close};
@@ -44,10 +45,19 @@ impl<'de> Deserialize<'de> for Keys {
     }
 }
 
+/// Writes `state` as a section into `out`; the length, or `None` if it does not fit.
+fn save_section(mark: Mark, state: &impl Serialize, out: &mut [u8]) -> Option<usize> {
+    let fill = |out: &mut [u8]| postcard::to_slice(state, out).map_or(0, |written| written.len());
+    Some(appendix::write(mark, out, fill)).filter(|len| *len > 0)
+}
+
 impl Cluster {
     /// Writes the state into `out`; the length, or `None` if it does not fit.
     pub fn save(&self, out: &mut [u8]) -> Option<usize> {
-        postcard::to_slice(self, out).ok().map(|written| written.len())
+        let len = postcard::to_slice(self, out).ok()?.len();
+        // Sections, as in a frame: a node that needs none is saved as earlier releases saved it.
+        let (used, rest) = (!self.replicas.used.is_empty(), out.get_mut(len..)?);
+        Some(len + if used { save_section(Mark::Replicas, &self.replicas, rest)? } else { 0 })
     }
 
     /// The node whose state [`save`](Self::save) has written; `None` if these are no such bytes, or
@@ -58,7 +68,10 @@ impl Cluster {
         let mut outline = cluster.config.outline().clone();
         outline.text = text;
         cluster.config = Config::new((*cluster.config).clone()).ok()?.with_outline(outline);
-        rest.is_empty().then_some(cluster)
+        if let Some(replicas) = appendix::find(Mark::Replicas, rest) {
+            cluster.replicas = postcard::from_bytes(replicas).ok()?;
+        }
+        appendix::is_sections(rest).then_some(cluster)
     }
 
     /// What this node was told at its birth.

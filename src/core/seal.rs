@@ -107,6 +107,17 @@ impl Keys {
         tail: Option<&Tail<'_>>,
         out: &mut FrameBuf,
     ) -> Option<usize> {
+        self.seal_sections(header, (body, request, tail), |_| 0, out)
+    }
+
+    /// The same, with the sections (`appendix.rs`) that `sections` writes and measures behind that.
+    pub(super) fn seal_sections(
+        &self,
+        header: &Header,
+        (body, request, tail): (&Body, Option<SwitchRequest>, Option<&Tail<'_>>),
+        sections: impl FnOnce(&mut [u8]) -> usize,
+        out: &mut FrameBuf,
+    ) -> Option<usize> {
         let place = out.get_mut(HEADER_LEN..)?.get_mut(..BODY_MAX)?;
         let mut len = body.encode(place)?;
         if let Some(request) = request {
@@ -117,6 +128,7 @@ impl Keys {
         if let Some(tail) = tail {
             len += tail.encode(place.get_mut(len..)?);
         }
+        len += sections(place.get_mut(len..)?);
         close(self.cipher(header.key)?, header, len, out)
     }
 

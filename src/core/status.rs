@@ -101,6 +101,7 @@ impl Cluster {
             candidates: self.candidates(id),
             varies: self.varies(id),
             waits_for: self.waits_for(id),
+            copies: self.copies_status(id),
         }
     }
 }

@@ -98,10 +98,16 @@ impl Cluster {
         self.fill(&mut body, sequence);
         let tail = self.tell(sequence);
         let request = self.power_request.request;
-        let len = self.config.keys.seal_all(&header, &body, request, tail.as_ref(), frame)?;
+        let (parts, sections) = ((&body, request, tail.as_ref()), |out: &mut _| self.sections(out));
+        let len = self.config.keys.seal_sections(&header, parts, sections, frame)?;
         self.outbox.sent = sequence;
         self.counters.sent += 1;
         Some(Output::Transmit { links, len: u16::try_from(len).ok()? })
+    }
+
+    /// Writes the sections that end a frame into `out`; their length.
+    fn sections(&self, out: &mut [u8]) -> usize {
+        self.write_replicas(out)
     }
 
     /// The links whose turn it is: a slow one carries every n-th heartbeat.

@@ -3,7 +3,8 @@
 //! This is a thread of its own, because the kernel may take a while to answer. The engine is told
 //! only what has changed.
 use crate::config::{Address, Config, Kind};
-use crate::core::id::{GroupId, LinkId, NodeId};
+use crate::core::id::{GroupId, JobId, LinkId, NodeId};
+use crate::core::replica::Replica;
 use crate::core::time::Duration;
 use crate::platform::mailbox::Sender;
 use crate::platform::netlink::{Change, Monitor, Socket};
@@ -34,6 +35,10 @@ pub(super) enum Sense {
     Failing(GroupId, Option<Duration>),
     /// People are at work on this machine, or are done.
     Maintained(bool),
+    /// This node's copy of a group's files.
+    Replica(GroupId, Replica),
+    /// The files of a group were copied for a switchover, or could not be.
+    Copied(GroupId, JobId, bool),
 }
 
 /// The addresses of a group, and whether its clients could be served through them when the engine

@@ -90,6 +90,7 @@ impl Startup<'_> {
         let (senses, sense_sender) = mailbox(LETTERS).map_err(say("no mailbox"))?;
         let shared: Arc<[AtomicU64]> = (0..GROUPS_MAX).map(|_| AtomicU64::new(0)).collect();
         let (resources, running) = self.resources(shared.clone(), report_sender, &sense_sender)?;
+        let copies = self.copies(&resources, sense_sender.clone());
         let ports = opener(config).and_then(Ports::new).map_err(say("cannot open links"))?;
         let (fences, fenced) = fences(config, me).map_err(say("cannot prepare fencing"))?;
         let own = own(config, me).map_err(say("cannot prepare self_fence"))?;
@@ -107,6 +108,7 @@ impl Startup<'_> {
         (facts.fences, facts.references) = (fences.board().clone(), guards.board());
         (facts.inquests, facts.gaps) = (inquest.board(), recorder.board());
         facts.watchdog = watchdog.board();
+        let copier = copies.follow(&facts.told).map_err(say("cannot start a thread"))?;
         facts.takeovers = takeovers(&watchdog.counted(config), gate.silencer());
         let (files, copy) = (facts.files.clone(), facts.copy.clone());
         self.companions(&facts, sense_sender)?;
@@ -152,6 +154,7 @@ impl Startup<'_> {
             watchdog,
             flight,
             wires,
+            copier,
         };
         Ok((parts, server))
     }
@@ -181,11 +184,19 @@ impl Startup<'_> {
         tell_troubles(&resources, senses.clone());
         resources.keep_output(&runtime.path().join("output"));
         resources.tell_scripts(&programs::for_scripts(config, runtime.path()));
-        carried::tell_carrier(config, runtime.path(), &resources);
         let place = (runtime, who);
         let left = leftovers::clear_up(config, place, &resources, &self.defects).map_err(say)?;
         let parts = resources.parts();
         Ok((resources, (parts, left)))
+    }
+
+    /// This node's copies of the groups' files, of which the core hears before its first frame.
+    fn copies(&self, resources: &Resources, senses: Sender<Sense>) -> Arc<carried::Copies> {
+        let places = (self.options.state_dir.as_path(), self.runtime.path());
+        let first = !supervisor::is_started_again();
+        let copies = carried::Copies::load((self.config, self.me), places, senses, first);
+        copies.join(resources);
+        copies
     }
 
     /// What is known from the start.

@@ -100,6 +100,8 @@ pub(super) struct Parts {
     /// Writes down what needs explaining.
     pub(super) flight: FlightNotice,
     pub(super) wires: Wires,
+    /// Has files copied before a switchover.
+    pub(super) copier: std::sync::mpsc::SyncSender<super::carried::CopyOrder>,
 }
 
 /// The loop's state.
@@ -267,6 +269,8 @@ impl Engine {
             REPORTS => {
                 self.parts.reports.hush();
                 while let Some(JobResult { group, job, outcome }) = self.parts.reports.take() {
+                    // What the job did to the files was told before its end.
+                    self.senses();
                     self.feed(Input::Report { group, job, outcome }, memory);
                 }
             }
@@ -362,6 +366,12 @@ impl Engine {
                     self.carrier.set(link, false);
                     self.parts.cluster.handle(self.now, Input::CarrierLost { link });
                 }
+                Sense::Replica(group, replica) => {
+                    self.parts.cluster.handle(self.now, Input::Replica { group, replica });
+                }
+                Sense::Copied(group, job, all) => {
+                    self.parts.cluster.handle(self.now, Input::Copied { group, job, all });
+                }
                 Sense::Beat(node) => self.parts.cluster.handle(self.now, Input::Beat { node }),
                 Sense::Gone(link) => self.parts.ports.lose(link, None),
             }
@@ -427,6 +437,10 @@ impl Engine {
                     // Vouched for before the worker looks.
                     self.vouch();
                     self.parts.resources.start(group, job);
+                }
+                // Full: the core gives the switchover up when no answer comes.
+                Output::Copy { group, to, job } => {
+                    drop(self.parts.copier.try_send((group, to, job)))
                 }
                 Output::Transmit { links, len } => self.transmit(links, usize::from(len)),
                 // Full: it is being noted.

@@ -29,7 +29,7 @@ pub const EVENTS: [(&str, &str); 30] = [
     ("ending", "Latido is ending on this node"),
     ("stalled", "this node stood still for a while"),
     ("clock", "somebody or something has set this machine's clock"),
-    ("data", "files of a group that are copied: older than they should be, or put aside"),
+    ("data", "files of a group are older than they should be, in conflict, or not copied"),
     ("command", "somebody has given a command"),
     ("acknowledged", "somebody takes care of it"),
     ("notified", "people were told, or could not be"),

@@ -4,10 +4,11 @@ use crate::config::{Outlives, replace_file};
 use rustix::fd::OwnedFd;
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const SUPERVISOR: &str = "supervisor";
 const NOT_STOPPED: &str = "not-stopped";
+const UNCOPIED: &str = "uncopied-";
 
 impl RuntimeDir {
     /// Notes who starts the engine again, for [`supervisor`]. Not for the real-time loop.
@@ -54,6 +55,16 @@ pub fn supervisor(dir: &Path) -> Option<(u32, OwnedFd)> {
 pub fn not_stopped(dir: &Path) -> Vec<String> {
     let text = std::fs::read_to_string(dir.join(NOT_STOPPED)).unwrap_or_default();
     text.lines().map(str::to_owned).collect()
+}
+
+/// The note of what was not copied to the other nodes when a group last stopped here.
+pub(crate) fn uncopied_file(dir: &Path, group: &str) -> PathBuf {
+    dir.join(format!("{UNCOPIED}{}", group.replace('/', "_")))
+}
+
+/// That note's text.
+pub(crate) fn uncopied(dir: &Path, group: &str) -> Option<String> {
+    std::fs::read_to_string(uncopied_file(dir, group)).ok()
 }
 
 /// When a process started, in clock ticks since the boot: field 22 of proc_pid_stat(5). `None`:

@@ -68,7 +68,7 @@ impl World {
         if self.setup.rule == Rule::Majority {
             self.check_promises()?;
         }
-        Ok(())
+        self.check_files()
     }
 
     /// No voter is free, or bound to somebody else, as long as an owner counts on its vote.

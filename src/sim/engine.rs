@@ -128,7 +128,14 @@ impl World {
             Pending::Contested { group } => self.give(node, now, Input::Contested { group }),
             Pending::Beat { node: beating } => self.give(node, now, Input::Beat { node: beating }),
             Pending::Noted { number } => self.give(node, now, Input::Noted { number }),
+            Pending::Replica { group, replica } => {
+                self.give(node, now, Input::Replica { group, replica })
+            }
+            Pending::Copied { job, all } => {
+                self.give(node, now, Input::Copied { group: Setup::group(0), job, all })
+            }
             Pending::Command { id, command } => {
+                self.note_command(node, command);
                 self.checker.forgotten_at = self.now;
                 self.trace.push(self.now, node, Line::Command(command));
                 self.give(node, now, Input::Command { id, command })
@@ -162,6 +169,7 @@ impl World {
                 Output::Transmit { links, len } => {
                     self.send(node, links, &frame[..usize::from(len)]);
                 }
+                Output::Copy { to, job, .. } => self.copy_first(node, to, job),
                 Output::InForce => self.note_in_force(node),
                 Output::Note { number } => self.note_leases(node, number),
                 Output::Fence { node: target, request } => self.fence(node, target, request),
@@ -182,6 +190,7 @@ impl World {
                     self.trace.push(self.now, node, Line::Told(event));
                     self.machines[node].events.push((self.now, event));
                     self.check_event(node, event)?;
+                    self.check_files_at(node, event)?;
                 }
                 Output::Restart => {
                     self.machines[node].memory = None;
@@ -274,7 +283,7 @@ impl World {
         if machine.engine.is_some() || !machine.on {
             return;
         }
-        machine.exited = false;
+        let first = std::mem::take(&mut machine.exited) || machine.memory.is_none();
         machine.process += 1;
         machine.starts = [machine.starts[1], self.now];
         self.checker.forgotten_at = self.now;
@@ -319,6 +328,7 @@ impl World {
         machine.heard.fill((0, 0));
         machine.ticks = (0, 0);
         self.wake_at(node, self.now + 1);
+        self.data_revive(node, first);
         self.judge_conditions();
     }
 }

@@ -1,4 +1,5 @@
 //! What can go wrong with the machines and the cables, and how it is put right.
+use super::data::DataFault;
 use super::machine::{Engine, Fate, Pending, Runs};
 use super::network::Wire;
 use super::power::Device;
@@ -88,6 +89,8 @@ pub enum Fault {
     Maintain(usize, bool),
     /// An operator's command.
     Command(usize, Command),
+    /// Something happens to the files of group 0.
+    Data(DataFault),
     /// Everything is mended: cables, scripts, power; what stood still goes on.
     Mend,
 }
@@ -163,6 +166,7 @@ impl World {
             Fault::Command(node, command) => {
                 self.command_sent(node, command);
             }
+            Fault::Data(fault) => self.apply_to_data(fault),
             Fault::Mend => self.mend(),
         }
         self.judge_conditions();
@@ -193,6 +197,7 @@ impl World {
 
     fn power_off(&mut self, node: usize) {
         self.kill(node);
+        self.data_power_off(node);
         let machine = &mut self.machines[node];
         if machine.on {
             machine.off_since = self.now;
@@ -410,6 +415,9 @@ impl Fault {
             Fault::Suits(..) => "condition",
             Fault::Maintain(..) => "maintenance",
             Fault::Command(..) => "command",
+            Fault::Data(DataFault::Write) => "write",
+            Fault::Data(DataFault::Block(_)) => "blocked copying",
+            Fault::Data(_) => "lost files",
             Fault::Mend => "mend",
         }
     }

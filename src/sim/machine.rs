@@ -4,6 +4,7 @@ use super::worker::Recovery;
 use crate::core::id::{GroupId, JobId, LinkId, NodeId};
 use crate::core::io::{Command, Event, Fenced, Outcome, Reply};
 use crate::core::limits::GROUPS_MAX;
+use crate::core::replica::Replica;
 use crate::core::time::{Duration, Instant};
 use crate::core::{Cluster, Config};
 use std::collections::VecDeque;
@@ -31,6 +32,8 @@ pub(super) enum Pending {
     Command { id: u32, command: Command },
     Beat { node: NodeId },
     Contested { group: GroupId },
+    Replica { group: GroupId, replica: Replica },
+    Copied { job: JobId, all: bool },
 }
 
 /// How a script behaves.

@@ -6,10 +6,14 @@
 //! * [`world`]: the machines, what happens next, the engine's contract with the core;
 //! * [`fault`]: what can go wrong, and how it is put right;
 //! * [`network`], [`clock`], [`machine`]: the parts;
-//! * [`swarm`]: each seed draws its own settings and its own mix of faults.
+//! * [`swarm`]: each seed draws its own settings and its own mix of faults;
+//! * [`data_swarm`]: the same for a group with files.
 
 mod checker;
 pub mod clock;
+mod data;
+mod data_checker;
+pub mod data_swarm;
 mod engine;
 pub mod fault;
 mod files;
@@ -27,6 +31,7 @@ mod witness;
 mod worker;
 pub mod world;
 
+pub use data::DataFault;
 pub use fault::Fault;
 pub use files::Files;
 pub use fingerprint::Fingerprint;

@@ -54,6 +54,12 @@ impl World {
             self.machines[node].postponed.push((group, ticket));
             return;
         }
+        let work = self.machines[node].services[group].work.filter(|work| work.2 == ticket);
+        match work.filter(|_| group == 0 && !self.data.disks.is_empty()) {
+            Some((Work::Start, ..)) => self.data_begins(node),
+            Some((Work::Stop, ..)) => self.data_ended(node),
+            _ => {}
+        }
         let service = &mut self.machines[node].services[group];
         let Some((work, job, _)) = service.work.filter(|work| work.2 == ticket) else { return };
         service.work = None;

@@ -23,6 +23,7 @@ pub(super) enum Line {
     Ordered(&'static str, usize),
     Told(Event),
     Noted(crate::core::witness::Event),
+    Files(&'static str, u128),
     Note(&'static str),
 }
 
@@ -30,10 +31,15 @@ pub(super) enum Line {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Trace {
     ring: VecDeque<(u64, usize, Line)>,
+    /// Frames are left out: what happens to files takes many heartbeats.
+    pub(super) quiet: bool,
 }
 
 impl Trace {
     pub(super) fn push(&mut self, now: u64, node: usize, line: Line) {
+        if self.quiet && matches!(line, Line::Sent(_) | Line::Heard(..)) {
+            return;
+        }
         if self.ring.len() == KEPT {
             self.ring.pop_front();
         }
@@ -62,6 +68,7 @@ impl fmt::Display for Trace {
                 Line::Ordered(what, group) => writeln!(f, "n{node} g{group}: {what}")?,
                 Line::Told(event) => writeln!(f, "n{node} tells {event:?}")?,
                 Line::Noted(event) => writeln!(f, "n{node} notes {event:?}")?,
+                Line::Files(what, writes) => writeln!(f, "n{node} {what} {writes:#b}")?,
                 Line::Note(note) => writeln!(f, "n{node} {note}")?,
             }
         }

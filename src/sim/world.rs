@@ -1,6 +1,7 @@
 //! The machines, what happens next, and the engine's contract with the core.
 use super::checker::Checker;
 use super::clock::Clock;
+use super::data::Data;
 use super::fault::Fault;
 use super::fingerprint::Fingerprint;
 use super::machine::{Machine, Pending, SOCKET_BUFFER, Service};
@@ -95,6 +96,15 @@ pub(super) enum Happening {
         node: usize,
         since: u64,
     },
+    /// The companions that copy files take a step.
+    Companions,
+    /// The files were copied for a switchover, or could not be.
+    CopiedFirst {
+        node: usize,
+        process: u64,
+        to: usize,
+        job: JobId,
+    },
 }
 
 /// A frame as it was sent.
@@ -128,6 +138,8 @@ pub struct World {
     pub(super) random: Random,
     pub(super) trace: Trace,
     pub(super) checker: Checker,
+    /// The files of group 0, if it has any.
+    pub(super) data: Data,
     /// When, the ticket (what was scheduled first happens first), and its place in `happenings`.
     agenda: BinaryHeap<Reverse<(u64, u64, usize)>>,
     happenings: Vec<Option<Happening>>,
@@ -193,6 +205,7 @@ impl World {
             random: Random::new(setup.seed),
             trace: Trace::default(),
             checker: Checker::default(),
+            data: Data::default(),
             agenda: BinaryHeap::new(),
             happenings: Vec::new(),
             free: Vec::new(),
@@ -282,6 +295,14 @@ impl World {
                 Ok(())
             }
             Happening::Buried { node, since } => self.check_buried(node, since),
+            Happening::Companions => {
+                self.run_companions();
+                Ok(())
+            }
+            Happening::CopiedFirst { node, process, to, job } => {
+                self.copied_first((node, process), to, job);
+                Ok(())
+            }
         }
     }
 
@@ -400,7 +421,8 @@ impl World {
     }
 
     pub(super) fn violation(&self, what: String) -> Violation {
-        Violation { what, trace: self.trace.to_string() }
+        let records = self.data.disks.iter().map(|disk| format!("{:?}\n", disk.record));
+        Violation { what, trace: self.trace.to_string() + &records.collect::<String>() }
     }
 
     /// The trace so far, after a panic of the core.

@@ -1,9 +1,10 @@
 //! The companion's own socket in the runtime directory: there the engine's workers say that a group
 //! starts or was stopped, the other nodes' receivers come in by way of ssh, and people ask.
+use super::ask::Answer;
 use super::groups::Groups;
 use super::words::{Hello, LINE_MAX, Name, Welcome};
 use crate::platform::thread;
-use std::io::{self, Read, Write};
+use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
@@ -83,6 +84,11 @@ fn serve(mut stream: UnixStream, groups: &Arc<Groups>) -> io::Result<()> {
             };
             groups.ended(group, limit, &gone).err().unwrap_or_default()
         }
+        "copy" => {
+            let (node, group) = rest.split_once(' ').unwrap_or_default();
+            groups.copy_first(group, node).err().unwrap_or_default()
+        }
+        "ask" => return answer(stream, rest, groups),
         "session" => return session(stream, rest, groups),
         "may" => {
             let (node, path) = rest.split_once(' ').unwrap_or_default();
@@ -93,6 +99,22 @@ fn serve(mut stream: UnixStream, groups: &Arc<Groups>) -> io::Result<()> {
         _ => format!("there is no command {word}"),
     };
     writeln!(stream, "{}", answer.replace('\n', " "))
+}
+
+/// A question of `latido sync`, on this node or on another one.
+fn answer(stream: UnixStream, node: &str, groups: &Groups) -> io::Result<()> {
+    let mut line = Vec::new();
+    BufReader::new(&stream).take(LINE_MAX).read_until(b'\n', &mut line)?;
+    let mut output = BufWriter::new(&stream);
+    // What was begun is finished, even if nobody listens any more.
+    let mut say = |answer: Answer| {
+        let _ = serde_json::to_writer(&mut output, &answer).map(|()| output.write_all(b"\n"));
+    };
+    let done = serde_json::from_slice(&line)
+        .map_err(|error| format!("this release does not know that question: {error}"))
+        .and_then(|question| groups.answer(node, &question, &mut say));
+    say(done.map_or_else(Answer::Failed, |()| Answer::Done));
+    output.flush()
 }
 
 /// `MILLISECONDS GROUP`.

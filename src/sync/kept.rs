@@ -1,6 +1,7 @@
-//! What was put aside before it was overwritten or deleted, because no other node has had it.
+//! Conflict copies: files that were saved before they were overwritten or deleted, because no other
+//! node has them. No limit of time or space removes one before a person has reviewed it.
 //!
-//! It lies in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such directory
+//! They lie in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such directory
 //! a [`Note`] says where it comes from.
 use super::duplicate::{dress, duplicate, flush_disk};
 use super::known::version;
@@ -15,10 +16,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Larger files are not compared, in bytes.
 const SAME_MAX: u64 = 16 << 20;
-/// What is younger than this is never removed by itself.
+/// What was reviewed less than so long ago makes no room for others.
 const YOUNG: Duration = Duration::from_secs(86_400);
-/// A batch without a count is being filled; after so long nobody is at work on it any more.
-const FILLED: Duration = Duration::from_secs(3600);
 /// The directory of all that was put aside.
 pub(super) const KEPT: &str = "kept";
 
@@ -33,9 +32,13 @@ pub(super) struct Note {
     /// So many files, directories not counted.
     pub(super) files: u64,
     pub(super) bytes: u64,
+    /// When a person has reviewed it, in seconds since 1970. It expires only from then on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) reviewed: Option<f64>,
 }
 
-/// The place for what one group puts aside.
+/// The place for one group's conflict copies.
+#[derive(Debug)]
 pub(super) struct Shelf {
     pub(super) dir: PathBuf,
     /// After so long it is removed.
@@ -68,9 +71,9 @@ fn now() -> f64 {
 }
 
 impl Note {
-    /// How long it has been kept.
+    /// How long ago it was reviewed.
     fn age(&self) -> Duration {
-        span(now() - self.at)
+        span(now() - self.reviewed.unwrap_or(f64::MAX))
     }
 }
 
@@ -100,7 +103,7 @@ fn note_of(batch: &Path) -> Note {
         let (files, bytes) = measure(batch);
         let time = fs::metadata(batch).and_then(|meta| meta.modified()).unwrap_or(UNIX_EPOCH);
         let at = time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
-        Note { at, files, bytes, why: String::new() }
+        Note { at, files, bytes, why: String::new(), reviewed: None }
     })
 }
 
@@ -156,6 +159,12 @@ pub(super) fn recount(batch: &Path) -> io::Result<()> {
     write_note(batch, &Note { files, bytes, ..note_of(batch) })
 }
 
+/// A person has reviewed a batch.
+pub(super) fn review(batch: &Path) -> io::Result<()> {
+    let note = note_of(batch);
+    write_note(batch, &Note { reviewed: note.reviewed.or(Some(now())), ..note })
+}
+
 pub(super) fn remove_batch(batch: &Path) -> io::Result<()> {
     fs::remove_dir_all(batch)?;
     let _ = fs::remove_file(note_file(batch));
@@ -177,13 +186,24 @@ impl Shelf {
         batches(&self.dir).iter().map(|(_, note)| note.files).sum()
     }
 
-    /// Removes what has been kept for long enough.
+    /// So many of them nobody has reviewed.
+    pub(super) fn unreviewed(&self) -> u64 {
+        let all = batches(&self.dir).into_iter().filter(|(_, note)| note.reviewed.is_none());
+        all.map(|(_, note)| note.files).sum()
+    }
+
+    /// Counts the batches that were being filled when the companion ended.
+    pub(super) fn count_unfinished(&self) {
+        for (batch, _) in batches(&self.dir).iter().filter(|(_, note)| note.files == 0) {
+            let _ = recount(batch);
+        }
+    }
+
+    /// Removes what was reviewed long enough ago.
     pub(super) fn tidy(&self) {
         for (batch, note) in self.dated() {
             if note.age() > self.lasts {
                 let _ = remove_batch(&batch);
-            } else if note.files == 0 && note.age() > FILLED {
-                let _ = recount(&batch);
             }
         }
     }
@@ -196,8 +216,8 @@ impl Shelf {
         }
         let mut all = batches(&self.dir);
         for (batch, note) in &mut all {
-            if !is_set(span(note.at)) {
-                note.at = now;
+            let unset = [Some(&mut note.at), note.reviewed.as_mut()].into_iter().flatten();
+            if unset.filter(|at| !is_set(span(**at))).map(|at| *at = now).count() > 0 {
                 let _ = write_note(batch, note);
             }
         }
@@ -208,12 +228,6 @@ impl Shelf {
     fn spare(&self) -> u64 {
         let taken = batches(&self.dir).iter().map(|(_, note)| note.bytes).sum();
         self.room.saturating_sub(taken)
-    }
-
-    /// So many bytes may still be put here of what another node has had, too. Half of the room
-    /// stays for what exists nowhere else.
-    pub(super) fn spare_for_doubts(&self) -> u64 {
-        self.spare().saturating_sub(self.room / 2)
     }
 
     /// Makes room for so many bytes more: the oldest go first.
@@ -242,7 +256,7 @@ impl Shelf {
             why,
             bytes: 0,
             spare: None,
-            for_doubts: None,
+            reviewed: false,
             put: Vec::new(),
         }
     }
@@ -256,30 +270,21 @@ pub(super) struct Batch<'a> {
     bytes: u64,
     /// So many it may have; not known before the first.
     spare: Option<u64>,
-    /// The same with what is only in doubt.
-    for_doubts: Option<u64>,
+    /// A person has asked for what displaces these files.
+    reviewed: bool,
     /// Where each was, its inode and its version.
     put: Vec<(PathBuf, (u64, u64))>,
 }
 
 impl Batch<'_> {
-    /// Whether a file that is only in doubt finds room. Nothing is removed for it.
-    pub(super) fn fits(&mut self, meta: &fs::Metadata) -> bool {
-        let spare = *self.for_doubts.get_or_insert_with(|| self.shelf.spare_for_doubts());
-        self.bytes + room_of(meta) <= spare
+    /// The same, taking as much as the disk does if a person has said so.
+    pub(super) fn without_limit(self, said: bool) -> Self {
+        Batch { spare: said.then_some(u64::MAX), ..self }
     }
 
-    /// Gives another reason for all of it.
-    pub(super) fn explain(&mut self, why: String) {
-        if let Some(dir) = self.dir.as_ref().filter(|_| why != self.why) {
-            let _ = write_note(dir, &Note { why: why.clone(), ..note_of(dir) });
-        }
-        self.why = why;
-    }
-
-    /// Whether it was asked to take what is only in doubt.
-    pub(super) fn has_doubts(&self) -> bool {
-        self.for_doubts.is_some()
+    /// The same for what a person's command displaces: that needs no review.
+    pub(super) fn reviewed(self) -> Self {
+        Batch { reviewed: true, ..self.without_limit(true) }
     }
 
     /// Puts one file, or a directory without its content, aside. It stays where it is, too.
@@ -331,9 +336,10 @@ impl Batch<'_> {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(error),
                 Ok(()) => {
+                    let (at, why) = (now(), self.why.clone());
                     write_note(
                         &dir,
-                        &Note { at: now(), why: self.why.clone(), ..Note::default() },
+                        &Note { at, why, reviewed: self.reviewed.then_some(at), ..Note::default() },
                     )?;
                     self.dir = Some(dir.clone());
                     return Ok(dir);
@@ -405,7 +411,7 @@ pub(super) fn remove_with_parents(batch: &Path, file: &Path) {
 }
 
 /// Where a file of this full path is in a batch.
-fn place_in(batch: &Path, path: &Path) -> PathBuf {
+pub(super) fn place_in(batch: &Path, path: &Path) -> PathBuf {
     batch.join(path.strip_prefix("/").unwrap_or(path))
 }
 

@@ -97,10 +97,10 @@ impl Known {
     }
 
     /// Notes what the other node has. If that cannot be written, a copy too many is made one day.
-    pub(super) fn note(&self, versions: &[(&Path, u64)]) {
+    pub(super) fn note(&self, versions: &[u64]) {
         let mut all = self.lock();
         let mut bytes = Vec::with_capacity(versions.len() * WIDTH);
-        for (_, version) in versions {
+        for version in versions {
             if let Some(all) = &mut *all {
                 if all.has(*version) {
                     continue;

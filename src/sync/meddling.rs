@@ -1,7 +1,8 @@
-//! Notices when somebody else changes the files of a node that receives them.
+//! Notices when somebody else changes the files of a node that receives them, so that the receiver
+//! can repair that.
 //!
-//! If this node took the group over then, the others would take what it lacks for something that it
-//! has removed on purpose, and keep no copy. So it has to know whether its files are still the
+//! If this node took the group over before, the others would take what it lacks for something that
+//! it has removed on purpose, and keep no copy. So it has to know whether its files are still the
 //! owner's. In doubt they are not: that only makes copies too many.
 use super::lines::Halt;
 use super::pattern::Patterns;
@@ -10,12 +11,12 @@ use crate::platform::changes::{Change, Changes, What};
 use crate::platform::process::Wake;
 use crate::platform::thread::lock;
 use rustix::fd::AsFd;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Bound::{Included, Unbounded};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Between two looks at the kernel's queue while files arrive, which fill it quickly, and else.
@@ -26,6 +27,18 @@ const READY: Duration = Duration::from_secs(5);
 const LAST_LOOK: Duration = Duration::from_millis(200);
 /// Whoever waits for the thread that watches looks so often.
 const LOOK: Duration = Duration::from_millis(2);
+/// More changed paths than this are repaired by a comparison of everything.
+const PATHS_MAX: usize = 1000;
+
+/// What somebody else has changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Meddled {
+    pub(super) paths: BTreeSet<PathBuf>,
+    /// More than these, perhaps.
+    pub(super) more: bool,
+    /// What [`Meddling::repaired`] wants.
+    pub(super) count: u64,
+}
 
 /// The watch over the files of one `[[sync]]`, while they are received.
 pub(super) struct Meddling {
@@ -33,6 +46,8 @@ pub(super) struct Meddling {
     patterns: Patterns,
     /// Files begin to arrive.
     busy: Wake,
+    /// Is set when there is something to repair.
+    found: Arc<Wake>,
     state: Mutex<State>,
 }
 
@@ -48,12 +63,18 @@ struct State {
     count: u64,
     /// What it had counted when the last comparison began that has made everything the same.
     mended: Option<u64>,
+    /// What the receiver has not been told yet.
+    meddled: Meddled,
+    /// Big files are arriving: what is expected stays so.
+    fetching: bool,
+    /// Nothing is looked at: a first copy would only flood the kernel's queue.
+    paused: bool,
 }
 
 impl Meddling {
-    pub(super) fn new(sync: &FileSync) -> io::Result<Meddling> {
+    pub(super) fn new(sync: &FileSync, found: Arc<Wake>) -> io::Result<Meddling> {
         let (roots, patterns) = (sync.paths.clone(), Patterns::new(&sync.exclude));
-        Ok(Meddling { roots, patterns, busy: Wake::new()?, state: Mutex::default() })
+        Ok(Meddling { roots, patterns, busy: Wake::new()?, found, state: Mutex::default() })
     }
 
     /// The thread that watches.
@@ -104,10 +125,49 @@ impl Meddling {
     pub(super) fn done(&self) {
         let mut state = lock(&self.state);
         self.look(&mut state);
+        if state.fetching {
+            return;
+        }
         if state.own.iter().any(|(path, inode)| inode.is_some() && *inode != directory(path)) {
             state.count += 1;
+            state.meddled.more = true;
         }
         state.own.clear();
+    }
+
+    /// Big files begin to arrive beside the small ones, or have arrived.
+    pub(super) fn fetching(&self, fetching: bool) {
+        lock(&self.state).fetching = fetching;
+        self.done();
+    }
+
+    /// Fills an empty directory without a watch, which would double the work. What somebody else
+    /// changes meanwhile is found by the next comparison.
+    pub(super) fn unwatched<T>(&self, fill: impl FnOnce() -> T) -> T {
+        let mut state = lock(&self.state);
+        (state.paused, state.changes) = (true, None);
+        drop(state);
+        let filled = fill();
+        let changes = Changes::watch(&self.roots).ok();
+        let mut state = lock(&self.state);
+        (state.paused, state.changes) = (false, changes);
+        filled
+    }
+
+    /// Takes what somebody else has changed since the last call.
+    pub(super) fn take(&self) -> Option<Meddled> {
+        let mut state = lock(&self.state);
+        let meddled = Meddled { count: state.count, ..std::mem::take(&mut state.meddled) };
+        if meddled.more {
+            state.mended = None;
+        }
+        (meddled.more || !meddled.paths.is_empty()).then_some(meddled)
+    }
+
+    /// These paths are the owner's again.
+    pub(super) fn repaired(&self, meddled: &Meddled) {
+        let mut state = lock(&self.state);
+        state.mended = state.mended.map(|mended| mended.max(meddled.count));
     }
 
     /// A comparison of everything begins. [`mended`](Self::mended) wants what this returns.
@@ -134,7 +194,7 @@ impl Meddling {
                 // So that it looks whether the directories are still the same ones.
                 state.changes.iter().for_each(|changes| changes.waker().set());
                 self.look(&mut state);
-                return (state.mended == Some(state.count), state.changes.take());
+                return (state.mended == Some(state.count) && !state.paused, state.changes.take());
             }
             std::thread::sleep(LOOK);
         }
@@ -143,6 +203,9 @@ impl Meddling {
 
     /// Takes what the kernel has noticed.
     fn look(&self, state: &mut State) {
+        if state.paused {
+            return;
+        }
         if state.changes.as_ref().is_some_and(|changes| changes.coverage().unwatched > 0) {
             // It would prove nothing, and walk through the other directories again and again.
             state.changes = None;
@@ -158,11 +221,17 @@ impl Meddling {
             let is_own = state.own.contains_key(path) || self.roots.contains(path);
             !is_own && self.patterns.carry(&self.roots, path, path.is_dir())
         };
-        let meddles = |Change { path, what }: &Change| {
-            is_strange(path) || matches!(what, What::Moved { from } if is_strange(from))
-        };
-        if seen.lost || seen.replaced || seen.changes.iter().any(meddles) {
+        let mut strange = BTreeSet::new();
+        for Change { path, what } in &seen.changes {
+            let from = if let What::Moved { from } = what { Some(from) } else { None };
+            strange.extend(from.into_iter().chain([path]).filter(|it| is_strange(it)).cloned());
+        }
+        if seen.lost || seen.replaced || !strange.is_empty() {
             state.count += 1;
+            let room = PATHS_MAX.saturating_sub(state.meddled.paths.len());
+            state.meddled.more |= seen.lost || seen.replaced || strange.len() > room;
+            state.meddled.paths.extend(strange.into_iter().take(room));
+            self.found.set();
         }
     }
 }

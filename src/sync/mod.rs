@@ -2,10 +2,14 @@
 //!
 //! The owner of a group watches the files; the other nodes fetch what has changed, by the system's
 //! rsync over ssh. So the direction follows the ownership: a node takes files only from the one
-//! that its own engine knows as the owner, and never while it owns the group itself. Nobody can
-//! write files into a node from outside.
+//! that its own engine knows as the owner (or, while there is none, as the one with the best copy),
+//! and never while it owns the group itself. Each node records how far its copy has got
+//! (`crate::replica`), and the core places the group by that.
 mod apply;
+mod ask;
 mod complaints;
+mod decide;
+mod differences;
 mod door;
 mod duplicate;
 mod groups;
@@ -19,7 +23,9 @@ mod pattern;
 mod port;
 mod programs;
 mod receive;
+mod record;
 mod recover;
+mod restore;
 mod rsync;
 #[cfg(test)]
 mod scratch;
@@ -30,8 +36,10 @@ mod standing;
 mod survey;
 mod words;
 
+pub(crate) use ask::Step;
+pub(crate) use decide::{Conflicts, Files};
 pub(crate) use programs::missing as missing_programs;
-pub(crate) use recover::{KeptFile, each_kept, last_kept, remove_kept, restore_kept};
+pub(crate) use recover::{KeptFile, each_kept, last_kept, remove_kept, restore_kept, review_kept};
 pub use serve::serve;
 pub(crate) use setup::set_up;
 
@@ -39,7 +47,7 @@ use crate::config::SYNC_DOOR;
 use crate::control::{Client, ClientError, Order, Request, SyncReport};
 use crate::history::Record;
 use crate::platform::thread;
-use groups::Groups;
+use groups::{Groups, Note};
 use port::Port;
 use rustix::process::{Signal, set_parent_process_death_signal};
 use std::io::Write as _;
@@ -155,6 +163,7 @@ impl Course {
             self.groups.follow(&report);
             self.looked = Some(Instant::now());
         }
+        self.groups.look_after();
         for mut report in self.groups.reports() {
             report.troubles.extend(self.port.troubles());
             let told = self.told.iter().position(|(known, _)| known.group == report.group);
@@ -170,9 +179,10 @@ impl Course {
                 None => self.told.push(now),
             }
         }
-        for (group, text) in self.groups.notes() {
+        for Note { group, cause, text } in self.groups.notes() {
             println!("{text}");
-            let event = Record { group: Some(group), ..Record::new("data", "notice", text) };
+            let cause = cause.map(str::to_owned);
+            let event = Record { group: Some(group), cause, ..Record::new("data", "notice", text) };
             self.client.send(&Request { event: Some(event), ..Request::of(Order::Note) })?;
         }
         Ok(())

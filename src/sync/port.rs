@@ -36,6 +36,8 @@ const GREETING: Duration = Duration::from_secs(5);
 const GONE: Duration = Duration::from_secs(10);
 /// Longest line of sshd's that is read in one piece, in bytes.
 const LINE_MAX: u64 = 1024;
+/// What sshd says when the directory is not there into which it locks itself.
+const NO_DIRECTORY: &str = "Missing privilege separation directory:";
 
 /// The port. It stays open as long as the process lives.
 #[derive(Clone)]
@@ -189,6 +191,9 @@ impl Port {
             if text.starts_with("Accepted ") {
                 *lock(&self.0.refuses) = None;
                 pass = None;
+            } else if text.starts_with(NO_DIRECTORY) {
+                // It goes when the machine's own sshd is stopped. The other node tries again.
+                self.prepare();
             } else if let Some(why) = obstacle(text.trim()) {
                 *lock(&self.0.refuses) = Some(why);
             }
@@ -236,8 +241,7 @@ fn check(settings: &SyncSettings) -> Result<(), String> {
         programs::ask(command)
     };
     let Err(why) = test() else { return Ok(()) };
-    let dir =
-        why.lines().find_map(|line| line.strip_prefix("Missing privilege separation directory:"));
+    let dir = why.lines().find_map(|line| line.strip_prefix(NO_DIRECTORY));
     if let Some(dir) = dir {
         let _ = std::fs::DirBuilder::new().recursive(true).mode(0o755).create(dir.trim());
     }

@@ -3,25 +3,32 @@
 //! One thread talks with the owner, another one does what follows from that, a third one watches
 //! whether somebody else changes the files. Whatever goes wrong is made up for by a comparison of
 //! everything.
-use super::apply::Applier;
+mod big;
+mod work;
+
+use super::apply::Doubt;
+use super::differences::Differences;
 use super::kept::Shelf;
 use super::known::{Known, place_of};
 use super::lines::{Ended, Halt, Line, read_lines};
 use super::meddling::Meddling;
-use super::rsync::{Fault, Rsync, clear_place};
-use super::standing::{Standing, Task};
-use super::words::{Amount, Hello, News, Report, Welcome};
+use super::record::Recorder;
+use super::standing::Standing;
+use super::words::{Held, Hello, News, Report, Welcome};
 use crate::config::FileSync;
 use crate::control::SyncPeerReport;
+use crate::core::generation::Generation;
+use crate::core::replica::Replica;
 use crate::platform::changes::Changes;
 use crate::platform::process::Wake;
 use crate::platform::thread::{self, lock};
-use rustix::fd::{AsFd, OwnedFd};
+use crate::replica::{Sample, before_records};
+use rustix::fd::OwnedFd;
 use serde::Serialize;
-use std::cell::{Cell, RefCell};
 use std::io;
 use std::path::PathBuf;
 use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -29,11 +36,9 @@ use std::time::{Duration, Instant};
 /// The owner says something every 2 s. One that is silent for so long is gone.
 const SILENCE: Duration = Duration::from_secs(20);
 /// Before the next attempt to reach the owner, at first and at most.
-const AGAIN: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(15));
+const AGAIN: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(3));
 /// A connection that has lasted for so long was a good one.
 const GOOD: Duration = Duration::from_secs(60);
-/// Up to so many bytes, files are compared by their content and not only by size and time.
-const EXACT_MAX: u64 = 16 << 20;
 const STACK: usize = 1 << 20;
 
 /// How the owner is reached.
@@ -46,6 +51,8 @@ pub(super) struct Link {
     /// Words of the command that reaches it, as ssh has them: the node and what is to be run there
     /// are added.
     pub(super) ssh: Vec<String>,
+    /// A person has moved the group there, though this node's copy may be the better one.
+    pub(super) yields: bool,
 }
 
 /// Finds out anew how the owner is reached; else why it is not.
@@ -68,9 +75,21 @@ struct Shared {
     renew: Mutex<Option<Arc<Renew>>>,
     place: PathBuf,
     told: Box<dyn Fn(&str) + Send + Sync>,
+    recorder: Arc<Recorder>,
+    /// The owner may send although this copy is the better one.
+    yields: AtomicBool,
+    known: Known,
+    shelf: Shelf,
+    differences: Differences,
+    doubt: Mutex<Doubt>,
+    held: Mutex<Held>,
+    /// Files that have arrived, or were found to be the owner's, since the record was written.
+    sample: Mutex<Sample>,
     halt: Halt,
+    /// Ends the thread that fetches big files, while there is one.
+    big: Mutex<Option<Arc<Halt>>>,
     /// There is something to do, perhaps.
-    work: Wake,
+    work: Arc<Wake>,
     standing: Mutex<Standing>,
     meddling: Meddling,
     /// To the owner, while it is connected.
@@ -80,7 +99,7 @@ struct Shared {
 }
 
 impl Receiver {
-    /// Runs on threads of its own until `stop`. `told` hears of what was put aside.
+    /// Runs on threads of its own until `stop`. `told` hears of conflict copies.
     ///
     /// # Errors
     /// The kernel has no threads or descriptors left.
@@ -88,14 +107,24 @@ impl Receiver {
         sync: FileSync,
         me: String,
         from: Link,
-        place: PathBuf,
+        (place, recorder): (PathBuf, Arc<Recorder>),
         told: Box<dyn Fn(&str) + Send + Sync>,
     ) -> io::Result<Receiver> {
+        let work = Arc::new(Wake::new()?);
         let shared = Arc::new(Shared {
             standing: Mutex::new(Standing::new(&from.node)),
-            meddling: Meddling::new(&sync)?,
+            meddling: Meddling::new(&sync, work.clone())?,
+            known: Known::open(&place_of(&place, &sync, &from.node)),
+            shelf: Shelf::of(&place, &sync),
+            differences: Differences::of(&place, &sync),
+            doubt: Mutex::default(),
+            held: Mutex::default(),
+            sample: Mutex::default(),
+            yields: AtomicBool::new(from.yields),
             halt: Halt::new()?,
-            work: Wake::new()?,
+            big: Mutex::default(),
+            work,
+            recorder,
             owner: Mutex::new(None),
             flushing: Mutex::new(false),
             ssh: Mutex::new(from.ssh),
@@ -134,8 +163,10 @@ impl Receiver {
     pub(super) fn stop(&self) {
         self.shared.halt.say();
         let writer = lock(&self.writer).take();
+        let fetches_big = || lock(&self.shared.big).as_ref().inspect(|big| big.say()).is_some();
         // A disk may take long to write what it has; that changes nothing.
-        while !writer.as_ref().is_none_or(JoinHandle::is_finished) && !*lock(&self.shared.flushing)
+        while fetches_big()
+            || !writer.as_ref().is_none_or(JoinHandle::is_finished) && !*lock(&self.shared.flushing)
         {
             std::thread::sleep(Duration::from_millis(1));
         }
@@ -162,6 +193,23 @@ impl Receiver {
     /// Why the files here are too old, in words; `None`: they are younger than `lag`.
     pub(super) fn behind(&self, lag: Duration) -> Option<String> {
         lock(&self.shared.standing).behind(Instant::now(), lag)
+    }
+
+    /// What waits for a person's decision.
+    pub(super) fn held(&self) -> Held {
+        lock(&self.shared.held).clone()
+    }
+
+    /// What has failed, or waits, is tried again at once.
+    pub(super) fn retry(&self) {
+        *lock(&self.shared.held) = Held::default();
+        lock(&self.shared.standing).retry(Instant::now());
+        self.shared.work.set();
+    }
+
+    /// See [`Link::yields`].
+    pub(super) fn set_yields(&self, yields: bool) {
+        self.shared.yields.store(yields, Ordering::Relaxed);
     }
 
     /// Compares everything now, by its content: that reads every file on both sides.
@@ -228,7 +276,10 @@ impl Shared {
         let mut command = Command::new(program);
         command.args(words).args([&self.node, "session"]);
         let (input, output) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
-        let hello = Hello { group: self.sync.group.clone(), node: self.me.clone() };
+        let (group, node) = (self.sync.group.clone(), self.me.clone());
+        let (replica, yields) =
+            (Some(self.recorder.replica()), self.yields.load(Ordering::Relaxed));
+        let hello = Hello { group, node, replica, yields };
         let output = Arc::new(output);
         send(&output, &line_of(&hello))?;
         let (mut welcomed, mut why) = (false, None);
@@ -240,10 +291,8 @@ impl Shared {
                     Ok(())
                 }
                 Line::Said(line) if welcomed => self.hear(line),
-                Line::Said(line) => self.welcome(line).map(|()| {
+                Line::Said(line) => self.welcome(line, &output).map(|()| {
                     welcomed = true;
-                    *lock(&self.owner) = Some(Arc::clone(&output));
-                    lock(&self.standing).connected(Instant::now());
                     self.work.set();
                 }),
             };
@@ -254,15 +303,18 @@ impl Shared {
         Ok(why.unwrap_or_else(|| match ended {
             Ended::Stuck => "it has been silent for 20 s".to_owned(),
             _ if last.is_empty() => "the connection has ended".to_owned(),
+            _ if last.contains("key verification") || last.contains("Permission denied") => {
+                format!("{last} One of the two was installed anew: run `latido sync setup` on both")
+            }
             _ => last,
         }))
     }
 
     /// It must send as the present owner, and both must carry the same.
-    fn welcome(&self, line: &[u8]) -> Result<(), String> {
+    fn welcome(&self, line: &[u8], output: &Arc<OwnedFd>) -> Result<(), String> {
         let not = |_| format!("it answers something else: {}", String::from_utf8_lossy(line));
         let welcome: Welcome = serde_json::from_slice(line).map_err(not)?;
-        if let Some(why) = welcome.refused {
+        if let Some(why) = &welcome.refused {
             return Err(format!("it refuses: {why}"));
         }
         // A higher one is the present one, of which the engine here is about to hear (rule 12).
@@ -291,20 +343,31 @@ impl Shared {
                 ));
             }
         }
-        lock(&self.standing).unseen = welcome.unseen;
+        let own = self.recorder.replica();
+        *lock(&self.doubt) = Doubt::of(&welcome, &own);
+        *lock(&self.owner) = Some(Arc::clone(output));
+        let mut standing = lock(&self.standing);
+        standing.connected(Instant::now());
+        if welcome.replica.is_none() {
+            let has_history = own.generation != Generation::default();
+            let generation = if has_history { own.generation } else { before_records() };
+            standing.assume(Replica { generation, provisional: false, ..own });
+        }
         Ok(())
     }
 
     fn hear(&self, line: &[u8]) -> Result<(), String> {
         let news: News = serde_json::from_slice(line)
             .map_err(|error| format!("its news are broken: {error}"))?;
+        lock(&self.doubt).hear(&news, &self.recorder.replica());
         lock(&self.standing).heard(news, Instant::now());
         self.work.set();
         Ok(())
     }
 
     /// Tells the owner, if it is connected.
-    fn report(&self, report: &Report) {
+    fn report(&self, report: Report) {
+        let report = &Report { deferred: lock(&self.standing).deferred(), ..report };
         let owner = lock(&self.owner).clone();
         if let Some(owner) = owner {
             // If it is gone, the other thread notices it.
@@ -323,102 +386,6 @@ fn send(to: &OwnedFd, line: &[u8]) -> io::Result<()> {
         }
     }
     Ok(())
-}
-
-/// Doing what follows.
-impl Shared {
-    /// The thread that does it.
-    fn work(&self) {
-        let applier = Applier {
-            rsync: Rsync {
-                sync: &self.sync,
-                owner: &self.node,
-                ssh: &self.ssh,
-                halt: &self.halt,
-                plain: RefCell::default(),
-            },
-            known: Known::open(&place_of(&self.place, &self.sync, &self.node)),
-            shelf: Shelf::of(&self.place, &self.sync),
-            place: &self.place,
-            told: &*self.told,
-            unseen: &|| lock(&self.standing).unseen,
-            wary: Cell::new(false),
-            meddling: &self.meddling,
-        };
-        while !self.halt.is_said() {
-            self.work.clear();
-            let task = lock(&self.standing).next(Instant::now());
-            match task {
-                Task::Wait(limit) => self.halt.wait(Some(self.work.as_fd()), limit),
-                Task::Compare(exact) => self.compare(&applier, exact),
-                Task::Take(news) => _ = self.take(&applier, &news),
-            }
-        }
-        if !*lock(&self.flushing) {
-            self.sync.paths.iter().for_each(|root| clear_place(root));
-        }
-    }
-
-    /// Does what the news say, and tells the owner.
-    fn take(&self, applier: &Applier<'_>, news: &News) -> Result<(), Fault> {
-        let done = applier.take(&news.entries, news.size <= EXACT_MAX);
-        self.meddling.done();
-        self.conclude(applier, done, |standing| standing.took(news.number))
-    }
-
-    fn compare(&self, applier: &Applier<'_>, exact: bool) {
-        let meddled = self.meddling.comparing(&self.halt);
-        lock(&self.standing).comparing(Instant::now());
-        let done = applier.compare(exact, &mut |left: Amount| {
-            let progress = lock(&self.standing).progressed(left);
-            self.report(&progress);
-            // What changes now is more urgent than what has differed for long.
-            loop {
-                let Some(news) = lock(&self.standing).take() else { break };
-                match self.take(applier, &news) {
-                    Err(Fault::Some(_)) | Ok(()) => {}
-                    other => return other,
-                }
-            }
-            if self.halt.is_said() { Err(Fault::Halted) } else { Ok(()) }
-        });
-        if done.is_ok() {
-            self.meddling.mended(meddled);
-        }
-        lock(&self.standing).has_compared(Instant::now());
-        let full = self.sync.full;
-        let _ = self.conclude(applier, done, |standing| standing.compared(Instant::now(), full));
-    }
-
-    /// Notes the outcome, and tells the owner of it.
-    fn conclude(
-        &self,
-        applier: &Applier<'_>,
-        done: Result<(), Fault>,
-        good: impl FnOnce(&mut Standing) -> Report,
-    ) -> Result<(), Fault> {
-        let done = done.and_then(|()| self.flush(applier));
-        let report = match &done {
-            Err(Fault::Halted) => return done,
-            Ok(()) => good(&mut lock(&self.standing)),
-            Err(fault) => lock(&self.standing).failed(fault, Instant::now()),
-        };
-        self.report(&report);
-        done
-    }
-
-    /// What is told to have arrived must outlive a power cut.
-    fn flush(&self, applier: &Applier<'_>) -> Result<(), Fault> {
-        *lock(&self.flushing) = true;
-        let flushed = applier.flush();
-        let mut flushing = lock(&self.flushing);
-        // Whoever has stopped this does not wait any longer: from now on nothing may be changed.
-        if self.halt.is_said() {
-            return Err(Fault::Halted);
-        }
-        *flushing = false;
-        flushed.map_err(|error| Fault::All(format!("the disk does not take the files: {error}")))
-    }
 }
 
 #[cfg(test)]

@@ -1,6 +1,10 @@
-//! What people do with what was put aside: look at it, take it back, remove it. It needs no daemon.
+//! What people do with this node's conflict copies: list, restore, review and remove them. It needs
+//! no daemon.
+use super::differences::UNDO;
 use super::duplicate::{dress, duplicate, flush_disk};
-use super::kept::{KEPT, Note, Shelf, batches, recount, remove_with_parents, room_of, walk};
+use super::kept::{
+    KEPT, Note, Shelf, batches, place_in, recount, remove_with_parents, review, room_of, walk,
+};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,7 +13,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// A file that was put aside.
+/// A conflict copy.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct KeptFile {
     /// Where it was.
@@ -25,8 +29,13 @@ pub(crate) struct KeptFile {
     /// Where it is now.
     #[serde(serialize_with = "readable")]
     pub(crate) place: PathBuf,
+    /// A person has reviewed it: it expires.
+    pub(crate) reviewed: bool,
+    /// The node that has it, in a list of several nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) node: Option<String>,
     #[serde(skip)]
-    batch: PathBuf,
+    pub(super) batch: PathBuf,
 }
 
 fn readable<S: serde::Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S::Error> {
@@ -68,7 +77,8 @@ pub(crate) fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn Fn
         files.sort();
         for (path, place, bytes) in files {
             let (group, why) = (group.clone(), note.why.clone());
-            each(KeptFile { path, group, at: note.at, bytes, why, place, batch: batch.clone() });
+            let (at, reviewed, batch) = (note.at, note.reviewed.is_some(), batch.clone());
+            each(KeptFile { path, group, at, bytes, why, place, reviewed, node: None, batch });
         }
     }
 }
@@ -94,10 +104,36 @@ pub(crate) fn remove_kept(state_dir: &Path, path: Option<&Path>) -> io::Result<(
     let files = all_kept(state_dir, path);
     files.iter().for_each(|file| remove_with_parents(&file.batch, &file.place));
     settle(&files)?;
+    if path.is_none() {
+        forget_differences(state_dir);
+    }
     if let Some(left) = files.iter().find(|file| fs::symlink_metadata(&file.place).is_ok()) {
         return Err(io::Error::other(format!("{} is still there", left.place.display())));
     }
     Ok((files.len() as u64, files.iter().map(|file| file.bytes).sum()))
+}
+
+/// A person has reviewed all conflict copies on this machine. Returns how many nobody had before.
+///
+/// # Errors
+/// That could not be written down.
+pub(crate) fn review_kept(state_dir: &Path) -> io::Result<u64> {
+    let mut files = 0;
+    for (batch, note) in shelves(state_dir).iter().flat_map(|shelf| batches(shelf)) {
+        files += if note.reviewed.is_none() { note.files } else { 0 };
+        review(&batch)?;
+    }
+    forget_differences(state_dir);
+    Ok(files)
+}
+
+/// Nobody is going to undo anything.
+fn forget_differences(state_dir: &Path) {
+    for place in fs::read_dir(state_dir).into_iter().flatten().flatten() {
+        if place.file_name().to_string_lossy().starts_with("sync-") {
+            let _ = fs::remove_dir_all(place.path().join(UNDO));
+        }
+    }
 }
 
 /// The last version of each file that was put aside of this path.
@@ -114,45 +150,77 @@ pub(crate) fn last_kept(state_dir: &Path, path: &Path) -> Vec<KeptFile> {
 /// # Errors
 /// What is in the way, by its path. Those before it are back.
 pub(crate) fn restore_kept(files: &[KeptFile]) -> Result<(), (PathBuf, io::Error)> {
-    let done =
-        files.iter().try_for_each(|file| restore(file).map_err(|error| (file.path.clone(), error)));
+    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
+    let done = batches.into_iter().try_for_each(|batch| {
+        let files: Vec<&KeptFile> = files.iter().filter(|file| file.batch == *batch).collect();
+        let dir = batch.parent().unwrap_or(batch).to_owned();
+        let shelf = Shelf { dir, lasts: Duration::MAX, room: u64::MAX };
+        put_back(&shelf, batch, &files.iter().map(|file| &*file.path).collect::<Vec<_>>())?;
+        files.iter().for_each(|file| remove_with_parents(batch, &file.place));
+        Ok(())
+    });
     let settled = settle(files).map_err(|error| (PathBuf::from("/"), error));
     done.and(settled)
 }
 
-fn restore(file: &KeptFile) -> io::Result<()> {
-    let parent = file.path.parent().unwrap_or(Path::new("/"));
-    refuse_links(parent)?;
-    make_parents(&file.batch, parent)?;
-    let shelf = Shelf {
-        dir: file.batch.parent().unwrap_or(&file.batch).to_owned(),
-        lasts: Duration::MAX,
-        room: u64::MAX,
+/// Puts copies of files of a batch where they were, and returns when these are on their disk. What
+/// is there now is saved on `shelf`.
+///
+/// # Errors
+/// What is in the way, by its path.
+pub(super) fn put_back(
+    shelf: &Shelf,
+    batch: &Path,
+    paths: &[&Path],
+) -> Result<(), (PathBuf, io::Error)> {
+    let at = |path: &Path| {
+        let path = path.to_owned();
+        move |error: io::Error| (path, error)
     };
-    if fs::symlink_metadata(&file.place)?.is_dir() {
-        fs::create_dir(&file.path)?;
-        dress(&file.place, &file.path, &fs::metadata(&file.place)?)?;
-    } else {
-        let new = parent.join(format!(".latido-{}", std::process::id()));
-        let _ = fs::remove_file(&new);
-        duplicate(&file.place, &new, &|| false)?;
-        let mut batch = shelf.batch("another version was put back in its place".to_owned());
-        let there = fs::symlink_metadata(&file.path).is_ok();
-        let aside = if there { batch.put(&file.path, &|| false) } else { Ok(()) };
-        let aside = aside.and_then(|()| batch.flush());
-        let done = aside.map_err(io::Error::from).and_then(|()| fs::rename(&new, &file.path));
-        batch.settle(&|| false);
-        // Where both are one file a rename does nothing.
-        let _ = fs::remove_file(&new);
-        done?;
+    let parent = |path: &Path| path.parent().unwrap_or(Path::new("/")).to_owned();
+    let mut saved = shelf.batch("another version was restored in its place".to_owned()).reviewed();
+    let mut work = || {
+        for path in paths {
+            refuse_links(&parent(path)).map_err(at(path))?;
+            if fs::symlink_metadata(path).is_ok() {
+                saved.put(path, &|| false).map_err(io::Error::from).map_err(at(path))?;
+            }
+        }
+        saved.flush().map_err(io::Error::from).map_err(at(&shelf.dir))?;
+        paths.iter().try_for_each(|path| restore(batch, path).map_err(at(path)))?;
+        let mut disks = BTreeSet::new();
+        let mut parents = paths.iter().map(|path| parent(path));
+        parents.try_for_each(|dir| {
+            match disks.insert(fs::metadata(&dir).map_err(at(&dir))?.dev()) {
+                true => flush_disk(&dir).map_err(at(&dir)),
+                false => Ok(()),
+            }
+        })
+    };
+    let done = work();
+    saved.settle(&|| false);
+    done
+}
+
+fn restore(batch: &Path, path: &Path) -> io::Result<()> {
+    let (place, parent) = (place_in(batch, path), path.parent().unwrap_or(Path::new("/")));
+    refuse_links(parent)?;
+    make_parents(batch, parent)?;
+    if fs::symlink_metadata(&place)?.is_dir() {
+        fs::create_dir(path)?;
+        return dress(&place, path, &fs::metadata(&place)?);
     }
-    flush_disk(parent)?;
-    remove_with_parents(&file.batch, &file.place);
-    Ok(())
+    let new = parent.join(format!(".latido-{}", std::process::id()));
+    let _ = fs::remove_file(&new);
+    duplicate(&place, &new, &|| false)?;
+    let done = fs::rename(&new, path);
+    // Where both are one file a rename does nothing.
+    let _ = fs::remove_file(&new);
+    done
 }
 
 /// A user may have put a link in the place of a directory, and root would write wherever it leads.
-fn refuse_links(dir: &Path) -> io::Result<()> {
+pub(super) fn refuse_links(dir: &Path) -> io::Result<()> {
     let trusted = [0, rustix::process::geteuid().as_raw()];
     let is_foreign = |meta: fs::Metadata| meta.is_symlink() && !trusted.contains(&meta.uid());
     match dir.ancestors().find(|above| fs::symlink_metadata(above).is_ok_and(is_foreign)) {

@@ -4,6 +4,7 @@
 //! decided in `apply`.
 use super::complaints::Complaints;
 use super::lines::{Ended, Halt, Line, read_lines};
+use super::words::BIG;
 use crate::config::FileSync;
 use crate::platform::thread::lock;
 use rustix::fd::OwnedFd;
@@ -21,15 +22,38 @@ use std::time::Duration;
 
 /// In each of the directories: what is half here. It is carried nowhere.
 pub(super) const OWN: &str = ".latido-sync";
-/// In there: what is being written, and what was begun and can be continued.
-const NEW: &str = "new";
+/// In there: what was begun and can be continued.
 const BEGUN: &str = "begun";
 /// A smaller file is fetched anew rather than continued.
 const WORTH: u64 = 1 << 20;
 /// It prints nothing while it copies a file, however long that takes: it notices by itself when the
 /// other side sends nothing for an hour. So long it may read a file to compare its content.
 const SILENCE: Duration = Duration::MAX;
+/// Stands for the line of a file that was too big.
+const SKIPPED: &[u8] = b"skipped";
 const TIMEOUT: &str = "--timeout=3600";
+
+/// Two rsyncs may run at once. Each has a directory for what it is writing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Lane {
+    Small,
+    Big,
+}
+
+impl Lane {
+    fn directory(self) -> &'static str {
+        if self == Lane::Small { "new" } else { "big" }
+    }
+}
+
+/// What one side cannot do in a directory.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Limits {
+    no_acls: bool,
+    no_attributes: bool,
+    /// The file system here keeps times to so many seconds only; `None`: to the nanosecond.
+    coarse: Option<u8>,
+}
 
 /// Why something could not be fetched.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,10 +103,20 @@ pub(super) struct Item {
     /// It is a directory at the owner's; of what is gone: here.
     pub(super) is_dir: bool,
     pub(super) bytes: u64,
+    /// When it was modified at the owner's, in seconds since 1970.
+    pub(super) modified: Option<i64>,
     /// Relative to the directory that is carried; empty: that one.
     pub(super) name: PathBuf,
     /// Another name of the same file.
     pub(super) leader: Option<PathBuf>,
+}
+
+impl Item {
+    /// Of a file that the owner does not have.
+    pub(super) fn gone() -> Item {
+        let (name, leader) = (PathBuf::new(), None);
+        Item { change: Change::Gone, is_dir: false, bytes: 0, modified: None, name, leader }
+    }
 }
 
 /// One rsync after the other, from one owner.
@@ -92,8 +126,8 @@ pub(super) struct Rsync<'a> {
     /// The words that reach it.
     pub(super) ssh: &'a Mutex<Vec<String>>,
     pub(super) halt: &'a Halt,
-    /// Directories for which one side has no ACLs (the first), or no extended attributes.
-    pub(super) plain: RefCell<BTreeMap<PathBuf, (bool, bool)>>,
+    pub(super) lane: Lane,
+    pub(super) limits: RefCell<BTreeMap<PathBuf, Limits>>,
 }
 
 impl Rsync<'_> {
@@ -120,6 +154,41 @@ impl Rsync<'_> {
         self.run(root, scope, (false, exact), each)
     }
 
+    /// Fetches all of a directory but its big files; `each` hears of all that it has fetched.
+    /// Whether there are no big ones.
+    pub(super) fn fetch_all(
+        &self,
+        root: &Path,
+        each: &mut dyn FnMut(&[u8]),
+    ) -> Result<bool, Fault> {
+        let mut all = true;
+        self.run(root, Scope::Everything, (false, false), &mut |line| match line {
+            SKIPPED => all = false,
+            line => each(line),
+        })?;
+        Ok(all)
+    }
+
+    /// Fetches files of another directory of the other node's into one here.
+    pub(super) fn fetch_from(
+        &self,
+        from: &Path,
+        to: &Path,
+        names: &[PathBuf],
+    ) -> Result<(), Fault> {
+        let mut complaints = Complaints::new(to, self.owner);
+        let list = list_of(Scope::These(names)).map_err(|error| complaints.of_io(&error))?;
+        let mut command = self.program("-dlptgoDHSAX");
+        command.args(["--files-from=-", "--from0"]).arg(source(self.owner, from)).arg(to.join(""));
+        let ended = read_lines(command, Some(list), self.halt, SILENCE, &mut |line| {
+            if let Line::Complained(line) = line {
+                complaints.hear(line);
+            }
+            true
+        });
+        complaints.verdict(ended)
+    }
+
     fn run(
         &self,
         root: &Path,
@@ -133,6 +202,7 @@ impl Rsync<'_> {
             let mut on_line = |line: Line<'_>| {
                 match line {
                     Line::Said([b'=', item @ ..]) => each(item),
+                    Line::Said(line) if line.ends_with(b" is over max-size") => each(SKIPPED),
                     Line::Said(_) => {}
                     Line::Complained(line) => match blocked(line).filter(|_| dry) {
                         Some(item) => each(&item),
@@ -145,10 +215,12 @@ impl Rsync<'_> {
             let ended = read_lines(command, Some(list), self.halt, SILENCE, &mut on_line);
             if ended.as_ref().is_ok_and(|ended| *ended != Ended::Halted) {
                 let (acls, attributes) = complaints.lacking();
-                let known = self.plain_of(root);
-                let now = (known.0 || acls, known.1 || attributes);
+                let known = self.limits_of(root);
+                let (no_acls, no_attributes) =
+                    (known.no_acls | acls, known.no_attributes | attributes);
+                let now = Limits { no_acls, no_attributes, ..known };
                 if now != known {
-                    self.plain.borrow_mut().insert(root.to_owned(), now);
+                    self.limits.borrow_mut().insert(root.to_owned(), now);
                     continue;
                 }
             }
@@ -156,14 +228,18 @@ impl Rsync<'_> {
         }
     }
 
-    fn plain_of(&self, root: &Path) -> (bool, bool) {
-        self.plain.borrow().get(root).copied().unwrap_or_default()
+    fn limits_of(&self, root: &Path) -> Limits {
+        let mut limits = self.limits.borrow_mut();
+        let first = || Limits { coarse: coarseness(&root.join(OWN)), ..Limits::default() };
+        *limits.entry(root.to_owned()).or_insert_with(first)
     }
 
-    fn command(&self, root: &Path, scope: Scope<'_>, dry: bool, exact: bool) -> Command {
+    /// What every rsync gets.
+    fn program(&self, letters: &str) -> Command {
         let mut command = Command::new("rsync");
         for (name, value) in [
             ("LC_ALL", "C"),
+            ("TZ", "UTC0"),
             // Since 3.2.4 rsync quotes the path for the other side itself, unless told otherwise.
             ("RSYNC_OLD_ARGS", "1"),
             ("RSYNC_PROTECT_ARGS", "0"),
@@ -173,21 +249,32 @@ impl Rsync<'_> {
         for name in ["RSYNC_RSH", "RSYNC_ICONV", "RSYNC_PARTIAL_DIR", "RSYNC_PROXY"] {
             command.env_remove(name);
         }
-        let (no_acls, no_attributes) = self.plain_of(root);
+        command.args([letters, "--numeric-ids", TIMEOUT]);
+        command.args(self.sync.bwlimit.map(|limit| format!("--bwlimit={limit}")));
+        command.arg("-e").arg(joined(&guest(&lock(self.ssh))));
+        command
+    }
+
+    fn command(&self, root: &Path, scope: Scope<'_>, dry: bool, exact: bool) -> Command {
+        let Limits { no_acls, no_attributes, coarse } = self.limits_of(root);
         let mut letters = "-lptgoDHS".to_owned();
         for (letter, given) in [('A', !no_acls), ('X', !no_attributes), ('c', exact), ('n', dry)] {
             letters.extend(given.then_some(letter));
         }
-        command.arg(letters);
+        let mut command = self.program(&letters);
         // Two changes within a second differ in their nanoseconds.
-        command.args(["--numeric-ids", "--modify-window=-1", TIMEOUT]);
+        command.arg(format!("--modify-window={}", coarse.map_or(-1, |step| i32::from(step) - 1)));
         command.args(["--outbuf=L", "--8-bit-output", "--no-human-readable"]);
-        command.args(["-ii", "--out-format==%i %l %n//%L"]);
+        command.args(["-ii", "--out-format==%i %l@%M %n//%L"]);
         command.arg(format!("--exclude=/{OWN}/"));
         command.args(self.sync.exclude.iter().map(|pattern| format!("--exclude={pattern}")));
+        let afresh = !dry && matches!(scope, Scope::Everything);
         match scope {
-            Scope::Everything => command.args(["-r", "--delete"]),
-            Scope::Trees(_) => command.args(["-r", "--delete"]),
+            // It touches nothing that has appeared here meanwhile.
+            _ if afresh => command
+                .args(["-r", "--ignore-existing", "--info=skip", "--outbuf=B"])
+                .arg(format!("--max-size={BIG}")),
+            Scope::Everything | Scope::Trees(_) => command.args(["-r", "--delete"]),
             Scope::Inside(_) => command.args(["-d", "--delete"]),
             Scope::These(_) => command.arg("-d"),
             Scope::Itself => command.args(["-d", "--exclude=/*"]),
@@ -197,14 +284,34 @@ impl Rsync<'_> {
         }
         if !dry {
             let own = root.join(OWN);
-            command.arg(option("--temp-dir=", &own.join(NEW)));
+            command.arg(option("--temp-dir=", &own.join(self.lane.directory())));
             command.arg(option("--partial-dir=", &own.join(BEGUN)));
         }
-        let ssh = lock(self.ssh);
-        command.arg("-e").arg(joined(&guest(&ssh)));
         command.arg(source(self.owner, root)).arg(root.join(""));
         command
     }
+}
+
+/// To how many seconds the file system of this directory of ours keeps times; `None`: more finely.
+/// A comparison to the nanosecond would find every file different there.
+fn coarseness(dir: &Path) -> Option<u8> {
+    let odd = std::time::UNIX_EPOCH + Duration::new(1_000_000_001, 123_456_789);
+    let dir = fs::File::open(dir).ok()?;
+    dir.set_modified(odd).ok()?;
+    let kept = dir.metadata().ok()?.modified().ok()?;
+    let lost = odd.duration_since(kept).unwrap_or_else(|later| later.duration());
+    (!lost.is_zero()).then_some(if lost.as_millis() < 500 { 1 } else { 2 })
+}
+
+/// `2026/12/26-15:50:08` in UTC, as seconds since 1970.
+fn seconds(stamp: &str) -> Option<i64> {
+    let mut numbers = stamp.split(['/', '-', ':']).map(|number| number.parse::<i32>().ok());
+    let mut next = || numbers.next().flatten().map(i64::from);
+    let (year, month, day) = (next()?, next()?, next()?);
+    // Counted from March, a year has its leap day at its end.
+    let (year, month) = if month < 3 { (year - 1, month + 9) } else { (year, month - 3) };
+    let days = year * 365 + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day;
+    Some((days - 719_469) * 86_400 + next()? * 3600 + next()? * 60 + next()?)
 }
 
 /// The names, each ended by a zero byte: an option or a comment is none with `./` before it.
@@ -269,7 +376,7 @@ fn blocked(complaint: &[u8]) -> Option<Vec<u8>> {
     Some([b">f+++++++++ 0 ", name, b"//"].concat())
 }
 
-/// Reads `CODE SIZE NAME//MORE`; `None`: it is nothing of that kind.
+/// Reads `CODE SIZE@TIME NAME//MORE`; `None`: it is nothing of that kind.
 pub(super) fn item(line: &[u8]) -> Option<Item> {
     let (code, rest) = line.split_at_checked(11)?;
     let rest = rest.strip_prefix(b" ")?;
@@ -285,10 +392,13 @@ pub(super) fn item(line: &[u8]) -> Option<Item> {
         }
         _ => Change::Content,
     };
+    let size = std::str::from_utf8(size).ok()?;
+    let (size, modified) = size.split_once('@').unwrap_or((size, ""));
     Some(Item {
         change,
         is_dir: more == b"/",
-        bytes: std::str::from_utf8(size).ok()?.parse().ok()?,
+        bytes: size.parse().ok()?,
+        modified: seconds(modified),
         name: if name.as_os_str() == "." { PathBuf::new() } else { name },
         leader,
     })
@@ -317,16 +427,16 @@ fn unescaped(text: &[u8]) -> PathBuf {
 }
 
 /// Makes the place for what is half here, and keeps what can be continued of what was cut off.
-pub(super) fn make_place(root: &Path) -> io::Result<()> {
+pub(super) fn make_place(root: &Path, lane: Lane) -> io::Result<()> {
     fs::create_dir_all(root)?;
     let own = root.join(OWN);
     if !own.is_dir() {
         keeping_time(root, || fs::DirBuilder::new().mode(0o700).create(&own))?;
     }
-    for dir in [NEW, BEGUN] {
+    for dir in [lane.directory(), BEGUN] {
         fs::DirBuilder::new().recursive(true).mode(0o700).create(own.join(dir))?;
     }
-    let left = fs::read_dir(own.join(NEW))?.flatten();
+    let left = fs::read_dir(own.join(lane.directory()))?.flatten();
     for file in left {
         // `NAME.XXXXXX`
         let name = file.file_name();
@@ -352,8 +462,9 @@ pub(super) fn forget_begun(root: &Path) {
 /// Removes that place, unless something in it can be continued.
 pub(super) fn clear_place(root: &Path) {
     let own = root.join(OWN);
-    if own.is_dir() && make_place(root).is_ok() {
-        let _ = fs::remove_dir(own.join(NEW));
+    let lanes = [Lane::Small, Lane::Big];
+    if own.is_dir() && lanes.iter().all(|lane| make_place(root, *lane).is_ok()) {
+        lanes.iter().for_each(|lane| _ = fs::remove_dir(own.join(lane.directory())));
         if fs::remove_dir(own.join(BEGUN)).is_ok() {
             let _ = keeping_time(root, || fs::remove_dir(&own));
         }

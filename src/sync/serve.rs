@@ -1,5 +1,7 @@
-//! What another node may do here by ssh: talk to the companion, and read the files of a group that
-//! this node owns. sshd starts this program, whatever the other node has asked for.
+//! What another node may do here by ssh: talk to the companion, read the files of a group that
+//! this node owns, and read its conflict copies. sshd starts this program, whatever the other node has asked for.
+use super::differences::UNDO;
+use super::kept::KEPT;
 use super::programs;
 use super::words::{Name, unescaped};
 use crate::config::SYNC_DOOR;
@@ -7,6 +9,7 @@ use crate::platform::landlock::read_only;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
+use std::net::Shutdown;
 use std::os::fd::AsFd;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::os::unix::net::UnixStream;
@@ -57,7 +60,7 @@ pub fn serve(node: &str, runtime: &Path, place: &Path) -> u8 {
     let asked = std::env::var_os("SSH_ORIGINAL_COMMAND").unwrap_or_default();
     let why = match asked.to_str() {
         None | Some("") => "there is no shell here".to_owned(),
-        Some("session") => match relay(node, runtime) {
+        Some(word @ ("session" | "ask")) => match relay(word, node, runtime) {
             Ok(()) => return 0,
             Err(why) => why,
         },
@@ -71,18 +74,19 @@ pub fn serve(node: &str, runtime: &Path, place: &Path) -> u8 {
 }
 
 /// Copies between the other node and the companion, until one of them ends.
-fn relay(node: &str, runtime: &Path) -> Result<(), String> {
+fn relay(word: &str, node: &str, runtime: &Path) -> Result<(), String> {
     let lost = |error: io::Error| format!("the connection has ended: {error}");
-    let mut door = knock(runtime, &format!("session {node}"))?;
+    let mut door = knock(runtime, &format!("{word} {node}"))?;
     let own = |fd: io::Result<std::os::fd::OwnedFd>| fd.map(File::from).map_err(lost);
     // Not the buffered ones: each line is to leave at once.
     let mut input = own(io::stdin().as_fd().try_clone_to_owned())?;
     let mut output = own(io::stdout().as_fd().try_clone_to_owned())?;
     let mut back = door.try_clone().map_err(lost)?;
+    // A question ends before its answer begins.
+    let how = if word == "ask" { Shutdown::Write } else { Shutdown::Both };
     let sender = std::thread::Builder::new().name("sender".to_owned()).spawn(move || {
         let _ = pass_on(&mut input, &mut back);
-        // Ends the other half, too.
-        let _ = back.shutdown(std::net::Shutdown::Both);
+        let _ = back.shutdown(how);
     });
     sender.map_err(lost)?;
     let _ = pass_on(&mut door, &mut output);
@@ -109,7 +113,8 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     let (options, path) = read(asked)?;
     let listed = std::fs::read(place.join("paths")).unwrap_or_default();
     let known: Vec<Name> = serde_json::from_slice(&listed).unwrap_or_default();
-    if !known.iter().any(|known| known.0 == path) {
+    let is_saved = [KEPT, UNDO].iter().any(|dir| path.starts_with(place.join(dir)));
+    if !is_saved && !known.iter().any(|known| known.0 == path) {
         return Err(format!("no [[sync]] here has {}", path.display()));
     }
     may(node, &path, runtime)?;

@@ -1,7 +1,9 @@
 //! How the files here stand against the owner's, and what is to be done next.
+use super::meddling::Meddled;
 use super::rsync::Fault;
 use super::words::{Amount, ENTRIES_MAX, News, Report};
 use crate::control::SyncPeerReport;
+use crate::core::replica::Replica;
 use crate::core::time::Duration as Span;
 use crate::tell::span;
 use std::collections::VecDeque;
@@ -18,6 +20,8 @@ const AGAIN: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs
 const SHARE: (u32, Duration) = (20, Duration::from_secs(5));
 /// More waiting entries are given up for a comparison.
 const WAITING_MAX: usize = 16 * ENTRIES_MAX;
+/// What is changed by hand again and again is repaired after growing pauses between these.
+const REPAIRS: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(60));
 
 /// What is to be done next.
 #[derive(Debug)]
@@ -27,6 +31,10 @@ pub(super) enum Task {
     /// `true`: by content, and not only by size and time.
     Compare(bool),
     Take(News),
+    /// Undo what somebody has changed here.
+    Repair(Meddled),
+    /// Fetch the big files that were put off.
+    Big,
 }
 
 /// What is known of the files here.
@@ -44,8 +52,23 @@ pub(super) struct Standing {
     bytes: u64,
     /// There is nothing else than what the last news have told.
     last: bool,
-    /// The owner's files may have changed while nobody watched them.
-    pub(super) unseen: bool,
+    /// What this copy is once it has all that it was told, and what the owner has heard that it is.
+    reaches: Option<Replica>,
+    reported: Option<Replica>,
+    /// Counts the reasons without whose comparison it is not that; how many of them the one that is
+    /// under way makes up for, and how many are made up for.
+    needs: u64,
+    covers: u64,
+    covered: u64,
+    /// Big files that wait, and those that are being fetched.
+    put_off: Amount,
+    fetching: Amount,
+    /// What somebody has changed here, and so many of these files are being repaired.
+    meddled: Option<Meddled>,
+    repairing: u64,
+    /// Not before then, and the pause after that.
+    repair_at: Instant,
+    repair_pause: Duration,
     /// What a comparison has still to fetch.
     left: Amount,
     waiting: VecDeque<News>,
@@ -83,7 +106,17 @@ impl Standing {
             files: 0,
             bytes: 0,
             last: false,
-            unseen: false,
+            reaches: None,
+            reported: None,
+            needs: 1,
+            covers: 0,
+            covered: 0,
+            put_off: Amount::default(),
+            fetching: Amount::default(),
+            meddled: None,
+            repairing: 0,
+            repair_at: now,
+            repair_pause: REPAIRS.0,
             left: Amount::default(),
             waiting: VecDeque::new(),
             entries: 0,
@@ -109,7 +142,18 @@ impl Standing {
         (self.taken, self.arrived) = (0, 0);
         self.forget_waiting();
         (self.owes, self.blocked) = (false, false);
-        self.compare_at = now;
+        (self.reaches, self.reported) = (None, None);
+        self.needs_comparison(now);
+    }
+
+    /// An owner without records promises nothing: this is what a comparison with it comes to.
+    pub(super) fn assume(&mut self, replica: Replica) {
+        self.reaches = Some(replica);
+    }
+
+    fn needs_comparison(&mut self, at: Instant) {
+        self.needs += 1;
+        self.compare_at = self.compare_at.min(at);
     }
 
     pub(super) fn disconnected(&mut self, why: String, now: Instant) {
@@ -128,10 +172,10 @@ impl Standing {
         self.heard = Some(now);
         let behind = Duration::from_millis(news.behind_ms);
         self.oldest = (news.behind_ms > 0).then(|| now.checked_sub(behind).unwrap_or(self.began));
-        (self.last, self.unseen) = (news.last, news.unseen);
+        (self.last, self.reaches) = (news.last, news.reaches.or(self.reaches));
         (self.files, self.bytes) = (news.files, news.bytes);
         if news.whole {
-            self.compare_at = now;
+            self.needs_comparison(now);
         }
         if news.number == 0 {
             return;
@@ -142,7 +186,7 @@ impl Standing {
             self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
             self.forget_waiting();
             self.owes = true;
-            self.compare_at = now;
+            self.needs_comparison(now);
         }
     }
 
@@ -161,7 +205,7 @@ impl Standing {
         Some(all)
     }
 
-    pub(super) fn next(&mut self, now: Instant) -> Task {
+    pub(super) fn next(&mut self, has_big: bool, now: Instant) -> Task {
         if !self.is_connected {
             return Task::Wait(FRESH);
         }
@@ -173,10 +217,99 @@ impl Standing {
             self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
             self.forget_waiting();
         }
-        match self.take() {
-            Some(news) => Task::Take(news),
-            None => Task::Wait(self.compare_at - now),
+        if let Some(news) = self.take() {
+            return Task::Take(news);
         }
+        let repairs = self.meddled.is_some() && !self.blocked;
+        if let Some(meddled) = self.meddled.take_if(|_| repairs && now >= self.repair_at) {
+            let is_calm = now > self.repair_at + 4 * self.repair_pause;
+            self.repair_pause =
+                if is_calm { REPAIRS.0 } else { (self.repair_pause * 2).min(REPAIRS.1) };
+            (self.repair_at, self.repairing) =
+                (now + self.repair_pause, meddled.paths.len() as u64);
+            return Task::Repair(meddled);
+        }
+        if has_big && !self.blocked {
+            return Task::Big;
+        }
+        let until = if repairs { self.compare_at.min(self.repair_at) } else { self.compare_at };
+        Task::Wait(until - now)
+    }
+
+    /// Somebody has changed files here.
+    pub(super) fn meddled(&mut self, mut meddled: Meddled, now: Instant) {
+        if meddled.more {
+            self.needs_comparison(now + self.compared.min(REPAIRS.1));
+        }
+        if let Some(before) = self.meddled.take() {
+            meddled.more |= before.more;
+            meddled.paths.extend(before.paths.into_iter().take(ENTRIES_MAX));
+        }
+        // A comparison repairs all of it.
+        self.repairing += u64::from(meddled.more && self.repairing == 0);
+        self.meddled = Some(meddled).filter(|meddled| !meddled.more);
+    }
+
+    /// Whether something that was changed by hand is not repaired yet.
+    pub(super) fn is_meddled(&self) -> bool {
+        self.meddled.is_some() || self.repairing > 0
+    }
+
+    /// That is repaired.
+    pub(super) fn repaired(&mut self) -> Report {
+        if self.covered == self.needs {
+            self.repairing = 0;
+        }
+        self.arrived()
+    }
+
+    /// So many big files wait.
+    pub(super) fn put_off(&mut self, amount: Amount) {
+        self.put_off = amount;
+    }
+
+    /// They are being fetched. What this copy is when they are here.
+    pub(super) fn fetches_big(&mut self) -> Option<Replica> {
+        self.fetching = std::mem::take(&mut self.put_off);
+        self.reaches.filter(|_| self.waiting.is_empty())
+    }
+
+    /// They are here.
+    pub(super) fn has_big(&mut self) -> Report {
+        self.fetching = Amount::default();
+        self.arrived()
+    }
+
+    /// What is missing here although the owner has heard that its news have arrived.
+    pub(super) fn deferred(&self) -> Amount {
+        let by_hand = self.meddled.as_ref().map_or(0, |meddled| meddled.paths.len() as u64);
+        let mut amount = Amount { files: by_hand + self.repairing, bytes: 0 };
+        amount.add(self.put_off);
+        amount.add(self.fetching);
+        amount
+    }
+
+    /// What this copy is now, if it has all that it was told; else `earlier`, unless something has
+    /// failed or was changed by hand since.
+    pub(super) fn reached(&self, earlier: Option<Replica>) -> Option<Replica> {
+        let sound = self.covered == self.needs && !self.owes && self.trouble.is_none();
+        let has_all = self.waiting.is_empty() && self.deferred().files == 0;
+        self.reaches.filter(|_| has_all).or(earlier).filter(|_| sound && !self.is_meddled())
+    }
+
+    /// Whether the owner has yet to hear that this copy is that.
+    pub(super) fn is_unreported(&mut self, reached: Replica) -> bool {
+        self.reported.replace(reached) != Some(reached)
+    }
+
+    /// What the owner knows already.
+    pub(super) fn arrived(&self) -> Report {
+        Report { done: self.arrived, ..Report::default() }
+    }
+
+    /// What has failed is tried again at once.
+    pub(super) fn retry(&mut self, now: Instant) {
+        (self.compare_at, self.pause) = (now, AGAIN.0);
     }
 
     /// Somebody wants to be sure.
@@ -186,7 +319,8 @@ impl Standing {
 
     /// A comparison begins. What fails from now on counts again.
     pub(super) fn comparing(&mut self, now: Instant) {
-        self.comparing = now;
+        (self.comparing, self.covers) = (now, self.needs);
+        (self.put_off, self.fetching) = (Amount::default(), Amount::default());
         (self.owes, self.blocked) = (false, false);
         // Unless somebody wants another one meanwhile.
         self.compare_at = now + Duration::from_secs(366 * 86_400);
@@ -209,7 +343,7 @@ impl Standing {
     pub(super) fn took(&mut self, number: u64) -> Report {
         if !self.owes && self.trouble.is_none() {
             self.arrived = number;
-            if self.last && self.waiting.is_empty() {
+            if self.last && self.waiting.is_empty() && self.deferred().files == 0 {
                 // Who owns the group next counts by this: the owner may not come to say it.
                 (self.oldest, self.files, self.bytes) = (None, 0, 0);
             }
@@ -226,7 +360,10 @@ impl Standing {
             return Report { done: self.arrived, ..Report::default() };
         }
         self.compare_at = self.compare_at.min(now + full);
-        (self.is_complete, self.by_content) = (true, false);
+        (self.is_complete, self.by_content, self.covered) = (true, false, self.covers);
+        if self.covered == self.needs {
+            self.repairing = 0;
+        }
         self.pause = AGAIN.0;
         self.trouble = None;
         self.arrived = self.taken;
@@ -241,7 +378,7 @@ impl Standing {
             Fault::All(text) | Fault::Lost(text) => (text, true),
             Fault::Some(text) => (text, false),
         };
-        self.owes = true;
+        (self.owes, self.needs) = (true, self.needs + 1);
         self.blocked |= blocked;
         if !blocked {
             self.pause = self.pause.min(self.compared * SHARE.0 + SHARE.1);
@@ -275,8 +412,8 @@ impl Standing {
             connected: self.is_connected,
             complete: self.is_complete,
             lag_s: self.age(now).as_secs(),
-            files: self.files.max(self.left.files),
-            bytes: self.bytes.max(self.left.bytes),
+            files: self.files.max(self.left.files).max(self.deferred().files),
+            bytes: self.bytes.max(self.left.bytes).max(self.deferred().bytes),
         }
     }
 

@@ -19,11 +19,6 @@ pub(super) struct Found {
     file: BufReader<File>,
     pub(super) files: u64,
     pub(super) bytes: u64,
-    /// So many files are here, and so many of them would not be as they are any more.
-    pub(super) here: u64,
-    pub(super) lost: u64,
-    /// The owner's directory is empty, and this one is not.
-    pub(super) emptied: bool,
 }
 
 impl Survey {
@@ -57,7 +52,7 @@ impl Survey {
         let mut file = self.file.into_inner().map_err(io::IntoInnerError::into_error)?;
         file.rewind()?;
         let (files, bytes) = (self.files, self.bytes);
-        Ok(Found { file: BufReader::new(file), files, bytes, here: 0, lost: 0, emptied: false })
+        Ok(Found { file: BufReader::new(file), files, bytes })
     }
 }
 

@@ -6,6 +6,9 @@
 //!
 //! Nodes of two successive releases speak it with each other: fields are only added, and those that
 //! a node does not know are left out.
+use crate::core::generation::Generation;
+use crate::core::replica::Replica;
+use crate::replica::Log;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::ffi::OsStr;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
@@ -16,12 +19,21 @@ pub(super) const LINE_MAX: u64 = 4 << 20;
 /// Entries in one piece of news, at most.
 pub(super) const ENTRIES_MAX: usize = 4096;
 
+/// A larger file is fetched beside the small ones, which do not wait for it. In bytes.
+pub(super) const BIG: u64 = 4 << 20;
+/// So many files of a [`Held`] are named.
+const HELD_MAX: usize = 1000;
+
 /// Who wants the files of which group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Hello {
     pub(super) group: String,
     pub(super) node: String,
+    /// Its copy; `None`: its release has no generation records.
+    pub(super) replica: Option<Replica>,
+    /// A person has moved the group away from it, though its copy may be the better one.
+    pub(super) yields: bool,
 }
 
 /// The owner's answer.
@@ -37,6 +49,9 @@ pub(super) struct Welcome {
     pub(super) exclude: Vec<String>,
     /// As in [`News`].
     pub(super) unseen: bool,
+    pub(super) log: Option<Log>,
+    /// Its copy; `None`: its release has no generation records.
+    pub(super) replica: Option<Replica>,
 }
 
 /// What has changed at the owner's; without entries it only says that it lives.
@@ -55,6 +70,10 @@ pub(super) struct News {
     /// The owner's files may have changed while nobody watched them, since the receiver last had
     /// them all: by a power cut, an old backup, another disk. What they lack may have been lost.
     pub(super) unseen: bool,
+    /// With `unseen` and `whole`: the changes that it has seen all the same.
+    pub(super) log: Option<Log>,
+    /// What the receiver's copy is, once it has done all that it was told up to here.
+    pub(super) reaches: Option<Replica>,
     /// The oldest change that the receiver lacks is so old, in milliseconds; 0: it has all.
     pub(super) behind_ms: u64,
     /// What it lacks, these entries included.
@@ -72,6 +91,10 @@ pub(super) struct Entry {
     pub(super) tree: bool,
     /// It had this path before: who has it there can rename it first, and need not fetch it.
     pub(super) from: Option<Name>,
+    /// It is a directory.
+    pub(super) directory: bool,
+    /// The size of a file.
+    pub(super) bytes: u64,
 }
 
 /// Files and their bytes.
@@ -100,6 +123,30 @@ pub(super) struct Report {
     pub(super) left: Amount,
     /// What stands in the way, with the cure; empty: nothing any more.
     pub(super) trouble: Option<String>,
+    /// What it lacks although the news have arrived: big files, and those changed by hand.
+    pub(super) deferred: Amount,
+    /// Versions of big files that have arrived since.
+    pub(super) fetched: Vec<u64>,
+    /// The generation that its record has, on its disk.
+    pub(super) reached: Option<Generation>,
+}
+
+/// Files that a receiver does not overwrite or delete before a person has decided.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Held {
+    pub(super) files: u64,
+    /// The first ones.
+    pub(super) names: Vec<Name>,
+}
+
+impl Held {
+    pub(super) fn add(&mut self, path: &Path) {
+        self.files += 1;
+        if self.names.len() < HELD_MAX {
+            self.names.push(path.into());
+        }
+    }
 }
 
 /// A path. What is no UTF-8 in it, and `%`, is written as `%` and two hexadecimal digits.

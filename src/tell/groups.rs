@@ -38,6 +38,9 @@ pub(super) fn stopping(group: &str, reason: StopReason, names: &Names) -> Senten
     let why = match reason {
         StopReason::LeaseOver => "our lease is over".to_owned(),
         StopReason::Rival(node) => format!("node {} owns it by a higher term", names.node(node)),
+        StopReason::BetterFiles(node) => {
+            format!("node {} has newer or more complete files", names.node(node))
+        }
         StopReason::HandOver => "it goes to another node".to_owned(),
         StopReason::Connected => "it goes to a better connected node".to_owned(),
         StopReason::StartFailed => "a start failed".to_owned(),
@@ -58,6 +61,16 @@ pub(super) fn stopping(group: &str, reason: StopReason, names: &Names) -> Senten
         }
     };
     say(Notice, format!("group {group}: stopping here: {why}"))
+}
+
+pub(super) fn switchover_refused(group: &str, node: &str) -> Sentence {
+    say(
+        Error,
+        format!(
+            "group {group}: not handed over to node {node}: its newest files could not be copied \
+             there; see `latido sync status`"
+        ),
+    )
 }
 
 /// Somebody has stopped a group on purpose, or started it again.

@@ -27,6 +27,7 @@ impl About {
         let other = match event {
             Event::Claim(_, _, Reason::OwnerDead(other))
             | Event::HeldBack(_, other, _)
+            | Event::SwitchoverRefused(_, other)
             | Event::Rival(_, other, ..) => Some(other),
             _ => peer,
         };
@@ -155,6 +156,7 @@ impl Recorder {
             Event::ByHand(_, false) => ("group-by-hand", because("started")),
             Event::HeldBack(_, _, doubt) => ("held-back", because(doubt_word(doubt))),
             Event::Rival(_, _, term, _) => ("split-brain", Details { term: Some(term), ..plain }),
+            Event::SwitchoverRefused(..) => ("data", because("not-copied")),
             Event::Stalled(by) => {
                 let since = Instant::from_micros(at.micros().saturating_sub(by.micros()));
                 ("stalled", Details { since: Some(since), ..plain })
@@ -201,6 +203,7 @@ fn stop_word(reason: StopReason) -> Option<&'static str> {
         StopReason::Contested => "contested",
         StopReason::Failing => "failing",
         StopReason::Unsuited => "unsuited",
+        StopReason::BetterFiles(_) => "better-files",
         StopReason::Leftover | StopReason::Again => return None,
     })
 }

@@ -404,6 +404,8 @@ impl Machine {
                 turn.sent.push(frame_of(setup, &frame[..usize::from(len)], turn.tell));
             }
             Output::Announce { .. } | Output::Reply { .. } | Output::InForce => {}
+            // No group has files here.
+            Output::Copy { .. } => {}
             // All have the same leases.
             Output::Note { .. } => {}
             Output::Fence { node, request } => turn.fences.push((node, request)),

@@ -1,7 +1,7 @@
 //! Random faults from fresh seeds; every seed that ever failed stays here.
 //!
 //! `LATIDO_SIM_SEED=…` replays one seed, `LATIDO_SIM_SECONDS=…` runs for so long instead of 30 s.
-use latido::sim::{Fingerprint, Setup, Violation, harsh, swarm};
+use latido::sim::{Fingerprint, Setup, Violation, data_swarm, harsh, swarm};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// Seeds that once failed, and why. What a seed draws changes with the swarm: scenarios keep, too,
@@ -126,6 +126,11 @@ fn play_fencing(seed: u64) -> swarm::Summary {
     harsh::run_fencing(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
 }
 
+fn play_data(seed: u64) -> swarm::Summary {
+    let (told, setup) = ("data_seeds", data_swarm::setup(seed));
+    data_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+}
+
 fn fail(violation: &Violation, seed: u64, test: &str, setup: &Setup) -> ! {
     panic!(
         "{violation}\nseed {seed}: {setup:?}\nreplay: LATIDO_SIM_SEED={seed} cargo test \
@@ -195,12 +200,17 @@ fn fencing_seeds() {
     swarm(play_fencing);
 }
 
+#[test]
+fn data_seeds() {
+    swarm(play_data);
+}
+
 /// Prints one fingerprint for each swarm. Whoever moves code without wanting to change what it does
 /// runs this before and after, and compares; `LATIDO_SIM_SEEDS=…` plays more than 20 seeds of each.
 #[test]
 #[ignore = "for comparing two versions"]
 fn fingerprints() {
-    let swarms: [(&str, Play); 8] = [
+    let swarms: [(&str, Play); 9] = [
         ("pair", play),
         ("files", play_files),
         ("majority", play_majority),
@@ -209,6 +219,7 @@ fn fingerprints() {
         ("witness", play_witness),
         ("relays", play_relays),
         ("fencing", play_fencing),
+        ("data", play_data),
     ];
     for (name, play) in swarms {
         let seeds = 0..variable("LATIDO_SIM_SEEDS").unwrap_or(20);

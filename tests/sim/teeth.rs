@@ -7,7 +7,7 @@
 use latido::core::Rule;
 use latido::core::mutation::{Mutation, choose};
 use latido::sim::machine::Fate;
-use latido::sim::{Fault, Setup, Violation, World, harsh, swarm};
+use latido::sim::{Fault, Setup, Violation, World, data_swarm, harsh, swarm};
 use std::process::Command;
 use std::sync::Mutex;
 
@@ -18,6 +18,10 @@ type Play = fn(u64) -> Result<swarm::Summary, Violation>;
 
 fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().expect("a number"))
+}
+
+fn all() -> impl Iterator<Item = Mutation> {
+    Mutation::ALL.into_iter().chain(Mutation::OF_FILES)
 }
 
 /// The swarm in which a mistake matters.
@@ -31,6 +35,7 @@ fn play(mutation: Mutation) -> Play {
         Mutation::IgnoresOtherNames | Mutation::OwnTimesOnly => swarm::run_files,
         Mutation::ForgetsLeases => forgotten_leases,
         Mutation::StartsBesideWhatIsHeard => heard_to_be_there,
+        _ if Mutation::OF_FILES.contains(&mutation) => data_swarm::run,
         _ => harsh::run,
     }
 }
@@ -145,12 +150,12 @@ fn bites(mutation: Mutation) -> bool {
 #[test]
 fn teeth() {
     if let Ok(only) = std::env::var("LATIDO_SIM_MUTATION") {
-        let mutation = Mutation::ALL.into_iter().find(|one| format!("{one:?}") == only);
+        let mutation = all().find(|one| format!("{one:?}") == only);
         assert!(bites(mutation.expect("no such mistake")), "{only} is not caught");
         return;
     }
     let program = std::env::current_exe().unwrap();
-    let (waiting, missed) = (Mutex::new(Mutation::ALL.into_iter()), Mutex::new(Vec::new()));
+    let (waiting, missed) = (Mutex::new(all()), Mutex::new(Vec::new()));
     let next = || waiting.lock().unwrap().next();
     let work = || {
         while let Some(mutation) = next() {

@@ -29,7 +29,7 @@ const LAYERS: [&[&str]; 9] = [
     &["supervisor", "quality", "board", "probe"],
     &["runtime"],
     &["tell"],
-    &["link", "resource", "reference", "fence", "flight", "history"],
+    &["link", "resource", "replica", "reference", "fence", "flight", "history"],
     &["platform", "config", "sim"],
     &["core"],
 ];

@@ -8,7 +8,7 @@ use crate::core::time::{Duration, Instant};
 use crate::tell::span;
 
 /// The rules that are cited, by their numbers and names.
-const RULES: [(u8, &str); 8] = [
+const RULES: [(u8, &str); 10] = [
     (8, "Everything is stopped when the lease ends"),
     (9, "A proof covers one incarnation and no more"),
     (11, "A majority is more than half, and each voter counts once"),
@@ -16,6 +16,8 @@ const RULES: [(u8, &str); 8] = [
     (13, "Nothing is started beside what still runs"),
     (14, "Who speaks is not dead"),
     (15, "What fails does not go round"),
+    (16, "A group runs on the best copy of its files"),
+    (17, "A switchover completes or does not happen"),
     (3, "A grant names the frame that set its end"),
 ];
 
@@ -38,6 +40,8 @@ fn numbers(event: Event, rule: Rule) -> &'static [u8] {
         (Event::Claim(..), Rule::Fencing) => &[9],
         (Event::Claim(..), Rule::Majority) => &[11, 3],
         (Event::FenceFailed(_) | Event::FenceUnseen(_), _) => &[9],
+        (Event::Stopping(_, StopReason::BetterFiles(_)), _) => &[16],
+        (Event::SwitchoverRefused(..), _) => &[17],
         (Event::Stopping(..) | Event::Reset(_), _) => &[8],
         (Event::Rival(..), _) => &[12],
         (Event::StopFailed(..), _) => &[13],

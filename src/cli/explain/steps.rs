@@ -143,6 +143,17 @@ fn told(input: Input<'_>, names: &Names) -> String {
         Input::Suits { group: id, suits } => {
             format!("the conditions of {} are {}", group(id), yes(suits, "good", "bad"))
         }
+        Input::Replica { group: id, replica } => {
+            format!("the files of {} here are {:?}", group(id), replica.integrity)
+        }
+        Input::Copied { group: id, job, all } => {
+            format!(
+                "job {}: the files of {} {}",
+                job.0,
+                group(id),
+                yes(all, "are copied", "are not")
+            )
+        }
         Input::Maintained { on } => format!("maintenance is {}", yes(on, "on", "off")),
         Input::Report { group: id, job, outcome } => {
             format!("job {} for {} has ended: {outcome:?}", job.0, group(id))
@@ -180,6 +191,8 @@ fn asked(command: Command, names: &Names) -> String {
         Command::ConfirmDead(node) => format!("{} is off, says an operator", names.node(node)),
         Command::KeepStopped(set) => format!("stop {} everywhere", groups(set, names)),
         Command::Start(set) => format!("let {} run again", groups(set, names)),
+        Command::Force(set) => format!("move {} without its files", groups(set, names)),
+        Command::CallOff(set) => format!("do not move {}", groups(set, names)),
         Command::TryKey(number) => format!("try key {number}"),
         Command::Shutdown => "end".into(),
     }
@@ -196,6 +209,9 @@ fn said(output: Output, names: &Names) -> String {
         }
         Output::Transmit { len, .. } => format!("send {len} bytes"),
         Output::Start { group: id, job } => format!("job {}: start {}", job.0, group(id)),
+        Output::Copy { group: id, to, job } => {
+            format!("job {}: copy the files of {} to {}", job.0, group(id), names.node(to))
+        }
         Output::Ask { on: false, .. } => "ask the LAN and the references no more".into(),
         Output::Ask { groups: set, every, .. } => {
             let every = span(every);

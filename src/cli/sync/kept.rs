@@ -1,24 +1,28 @@
-//! `latido sync kept`: what was put aside on this node, and how to get it back.
+//! `latido sync kept`: conflict copies, and how to get them back.
+use super::Cluster;
+use super::resolve::step_line;
 use crate::cli::command::{Trouble, conclude_as};
 use crate::cli::history::events::moment;
 use crate::cli::show;
-use crate::control::{Client, ClientError};
-use crate::sync::{KeptFile, each_kept, last_kept, remove_kept, restore_kept};
+use crate::control::ClientError;
+use crate::sync::{KeptFile, each_kept, last_kept, remove_kept, restore_kept, review_kept};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const AFTER: &str = "\
-Before a node takes over files from the owner of a group, it puts aside what it has itself and the
-owner has never had. It stays for `kept_for` (30 days), in `kept_mib` (1 GiB) at most.
+Before a node overwrites or deletes a file that the owner of the group never had, it saves it as a
+conflict copy. That is a problem in `latido status` until somebody restores, acknowledges or removes
+it, or runs `latido sync resolve`. Only acknowledged copies expire (`kept_for`, `kept_mib`).
 
 Examples:
-  latido sync kept                            what there is, the oldest first
-  latido sync kept --restore /var/www/a.html  back to its place; what is there now is put aside
+  latido sync kept --all-nodes                what there is, the oldest first
+  latido sync kept --restore /var/www/photos  back to its place; what is there now is saved
+  latido sync kept --acknowledge              I have seen them
   latido sync kept --remove /var/www/cache    nobody needs it
 
 PATH is where a file was, or where it is now, or a directory above it. Of several versions the last
-one is restored.
+one is restored. --restore works on any node, and takes the copies of the node that has the newest.
 
 Exit codes: 0 done, 1 refused or failed";
 
@@ -29,13 +33,19 @@ pub(super) struct Args {
     /// Print an object on a line for each file.
     #[arg(long, conflicts_with_all = ["restore", "remove", "remove_all"])]
     json: bool,
+    /// List or acknowledge those of all nodes, not only of this one.
+    #[arg(long, conflicts_with_all = ["remove", "remove_all"])]
+    all_nodes: bool,
+    /// They are no problem any more, and expire.
+    #[arg(long, conflicts_with_all = ["json", "restore", "remove", "remove_all"])]
+    acknowledge: bool,
     /// Put this file, or all below this directory, back where it was.
     #[arg(long, value_name = "PATH", conflicts_with_all = ["remove", "remove_all"])]
     restore: Option<PathBuf>,
-    /// Remove what was put aside of this path.
+    /// Remove this node's conflict copies of this path.
     #[arg(long, value_name = "PATH", conflicts_with = "remove_all")]
     remove: Option<PathBuf>,
-    /// Remove everything that was put aside.
+    /// Remove all conflict copies of this node.
     #[arg(long)]
     remove_all: bool,
     /// Where the daemon keeps what outlives a reboot.
@@ -55,29 +65,69 @@ pub(super) fn run(args: &Args, runtime_dir: &Path) -> ExitCode {
     if args.remove.is_some() || args.remove_all {
         return conclude_as(WORD, remove(args));
     }
+    if args.acknowledge {
+        return conclude_as(WORD, acknowledge(args, runtime_dir));
+    }
     let mut sum = (0u64, 0u64);
     let mut batch = String::new();
-    each_kept(&args.state_dir, None, &mut |file| {
+    let mut each = |file: KeptFile| {
         sum = (sum.0 + 1, sum.1 + file.bytes);
         show(&if args.json { object(&file) } else { lines(&file, &mut batch) });
-    });
+    };
+    if !args.all_nodes {
+        each_kept(&args.state_dir, None, &mut each);
+    } else if let Err(trouble) = each_of_all(runtime_dir, &mut each) {
+        return conclude_as(WORD, Err(trouble));
+    }
     if !args.json {
         show(&match sum {
-            (0, _) => "nothing was put aside\n".to_owned(),
+            (0, _) if args.all_nodes => "no node has conflict copies\n".to_owned(),
+            (0, _) => "this node has no conflict copies\n".to_owned(),
             (files, bytes) => format!("\n{}, {}\n", count(files), size(bytes)),
         });
     }
     ExitCode::from(crate::cli::DONE)
 }
 
+fn each_of_all(runtime_dir: &Path, each: &mut dyn FnMut(KeptFile)) -> Result<(), Trouble> {
+    let cluster = Cluster::ask(runtime_dir)?;
+    for files in cluster.files(None)? {
+        let nodes = files.nodes();
+        for node in &nodes {
+            files.conflicts(node).map_err(Trouble::Failed)?.saved.into_iter().for_each(&mut *each);
+        }
+        for node in files.group.prefer.iter().filter(|node| !nodes.contains(&node.as_str())) {
+            crate::cli::complain(format_args!("{node} cannot be asked: its copies are not listed"));
+        }
+    }
+    Ok(())
+}
+
+fn acknowledge(args: &Args, runtime_dir: &Path) -> Result<String, Trouble> {
+    if !args.all_nodes {
+        let failed = |error| Trouble::Failed(format!("{}: {error}", args.state_dir.display()));
+        return Ok(format!(
+            "{} acknowledged",
+            count(review_kept(&args.state_dir).map_err(failed)?)
+        ));
+    }
+    let cluster = Cluster::ask(runtime_dir)?;
+    for files in cluster.files(None)? {
+        files.nodes().iter().try_for_each(|node| files.review(node)).map_err(Trouble::Failed)?;
+    }
+    Ok("acknowledged on all nodes that are heard".to_owned())
+}
+
 fn object(file: &KeptFile) -> String {
     serde_json::to_string(file).unwrap_or_default() + "\n"
 }
 
-/// A file, after a line for those that were put aside with it.
+/// A file, after a line for those that were saved with it.
 fn lines(file: &KeptFile, batch: &mut String) -> String {
     let mut text = String::new();
-    let head = format!("{}  {}: {}", moment(file.at), file.group, file.why);
+    let node = file.node.as_ref().map_or(String::new(), |node| format!(" on {node}"));
+    let seen = if file.reviewed { " (acknowledged)" } else { "" };
+    let head = format!("{}  {}{node}: {}{seen}", moment(file.at), file.group, file.why);
     if *batch != head {
         let _ = writeln!(text, "{head}");
         *batch = head;
@@ -87,16 +137,16 @@ fn lines(file: &KeptFile, batch: &mut String) -> String {
 }
 
 /// A name cannot move the cursor of whoever reads it.
-fn plain(path: &Path) -> String {
+pub(super) fn plain(path: &Path) -> String {
     let escape = |c: char| if c.is_control() { c.escape_default().to_string() } else { c.into() };
     path.to_string_lossy().chars().map(escape).collect()
 }
 
-fn count(files: u64) -> String {
+pub(super) fn count(files: u64) -> String {
     if files == 1 { "1 file".to_owned() } else { format!("{files} files") }
 }
 
-fn size(bytes: u64) -> String {
+pub(super) fn size(bytes: u64) -> String {
     match bytes {
         0..1024 => format!("{bytes} B"),
         1024..1_048_576 => format!("{:.1} KiB", bytes as f64 / 1024.0),
@@ -105,40 +155,59 @@ fn size(bytes: u64) -> String {
 }
 
 fn none(path: &Path) -> Trouble {
-    let what = format!("nothing was put aside of {}", plain(path));
-    Trouble::Failed(format!("{what}: see `latido sync kept`"))
+    let what = format!("there is no conflict copy of {}", plain(path));
+    Trouble::Failed(format!("{what}: see `latido sync kept --all-nodes`"))
 }
 
 fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Trouble> {
-    let files = last_kept(&args.state_dir, path);
-    let Some(first) = files.first() else { return Err(none(path)) };
-    if let Some(owner) = elsewhere(runtime_dir, &first.group)? {
-        let (group, place) = (&first.group, plain(&first.place));
-        return Err(Trouble::Failed(format!(
-            "{owner} owns {group}, and this node would only put it aside again: copy it there with \
-             `scp -p {place} {owner}:{}`, or take the group first: latido takeover --group {group}",
-            plain(&first.path)
-        )));
-    }
-    restore_kept(&files).map_err(|(path, error)| {
-        Trouble::Failed(format!("{} is not restored: {error}; look what is there", plain(&path)))
-    })?;
-    let more =
-        if files.len() > 1 { format!(" and {} more", files.len() - 1) } else { String::new() };
-    Ok(format!("{}{more} restored; what was there is put aside", plain(&first.path)))
-}
-
-/// The other node that owns the group, if there is one.
-fn elsewhere(runtime_dir: &Path, group: &str) -> Result<Option<String>, Trouble> {
-    let mut client = match Client::connect(runtime_dir) {
-        Ok(client) => client,
-        // Then nobody here fetches anything.
-        Err(ClientError::NotRunning(_)) => return Ok(None),
-        Err(error) => return Err(error.into()),
+    let path = &std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let cluster = match Cluster::ask(runtime_dir) {
+        Ok(cluster) => Some(cluster),
+        Err(Trouble::Client(ClientError::NotRunning(_))) => None,
+        Err(trouble) => return Err(trouble),
     };
-    let report = client.status()?;
-    let owner = report.groups.into_iter().find(|known| known.name == group);
-    Ok(owner.and_then(|group| group.owner).filter(|owner| *owner != report.node))
+    let all = cluster.as_ref().and_then(|cluster| cluster.files(None).ok()).unwrap_or_default();
+    let mut restored = 0;
+    // Through the owner: on another node it would be a change by hand, and be undone.
+    for files in all.iter().filter(|files| files.group.owner.is_some()) {
+        let mut sources = Vec::new();
+        for node in files.nodes() {
+            let mut saved = files.conflicts(node).map_err(Trouble::Failed)?.saved;
+            saved.retain(|file| file.path.starts_with(path) || file.place.starts_with(path));
+            let newest = saved.iter().map(|file| (!file.reviewed, file.at as u64)).max();
+            sources.extend(newest.map(|newest| (newest, node)));
+        }
+        // What one restoration displaces is saved on the owner, and must not come back by the next.
+        sources.sort_unstable();
+        let Some((_, node)) = sources.pop() else { continue };
+        let mut step = |step, path: &Path| {
+            restored += 1;
+            show(&step_line(step, path, node));
+        };
+        files.restore_below(node, path, &mut step).map_err(Trouble::Failed)?;
+        for (_, other) in sources {
+            show(&format!("{other} has other copies there: see `latido sync kept --all-nodes`\n"));
+        }
+    }
+    if restored == 0 {
+        let mut files = last_kept(&args.state_dir, path);
+        let owned =
+            |group: &str| all.iter().any(|it| it.group.name == group && it.group.owner.is_some());
+        files.retain(|file| !owned(&file.group));
+        restore_kept(&files).map_err(|(path, error)| {
+            Trouble::Failed(format!(
+                "{} is not restored: {error}; look what is there",
+                plain(&path)
+            ))
+        })?;
+        restored = files.len() as u64;
+    }
+    match restored {
+        0 => Err(none(path)),
+        _ => {
+            Ok(format!("{} restored; what was there is saved as a conflict copy", count(restored)))
+        }
+    }
 }
 
 fn remove(args: &Args) -> Result<String, Trouble> {

@@ -2,7 +2,8 @@
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::raw::RawGroup;
 use super::super::suggest::did_you_mean;
-use super::super::{Failback, FileSync};
+use super::super::{Failback, FileSync, Kind, WhenUnsure};
+use super::desk::word;
 use super::table::{Table, keys_of};
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
@@ -53,6 +54,7 @@ pub(super) fn read(
         }
         let taken: Vec<PathBuf> = all.iter().flat_map(|one| one.paths.clone()).collect();
         let paths = read_paths(&table, &taken, report);
+        check_mounts(&paths, groups, report);
         let words = |key, report: &mut Diagnostics| -> Vec<String> {
             let written = table.strings(key, report).unwrap_or_default();
             written.into_iter().map(|word| word.value).filter(|word| !word.is_empty()).collect()
@@ -84,9 +86,34 @@ pub(super) fn read(
             kept_for,
             kept_mib: kept_mib.unwrap_or(FileSync::KEPT_MIB),
             hosts: words("hosts", report),
+            when_unsure: match word(&table, "when_unsure", &["serve", "wait"], report) {
+                Some("wait") => WhenUnsure::Wait,
+                _ => WhenUnsure::Serve,
+            },
+            bwlimit: table.integer("bwlimit", 8..=1 << 24, report),
         });
     }
     all
+}
+
+/// What a group mounts is only there on its owner: on the other nodes the copies would lie on the
+/// disk below the mount point, and be hidden at a takeover.
+fn check_mounts(paths: &[PathBuf], groups: &[RawGroup], report: &mut Diagnostics) {
+    for resource in groups.iter().flat_map(|group| &group.resources) {
+        let Kind::Mount(mount) = &resource.kind else { continue };
+        let mounted = &mount.directory;
+        let overlaps = |path: &&PathBuf| path.starts_with(mounted) || mounted.starts_with(path);
+        if let Some(path) = paths.iter().find(overlaps) {
+            let (path, mounted) = (path.display(), mounted.display());
+            let message = format!(
+                "[[sync]] copies {path}, but {mounted} is only mounted where its group runs: the \
+                 copies on the other nodes are hidden when it is mounted there"
+            );
+            let cure = "mount each node's own disk in /etc/fstab and remove this resource; a \
+                        shared or DRBD disk needs no [[sync]]";
+            report.warning(resource.at, message, cure);
+        }
+    }
 }
 
 fn show(span: Duration) -> String {

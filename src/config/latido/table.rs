@@ -141,7 +141,21 @@ const KEYS: [(&str, &[&str]); 23] = [
             "ca",
         ],
     ),
-    ("[[sync]]", &["group", "paths", "exclude", "full", "lag", "kept_for", "kept_mib", "hosts"]),
+    (
+        "[[sync]]",
+        &[
+            "group",
+            "paths",
+            "exclude",
+            "full",
+            "lag",
+            "kept_for",
+            "kept_mib",
+            "hosts",
+            "when_unsure",
+            "bwlimit",
+        ],
+    ),
     (
         "[[uplink]]",
         &[

@@ -62,7 +62,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "group-stopping" => {
             let weight = match cause {
                 "failing" => Serious,
-                "lease-over" => Light,
+                "lease-over" | "better-files" => Light,
                 _ => return vec![Explain(subject())],
             };
             let key = format!("{cause}:{}", record.node);
@@ -78,6 +78,15 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "split-brain" => {
             let key = format!("two:{}", term());
             vec![Moment(subject(), of_group(key, Class::Group, Serious))]
+        }
+        "data" if cause == "conflict" => {
+            vec![Moment(subject(), of_group(format!("{cause}:{}", own()), Class::Group, Serious))]
+        }
+        "data" if cause == "not-copied" => {
+            vec![Moment(
+                subject(),
+                of_group(format!("{cause}:{}", record.node), Class::Group, Light),
+            )]
         }
         "link-down" => vec![Open(link(record), Point::new("down", Class::Link, Light))],
         "link-up" => vec![End(link(record))],

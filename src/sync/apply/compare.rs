@@ -1,70 +1,100 @@
-//! A comparison of everything, and the signs by which it tells that the owner has lost files.
+//! A comparison of everything. One that would delete most files waits for a person, unless the
+//! owner has seen them being deleted.
 use super::super::complaints::fault_of;
-use super::super::kept::room_of;
 use super::super::known::version;
-use super::super::rsync::{Change, Fault, Scope, forget_begun, item};
+use super::super::rsync::{Change, Fault, Item, Scope, forget_begun, item};
 use super::super::survey::{Found, Survey};
-use super::super::words::Amount;
+use super::super::words::{Amount, Held};
+use super::save::Reason;
 use super::{Applier, prepare, some};
-use std::fs;
+use crate::platform::thread::lock;
+use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// If a comparison would change more files than this, and more than half of them all, the owner may
-/// have lost them.
-const MANY: u64 = 100;
+/// To delete so many files, and more than half of all, is a mass deletion.
+const MANY: u64 = 10;
 /// The kernel notes changes by a clock that ticks this seldom, at most.
 const TICK: Duration = Duration::from_millis(10);
 
+/// What a comparison needs of the receiver.
+pub(in super::super) trait Comparing {
+    /// So much is left. Something else may be done meanwhile.
+    fn between(&mut self, left: Amount) -> Result<(), Fault>;
+    /// Files here are about to be changed. `doubtful`: the owner may have lost some.
+    fn overwrites(&mut self, doubtful: bool);
+    /// Fetches big files, without keeping small ones waiting.
+    fn fetch_big(&mut self, root: &Path, items: &[Item], exact: bool) -> Result<(), Fault>;
+}
+
+/// What a look at one directory has counted.
+#[derive(Default)]
+struct Count {
+    /// Entries that the owner has.
+    theirs: u64,
+    /// Files that are here, and those of them that would be deleted.
+    here: u64,
+    gone: u64,
+    /// Those of these that nobody has seen being deleted.
+    unexplained: Held,
+    /// Some file would be replaced or deleted that the owner may have lost.
+    doubtful: bool,
+}
+
 impl Applier<'_> {
-    /// Compares everything, and makes it the same. `between` hears what is left, and may do
-    /// something else meanwhile.
+    /// Compares everything, and makes it the same.
     pub(in super::super) fn compare(
         &self,
         exact: bool,
-        between: &mut dyn FnMut(Amount) -> Result<(), Fault>,
+        receiver: &mut dyn Comparing,
     ) -> Result<(), Fault> {
-        let done = self.compare_all(exact, between);
-        self.wary.set(false);
+        self.by_content.set(exact);
+        let done = self.compare_all(exact, receiver);
+        (self.wary.set(false), self.by_content.set(false));
         done
     }
 
-    fn compare_all(
-        &self,
-        exact: bool,
-        between: &mut dyn FnMut(Amount) -> Result<(), Fault>,
-    ) -> Result<(), Fault> {
+    fn compare_all(&self, exact: bool, receiver: &mut dyn Comparing) -> Result<(), Fault> {
         self.shelf.tidy();
         let (mut left_out, mut known, mut all) = (None, Vec::new(), Vec::new());
         for root in &self.rsync.sync.paths {
-            prepare(root)?;
+            prepare(root, self.rsync.lane)?;
+            if self.copy_afresh(root, &mut known, receiver)? {
+                continue;
+            }
             let found = self.survey_all(root, exact, &mut known);
-            some(&mut left_out, found.map(|found| all.push((root, found))))?;
+            some(&mut left_out, found.map(|(found, count)| all.push((root, found, count))))?;
         }
-        if left_out.is_none() {
-            // Else it is as long as it was.
-            let _ = self.known.replace(known.into_iter());
-        }
+        *lock(self.held) = Held::default();
+        all.iter().try_for_each(|(root, _, count)| self.hold(root, count))?;
         let mut left = Amount::default();
-        for (_, found) in &all {
-            left.files += found.files;
-            left.bytes += found.bytes;
+        all.iter().for_each(|(_, it, _)| left.add(Amount { files: it.files, bytes: it.bytes }));
+        // While something differs, the versions that both have had say who has changed it.
+        if left_out.is_some()
+            || left.files > 0
+            || self.known.replace(known.iter().copied()).is_err()
+        {
+            self.known.note(&known);
         }
-        between(left)?;
-        // The owner may have an old disk again, or a new one: it has had what it lacks now.
-        let lost: u64 = all.iter().map(|(_, found)| found.lost).sum();
-        let here: u64 = all.iter().map(|(_, found)| found.here).sum();
-        let emptied = all.iter().any(|(_, found)| found.emptied);
-        // What differs in its content alone looks like a version that the owner has had.
-        self.wary.set(exact || emptied || lost > MANY && lost * 2 > here);
-        for (root, mut found) in all {
-            let done = self.settle_all(root, &mut found, exact, &mut |done| {
+        receiver.overwrites(all.iter().any(|(.., count)| count.doubtful));
+        receiver.between(left)?;
+        // A release without records does not say what it has seen.
+        let silent = lock(self.doubt).owner.is_none();
+        self.wary.set(silent && all.iter().any(|(.., count)| count.is_mass(count.gone)));
+        let mut big = Vec::new();
+        for (root, mut found, _) in all {
+            let mut items = Vec::new();
+            let done = self.settle_all(root, &mut found, exact, &mut items, &mut |done| {
                 left.files = left.files.saturating_sub(done.files);
                 left.bytes = left.bytes.saturating_sub(done.bytes);
-                between(left)
+                receiver.between(left)
             });
             some(&mut left_out, done)?;
+            big.extend((!items.is_empty()).then_some((root, items)));
+        }
+        for (root, items) in big {
+            some(&mut left_out, receiver.fetch_big(root, &items, exact))?;
         }
         if left_out.is_none() {
             self.rsync.sync.paths.iter().for_each(|root| forget_begun(root));
@@ -72,14 +102,37 @@ impl Applier<'_> {
         left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
     }
 
+    /// Stops everything before a mass deletion that nobody has seen or confirmed.
+    fn hold(&self, root: &Path, count: &Count) -> Result<(), Fault> {
+        let files = count.unexplained.files;
+        if !count.is_mass(files) || self.recorder.with(|record| record.live.confirmed) {
+            return Ok(());
+        }
+        *lock(self.held) = count.unexplained.clone();
+        let (root, owner, here) = (root.display(), self.rsync.owner, count.here);
+        Err(Fault::All(match count.theirs {
+            0 => format!(
+                "{root} is empty on {owner}, and the files here stay: mount its disk on {owner}, \
+                 or see the choices with `latido sync resolve`"
+            ),
+            _ => format!(
+                "{owner} lacks {files} of the {here} files in {root}, and nobody has seen them \
+                 being deleted: nothing is copied until somebody decides with `latido sync resolve`"
+            ),
+        }))
+    }
+
     /// Finds all differences below a directory, and adds what the owner has had to `known`.
-    fn survey_all(&self, root: &Path, exact: bool, known: &mut Vec<u64>) -> Result<Found, Fault> {
+    fn survey_all(
+        &self,
+        root: &Path,
+        exact: bool,
+        known: &mut Vec<u64>,
+    ) -> Result<(Found, Count), Fault> {
         let failed = |error| fault_of(&error, self.place);
         let mut survey = Survey::new(self.place).map_err(failed)?;
         let began = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default() - TICK;
-        let (mut theirs, mut gone, mut lost, mut here) = (0u64, 0u64, 0u64, 0u64);
-        // Whether the owner has had all files that are here, and the room that they take.
-        let (mut all_known, mut room) = (true, 0u64);
+        let mut count = Count::default();
         self.rsync.look(root, Scope::Everything, exact, &mut |line| {
             let Some(item) = item(line) else { return };
             let path = root.join(&item.name);
@@ -89,41 +142,45 @@ impl Applier<'_> {
                 let changed = Duration::new(meta.ctime() as u64, meta.ctime_nsec() as u32);
                 let same = item.change == Change::None && changed < began;
                 let dir = item.is_dir && meta.is_dir() && item.change != Change::Gone;
-                let goes = matches!(item.change, Change::Gone | Change::Content);
-                here += u64::from(!meta.is_dir());
-                lost += u64::from(!meta.is_dir() && goes);
                 if same || dir || self.known.has(version) {
                     known.push(version);
-                } else {
-                    all_known &= meta.is_dir();
                 }
-                room += room_of(&meta);
+                if same {
+                    lock(self.sample).offer(&self.rsync.sync.paths, &path, &meta);
+                }
+                self.count(&mut count, &path, &meta, &item);
             }
             let name = item.name.as_os_str();
             // A disk that is new and empty has this directory.
-            if !name.is_empty() && name != "lost+found" {
-                match item.change {
-                    Change::Gone => gone += 1,
-                    _ => theirs += 1,
-                }
-            }
+            let counts = !name.is_empty() && name != "lost+found" && item.change != Change::Gone;
+            count.theirs += u64::from(counts);
             if item.change != Change::None {
                 survey.add(line, item.bytes);
             }
         })?;
-        let emptied = theirs == 0 && gone > 0;
-        // A queue may run empty while this node is away. The owner has seen that, and still a copy
-        // of everything is kept.
-        let meant = || all_known && !(self.unseen)() && room <= self.shelf.spare_for_doubts();
-        if emptied && !meant() {
-            let (root, owner) = (root.display(), self.rsync.owner);
-            return Err(Fault::Some(format!(
-                "{root} is empty on {owner}, and the files here stay: mount its disk \
-                 on {owner}; if it is meant to be empty, empty it here, too"
-            )));
+        Ok((survey.read().map_err(failed)?, count))
+    }
+
+    fn count(&self, count: &mut Count, path: &Path, meta: &Metadata, item: &Item) {
+        count.here += u64::from(!meta.is_dir());
+        if meta.is_dir() || !matches!(item.change, Change::Content | Change::Gone) {
+            return;
         }
-        let mut found = survey.read().map_err(failed)?;
-        (found.lost, found.here, found.emptied) = (lost, here, emptied);
-        Ok(found)
+        let reason = self.reason(path, meta, item);
+        count.doubtful |= reason == Some(Reason::Lost);
+        if item.change == Change::Gone {
+            count.gone += 1;
+            // What the losing side of a split has created is saved without a question.
+            if reason == Some(Reason::Lost) || reason.is_some() && lock(self.doubt).foreign {
+                count.unexplained.add(path);
+            }
+        }
+    }
+}
+
+impl Count {
+    /// Whether it is a mass deletion to delete so many files.
+    fn is_mass(&self, files: u64) -> bool {
+        files >= MANY && files * 2 > self.here || files > 0 && self.theirs == 0
     }
 }

@@ -1,40 +1,60 @@
 //! The one way in which files are changed here.
 //!
-//! Before anything is overwritten or deleted that the owner has never had, it is put aside. What
-//! is deleted is deleted here, and not by rsync: so that is true of every file. What the owner has
-//! had is put aside, too, if it may have lost it rather than changed it.
+//! Before anything is overwritten or deleted that the owner has never had, it is saved as a
+//! conflict copy. What is deleted is deleted here, and not by rsync: so that is true of every file.
+//! What the owner has had is saved, too, if it may have lost it rather than changed it.
+mod afresh;
 mod compare;
+mod doubt;
+mod save;
+
+pub(super) use compare::Comparing;
+pub(super) use doubt::Doubt;
 
 use super::complaints::fault_of;
+use super::differences::Differences;
 use super::duplicate::flush_disk;
-use super::kept::{Batch, Refusal, Shelf, walk};
+use super::kept::{Shelf, walk};
 use super::known::{Known, version};
 use super::meddling::Meddling;
-use super::rsync::{Change, Fault, Item, OWN, Rsync, Scope, item, make_place};
+use super::record::Recorder;
+use super::rsync::{Change, Fault, Item, Lane, OWN, Rsync, Scope, item, make_place};
 use super::survey::{Found, Survey};
-use super::words::{Amount, ENTRIES_MAX, Entry};
+use super::words::{Amount, BIG, ENTRIES_MAX, Entry, Held};
 use crate::platform::changes::{disks_below, missing_mount, mount_of};
+use crate::platform::thread::lock;
+use crate::replica::Sample;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
-use std::cell::Cell;
+use save::{Reason, Saving};
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Mutex;
 
 /// Makes the files here the same as the owner's.
 pub(super) struct Applier<'a> {
     pub(super) rsync: Rsync<'a>,
-    pub(super) known: Known,
-    pub(super) shelf: Shelf,
+    pub(super) known: &'a Known,
+    pub(super) shelf: &'a Shelf,
+    pub(super) differences: &'a Differences,
+    pub(super) recorder: &'a Recorder,
     /// Where lists are written.
     pub(super) place: &'a Path,
-    /// Hears of what was put aside.
+    /// Hears of conflict copies.
     pub(super) told: &'a dyn Fn(&str),
-    /// Whether the owner's files may have changed while nobody watched them.
-    pub(super) unseen: &'a dyn Fn() -> bool,
-    /// The comparison that is under way has other reasons to think that the owner has lost files.
+    pub(super) doubt: &'a Mutex<Doubt>,
+    /// What waits for a person's decision.
+    pub(super) held: &'a Mutex<Held>,
+    /// Files that are as the owner has them, for the record.
+    pub(super) sample: &'a Mutex<Sample>,
+    /// The comparison that is under way saves all that it takes away; it compares contents.
     pub(super) wary: Cell<bool>,
+    pub(super) by_content: Cell<bool>,
+    /// Big files that news have named, and that are still to be fetched.
+    pub(super) deferred: RefCell<Vec<Entry>>,
     /// Is told beforehand of everything that is changed here.
     pub(super) meddling: &'a Meddling,
 }
@@ -71,7 +91,9 @@ impl Applier<'_> {
                 is_tree |= !self.rename((&roots[other], &old), (&roots[index], &name));
                 wanted[other].names.insert(old);
             }
-            if is_tree {
+            if self.puts_off(entry).is_some() {
+                self.deferred.borrow_mut().push(Entry { from: None, ..entry.clone() });
+            } else if is_tree {
                 wanted[index].trees.push(name);
             } else {
                 wanted[index].names.insert(name);
@@ -86,6 +108,16 @@ impl Applier<'_> {
         left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
     }
 
+    /// The bytes of an entry's file, if it is not fetched with the others.
+    pub(super) fn puts_off(&self, entry: &Entry) -> Option<u64> {
+        (entry.bytes > BIG && self.defers()).then_some(entry.bytes)
+    }
+
+    /// Whether big files are put off. An owner without records takes what it has told for fetched.
+    fn defers(&self) -> bool {
+        self.rsync.lane == Lane::Small && lock(self.doubt).owner.is_some()
+    }
+
     /// Which of the directories a path is in, and its name there.
     fn place_of(&self, path: &Path) -> Option<(usize, PathBuf)> {
         let within = |(index, root): (usize, &PathBuf)| {
@@ -98,7 +130,7 @@ impl Applier<'_> {
     }
 
     fn take_root(&self, root: &Path, mut wanted: Wanted, exact: bool) -> Result<(), Fault> {
-        prepare(root)?;
+        prepare(root, self.rsync.lane)?;
         let mut left_out = None;
         if !wanted.trees.is_empty() {
             let trees = Scope::Trees(&wanted.trees);
@@ -108,13 +140,14 @@ impl Applier<'_> {
         }
         // The directory itself comes along with each.
         wanted.names.remove(Path::new(""));
-        let names: Vec<PathBuf> = wanted.names.into_iter().collect();
+        let mut names: Vec<PathBuf> = wanted.names.into_iter().collect();
         names.iter().for_each(|name| self.meddling.expect(&root.join(name)));
         let mut listed = BTreeSet::new();
-        let fetched = self.keeping(|batch| {
-            self.put_strangers(batch, root, &names, exact)?;
-            self.secure(batch)?;
-            listed = self.fetch(root, &names, exact)?;
+        let fetched = self.saving(|saving| {
+            self.save_strangers(saving, root, &names, exact)?;
+            self.secure(saving)?;
+            names.retain(|name| !saving.stays(&root.join(name)));
+            listed = self.fetch(saving, root, &names, exact)?;
             Ok(())
         });
         some(&mut left_out, fetched)?;
@@ -124,96 +157,20 @@ impl Applier<'_> {
         left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
     }
 
-    /// Does something with a batch for what has to be put aside, and tells what was.
-    fn keeping(&self, work: impl FnOnce(&mut Batch<'_>) -> Result<(), Fault>) -> Result<(), Fault> {
-        let (owner, group) = (self.rsync.owner, &self.rsync.sync.group);
-        let mut batch = self.shelf.batch(format!("{owner} has never had it"));
-        let done = work(&mut batch);
-        let doubted = batch.has_doubts();
-        if doubted {
-            batch.explain(format!("{owner} may have lost it"));
-        }
-        if let Some((count, first)) = batch.settle(&|| self.rsync.halt.is_said()) {
-            let what = if count == 1 { "1 file".into() } else { format!("{count} files") };
-            let first = first.display();
-            (self.told)(&match doubted {
-                true => format!(
-                    "{group}: {what} that {owner} may have lost put aside, such as {first}: see \
-                     `latido sync kept`"
-                ),
-                false => format!(
-                    "{group}: {what} that {owner} has never had put aside, such as {first}: see \
-                     `latido sync kept`"
-                ),
-            });
-        }
-        done
-    }
-
-    /// The same for what the owner has had once, as far as there is room.
-    fn put_if_possible(&self, batch: &mut Batch<'_>, path: &Path) -> Result<(), Fault> {
-        match batch.put(path, &|| self.rsync.halt.is_said()) {
-            Err(Refusal::Failed(_, error)) if error.kind() == ErrorKind::Interrupted => {
-                Err(Fault::Halted)
-            }
-            _ => Ok(()),
-        }
-    }
-
-    fn put(&self, batch: &mut Batch<'_>, path: &Path) -> Result<(), Fault> {
-        self.judge(batch.put(path, &|| self.rsync.halt.is_said()))
-    }
-
-    /// Comes between putting files aside and changing them.
-    fn secure(&self, batch: &Batch<'_>) -> Result<(), Fault> {
-        self.judge(batch.flush())?;
-        // The disk may have taken long, and the group may have started here meanwhile.
-        if self.rsync.halt.is_said() { Err(Fault::Halted) } else { Ok(()) }
-    }
-
-    /// What it means for the work if something was not put aside.
-    fn judge(&self, outcome: Result<(), Refusal>) -> Result<(), Fault> {
-        match outcome {
-            Ok(()) => Ok(()),
-            // It went by itself.
-            Err(Refusal::Failed(_, error)) if error.kind() == ErrorKind::NotFound => Ok(()),
-            Err(Refusal::Failed(_, error)) if error.kind() == ErrorKind::Interrupted => {
-                Err(Fault::Halted)
-            }
-            Err(Refusal::Failed(path, error)) => Err(Fault::All(format!(
-                "{} cannot be put aside, so it is not overwritten: {error}; make room in {}",
-                path.display(),
-                self.place.display()
-            ))),
-            Err(Refusal::Full) => Err(Fault::All(format!(
-                "what was put aside of {} fills its kept_mib = {}, and is younger than a day: see \
-                 `latido sync kept`, then `latido sync kept --remove-all`",
-                self.rsync.sync.group, self.rsync.sync.kept_mib
-            ))),
-        }
-    }
-
-    /// Puts aside what the owner has never had and would be overwritten with these files.
-    fn put_strangers(
+    /// Saves what the owner has never had and would be overwritten with these files.
+    fn save_strangers(
         &self,
-        batch: &mut Batch<'_>,
+        saving: &mut Saving<'_>,
         root: &Path,
         names: &[PathBuf],
         exact: bool,
     ) -> Result<(), Fault> {
         let strange: BTreeSet<PathBuf> =
             names.iter().filter_map(|name| self.stranger(root, name)).collect();
-        if strange.is_empty() {
-            return Ok(());
-        }
-        let strange: Vec<PathBuf> = strange.into_iter().collect();
-        let mut other = Vec::new();
-        self.rsync.look(root, Scope::These(&strange), exact, &mut |line| {
-            let differs = item(line).filter(|item| item.change == Change::Content);
-            other.extend(differs.map(|item| item.name));
-        })?;
-        let other = other.iter().filter(|name| strange.binary_search(name).is_ok());
-        other.map(|name| root.join(name)).try_for_each(|path| self.put(batch, &path))
+        let listed: Vec<PathBuf> = strange.iter().cloned().collect();
+        let differing = self.differing(root, &listed, exact)?;
+        let mut replaced = differing.intersection(&strange);
+        replaced.try_for_each(|name| self.save(saving, &root.join(name), Reason::Own))
     }
 
     /// What is in the place of a file, or of a directory above it, and the owner has never had.
@@ -226,6 +183,7 @@ impl Applier<'_> {
     /// Returns what of these the owner has.
     fn fetch(
         &self,
+        saving: &mut Saving<'_>,
         root: &Path,
         names: &[PathBuf],
         exact: bool,
@@ -242,16 +200,18 @@ impl Applier<'_> {
                 listed.extend(same.map(|item| item.name));
             })?;
         }
+        self.list_sides(saving);
         self.note(root, listed.iter());
         done.map(|()| listed)
     }
 
     /// Notes that the owner has these as they are here.
     fn note<'n>(&self, root: &Path, names: impl Iterator<Item = &'n PathBuf>) {
-        let paths: Vec<PathBuf> = names.map(|name| root.join(name)).collect();
-        let versions = paths.iter().filter_map(|path| {
-            let meta = fs::symlink_metadata(path).ok()?;
-            Some((path.as_path(), version(path, &meta)))
+        let mut sample = lock(self.sample);
+        let versions = names.map(|name| root.join(name)).filter_map(|path| {
+            let meta = fs::symlink_metadata(&path).ok()?;
+            sample.written(&self.rsync.sync.paths, &path, &meta);
+            Some(version(&path, &meta))
         });
         self.known.note(&versions.collect::<Vec<_>>());
     }
@@ -302,27 +262,35 @@ impl Applier<'_> {
             }
         })?;
         let mut found = survey.read().map_err(failed)?;
-        self.settle_all(root, &mut found, exact, &mut |_| Ok(()))
+        let mut big = Vec::new();
+        let done = self.settle_all(root, &mut found, exact, &mut big, &mut |_| Ok(()));
+        self.deferred.borrow_mut().extend(big.iter().map(|item| Entry {
+            path: root.join(&item.name).as_path().into(),
+            bytes: item.bytes,
+            ..Entry::default()
+        }));
+        done
     }
 
+    /// Makes all these differences go away, but for those that it adds to `big`.
     fn settle_all(
         &self,
         root: &Path,
         found: &mut Found,
         exact: bool,
+        big: &mut Vec<Item>,
         between: &mut dyn FnMut(Amount) -> Result<(), Fault>,
     ) -> Result<(), Fault> {
-        let mut left_out = None;
+        let (mut left_out, defers) = (None, self.defers());
         loop {
-            let items = found.next(ENTRIES_MAX).map_err(|error| fault_of(&error, self.place))?;
+            let mut items =
+                found.next(ENTRIES_MAX).map_err(|error| fault_of(&error, self.place))?;
             if items.is_empty() {
                 return left_out.map_or(Ok(()), |text| Err(Fault::Some(text)));
             }
-            let names = items.iter().flat_map(|item| item.leader.iter().chain([&item.name]));
-            names.for_each(|name| self.meddling.expect(&root.join(name)));
-            let settled = self.settle(root, &items, exact);
-            self.meddling.done();
-            some(&mut left_out, settled)?;
+            let is_big = |it: &mut Item| defers && it.change == Change::Content && it.bytes > BIG;
+            big.extend(items.extract_if(.., is_big));
+            some(&mut left_out, self.settle(root, &items, exact))?;
             between(Amount {
                 files: items.len() as u64,
                 bytes: items.iter().map(|item| item.bytes).sum(),
@@ -331,58 +299,59 @@ impl Applier<'_> {
     }
 
     /// Makes these differences go away.
-    fn settle(&self, root: &Path, items: &[Item], exact: bool) -> Result<(), Fault> {
-        let wary = self.wary.get() || (self.unseen)();
-        self.keeping(|batch| {
-            let mut in_the_way = Vec::new();
-            for item in items {
-                let Some(meta) = here(root, &item.name) else { continue };
-                if meta.is_dir() && !item.is_dir && item.change == Change::Content {
-                    in_the_way.push(root.join(&item.name));
-                }
-                // A directory is nobody's work. What is in it has items of its own.
-                if meta.is_dir() || matches!(item.change, Change::None | Change::Attributes) {
-                    continue;
-                }
-                let path = root.join(&item.name);
-                if !self.known.has(version(&path, &meta)) {
-                    self.put(batch, &path)?;
-                } else if wary && batch.fits(&meta) {
-                    self.put_if_possible(batch, &path)?;
-                }
+    pub(super) fn settle(&self, root: &Path, items: &[Item], exact: bool) -> Result<(), Fault> {
+        prepare(root, self.rsync.lane)?;
+        let names = items.iter().flat_map(|item| item.leader.iter().chain([&item.name]));
+        names.for_each(|name| self.meddling.expect(&root.join(name)));
+        let settled = self.saving(|saving| self.replace(saving, root, items, exact));
+        self.meddling.done();
+        settled
+    }
+
+    fn replace(
+        &self,
+        saving: &mut Saving<'_>,
+        root: &Path,
+        items: &[Item],
+        exact: bool,
+    ) -> Result<(), Fault> {
+        self.save_items(saving, root, items)?;
+        let rest = || items.iter().filter(|item| item.change != Change::Gone);
+        let gone = || items.iter().filter(|item| item.change == Change::Gone);
+        let mut names: BTreeSet<PathBuf> = rest().map(|item| item.name.clone()).collect();
+        // The time of a directory changes with what is removed there.
+        names.extend(gone().filter_map(|item| item.name.parent()).map(Path::to_owned));
+        for leader in rest().filter_map(|item| item.leader.as_ref()) {
+            if names.insert(leader.clone())
+                && let Some(strange) = self.stranger(root, leader)
+            {
+                self.save(saving, &root.join(strange), Reason::Own)?;
             }
-            let rest = items.iter().filter(|item| item.change != Change::Gone);
-            let mut names: BTreeSet<PathBuf> = rest.clone().map(|item| item.name.clone()).collect();
-            // The time of a directory changes with what is removed there.
-            let gone = items.iter().filter(|item| item.change == Change::Gone);
-            names.extend(gone.filter_map(|item| item.name.parent()).map(Path::to_owned));
-            for leader in rest.filter_map(|item| item.leader.as_ref()) {
-                if names.insert(leader.clone())
-                    && let Some(strange) = self.stranger(root, leader)
-                {
-                    self.put(batch, &root.join(strange))?;
-                }
+        }
+        self.secure(saving)?;
+        let mut left_out = None;
+        for item in gone() {
+            let path = root.join(&item.name);
+            let Some(meta) = here(root, &item.name).filter(|_| !saving.stays(&path)) else {
+                continue;
+            };
+            let why = self.remove(&path, &meta).err();
+            // Something that is not carried is left in a directory.
+            let why = why.filter(|why| why.kind() != ErrorKind::DirectoryNotEmpty);
+            some(&mut left_out, why.map_or(Ok(()), |why| Err(fault_of(&why, &path))))?;
+        }
+        for item in rest().filter(|item| !item.is_dir && item.change == Change::Content) {
+            if here(root, &item.name).is_some_and(|meta| meta.is_dir()) {
+                some(&mut left_out, self.make_way(saving, &root.join(&item.name)))?;
             }
-            self.secure(batch)?;
-            let mut left_out = None;
-            for item in items.iter().filter(|item| item.change == Change::Gone) {
-                let Some(meta) = here(root, &item.name) else { continue };
-                let path = root.join(&item.name);
-                let why = self.remove(&path, &meta).err();
-                // Something that is not carried is left in a directory.
-                let why = why.filter(|why| why.kind() != ErrorKind::DirectoryNotEmpty);
-                some(&mut left_out, why.map_or(Ok(()), |why| Err(fault_of(&why, &path))))?;
-            }
-            for dir in in_the_way {
-                some(&mut left_out, self.make_way(batch, &dir, wary))?;
-            }
-            if !names.is_empty() {
-                names.remove(Path::new(""));
-                let names: Vec<PathBuf> = names.into_iter().collect();
-                some(&mut left_out, self.fetch(root, &names, exact).map(|_| ()))?;
-            }
-            left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
-        })
+        }
+        names.retain(|name| !saving.stays(&root.join(name)));
+        if !names.is_empty() {
+            names.remove(Path::new(""));
+            let names: Vec<PathBuf> = names.into_iter().collect();
+            some(&mut left_out, self.fetch(saving, root, &names, exact).map(|_| ()))?;
+        }
+        left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
     }
 
     /// Removes a file, or a directory that is empty.
@@ -394,7 +363,7 @@ impl Applier<'_> {
 
     /// Removes a directory in whose place the owner has a file or a link. What `exclude` leaves out
     /// may lie in it, and rsync would never get past that.
-    fn make_way(&self, batch: &mut Batch<'_>, dir: &Path, wary: bool) -> Result<(), Fault> {
+    fn make_way(&self, saving: &mut Saving<'_>, dir: &Path) -> Result<(), Fault> {
         let mounted =
             mount_of(dir).filter(|disk| fs::canonicalize(dir).is_ok_and(|it| it == *disk));
         if let Some(disk) = mounted.or(disks_below(dir).first().cloned()) {
@@ -410,14 +379,15 @@ impl Applier<'_> {
             if done.is_err() || meta.is_dir() || meta.file_type().is_socket() {
                 return;
             }
-            if !self.known.has(version(path, meta)) {
-                done = self.put(batch, path);
-            } else if wary && batch.fits(meta) {
-                done = self.put_if_possible(batch, path);
+            if let Some(reason) = self.reason(path, meta, &Item::gone()) {
+                done = self.save(saving, path, reason);
             }
         });
         done?;
-        self.secure(batch)?;
+        self.secure(saving)?;
+        if saving.trouble.is_some() {
+            return Ok(());
+        }
         self.meddling.expect_gone(dir);
         fs::remove_dir_all(dir).map_err(|error| fault_of(&error, dir))
     }
@@ -436,7 +406,7 @@ impl Applier<'_> {
             // A path with a slash at its end is another one.
             let new: PathBuf = new.components().collect();
             if self.known.has(version(path, meta)) {
-                versions.push((Path::new(""), version(&new, meta)));
+                versions.push(version(&new, meta));
             }
         };
         look(from, &meta);
@@ -464,14 +434,14 @@ impl Applier<'_> {
 
 /// Makes the place for what arrives. Where a disk is not mounted it would lie below the disk, and
 /// what is on that would be old.
-fn prepare(root: &Path) -> Result<(), Fault> {
+fn prepare(root: &Path, lane: Lane) -> Result<(), Fault> {
     if let Some(disk) = missing_mount(root) {
         let (root, disk) = (root.display(), disk.display());
         return Err(Fault::All(format!(
             "{root} gets no files, because a disk of it is not mounted here: `mount {disk}`"
         )));
     }
-    make_place(root).map_err(|error| fault_of(&error, root))
+    make_place(root, lane).map_err(|error| fault_of(&error, root))
 }
 
 /// What is in this place. Links to directories are not followed on the way.

@@ -2,7 +2,7 @@
 //!
 //! It keeps where to look, not what is there: a path that changes a thousand times is one entry,
 //! and a directory that is new stands for all that is in it.
-use super::super::words::{Amount, ENTRIES_MAX};
+use super::super::words::{Amount, BIG, ENTRIES_MAX};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::path::Path;
@@ -21,6 +21,8 @@ const NAMES_MAX: usize = 512 << 10;
 const BYTES_MAX: u64 = 256 << 20;
 /// A path that changes all the time is sent with growing pauses between these.
 const PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(10)];
+/// So many bytes of it may be sent each second: a small file never rests for longer than that.
+const BYTES_A_SECOND: u64 = 1 << 20;
 /// After so much time beyond its pause a path is calm again.
 const CALM: Duration = Duration::from_secs(1);
 /// So many paths and their pauses are remembered before the calm ones are forgotten.
@@ -350,7 +352,8 @@ impl Lacks {
         let (mut names, mut bytes) = (0, 0);
         let fits = |(path, lack): &(&Arc<Path>, &Lack)| {
             names += path.as_os_str().len();
-            bytes += lack.amount.bytes;
+            // A big file is fetched beside the others, and takes no room of theirs.
+            bytes += lack.amount.bytes.min(if lack.tree { u64::MAX } else { BIG });
             names <= NAMES_MAX / 2 && bytes <= BYTES_MAX
         };
         let after = |path: &Arc<Path>| last.as_ref().is_none_or(|last| path > last);
@@ -367,19 +370,20 @@ impl Lacks {
         for path in taken {
             let Some(lack) = self.paths.remove(&path) else { continue };
             let Lack { since, sequence, tree, amount, .. } = lack;
-            self.pace(&path, now);
+            self.pace(&path, amount.bytes, now);
             self.last = Some(path.clone());
             handed.push(Handed { path, tree, from: None, amount, version: None, since, sequence });
         }
     }
 
     /// A path is sent: if it was so shortly before, it rests twice as long after this.
-    fn pace(&mut self, path: &Arc<Path>, now: Instant) {
+    fn pace(&mut self, path: &Arc<Path>, bytes: u64, now: Instant) {
         let is_calm = |pace: &Pace| now > pace.sent + pace.pause * 2 + CALM;
         if self.paces.len() >= PACES_MAX {
             self.paces.retain(|_, pace| !is_calm(pace));
         }
         let [least, most] = PAUSES;
+        let most = most.min(Duration::from_secs(1 + bytes / BYTES_A_SECOND));
         let before = self.paces.get(path).filter(|pace| !is_calm(pace));
         let pause = before.map_or(least, |pace| (pace.pause * 2).min(most));
         if before.is_some() || self.paces.len() < PATHS_MAX {
@@ -440,6 +444,24 @@ impl Lacks {
         let lacked = lacked.chain(self.moves.iter().map(|moved| moved.sequence));
         self.is_known()
             && lacked.chain(flight.map(|handed| handed.sequence)).all(|it| it > sequence)
+    }
+
+    /// The number of the oldest change that it was not told of; `None`: there is none.
+    pub(super) fn untold(&self) -> Option<u64> {
+        if self.whole.as_ref().is_some_and(|whole| whole.begun.is_none()) {
+            return Some(0);
+        }
+        let paths = self.paths.values().map(|lack| lack.sequence);
+        let all = paths.chain(self.moves.iter().map(|moved| moved.sequence));
+        all.filter(|sequence| *sequence > self.covered()).min()
+    }
+
+    /// The paths that it lacks, with their bytes and since when.
+    pub(super) fn list(&self) -> impl Iterator<Item = (&Path, u64, Instant)> {
+        let flight = self.flight.iter().flat_map(|flight| &flight.handed);
+        let flight = flight.filter(|handed| !self.paths.contains_key(&handed.path));
+        let flight = flight.map(|handed| (&*handed.path, handed.amount.bytes, handed.since));
+        flight.chain(self.paths.iter().map(|(path, lack)| (&**path, lack.amount.bytes, lack.since)))
     }
 
     /// Whether it lacks nothing but what is on its way.

@@ -4,28 +4,37 @@
 //! from the disk at that moment, so nothing of the files is kept here.
 mod ground;
 mod lacks;
+mod marks;
 mod session;
+mod switchover;
 #[cfg(test)]
 mod tests;
 mod twins;
+mod writes;
 
 use super::pattern::Patterns;
+use super::record::Recorder;
 use super::words::Amount;
 use crate::config::FileSync;
 use crate::control::SyncPeerReport;
+use crate::core::generation::Generation;
+use crate::core::replica::{Integrity, Replica};
 use crate::platform::changes::{Change, Changes, Coverage, Seen, What};
 use crate::platform::process::Wake;
 use crate::platform::thread::{self, lock};
+use crate::replica::Finding;
 use ground::Ground;
 use lacks::{Changed, Lacks};
+use marks::Marks;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::os::unix::fs::FileTypeExt;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 use twins::Twins;
+use writes::Unrecorded;
 
 const STACK: usize = 512 << 10;
 /// Between two looks at the kernel's queue: meanwhile it makes one event of several that are alike.
@@ -42,8 +51,6 @@ const COUNTED_MAX: u64 = 10_000;
 const RECOUNT: Duration = Duration::from_secs(2);
 /// After a walk through directories it rests so many times as long as that has taken.
 const REST: u32 = 50;
-/// A node that lives has connected so long after the group started here, or cannot.
-const ARRIVES: Duration = Duration::from_secs(5);
 
 /// The files of one `[[sync]]`, while this node owns the group.
 pub(super) struct Outbox {
@@ -53,7 +60,7 @@ pub(super) struct Outbox {
     patterns: Patterns,
     place: PathBuf,
     ground: Ground,
-    opened: Instant,
+    recorder: Arc<Recorder>,
     state: Mutex<State>,
     /// Something in `state` has changed.
     news: Condvar,
@@ -77,9 +84,14 @@ struct State {
     noticed: u64,
     sessions: u64,
     peers: BTreeMap<String, Peer>,
-    /// The files may have changed while nobody watched them; these nodes have compared since.
-    unseen: bool,
-    seen_by: BTreeSet<String>,
+    marks: Marks,
+    /// It is not known yet what has changed before the watch began.
+    surveying: bool,
+    /// Since when most of the files are missing, though nobody was seen to remove them.
+    suspect_since: Option<Instant>,
+    /// When the files were last copied for a switchover, and until when the next owner starts.
+    copied_first: Option<Instant>,
+    handed_until: Option<Instant>,
 }
 
 /// One receiver.
@@ -90,12 +102,25 @@ struct Peer {
     trouble: Option<String>,
     /// Its connection and that one's number; `None`: it is gone.
     session: Option<(u64, UnixStream)>,
+    /// Its release keeps a generation record, and what that has said last.
+    has_record: bool,
+    reached: Option<Generation>,
+    /// What it lacks besides, as it says itself, and since when.
+    deferred: Option<(Amount, Instant)>,
+}
+
+impl Peer {
+    /// Since when the oldest change is missing, and how much is, as far as it is known.
+    fn sum(&self) -> (Option<Instant>, Amount) {
+        let (since, mut amount) = self.lacks.sum();
+        self.deferred.iter().for_each(|(deferred, _)| amount.add(*deferred));
+        (since.into_iter().chain(self.deferred.map(|(_, since)| since)).min(), amount)
+    }
 }
 
 impl Outbox {
     /// Watches the files from now on, in a thread of its own, until [`close`](Self::close).
-    /// `unseen`: they are not known to be those that were received, so anything may have happened
-    /// to them. `watch`: the one that this node has had as a receiver.
+    /// `watch`: the one that this node has had as a receiver.
     ///
     /// # Errors
     /// The kernel has no thread for it.
@@ -103,17 +128,26 @@ impl Outbox {
         sync: FileSync,
         others: Vec<String>,
         place: PathBuf,
-        unseen: bool,
+        recorder: Arc<Recorder>,
         watch: Option<Changes>,
     ) -> io::Result<Arc<Outbox>> {
+        let (sample, replica) = recorder.with(|record| (record.sample.clone(), record.replica()));
+        // The next owner of an emptied copy may not have noticed yet.
+        let damaged = replica.integrity == Integrity::Damaged
+            || sample.verify(&sync.paths, true) == Finding::Damaged;
+        let state = State {
+            surveying: true,
+            suspect_since: damaged.then(Instant::now),
+            ..State::default()
+        };
         let outbox = Arc::new(Outbox {
             patterns: Patterns::new(&sync.exclude),
             ground: Ground::new(&sync.paths),
             sync,
             others,
             place,
-            opened: Instant::now(),
-            state: Mutex::new(State { unseen, ..State::default() }),
+            recorder,
+            state: Mutex::new(state),
             news: Condvar::new(),
         });
         let watcher = outbox.clone();
@@ -134,6 +168,10 @@ impl Outbox {
         self.news.notify_all();
     }
 
+    pub(super) fn is_closed(&self) -> bool {
+        self.lock().closed
+    }
+
     /// Has every receiver compare everything.
     pub(super) fn compare_now(&self) {
         let now = Instant::now();
@@ -141,74 +179,40 @@ impl Outbox {
         self.news.notify_all();
     }
 
-    /// Waits for those of these nodes that are still on their way here, at most so long: the group
-    /// may have started a moment ago.
-    pub(super) fn await_arrival(
-        &self,
-        nodes: &[String],
-        limit: Duration,
-        given_up: &dyn Fn() -> bool,
-    ) {
-        let end = (Instant::now() + limit).min(self.opened + ARRIVES);
-        let mut state = self.lock();
-        while nodes.iter().any(|node| !state.is_connected(node)) {
-            if given_up() || state.closed || Instant::now() >= end {
-                return;
-            }
-            state = self.wait(state, LOOK);
-        }
-    }
-
-    /// Waits until every receiver that is connected has everything that was changed before this
-    /// call, at most so long.
-    ///
-    /// # Errors
-    /// Who lacks how much, in words.
-    pub(super) fn flush(&self, limit: Duration, given_up: &dyn Fn() -> bool) -> Result<(), String> {
-        let end = Instant::now() + limit;
-        let mut state = self.lock();
-        let connected = state.peers.iter().filter(|(_, peer)| peer.session.is_some());
-        let nodes: Vec<String> = connected.map(|(node, _)| node.clone()).collect();
-        if nodes.is_empty() {
-            return Ok(());
-        }
-        state.asked += 1;
-        let asked = state.asked;
-        if let Some(waker) = &state.waker {
-            waker.set();
-        }
-        self.news.notify_all();
-        let mut upto = None;
-        loop {
-            if upto.is_none() && state.noticed >= asked {
-                upto = Some(state.sequence);
-                state.urgent = state.sequence;
-                self.news.notify_all();
-            }
-            let lacks = |node: &&String| {
-                let peer = state.peers.get(*node);
-                peer.is_some_and(|peer| upto.is_none_or(|upto| !peer.lacks.has_all(upto)))
-            };
-            let late: Vec<&String> = nodes.iter().filter(lacks).collect();
-            let waits = |node: &&String| state.is_connected(node);
-            if !late.iter().any(waits) || given_up() || state.closed || Instant::now() >= end {
-                let late: Vec<String> = late.into_iter().map(|node| state.lack_of(node)).collect();
-                return if late.is_empty() { Ok(()) } else { Err(late.join("; ")) };
-            }
-            state = self.wait(state, LOOK);
-        }
-    }
-
     /// Why nobody may fetch anything now; `None`: all that is to be sent is there.
     pub(super) fn unfit(&self) -> Option<String> {
-        self.ground.trouble()
+        self.ground.trouble().or_else(|| {
+            let (suspect, group) = (self.lock().suspect_since, &self.sync.group);
+            suspect.map(|_| format!("nothing is sent, because most files of {group} are missing"))
+        })
+    }
+
+    /// The files are right as they are: a person has said so, or no node has better ones.
+    pub(super) fn accept(&self, change: impl FnOnce(&mut Replica)) {
+        self.recorder.update(|record| {
+            record.change(change);
+            record.unseen_by.clone_from(&self.others);
+        });
+        self.lock().suspect_since = None;
+        self.survey(None);
+        self.news.notify_all();
+    }
+
+    /// What each node lacks: its path, its bytes, and for how long.
+    pub(super) fn pending(&self, most: usize) -> Vec<(String, PathBuf, u64, Duration)> {
+        let state = self.lock();
+        let all = state.peers.iter().flat_map(|(node, peer)| {
+            let list = peer.lacks.list().take(most);
+            list.map(|(path, bytes, since)| (node.clone(), path.into(), bytes, since.elapsed()))
+        });
+        all.collect()
     }
 
     /// The other nodes, also those that are not connected.
     pub(super) fn peers(&self) -> Vec<SyncPeerReport> {
         let state = self.lock();
         let report = |(node, peer): (&String, &Peer)| {
-            let (since, amount) = peer.lacks.sum();
+            let (since, amount) = peer.sum();
             SyncPeerReport {
                 node: node.clone(),
                 connected: peer.session.is_some(),
@@ -258,10 +262,16 @@ impl Outbox {
     }
 
     /// The thread that watches.
-    fn watch(&self, mut given: Option<Changes>) {
+    fn watch(self: &Arc<Self>, mut given: Option<Changes>) {
+        let opened = SystemTime::now();
         while !self.lock().closed {
+            let watched = self.recorder.with(|record| record.live.watched_until);
+            let gap = given.is_none().then(|| watched.unwrap_or(opened));
             let changes = given.take().map_or_else(|| Changes::watch(&self.sync.paths), Ok);
-            let failed = changes.and_then(|changes| self.follow(changes));
+            let failed = changes.and_then(|changes| {
+                self.begin_survey(gap);
+                self.follow(changes)
+            });
             let mut state = self.lock();
             state.waker = None;
             state.trouble = failed.err().map(|error| {
@@ -278,6 +288,25 @@ impl Outbox {
         }
     }
 
+    /// Finds out, beside the watch, what has changed from `gap` on until that began.
+    fn begin_survey(self: &Arc<Self>, gap: Option<SystemTime>) {
+        let survey = |outbox: &Outbox, gap| {
+            outbox.survey(gap);
+            let mut state = outbox.lock();
+            state.surveying = false;
+            state.waker.iter().for_each(|waker| waker.set());
+            outbox.news.notify_all();
+        };
+        // A watch that was handed over has missed nothing, and its sample is filled.
+        self.lock().surveying = gap.is_some();
+        let outbox = self.clone();
+        if gap.is_some()
+            && thread::start("sync-survey", STACK, move || survey(&outbox, gap)).is_err()
+        {
+            survey(self, gap);
+        }
+    }
+
     /// Notes what changes, until it is closed.
     fn follow(&self, mut changes: Changes) -> io::Result<()> {
         let mut state = self.lock();
@@ -290,7 +319,7 @@ impl Outbox {
             state.peers.entry(node.clone()).or_default();
         }
         let mut recount_at = Instant::now();
-        let mut twins = Twins::new();
+        let (mut twins, mut unrecorded) = (Twins::new(), Unrecorded::new());
         loop {
             if state.closed {
                 return Ok(());
@@ -301,13 +330,17 @@ impl Outbox {
                 // It looks at everything now, and waits for nothing.
                 changes.waker().set();
             }
+            let waits = state.marks.is_due() || state.suspect_since.is_some();
+            let limit = if waits || !unrecorded.is_empty() { writes::LOOK } else { IDLE };
             drop(state);
-            let seen = changes.read(twins.wait().unwrap_or(IDLE).min(IDLE))?;
+            let watched = SystemTime::now();
+            let seen = changes.read(twins.wait().unwrap_or(limit).min(limit))?;
             let is_quiet = seen.changes.is_empty();
-            self.note(&seen, &mut twins);
+            self.note(&seen, &mut twins, &mut unrecorded);
             if is_urgent || twins.wait() == Some(Duration::ZERO) {
                 self.note_twins(&mut twins);
             }
+            self.record(&mut unrecorded, watched, is_urgent);
             let now = Instant::now();
             if now >= recount_at {
                 self.recount();
@@ -325,10 +358,7 @@ impl Outbox {
     }
 
     /// Notes for each receiver what has changed.
-    fn note(&self, seen: &Seen, twins: &mut Twins) {
-        if self.lock().peers.is_empty() {
-            return;
-        }
+    fn note(&self, seen: &Seen, twins: &mut Twins, unrecorded: &mut Unrecorded) {
         let mut found = Vec::new();
         let mut known = BTreeSet::new();
         let mut replaced = seen.replaced;
@@ -348,14 +378,16 @@ impl Outbox {
             }
         }
         found.iter().for_each(|changed| twins.add(&changed.path));
-        let mut state = self.lock();
-        if replaced {
-            // Only a comparison of everything asks whether an empty disk is meant to be empty.
-            state.unseen = true;
-            state.seen_by.clear();
-            return state.lose();
+        // Only a comparison of everything asks whether an empty disk is meant to be empty.
+        self.verify(unrecorded, replaced);
+        if replaced || found.is_empty() && !seen.lost {
+            return;
         }
+        self.recorder.with(|record| unrecorded.add(&found, record));
+        let mut state = self.lock();
+        state.marks.changed();
         if seen.lost {
+            unrecorded.lose();
             state.lose();
         }
         state.note(&found);
@@ -447,31 +479,10 @@ impl State {
         }
     }
 
-    fn is_connected(&self, node: &str) -> bool {
-        self.peers.get(node).is_some_and(|peer| peer.session.is_some())
-    }
-
     /// Changes were missed.
     fn lose(&mut self) {
         self.sequence += 1;
         let (sequence, now) = (self.sequence, Instant::now());
         self.peers.values_mut().for_each(|peer| peer.lacks.lose(sequence, now));
-    }
-
-    /// What a node lacks, in words.
-    fn lack_of(&self, node: &str) -> String {
-        let Some(peer) = self.peers.get(node) else { return String::new() };
-        let Amount { files, bytes } = peer.lacks.sum().1;
-        let megabytes = bytes.div_ceil(1_000_000);
-        let lack = match files {
-            1 => format!("{node} lacks one file ({megabytes} MB)"),
-            _ => format!("{node} lacks {files} files ({megabytes} MB)"),
-        };
-        match (&peer.session, &peer.trouble) {
-            (None, _) => format!("{lack}; its connection has ended"),
-            (_, Some(trouble)) => format!("{lack}; {trouble}"),
-            _ if !peer.complete => format!("{lack}; it has not compared everything yet"),
-            _ => lack,
-        }
     }
 }

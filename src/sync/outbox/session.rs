@@ -1,14 +1,17 @@
 //! The conversation with one receiver: `words.rs`.
 use super::super::known::{self, Known};
-use super::super::words::{Entry, Hello, LINE_MAX, Name, News, Report, Welcome};
+use super::super::words::{Amount, BIG, Entry, Hello, LINE_MAX, Name, News, Report, Welcome};
 use super::lacks::{Begun, Flight, Handed, Next};
 use super::{Outbox, STACK, State};
+use crate::core::replica::{Integrity, Replica};
 use crate::platform::thread;
+use crate::replica::{Log, new_epoch};
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::net::UnixStream;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -29,14 +32,35 @@ impl Outbox {
     /// Tells one receiver what it lacks, until the connection or the outbox ends. Its `Hello` has
     /// been read; `term`: the ownership under which this node sends.
     pub(in super::super) fn attend(self: &Arc<Self>, hello: Hello, term: u32, stream: UnixStream) {
-        let _ = self.converse(&hello.node, term, &stream);
+        let _ = self.converse(&hello, term, &stream);
         let _ = stream.shutdown(std::net::Shutdown::Both);
     }
 
-    fn converse(self: &Arc<Self>, node: &str, term: u32, stream: &UnixStream) -> io::Result<()> {
+    /// Why a receiver gets nothing. One that has no better files gets these, whatever they are.
+    fn refusal(&self, hello: &Hello) -> Option<String> {
+        let own = self.recorder.replica();
+        if hello.replica.is_some_and(|theirs| theirs.is_better_than(&own)) && !hello.yields {
+            return Some(format!("{} has better files than the owner, and keeps them", hello.node));
+        }
+        // A release without records may have better ones.
+        let compared = hello.replica.is_some() || own.integrity != Integrity::Damaged;
+        if own.integrity != Integrity::Complete && compared && self.ground.trouble().is_none() {
+            self.accept(|replica| replica.accept(new_epoch()));
+        }
+        self.unfit()
+    }
+
+    /// What this node has seen change, if its files may have changed unwatched since `node` last
+    /// had them all.
+    fn unseen_by(&self, node: &str) -> Option<Log> {
+        self.recorder.with(|it| it.unseen_by.iter().any(|by| by == node).then(|| it.log.clone()))
+    }
+
+    fn converse(self: &Arc<Self>, hello: &Hello, term: u32, stream: &UnixStream) -> io::Result<()> {
+        let node = hello.node.as_str();
         stream.set_read_timeout(None)?;
         stream.set_write_timeout(Some(STUCK))?;
-        let refused = self.unfit();
+        let refused = self.refusal(hello);
         if refused.is_some() {
             return say(stream, &Welcome { refused, term, ..Welcome::default() });
         }
@@ -46,12 +70,13 @@ impl Outbox {
             state = self.wait(state, READY);
         }
         // Before it is welcome: it begins to compare then, and lacks what changes from now on.
-        let session = state.arrive(node, stream.try_clone()?);
-        let unseen = state.is_unseen(node);
+        let session = state.arrive(hello, stream.try_clone()?);
         drop(state);
         let paths = self.sync.paths.iter().map(|path| Name::from(path.as_path())).collect();
         let exclude = self.sync.exclude.clone();
-        say(stream, &Welcome { refused: None, term, paths, exclude, unseen })?;
+        let (log, replica) = (self.unseen_by(node), Some(self.recorder.replica()));
+        let unseen = log.is_some();
+        say(stream, &Welcome { refused: None, term, paths, exclude, unseen, log, replica })?;
         let (ears, mouth) = (stream.try_clone()?, self.clone());
         let name = node.to_owned();
         let hears = thread::start("sync-hears", STACK, move || mouth.hear(&name, session, &ears))?;
@@ -66,10 +91,10 @@ impl Outbox {
     /// Tells the news as they come.
     fn tell(&self, node: &str, session: u64, stream: &UnixStream) -> io::Result<()> {
         let mut told = Instant::now();
-        let mut lacked = false;
+        let (mut lacked, mut promised) = (false, None);
         loop {
             let mut state = self.lock();
-            let next = loop {
+            let (next, reaches) = loop {
                 let (closed, urgent) = (state.closed, state.urgent);
                 let Some(peer) = state.current(node, session).filter(|_| !closed) else {
                     return Ok(());
@@ -78,11 +103,21 @@ impl Outbox {
                 let beat = told + BEAT;
                 let now = Instant::now();
                 // That it has everything it hears at once: a moment later this node may be dead.
-                let has_all = lacked && peer.lacks.sum().0.is_none();
-                if next.is_some() || has_all || now >= beat {
-                    break next;
-                }
+                let has_all = lacked && peer.sum().0.is_none();
                 let until = peer.lacks.due(urgent).map_or(beat, |due| due.min(beat));
+                let untold = peer.lacks.untold();
+                if next.is_some() || untold.is_none() {
+                    let sequence = state.sequence;
+                    state.marks.seal(sequence, self.recorder.replica());
+                }
+                let reaches: Option<Replica> = state.marks.before(untold);
+                if next.is_some()
+                    || has_all
+                    || now >= beat
+                    || reaches.is_some() && reaches != promised
+                {
+                    break (next, reaches);
+                }
                 state = self.wait(state, until.saturating_duration_since(now));
             };
             drop(state);
@@ -96,7 +131,7 @@ impl Outbox {
                 _ => None,
             };
             let mut state = self.lock();
-            let unseen = state.is_unseen(node);
+            let log = self.unseen_by(node);
             let Some(peer) = state.current(node, session) else { return Ok(()) };
             if let Some(handed) = &handed {
                 peer.lacks.describe(handed);
@@ -106,7 +141,7 @@ impl Outbox {
                 }
             }
             let handed = handed.unwrap_or_default();
-            let (since, amount) = peer.lacks.sum();
+            let (since, amount) = peer.sum();
             let behind = since.map_or(0, |since| since.elapsed().as_millis().max(1));
             let news = News {
                 number: if handed.is_empty() { 0 } else { peer.lacks.number },
@@ -114,32 +149,42 @@ impl Outbox {
                 size: handed.iter().map(|one| one.amount.bytes).fold(0, u64::saturating_add),
                 last: peer.lacks.is_all_told(),
                 whole,
-                unseen,
+                unseen: log.is_some(),
+                log: log.filter(|_| whole),
+                reaches,
                 behind_ms: u64::try_from(behind).unwrap_or(u64::MAX),
                 files: amount.files,
                 bytes: amount.bytes,
             };
             drop(state);
             say(stream, &news)?;
-            (told, lacked) = (Instant::now(), since.is_some());
+            (told, lacked, promised) = (Instant::now(), since.is_some(), reaches);
         }
     }
 
     /// What is there now of the paths that are told. What was in a directory that has become a file
-    /// is gone with it, and the file is told for itself.
+    /// or a link is gone with it, and that is told for itself.
     fn look_up(&self, flight: Flight) -> Vec<Handed> {
-        let mut handed = flight.handed;
+        let (mut handed, mut directories) = (flight.handed, BTreeSet::new());
         handed.retain_mut(|one| {
-            let found = std::fs::symlink_metadata(&one.path);
-            if found.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotADirectory) {
-                return false;
+            let parent = one.path.parent().unwrap_or(&one.path);
+            if !directories.contains(parent) {
+                let below = |above: &&Path| self.sync.paths.iter().all(|root| root != above);
+                let is_other =
+                    |above: &Path| std::fs::symlink_metadata(above).is_ok_and(|it| !it.is_dir());
+                if below(&&*one.path) && parent.ancestors().take_while(below).any(is_other) {
+                    return false;
+                }
+                directories.insert(parent.to_owned());
             }
+            let found = std::fs::symlink_metadata(&one.path);
             let is_directory = found.as_ref().is_ok_and(std::fs::Metadata::is_dir);
             one.tree &= is_directory;
             if one.tree {
                 one.amount = self.count(&one.path);
             }
             let file = found.ok().filter(|_| !is_directory);
+            file.iter().for_each(|found| one.amount = Amount { files: 1, bytes: found.len() });
             one.version = file.map(|found| known::version(&one.path, &found));
             true
         });
@@ -174,26 +219,37 @@ impl Outbox {
             peer.trouble = Some(trouble).filter(|trouble| !trouble.is_empty());
         }
         peer.lacks.progressed(report.left);
+        let since = peer.deferred.map_or_else(Instant::now, |(_, since)| since);
+        peer.deferred = (report.deferred.files > 0).then_some((report.deferred, since));
+        // Big files that it has put off it does not have yet.
+        let most = if peer.deferred.is_some() { BIG } else { u64::MAX };
+        if !report.fetched.is_empty() {
+            known.note(&report.fetched);
+        }
         if let Some(flight) = peer.lacks.flight(report.done).cloned() {
             drop(state);
             // First: who waits for the files may make this node a receiver, who needs to know.
-            self.note_arrived(known, &flight);
+            self.note_arrived(known, &flight, most);
             state = self.lock();
             let Some(peer) = state.current(node, session) else { return false };
             peer.lacks.arrived();
+        }
+        if let Some(peer) = state.current(node, session) {
+            peer.reached = report.reached.or(peer.reached);
         }
         if report.compared
             && let Some(peer) = state.current(node, session)
         {
             let begun = peer.lacks.compared();
             peer.complete |= peer.lacks.is_known();
-            if peer.lacks.is_known() {
-                state.seen_by.insert(node.to_owned());
-            }
+            let has_seen = peer.lacks.is_known();
             drop(state);
+            if has_seen {
+                self.recorder.update(|record| record.unseen_by.retain(|by| by != node));
+            }
             self.news.notify_all();
             if let Some(begun) = begun {
-                let mut notes = Notes { known, begun, versions: Vec::new() };
+                let mut notes = Notes { known, begun, most, versions: Vec::new() };
                 self.sync.paths.iter().for_each(|root| notes.add_below(self, root));
             }
         }
@@ -202,15 +258,15 @@ impl Outbox {
     }
 
     /// Notes the versions that the receiver has now.
-    fn note_arrived(&self, known: &Known, flight: &Flight) {
-        let mut notes = Notes { known, begun: flight.begun, versions: Vec::new() };
+    fn note_arrived(&self, known: &Known, flight: &Flight, most: u64) {
+        let mut notes = Notes { known, begun: flight.begun, most, versions: Vec::new() };
         for Handed { path, tree, version, .. } in &flight.handed {
             if *tree {
                 notes.add_below(self, path);
             } else if let (Some(version), Ok(found)) = (version, std::fs::symlink_metadata(path)) {
                 // What has changed since then it may not have.
                 if known::version(path, &found) == *version {
-                    notes.add(path, *version);
+                    notes.add(&found, *version);
                 }
             }
         }
@@ -222,12 +278,14 @@ struct Notes<'a> {
     known: &'a Known,
     /// The receiver began to fetch then.
     begun: Begun,
-    versions: Vec<(PathBuf, u64)>,
+    /// It has no file of more bytes yet.
+    most: u64,
+    versions: Vec<u64>,
 }
 
 impl Notes<'_> {
-    fn add(&mut self, path: &Path, version: u64) {
-        self.versions.push((path.to_owned(), version));
+    fn add(&mut self, file: &std::fs::Metadata, version: u64) {
+        self.versions.extend((file.len() <= self.most).then_some(version));
         if self.versions.len() >= NOTED {
             self.write();
         }
@@ -247,16 +305,14 @@ impl Notes<'_> {
             let seconds = u64::try_from(found.ctime()).unwrap_or(0);
             let nanos = u32::try_from(found.ctime_nsec()).unwrap_or(0);
             if !found.is_dir() && Duration::new(seconds, nanos) < before {
-                self.add(path, known::version(path, found));
+                self.add(found, known::version(path, found));
             }
             true
         });
     }
 
     fn write(&mut self) {
-        let versions: Vec<(&Path, u64)> =
-            self.versions.iter().map(|(path, version)| (path.as_path(), *version)).collect();
-        self.known.note(&versions);
+        self.known.note(&self.versions);
         self.versions.clear();
     }
 }
@@ -269,20 +325,16 @@ impl Drop for Notes<'_> {
 
 impl State {
     /// A receiver has come. Returns the number of its connection; an older one of it ends.
-    fn arrive(&mut self, node: &str, stream: UnixStream) -> u64 {
+    fn arrive(&mut self, hello: &Hello, stream: UnixStream) -> u64 {
         self.sessions += 1;
         self.sequence += 1;
-        let peer = self.peers.entry(node.to_owned()).or_default();
+        let peer = self.peers.entry(hello.node.clone()).or_default();
+        (peer.has_record, peer.reached, peer.deferred) = (hello.replica.is_some(), None, None);
         peer.lacks.begin(self.sequence, peer.complete, Begun::now());
         if let Some((_, before)) = peer.session.replace((self.sessions, stream)) {
             let _ = before.shutdown(std::net::Shutdown::Both);
         }
         self.sessions
-    }
-
-    /// Whether the files may have changed unwatched since this node last had them all.
-    fn is_unseen(&self, node: &str) -> bool {
-        self.unseen && !self.seen_by.contains(node)
     }
 
     /// The receiver of a connection, if that is still its last one.
@@ -301,7 +353,9 @@ impl State {
 
 fn entry(handed: &Handed) -> Entry {
     let from = handed.from.as_deref().map(Name::from);
-    Entry { path: Name::from(&*handed.path), tree: handed.tree, from }
+    let bytes = if handed.version.is_some() { handed.amount.bytes } else { 0 };
+    let directory = handed.version.is_none() && handed.path.is_dir();
+    Entry { path: Name::from(&*handed.path), tree: handed.tree, from, directory, bytes }
 }
 
 /// Writes one line.

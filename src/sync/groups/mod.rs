@@ -4,29 +4,43 @@
 //! The engine's status says who owns a group. Its workers say it sooner: a group starts here only
 //! after the last thing of another node was written, and counts as stopped only after the others
 //! have what its services wrote last.
+mod answers;
+mod reports;
+
+use super::differences::Differences;
 use super::kept::Shelf;
 use super::outbox::Outbox;
 use super::receive::{Link, Receiver};
+use super::record::Recorder;
 use super::ssh;
 use super::words::Hello;
 use crate::config::{FileSync, Outlives, replace_file};
 use crate::control::report::{GroupReport, Report};
-use crate::control::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings};
+use crate::control::{Client, SyncSettings};
 use crate::core::io::Phase;
 use crate::platform::thread::lock;
+use crate::replica::Record;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 /// What the worker has said counts for so long, whatever a status says that may be older.
 const SETTLES: Duration = Duration::from_secs(2);
+/// The cause of an event that needs a person: notifications go by it.
+const CONFLICT: &str = "conflict";
+
+/// Something that people are to be told.
+pub(super) struct Note {
+    pub(super) group: String,
+    pub(super) cause: Option<&'static str>,
+    pub(super) text: String,
+}
 
 /// All groups whose files are copied.
 pub(super) struct Groups {
     settings: SyncSettings,
     parts: Vec<Part>,
-    /// Tells people what has happened: the group, and a sentence.
-    notes: Mutex<Vec<(String, String)>>,
+    notes: Mutex<Vec<Note>>,
 }
 
 /// One of them.
@@ -36,7 +50,10 @@ struct Part {
     others: Vec<String>,
     /// Where everything is kept that must outlive a reboot.
     place: PathBuf,
+    recorder: Arc<Recorder>,
     state: Mutex<State>,
+    /// The length of the list of differences, and how many deleted files it names.
+    undeleted: Mutex<(u64, u64)>,
 }
 
 #[derive(Default)]
@@ -46,8 +63,13 @@ struct State {
     began: Option<Instant>,
     /// When the group was stopped here, and another node had all that was written.
     handed: Option<Instant>,
-    /// The other nodes that live and were set up to receive.
+    /// The other nodes that live.
     heard: Vec<String>,
+    /// Since when this node sends; the group runs here.
+    sends_since: Option<Instant>,
+    owns: bool,
+    /// People were told that files wait for their decision.
+    told_held: bool,
     troubles: Vec<String>,
 }
 
@@ -59,7 +81,7 @@ enum Work {
     Nothing,
     /// Another node owns it, and receiving cannot begin: why, in words.
     Hindered(String),
-    /// This node owns it, in this term.
+    /// This node owns it in this term, or has the best copy while nobody does.
     Sends(Arc<Outbox>, u32),
     /// That one does, in this term.
     Receives(String, u32, Receiver),
@@ -70,25 +92,48 @@ impl Part {
         lock(&self.state)
     }
 
-    /// This node owns the group from now on.
-    fn send(&self, state: &mut State, term: u32) {
-        if let Work::Sends(_, known) = &mut state.work {
+    fn outbox(&self) -> Option<Arc<Outbox>> {
+        if let Work::Sends(outbox, _) = &self.lock().work { Some(outbox.clone()) } else { None }
+    }
+
+    /// This node sends from now on. `serves`: the group starts here, or runs.
+    fn send(&self, state: &mut State, term: u32, serves: bool) {
+        let is_new = serves && !std::mem::replace(&mut state.owns, true);
+        if let Work::Sends(outbox, known) = &mut state.work {
             *known = term.max(*known);
+            if is_new {
+                outbox.resume();
+                self.recorder.update(Record::serve);
+            }
             return;
         }
-        let (untouched, watch) = match &state.work {
-            Work::Receives(.., receiver) => receiver.hand_over(),
-            _ => (false, None),
+        let received = match &state.work {
+            Work::Receives(.., receiver) => Some(receiver.hand_over()),
+            _ => None,
         };
+        let (untouched, watch) = received.unwrap_or_default();
         self.rest(state);
+        state.owns = serves;
+        self.recorder.update(|record| {
+            if untouched {
+                record.unseen_by.clear();
+            } else if record.live.watched_until.is_none() {
+                // Else only this companion has ended, and the services have gone on.
+                record.unseen_by.clone_from(&self.others);
+            }
+            if serves {
+                record.serve();
+            }
+        });
         let (sync, others, place) = (self.sync.clone(), self.others.clone(), self.place.clone());
-        match Outbox::open(sync, others, place, !untouched, watch) {
+        match Outbox::open(sync, others, place, self.recorder.clone(), watch) {
             Ok(outbox) => state.work = Work::Sends(outbox, term),
             Err(error) => state.troubles.push(format!(
                 "the files of {} are not watched: {error}: see `latido sync status`",
                 self.sync.group
             )),
         }
+        state.sends_since = Some(Instant::now());
         let _ = std::fs::remove_file(self.copies());
     }
 
@@ -99,17 +144,24 @@ impl Part {
             Work::Sends(outbox, _) => outbox.close(),
             Work::Receives(.., receiver) => receiver.stop(),
         }
+        state.owns = false;
         state.troubles.clear();
     }
 }
 
 impl Groups {
     pub(super) fn new(settings: SyncSettings) -> Groups {
-        let parts = settings.syncs.iter().zip(&settings.members).map(|(sync, members)| Part {
-            sync: sync.clone(),
-            others: members.iter().filter(|node| **node != settings.node).cloned().collect(),
-            place: settings.place.clone(),
-            state: Mutex::default(),
+        let all = settings.syncs.iter().zip(&settings.members);
+        let parts = all.map(|(sync, members)| {
+            Shelf::of(&settings.place, sync).count_unfinished();
+            Part {
+                sync: sync.clone(),
+                others: members.iter().filter(|node| **node != settings.node).cloned().collect(),
+                place: settings.place.clone(),
+                recorder: Arc::new(Recorder::open(sync, &settings.place, &settings.runtime)),
+                state: Mutex::default(),
+                undeleted: Mutex::default(),
+            }
         });
         Groups { parts: parts.collect(), settings, notes: Mutex::default() }
     }
@@ -118,16 +170,16 @@ impl Groups {
         self.parts.iter().find(|part| part.sync.group == group)
     }
 
-    fn note(&self, group: &str, text: String) {
+    fn note(&self, group: &str, cause: Option<&'static str>, text: String) {
         let mut notes = lock(&self.notes);
         // Nobody takes them if the engine hangs.
         if notes.len() < 100 {
-            notes.push((group.to_owned(), text));
+            notes.push(Note { group: group.to_owned(), cause, text });
         }
     }
 
     /// What there is to tell people since the last call.
-    pub(super) fn notes(&self) -> Vec<(String, String)> {
+    pub(super) fn notes(&self) -> Vec<Note> {
         std::mem::take(&mut *lock(&self.notes))
     }
 
@@ -140,14 +192,28 @@ impl Groups {
         let old = match &state.work {
             Work::Nothing => part.old(),
             Work::Hindered(why) => Some(why.clone()),
-            Work::Receives(node, _, receiver) => lacks(receiver, node),
+            Work::Receives(node, _, receiver) => reports::lacks(receiver, node),
             Work::Sends(..) => None,
         };
         if let Some(why) = old {
-            self.note(group, format!("{group} starts here: {why}"));
+            self.note(group, None, format!("{group} starts here: {why}"));
         }
-        part.send(&mut state, 0);
+        state.owns = false;
+        part.send(&mut state, 0, true);
         String::new()
+    }
+
+    /// The group is to go to `node`: that gets the files while the group still runs.
+    ///
+    /// # Errors
+    /// What it lacks, and why.
+    pub(super) fn copy_first(&self, group: &str, node: &str) -> Result<(), String> {
+        let Some(part) = self.part(group) else { return Ok(()) };
+        if !ssh::is_known(&self.settings, node) {
+            return Err(ssh::unknown(&self.settings, node));
+        }
+        let not_yet = || format!("{} does not own {group}", self.settings.node);
+        part.outbox().ok_or_else(not_yet)?.copy_first(node)
     }
 
     /// The group was stopped here: the others get what was written last.
@@ -161,7 +227,6 @@ impl Groups {
         given_up: &dyn Fn() -> bool,
     ) -> Result<(), String> {
         let Some(part) = self.part(group) else { return Ok(()) };
-        let end = Instant::now() + limit;
         let (outbox, heard) = {
             let mut state = part.lock();
             state.began = None;
@@ -169,13 +234,17 @@ impl Groups {
             (outbox.clone(), state.heard.clone())
         };
         // Not under the lock: the receivers have to come in meanwhile.
-        outbox.await_arrival(&heard, limit, given_up);
-        outbox.flush(end.saturating_duration_since(Instant::now()), given_up)?;
-        let has_all = |peer: &SyncPeerReport| peer.connected && peer.complete;
-        if outbox.peers().iter().any(has_all) {
-            part.lock().handed = Some(Instant::now());
+        let (recorded, late) = outbox.flush(limit, given_up);
+        part.recorder.update(|record| {
+            record.live.watched_until.take_if(|_| recorded);
+            // A node that ends alone stays the one that wrote last.
+            record.change(|replica| replica.last_owner &= !recorded || heard.is_empty());
+        });
+        let mut state = part.lock();
+        if outbox.peers().iter().any(|peer| peer.connected && peer.complete && peer.files == 0) {
+            state.handed = Some(Instant::now());
         }
-        Ok(())
+        if late.is_empty() { Ok(()) } else { Err(late.join("; ")) }
     }
 
     /// What a receiver of another node fetches from, and the term.
@@ -204,6 +273,18 @@ impl Groups {
     /// Why it may not, in words.
     pub(super) fn may_read(&self, node: &str, path: &Path) -> Result<(), String> {
         let (me, shown) = (&self.settings.node, path.display());
+        let has_saved = |part: &Part| {
+            let shelves = [
+                Shelf::of(&part.place, &part.sync),
+                Differences::of(&part.place, &part.sync).shelf,
+            ];
+            let is_batch =
+                |shelf: &Shelf| path.parent() == Some(&shelf.dir) && path.file_name().is_some();
+            shelves.iter().any(is_batch) && part.others.iter().any(|it| it == node)
+        };
+        if self.parts.iter().any(has_saved) {
+            return Ok(());
+        }
         let of = |part: &&Part| part.sync.paths.iter().any(|root| path.starts_with(root));
         let part = self.parts.iter().find(of);
         let part = part.filter(|part| part.others.iter().any(|it| it == node));
@@ -224,7 +305,7 @@ impl Groups {
         let waits = |state: &State| match &state.work {
             Work::Nothing | Work::Hindered(_) => true,
             Work::Receives(.., receiver) => !receiver.state().connected,
-            Work::Sends(..) => !state.troubles.is_empty(),
+            Work::Sends(..) => !state.troubles.is_empty() || !state.owns,
         };
         self.parts.iter().any(|part| waits(&part.lock()))
     }
@@ -263,48 +344,59 @@ impl Groups {
     fn follow_one(self: &Arc<Self>, part: &Part, group: &GroupReport, report: &Report) {
         let mut state = part.lock();
         let heard = report.nodes.iter().filter(|node| node.is_heard()).map(|node| &node.name);
-        let receives =
-            |node: &&String| part.others.contains(node) && ssh::is_known(&self.settings, node);
-        state.heard = heard.filter(receives).cloned().collect();
-        let (owner, term) = (group.owner.as_ref(), group.term.count);
+        state.heard = heard.filter(|node| part.others.contains(node)).cloned().collect();
+        let (me, owner) = (&report.node, group.owner.as_ref());
+        let own = group.copy_on(me);
+        if let Some(own) = own {
+            part.learn(own, owner == Some(me));
+        }
         // What runs here may write, whoever else owns the group as well.
-        let ours = owner == Some(&report.node) || group.local != Phase::Stopped;
+        let ours = owner == Some(me) || group.local != Phase::Stopped;
         if state.began.is_some_and(|at| at.elapsed() < SETTLES) && !ours {
             return;
         }
         if ours {
-            if owner == Some(&report.node) {
-                part.send(&mut state, term);
+            if owner == Some(me) {
+                // Only a group that an earlier companion has seen start is news here.
+                let is_up = group.local == Phase::Running && !matches!(state.work, Work::Sends(..));
+                part.send(&mut state, group.term.count, is_up);
             } else if !matches!(state.work, Work::Sends(..)) {
                 // After a start of the engine it is not known yet what runs.
                 part.rest(&mut state);
             }
             return;
         }
-        let node = report.nodes.iter().find(|node| Some(&node.name) == owner && node.is_heard());
-        let Some(node) = node else {
-            // The files stay as they are, and so does what is known of their age.
-            if let Work::Sends(..) = state.work {
-                part.rest(&mut state);
+        state.owns = false;
+        // While nobody owns the group, the node with the best files sends them to those that lack
+        // them. Else the files stay as they are, and whoever sent or received them goes on.
+        let source = owner.or(own.and_then(|own| own.better.as_ref()));
+        let Some(source) = source.filter(|source| state.heard.contains(source)) else {
+            if owner.is_none() && group.copies.iter().any(|it| it.better.as_ref() == Some(me)) {
+                part.send(&mut state, 0, false);
             }
             return;
         };
-        if matches!(&state.work, Work::Receives(from, by, _) if *from == node.name && *by == term) {
-            return;
+        let term = if owner.is_some() { group.term.count } else { 0 };
+        let yields = own.is_some_and(|own| own.yields);
+        if let Work::Receives(from, by, receiver) = &state.work
+            && from == source
+            && (*by == term || owner.is_none())
+        {
+            return receiver.set_yields(yields);
         }
         part.rest(&mut state);
-        let owner = &node.name;
-        match self.receive(part, owner, term) {
-            Ok(receiver) => state.work = Work::Receives(owner.clone(), term, receiver),
+        match self.receive(part, Link { node: source.clone(), term, yields, ssh: Vec::new() }) {
+            Ok(receiver) => state.work = Work::Receives(source.clone(), term, receiver),
             Err(why) => {
-                state.work = Work::Hindered(format!("no files come from {owner}: {why}"));
+                state.work = Work::Hindered(format!("no files come from {source}: {why}"));
                 state.troubles = vec![why];
             }
         }
     }
 
     /// Begins to receive from the owner; else what is in the way, with the cure.
-    fn receive(self: &Arc<Self>, part: &Part, owner: &str, term: u32) -> Result<Receiver, String> {
+    fn receive(self: &Arc<Self>, part: &Part, link: Link) -> Result<Receiver, String> {
+        let owner = &link.node.clone();
         if !ssh::is_known(&self.settings, owner) {
             return Err(ssh::unknown(&self.settings, owner));
         }
@@ -313,12 +405,12 @@ impl Groups {
             replace_file(&part.copies(), copies.as_bytes(), 0o600, Outlives::PowerCut)
         });
         noted.map_err(|error| format!("{}: {error}: make it writable", part.place.display()))?;
-        let link = Link { node: owner.to_owned(), term, ..Link::default() };
         let (name, teller) = (part.sync.group.clone(), self.clone());
-        let tell = Box::new(move |text: &str| teller.note(&name, text.to_owned()));
+        let tell = Box::new(move |text: &str| teller.note(&name, Some(CONFLICT), text.to_owned()));
         let (sync, me) = (part.sync.clone(), self.settings.node.clone());
-        let receiver = Receiver::start(sync, me, link, part.place.clone(), tell)
-            .map_err(|error| format!("no thread is to be had: {error}"))?;
+        let receiver =
+            Receiver::start(sync, me, link, (part.place.clone(), part.recorder.clone()), tell)
+                .map_err(|error| format!("no thread is to be had: {error}"))?;
         // From the first attempt on: where the owner is may take long to find out.
         receiver.renew(self.way_to(owner.to_owned()));
         Ok(receiver)
@@ -334,37 +426,6 @@ impl Groups {
             ssh::words(settings, &node, &ssh::addresses(settings, &report, &node))
         }
     }
-
-    /// How the files of each group are.
-    pub(super) fn reports(&self) -> Vec<SyncReport> {
-        let report = |part: &Part| {
-            let state = part.lock();
-            let (role, peers, mut troubles, behind) = match &state.work {
-                Work::Nothing => (SyncRole::Waits, Vec::new(), Vec::new(), part.old()),
-                Work::Hindered(why) => (SyncRole::Waits, Vec::new(), Vec::new(), Some(why.clone())),
-                Work::Sends(outbox, _) => {
-                    (SyncRole::Sends, outbox.peers(), outbox.troubles(), None)
-                }
-                Work::Receives(.., receiver) => {
-                    // Who has just handed over has what the new owner has.
-                    let same = state.handed.is_some_and(|at| at.elapsed() < part.sync.lag);
-                    let same = same && !receiver.state().complete;
-                    let behind = receiver.behind(part.sync.lag).filter(|_| !same);
-                    (SyncRole::Receives, vec![receiver.state()], receiver.troubles(), behind)
-                }
-            };
-            troubles.extend(state.troubles.iter().cloned());
-            SyncReport {
-                group: part.sync.group.clone(),
-                role: role.into(),
-                peers,
-                kept: Shelf::of(&part.place, &part.sync).files(),
-                troubles,
-                behind,
-            }
-        };
-        self.parts.iter().map(report).collect()
-    }
 }
 
 impl Part {
@@ -379,25 +440,6 @@ impl Part {
     fn old(&self) -> Option<String> {
         let noted = std::fs::read_to_string(self.copies()).ok()?;
         Some(format!("{noted}, and may be older"))
-    }
-}
-
-/// What was still missing here when the owner went.
-fn lacks(receiver: &Receiver, node: &str) -> Option<String> {
-    let known = receiver.state();
-    if !known.complete {
-        return Some(format!(
-            "its files may be older than those on {node}: they were not compared with them yet"
-        ));
-    }
-    match (known.lag_s, known.files) {
-        (0, 0) => None,
-        (lag, 0) => Some(format!("its files are those that {node} had {lag} s ago")),
-        (lag, files) => Some(format!(
-            "what {node} wrote in its last {lag} s is missing: {files} files, {} KiB. It is put \
-             aside there when {node} is back (`latido sync kept`)",
-            known.bytes.div_ceil(1024)
-        )),
     }
 }
 

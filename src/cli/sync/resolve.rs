@@ -1,0 +1,227 @@
+//! `latido sync resolve`: a person decides whose files count.
+use super::Cluster;
+use super::kept::{count, plain};
+use crate::cli::command::Trouble;
+use crate::cli::show;
+use crate::core::replica::Integrity;
+use crate::sync::{Conflicts, Files, Step};
+use std::collections::BTreeMap;
+use std::path::Path;
+
+const AFTER: &str = "\
+Run it on any node. Without an option it shows what needs a decision, and changes nothing.
+
+--keep NODE  The files become what NODE had. Use it to confirm the files that are served now, to go
+             back to those of the node that lost, or to start a group that waits for a lost node.
+--merge      Each file that only one side changed is taken from that side. Where both changed a
+             file, the one that is served stays, and the other one remains a conflict copy.
+
+Whatever either option overwrites or deletes is saved first: see `latido sync kept`.
+
+Examples:
+  latido sync resolve --merge --dry-run
+  latido sync resolve --keep pi
+
+Exit codes: 0 done, 1 refused or failed, 3 no daemon runs here";
+
+/// So many names are shown of what needs a decision.
+const NAMES: usize = 10;
+
+/// Arguments of `latido sync resolve`.
+#[derive(clap::Args, Clone, Debug)]
+#[command(after_help = AFTER)]
+pub(super) struct Args {
+    /// The files of this group; needed if several groups have files.
+    #[arg(long, value_name = "NAME")]
+    group: Option<String>,
+    /// The files of this node count.
+    #[arg(long, value_name = "NODE", conflicts_with = "merge")]
+    keep: Option<String>,
+    /// Take the changes of both sides.
+    #[arg(long)]
+    merge: bool,
+    /// Show what would be done, and change nothing.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+pub(super) fn run(args: &Args, runtime: &Path) -> Result<String, Trouble> {
+    let cluster = Cluster::ask(runtime)?;
+    let all = cluster.files(args.group.as_deref())?;
+    if args.keep.is_none() && !args.merge {
+        let mut open = false;
+        for files in &all {
+            open |= describe(files, &conflicts(files)?);
+        }
+        return Ok(if open { "nothing was changed" } else { "nothing needs a decision" }.to_owned());
+    }
+    let [files] = &all[..] else {
+        let names: Vec<&str> = all.iter().map(|files| files.group.name.as_str()).collect();
+        return Err(Trouble::Failed(format!("add --group with one of: {}", names.join(", "))));
+    };
+    let mut run =
+        Run { files, nodes: conflicts(files)?, dry: args.dry_run, steps: BTreeMap::new() };
+    match &args.keep {
+        Some(node) => run.keep(&node.to_ascii_lowercase()),
+        None => run.merge(),
+    }
+    .map_err(Trouble::Failed)
+}
+
+fn conflicts(files: &Files<'_>) -> Result<Vec<Conflicts>, Trouble> {
+    let all = files.nodes().into_iter().map(|node| files.conflicts(node));
+    all.collect::<Result<_, _>>().map_err(Trouble::Failed)
+}
+
+fn list<'a>(paths: impl Iterator<Item = &'a Path>, all: usize) {
+    let shown = paths.take(NAMES).map(|path| show(&format!("    {}\n", plain(path)))).count();
+    if all > shown {
+        show(&format!("    and {} more\n", all - shown));
+    }
+}
+
+/// Shows what needs a decision. Whether anything does.
+fn describe(files: &Files<'_>, nodes: &[Conflicts]) -> bool {
+    let (name, me) = (&files.group.name, &files.report.node);
+    let owner = files.group.owner.as_deref();
+    let own = files.group.copy_on(owner.unwrap_or(me));
+    let doubted = own.is_some_and(|own| own.barred || !own.sure || own.state == Integrity::Damaged);
+    let has_lost = |node: &&Conflicts| node.unreviewed() > 0 || node.held > 0;
+    if !doubted && !nodes.iter().any(|node| has_lost(&node)) {
+        return false;
+    }
+    show(&format!("{name} runs on {}\n", owner.unwrap_or("no node")));
+    for copy in &files.group.copies {
+        let unsure = if copy.sure { "" } else { ", not compared since Latido started" };
+        show(&format!("  the files on {}: {}{unsure}\n", copy.node, copy.state));
+    }
+    for node in nodes.iter().filter(has_lost) {
+        let (of, fresh) = (&node.node, node.saved.iter().filter(|file| !file.reviewed));
+        let saved = fresh.clone().count();
+        if saved > 0 {
+            show(&format!("  {of} has conflict copies of {}:\n", count(saved as u64)));
+            list(fresh.map(|file| file.path.as_path()), saved);
+        }
+        if !node.undeleted.is_empty() {
+            let back = node.undeleted.len();
+            show(&format!("  {of} had deleted {}, now back:\n", count(back as u64)));
+            list(node.undeleted.iter().map(AsRef::as_ref), back);
+        }
+        if node.held > 0 {
+            show(&format!("  {of} does not overwrite or delete {} yet:\n", count(node.held)));
+            list(node.held_names.iter().map(AsRef::as_ref), node.held as usize);
+        }
+    }
+    let command = format!("latido sync resolve --group {name}");
+    show("Choose one; add --dry-run to see first what it does:\n");
+    if owner.is_some() && nodes.iter().any(|node| has_lost(&node)) {
+        show(&format!("  {command} --merge\n"));
+    }
+    nodes.iter().for_each(|node| _ = show(&format!("  {command} --keep {}\n", node.node)));
+    true
+}
+
+/// One decision that is being carried out.
+struct Run<'a> {
+    files: &'a Files<'a>,
+    nodes: Vec<Conflicts>,
+    dry: bool,
+    /// How often each step was taken.
+    steps: BTreeMap<Step, u64>,
+}
+
+impl Run<'_> {
+    fn keep(&mut self, node: &str) -> Result<String, String> {
+        let (files, name) = (self.files, &self.files.group.name);
+        let Some(kept) = self.nodes.iter().find(|known| known.node == node).cloned() else {
+            let heard = files.nodes().join(", ");
+            return Err(format!(
+                "{node} is not heard, not set up, or no node of {name}: run this on {node}, or \
+                 name one of {heard}"
+            ));
+        };
+        let must_choose = files.must_choose(&kept);
+        let state = files.group.copy_on(node).and_then(|copy| copy.state.known());
+        let is_empty = state == Some(Integrity::Empty);
+        if must_choose && is_empty && files.group.copies.iter().any(|copy| copy.replicated) {
+            return Err(format!(
+                "{node} has no files of {name}, and another node has had them: restore a backup \
+                 on {node} first, or start the node that has them"
+            ));
+        }
+        if must_choose {
+            let others = files.group.prefer.iter().filter(|other| *other != node);
+            let others = others.map(String::as_str).collect::<Vec<_>>().join(", ");
+            show(&format!(
+                "{name} runs with the files on {node}; what differs on {others} is saved there as \
+                 conflict copies\n"
+            ));
+            if !self.dry {
+                files.choose(node)?;
+            }
+        } else if kept.held > 0 || kept.unreviewed() > 0 {
+            self.bring_back(&kept, false)?;
+        }
+        // What the others lose by a choice is news, and has to be reviewed.
+        for other in self.nodes.iter().filter(|other| other.node != node) {
+            if other.held > 0 {
+                let (of, held) = (&other.node, count(other.held));
+                show(&format!("{of} saves {held} as conflict copies, and follows {node}\n"));
+                list(other.held_names.iter().map(AsRef::as_ref), other.held as usize);
+            }
+            if other.held > 0 && !self.dry {
+                files.confirm(&other.node)?;
+            }
+        }
+        self.conclude(&format!("{name} has the files of {node}"))
+    }
+
+    fn merge(&mut self) -> Result<String, String> {
+        let nodes = self.nodes.clone();
+        for node in nodes.iter().filter(|node| node.held > 0 || node.unreviewed() > 0) {
+            self.bring_back(node, true)?;
+        }
+        self.conclude(&format!("the files of {} are merged", self.files.group.name))
+    }
+
+    /// Brings back what a node has lost, or is about to lose.
+    fn bring_back(&mut self, node: &Conflicts, merge: bool) -> Result<(), String> {
+        let from = &node.node;
+        if node.held > 0 && self.dry {
+            show(&format!("{from} has {} more, which are saved and restored:\n", count(node.held)));
+            list(node.held_names.iter().map(AsRef::as_ref), node.held as usize);
+        } else if node.held > 0 {
+            self.files.confirm(from)?;
+        }
+        let steps = &mut self.steps;
+        self.files.undo(from, merge, self.dry, &mut |step, path| {
+            *steps.entry(step).or_default() += 1;
+            show(&step_line(step, path, from));
+        })
+    }
+
+    fn conclude(&self, done: &str) -> Result<String, String> {
+        let of = |step| self.steps.get(&step).copied().unwrap_or(0);
+        let mut sum = format!("{} restored, {} deleted", of(Step::Restore), of(Step::Delete));
+        if of(Step::Both) > 0 {
+            let both = of(Step::Both);
+            sum += &format!(", {both} changed on both sides (`latido sync kept --all-nodes`)");
+        }
+        if self.dry {
+            return Ok(format!("dry run, nothing was changed: {sum}"));
+        }
+        self.nodes.iter().try_for_each(|node| self.files.review(&node.node))?;
+        Ok(format!("{done}: {sum}"))
+    }
+}
+
+/// What is done with a file, of which `from` has another version.
+pub(super) fn step_line(step: Step, path: &Path, from: &str) -> String {
+    let path = plain(path);
+    match step {
+        Step::Restore => format!("restore  {path}  (from {from})\n"),
+        Step::Delete => format!("delete   {path}  (not on {from})\n"),
+        Step::Both => format!("keep     {path}  (changed on both sides)\n"),
+        Step::Unsaved => format!("keep     {path}  ({from} had no room to save its version)\n"),
+    }
+}

@@ -1,0 +1,172 @@
+//! One node's copy of a group's files: what is known of it, how that changes, and which of two
+//! copies is the better one (rule 16).
+//!
+//! Whoever copies the files keeps a [`Replica`] on disk, changes it by the methods here, and gives
+//! it to the core with [`Input::Replica`](super::io::Input::Replica).
+use super::generation::{Generation, Relation};
+use super::mutation::{Mutation, on};
+use ::core::cmp::Ordering;
+use serde::{Deserialize, Serialize};
+
+/// Whether a copy has the files that its generation stands for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[serde(rename_all = "kebab-case")]
+pub enum Integrity {
+    /// Nothing was ever received or written, and there are no files.
+    #[default]
+    Empty,
+    /// Nothing was ever received or written, but there are files from elsewhere.
+    Foreign,
+    /// A first copy has begun and not ended.
+    Partial,
+    /// Most of the files have gone without anybody seeing it: an emptied or another disk.
+    Damaged,
+    /// Some files were changed or lost, and not by the group's services.
+    Altered,
+    /// It has them all.
+    Complete,
+}
+
+impl Integrity {
+    /// Whether clients would find the files, or nearly all of them.
+    pub fn is_whole(self) -> bool {
+        matches!(self, Integrity::Altered | Integrity::Complete)
+    }
+
+    /// A copy of a higher class is better, whatever the generations are.
+    fn class(self) -> u8 {
+        match self {
+            Integrity::Empty => 0,
+            Integrity::Foreign => 1,
+            Integrity::Partial | Integrity::Damaged => 2,
+            Integrity::Altered | Integrity::Complete => 3,
+        }
+    }
+}
+
+/// What is known of one copy.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Replica {
+    /// Whether the files are there.
+    pub integrity: Integrity,
+    /// Its history.
+    pub generation: Generation,
+    /// Counts how often a person has chosen this copy or one of its ancestors over all others.
+    pub decisions: u16,
+    /// Its chain was begun before the other nodes were heard: one of them may have the real files.
+    pub provisional: bool,
+    /// This node wrote to it last, and did not hand it over: it may have changes that its
+    /// generation does not show.
+    pub last_owner: bool,
+    /// Another node has, or has had, a whole copy.
+    pub replicated: bool,
+    /// It receives the owner's changes, and lags less than is allowed.
+    pub follows: bool,
+    /// It was compared with the other nodes' copies since the daemon started, or a person chose it.
+    pub sure: bool,
+    /// The group does not start on it unless it is `sure`.
+    pub waits: bool,
+    /// The node has conflict copies that nobody has reviewed.
+    pub conflicts: bool,
+}
+
+impl Replica {
+    /// The group starts on this copy. To be on disk before its services start. `epoch` is random.
+    pub fn serve(&mut self, epoch: u32) {
+        (self.last_owner, self.follows) = (true, false);
+        if matches!(self.integrity, Integrity::Foreign | Integrity::Partial) {
+            self.begin_chain(epoch);
+        }
+    }
+
+    /// Files were written. `epoch`: a random id, if they are the first of this ownership.
+    pub fn write(&mut self, epoch: Option<u32>) {
+        match epoch {
+            Some(epoch) if self.integrity == Integrity::Empty => self.begin_chain(epoch),
+            Some(epoch) => self.generation = self.generation.with_epoch(epoch),
+            None => self.generation = self.generation.with_write(),
+        }
+    }
+
+    /// No better copy is known, and another node is about to receive this one as it is. What is
+    /// amiss with it becomes a write.
+    pub fn accept(&mut self, epoch: u32) {
+        match self.integrity {
+            Integrity::Complete => {}
+            Integrity::Altered => {
+                self.generation = self.generation.with_epoch(epoch);
+                self.integrity = Integrity::Complete;
+            }
+            _ => self.begin_chain(epoch),
+        }
+    }
+
+    /// A person has chosen this copy. `decisions`: the highest count that any node has shown.
+    pub fn choose(&mut self, epoch: u32, decisions: u16) {
+        self.sure = true;
+        self.accept(epoch);
+        self.provisional = false;
+        self.decisions = self.decisions.max(decisions).saturating_add(1);
+    }
+
+    /// Files of `source` are about to replace this copy's. From now on it only stands for what both
+    /// have in common.
+    pub fn overwrite(&mut self, source: &Replica) {
+        let unrelated = self.generation.relation(&source.generation) == Relation::Unrelated;
+        if unrelated || !self.integrity.is_whole() {
+            self.integrity = Integrity::Partial;
+        }
+        if !source.generation.contains(&self.generation) {
+            self.generation = self.generation.common(&source.generation);
+        }
+        self.decisions = self.decisions.min(source.decisions);
+        (self.last_owner, self.replicated) = (false, true);
+    }
+
+    /// This copy has everything that `source` had.
+    pub fn received(&mut self, source: &Replica) {
+        (self.integrity, self.generation) = (Integrity::Complete, source.generation);
+        (self.decisions, self.provisional) = (source.decisions, source.provisional);
+        (self.last_owner, self.replicated) = (false, true);
+    }
+
+    /// Whether this copy is better than `other`, whoever serves either of them. Then it must not
+    /// receive that one's files.
+    pub fn is_better_than(&self, other: &Replica) -> bool {
+        self.order(other) == Some(Ordering::Greater)
+    }
+
+    /// How good it is beside `other`; `None`: they have diverged, and the files alone do not say.
+    pub(super) fn order(&self, other: &Replica) -> Option<Ordering> {
+        let classes = self.integrity.class().cmp(&other.integrity.class());
+        if classes != Ordering::Equal && !on(Mutation::IgnoresIntegrity) {
+            return Some(classes);
+        }
+        if !self.integrity.is_whole() && !on(Mutation::IgnoresIntegrity) {
+            return Some(Ordering::Equal);
+        }
+        if self.decisions != other.decisions {
+            return Some(self.decisions.cmp(&other.decisions));
+        }
+        let intact = |replica: &Replica| replica.integrity == Integrity::Complete;
+        match self.generation.relation(&other.generation) {
+            Relation::Equal => Some(intact(self).cmp(&intact(other))),
+            Relation::Newer => Some(Ordering::Greater),
+            Relation::Older => Some(Ordering::Less),
+            Relation::Unrelated
+                if self.provisional != other.provisional && !on(Mutation::TrustsNewChains) =>
+            {
+                Some(other.provisional.cmp(&self.provisional))
+            }
+            Relation::Diverged | Relation::Unrelated => None,
+        }
+    }
+
+    fn begin_chain(&mut self, epoch: u32) {
+        self.generation = Generation::default().with_epoch(epoch);
+        (self.integrity, self.decisions) = (Integrity::Complete, 0);
+        self.provisional = !self.sure;
+    }
+}

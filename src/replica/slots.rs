@@ -1,0 +1,96 @@
+//! A file of fixed size with two slots, which are written in turns.
+//!
+//! It is overwritten in place, so it can still be changed when its disk is full, and a change costs
+//! an SD card one write. A power cut tears at most the newer slot, and then the older one counts.
+//! A slot is a line `latido generation 1 NUMBER CRC` and a line of JSON; the CRC-32C covers the
+//! number and the JSON.
+use crc::{CRC_32_ISCSI, Crc};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::fs::{self, File, OpenOptions};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
+const FORMAT: &str = "latido generation 1";
+/// Bytes of each slot.
+const SLOT: usize = 32 << 10;
+
+/// The file.
+#[derive(Debug)]
+pub(super) struct Slots(PathBuf);
+
+impl Slots {
+    pub(super) fn new(path: PathBuf) -> Slots {
+        Slots(path)
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.0
+    }
+
+    /// The newer one of the slots that are whole, and its number.
+    pub(super) fn read<T: DeserializeOwned>(&self) -> Option<(u64, T)> {
+        let bytes = fs::read(&self.0).ok()?;
+        let (number, json) = bytes.chunks(SLOT).take(2).filter_map(whole).max()?;
+        Some((number, serde_json::from_slice(json).ok()?))
+    }
+
+    /// Writes the slot whose turn it is at this number. `durably`: it outlives a power cut.
+    ///
+    /// # Errors
+    /// The kernel's; the other slot is as it was.
+    pub(super) fn write(
+        &self,
+        number: u64,
+        what: &impl Serialize,
+        durably: bool,
+    ) -> io::Result<()> {
+        let json = serde_json::to_vec(what)?;
+        let head = format!("{FORMAT} {number} {:08x}\n", checksum(number, &json));
+        let slot = [head.as_bytes(), &json, b"\n"].concat();
+        if slot.len() > SLOT {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        let dir = self.0.parent().unwrap_or(Path::new("/"));
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
+        let file = self.open()?;
+        let length = usize::try_from(file.metadata()?.len()).unwrap_or(usize::MAX);
+        let missing = (2 * SLOT).saturating_sub(length);
+        file.write_all_at(&vec![b'\n'; missing], length as u64)?;
+        file.write_all_at(&slot, number % 2 * SLOT as u64)?;
+        if durably {
+            file.sync_data()?;
+            if missing > 0 {
+                File::open(dir)?.sync_all()?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps other processes from changing it until the result is dropped.
+    pub(super) fn lock(&self) -> Option<File> {
+        self.open().ok().filter(|file| file.lock().is_ok())
+    }
+
+    fn open(&self) -> io::Result<File> {
+        OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(&self.0)
+    }
+}
+
+/// The number and the JSON of a slot that is not torn.
+fn whole(slot: &[u8]) -> Option<(u64, &[u8])> {
+    let mut lines = slot.split(|byte| *byte == b'\n');
+    let head = std::str::from_utf8(lines.next()?).ok()?.strip_prefix(FORMAT)?;
+    let (number, crc) = head.trim().split_once(' ')?;
+    let (number, json) = (number.parse().ok()?, lines.next()?);
+    (u32::from_str_radix(crc, 16).ok()? == checksum(number, json)).then_some((number, json))
+}
+
+fn checksum(number: u64, json: &[u8]) -> u32 {
+    let mut digest = CRC.digest();
+    digest.update(&number.to_le_bytes());
+    digest.update(json);
+    digest.finalize()
+}

@@ -1,0 +1,307 @@
+//! The files of group 0: clients' writes, each node's copy and its record, and the companion that
+//! copies them. `data_checker.rs` judges what is served.
+use super::data_checker::Ledger;
+use super::machine::{Pending, Runs};
+use super::setup::Setup;
+use super::trace::Line;
+use super::world::{Happening, World};
+use crate::core::Bar;
+use crate::core::id::{JobId, NodeId};
+use crate::core::io::Phase;
+use crate::core::replica::{Integrity, Replica};
+
+/// A set of writes, one bit each.
+pub(super) type Writes = u128;
+
+/// What happens to the files.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum DataFault {
+    /// A client writes, at every node that answers.
+    Write,
+    /// A node that is off loses its files and keeps its record.
+    Empty(usize),
+    /// A node that is off is installed anew: no record, and some files of its own.
+    Reinstall(usize),
+    /// No files get through, or they do again. Heartbeats are not affected.
+    Block(bool),
+}
+
+/// What one node has on its disk, and what its companion does.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Disk {
+    pub(super) files: Writes,
+    /// Those that the record stands for, and since when.
+    pub(super) recorded: Writes,
+    pub(super) recorded_at: u64,
+    /// Conflict copies.
+    pub(super) saved: Writes,
+    pub(super) record: Replica,
+    /// Its files were lost, or have never all arrived.
+    pub(super) incomplete: bool,
+    /// Writes that the companion has not noticed yet.
+    pub(super) unnoticed: Writes,
+    /// The companion watches the files, and sends them.
+    sends: bool,
+    /// This ownership has an epoch.
+    has_epoch: bool,
+    /// From whom it receives.
+    source: Option<usize>,
+    /// When it last had everything.
+    level_at: Option<u64>,
+}
+
+/// The files in a simulated cluster.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Data {
+    pub(super) disks: Vec<Disk>,
+    pub(super) blocked_since: Option<u64>,
+    pub(super) ledger: Ledger,
+}
+
+impl World {
+    /// Gives group 0 files, which every node lacks at first. `waits`: `when_unsure = "wait"`.
+    pub fn copy_files(&mut self, waits: bool) {
+        let disk = Disk { record: Replica { waits, ..Replica::default() }, ..Disk::default() };
+        self.data.disks = vec![disk; self.setup.nodes];
+        self.trace.quiet = true;
+        self.schedule(self.now, Happening::Companions);
+    }
+
+    /// How many of the acknowledged writes a node has in place, and how many as conflict copies.
+    pub fn writes_on(&self, node: usize) -> (u32, u32) {
+        let disk = &self.data.disks[node];
+        (disk.files.count_ones(), disk.saved.count_ones())
+    }
+
+    pub(super) fn apply_to_data(&mut self, fault: DataFault) {
+        match fault {
+            DataFault::Write => self.serving(0).into_iter().for_each(|node| self.write(node)),
+            DataFault::Block(true) => _ = self.data.blocked_since.get_or_insert(self.now),
+            DataFault::Block(false) => self.data.blocked_since = None,
+            DataFault::Empty(node) | DataFault::Reinstall(node) if self.machines[node].on => {}
+            DataFault::Empty(node) => {
+                let disk = &mut self.data.disks[node];
+                if disk.files != 0 && disk.record.integrity.is_whole() {
+                    // What the check at the next start finds.
+                    disk.record.integrity = Integrity::Damaged;
+                    self.lose_disk(node);
+                }
+            }
+            DataFault::Reinstall(node) => {
+                let disk = &mut self.data.disks[node];
+                let Replica { waits, .. } = disk.record;
+                disk.record =
+                    Replica { integrity: Integrity::Foreign, waits, ..Replica::default() };
+                self.data.ledger.destroyed |= std::mem::take(&mut disk.saved);
+                self.lose_disk(node);
+            }
+        }
+    }
+
+    fn write(&mut self, node: usize) {
+        if self.machines[node].services[0].runs == Runs::All
+            && let Some(write) = self.acknowledge(node)
+        {
+            self.trace.push(self.now, node, Line::Files("writes", write));
+            let disk = &mut self.data.disks[node];
+            disk.files |= write;
+            disk.unnoticed |= write;
+        }
+    }
+
+    /// The daemon has started, and tells the core of its copy. `first`: it is no restart.
+    pub(super) fn data_revive(&mut self, node: usize, first: bool) {
+        let Some(disk) = self.data.disks.get_mut(node) else { return };
+        (disk.sends, disk.has_epoch, disk.source, disk.level_at) = (false, false, None, None);
+        disk.record.follows = false;
+        disk.record.sure &= !first;
+        self.data.ledger.started(node, first);
+        self.tell_replica(node);
+    }
+
+    /// The machine is off: nobody will notice its last writes.
+    pub(super) fn data_power_off(&mut self, node: usize) {
+        if let Some(disk) = self.data.disks.get_mut(node) {
+            disk.unnoticed = 0;
+        }
+    }
+
+    /// Before the group's services start.
+    pub(super) fn data_begins(&mut self, node: usize) {
+        let epoch = self.epoch();
+        let disk = &mut self.data.disks[node];
+        let was_whole = disk.record.integrity.is_whole();
+        disk.record.serve(epoch);
+        if !was_whole && disk.record.integrity.is_whole() {
+            self.begin_anew(node);
+        }
+        let disk = &mut self.data.disks[node];
+        (disk.sends, disk.source, disk.level_at) = (true, None, None);
+        self.tell_replica(node);
+    }
+
+    /// After they were stopped: the rest is copied.
+    pub(super) fn data_ended(&mut self, node: usize) {
+        if !self.data.disks[node].sends {
+            return;
+        }
+        self.notice(node);
+        for other in 0..self.setup.nodes {
+            self.copy_all(node, other);
+        }
+        if (0..self.setup.nodes).any(|other| self.hears(node, other)) {
+            self.data.disks[node].record.last_owner = false;
+        }
+        self.tell_replica(node);
+    }
+
+    /// The core wants the files copied before a switchover.
+    pub(super) fn copy_first(&mut self, node: usize, to: NodeId, job: JobId) {
+        let at = self.now + self.random.between(100, self.setup.dead);
+        let process = self.machines[node].process;
+        self.schedule(at, Happening::CopiedFirst { node, process, to: to.index(), job });
+    }
+
+    pub(super) fn copied_first(&mut self, (node, process): (usize, u64), to: usize, job: JobId) {
+        if self.machines[node].process == process {
+            self.notice(node);
+            let all = self.copy_all(node, to);
+            self.enqueue(node, Pending::Copied { job, all });
+        }
+    }
+
+    /// One step of some of the companions.
+    pub(super) fn run_companions(&mut self) {
+        for node in 0..self.setup.nodes {
+            if self.is_working(node) && self.random.chance(500_000) {
+                self.run_companion(node);
+                self.tell_replica(node);
+            }
+        }
+        let next = self.now + self.random.between(1, 2 * self.setup.interval);
+        self.schedule(next, Happening::Companions);
+    }
+
+    fn run_companion(&mut self, node: usize) {
+        let Some(group) = self.status(node).map(|status| status.groups[0]) else { return };
+        let Some(own) = group.copies.nodes[node] else { return };
+        let lag = 10 * self.setup.dead;
+        let disk = &mut self.data.disks[node];
+        disk.record.sure |= own.sure;
+        disk.record.replicated |= own.replicated;
+        disk.record.provisional &= !(own.sure && group.local == Phase::Running);
+        disk.record.follows = disk.level_at.is_some_and(|at| self.now - at < lag);
+        self.notice(node);
+        let me = NodeId::new(node).expect("nodes are few");
+        let better = |copy: Option<crate::core::CopyStatus>| match copy?.bar? {
+            Bar::Better(node) => Some(node),
+            Bar::NotWhole | Bar::Unsure => None,
+        };
+        let wanted = group.copies.nodes.iter().any(|copy| better(*copy) == Some(me));
+        let source = group.owner.or(better(Some(own))).or(wanted.then_some(me));
+        let disk = &mut self.data.disks[node];
+        if source == Some(me) {
+            (disk.sends, disk.source, disk.level_at) = (true, None, None);
+        } else if let Some(source) = source.filter(|_| group.local == Phase::Stopped) {
+            (disk.sends, disk.has_epoch) = (false, false);
+            if !self.copy_all(source.index(), node) {
+                self.connect(source.index(), node, own.yields);
+            }
+        }
+    }
+
+    /// A receiver comes to the node that sends, and gets a part of the files.
+    fn connect(&mut self, from: usize, to: usize, yields: bool) {
+        self.data.disks[to].source = None;
+        let (theirs, ours) = (self.data.disks[from].record, self.data.disks[to].record);
+        if !self.reaches(from, to) || ours.is_better_than(&theirs) && !yields {
+            return;
+        }
+        if theirs.integrity != Integrity::Complete {
+            let epoch = self.epoch();
+            self.data.disks[from].record.accept(epoch);
+            self.begin_anew(from);
+            self.tell_replica(from);
+        }
+        let part = Writes::from(self.random.bits()) << 64 | Writes::from(self.random.bits());
+        let (source, now) = (self.data.disks[from].clone(), self.now);
+        let disk = &mut self.data.disks[to];
+        disk.record.overwrite(&source.record);
+        disk.incomplete |= !disk.record.integrity.is_whole();
+        (disk.recorded, disk.recorded_at) = (disk.recorded & source.recorded, now);
+        disk.saved |= disk.files & !source.files & part;
+        disk.files = disk.files & !part | source.files & part;
+        (disk.source, disk.level_at) = (Some(from), None);
+        self.trace.push(now, to, Line::Files("begins to receive", disk.files));
+    }
+
+    /// Whether `to` is connected to `from`: then it has everything now.
+    fn copy_all(&mut self, from: usize, to: usize) -> bool {
+        if self.data.disks[to].source != Some(from) || !self.reaches(from, to) {
+            return false;
+        }
+        let (source, now) = (self.data.disks[from].clone(), self.now);
+        let disk = &mut self.data.disks[to];
+        if !source.record.generation.contains(&disk.record.generation) {
+            return false;
+        }
+        disk.saved |= disk.files & !source.files;
+        if (disk.files, disk.recorded) != (source.files, source.recorded) {
+            (disk.files, disk.recorded, disk.recorded_at) = (source.files, source.recorded, now);
+            self.trace.push(now, to, Line::Files("has received", disk.files));
+        }
+        disk.record.received(&source.record);
+        (disk.incomplete, disk.level_at, disk.record.follows) = (false, Some(now), true);
+        self.tell_replica(to);
+        true
+    }
+
+    /// The companion notices what was written.
+    fn notice(&mut self, node: usize) {
+        let epoch = self.epoch();
+        let disk = &mut self.data.disks[node];
+        if std::mem::take(&mut disk.unnoticed) != 0 {
+            disk.record.write((!std::mem::replace(&mut disk.has_epoch, true)).then_some(epoch));
+            (disk.recorded, disk.recorded_at) = (disk.files, self.now);
+            self.tell_replica(node);
+        }
+    }
+
+    /// A copy that was not whole counts as whole from now on.
+    fn begin_anew(&mut self, node: usize) {
+        let disk = &mut self.data.disks[node];
+        (disk.incomplete, disk.has_epoch) = (false, false);
+        (disk.recorded, disk.recorded_at) = (disk.files, self.now);
+    }
+
+    fn tell_replica(&mut self, node: usize) {
+        let disk = &self.data.disks[node];
+        let replica = Replica { conflicts: disk.saved != 0, ..disk.record };
+        if self.data.ledger.is_news(node, replica) {
+            self.enqueue(node, Pending::Replica { group: Setup::group(0), replica });
+        }
+    }
+
+    fn epoch(&mut self) -> u32 {
+        self.random.bits() as u32
+    }
+
+    fn is_working(&self, node: usize) -> bool {
+        let machine = &self.machines[node];
+        machine.runs() && !machine.frozen && machine.engine.is_some()
+    }
+
+    /// Whether files get from one node to the other.
+    fn reaches(&mut self, from: usize, to: usize) -> bool {
+        let cut = self.network.wire(0, from, to).cut || self.network.wire(0, to, from).cut;
+        let open = !cut && self.data.blocked_since.is_none() && self.data.disks[from].sends;
+        open && from != to && self.is_working(from) && self.is_working(to)
+    }
+
+    /// Whether `other` is alive to `node`.
+    pub(super) fn hears(&self, node: usize, other: usize) -> bool {
+        let id = NodeId::new(other).expect("nodes are few");
+        let engine = self.machines[node].engine.as_ref();
+        node != other && engine.is_some_and(|engine| engine.cluster.hears(id))
+    }
+}

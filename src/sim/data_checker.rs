@@ -1,0 +1,217 @@
+//! The invariant of the files: an acknowledged write is served from then on, unless it was unsent
+//! at an unplanned takeover or made on the losing side of a split; then it is saved and reported.
+//!
+//! It is judged by which writes are on which disk, not by the generations that the core compares.
+use super::data::Writes;
+use super::world::{Violation, World};
+use crate::core::io::{Command, Event, StopReason};
+use crate::core::limits::VOTERS_MAX;
+use crate::core::replica::{Integrity, Replica};
+
+/// What has become of the writes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Ledger {
+    acknowledged: Writes,
+    /// Written on a chain that no other node had confirmed.
+    provisional: Writes,
+    /// They may be missing from what is served.
+    excused: Writes,
+    /// A fault has taken a disk that had them.
+    pub(super) destroyed: Writes,
+    /// When somebody last forced a move, or a node could not serve or was to shut down.
+    forced_at: Option<u64>,
+    unable_at: [Option<u64>; VOTERS_MAX],
+    /// Of each node: it has heard another one since its daemon started; it was told this last.
+    met: [bool; VOTERS_MAX],
+    told: [Option<Replica>; VOTERS_MAX],
+}
+
+impl Ledger {
+    /// A node's engine has started; `first`: and its daemon.
+    pub(super) fn started(&mut self, node: usize, first: bool) {
+        self.told[node] = None;
+        self.met[node] &= !first;
+    }
+
+    /// Whether a node's core has not been told this yet.
+    pub(super) fn is_news(&mut self, node: usize, replica: Replica) -> bool {
+        self.told[node].replace(replica) != Some(replica)
+    }
+}
+
+impl World {
+    /// A client's write is acknowledged by `node`: its bit, unless all are used.
+    pub(super) fn acknowledge(&mut self, node: usize) -> Option<Writes> {
+        let (disk, ledger) = (&self.data.disks[node], &mut self.data.ledger);
+        let write = ledger.acknowledged.checked_add(1)?;
+        let missing = ledger.acknowledged & !disk.files;
+        // A write beside others that this copy lacks is a split: one side of it will lose. The real
+        // files do not lose against those of a node that was installed anew.
+        let record = &disk.record;
+        let damaged = record.integrity == Integrity::Damaged;
+        let unconfirmed = !record.integrity.is_whole() && !record.sure;
+        let provisional = record.provisional || damaged || unconfirmed;
+        ledger.excused |= if provisional { missing & ledger.provisional } else { missing };
+        let elsewhere = self.data.disks.iter().fold(0, |all, disk| all | disk.files);
+        if missing & elsewhere != 0 || provisional {
+            ledger.excused |= write;
+        }
+        ledger.acknowledged |= write;
+        ledger.provisional |= if provisional { write } else { 0 };
+        Some(write)
+    }
+
+    /// A node's files are gone.
+    pub(super) fn lose_disk(&mut self, node: usize) {
+        let disk = &mut self.data.disks[node];
+        let lost = std::mem::take(&mut disk.files);
+        (disk.recorded, disk.recorded_at, disk.incomplete) = (0, self.now, true);
+        let whole = self.data.disks.iter().filter(|disk| !disk.incomplete);
+        let left = whole.fold(0, |all, disk| all | disk.recorded);
+        self.data.ledger.excused |= lost & !left;
+        self.data.ledger.destroyed |= lost;
+    }
+
+    pub(super) fn note_command(&mut self, node: usize, command: Command) {
+        match command {
+            Command::Force(_) => self.data.ledger.forced_at = Some(self.now),
+            Command::Shutdown => self.data.ledger.unable_at[node] = Some(self.now),
+            _ => {}
+        }
+    }
+
+    /// After every event: no acknowledged write has vanished.
+    pub(super) fn check_files(&mut self) -> Result<(), Violation> {
+        for node in 0..self.data.disks.len() {
+            let machine = &self.machines[node];
+            let leaving = machine.engine.as_ref().is_some_and(|engine| engine.cluster.is_leaving());
+            if !machine.services[0].able || leaving {
+                self.data.ledger.unable_at[node] = Some(self.now);
+            }
+            self.data.ledger.met[node] |= (0..self.setup.nodes).any(|it| self.hears(node, it));
+        }
+        let there = self.data.disks.iter().fold(0, |all, disk| all | disk.files | disk.saved);
+        let Ledger { acknowledged, destroyed, .. } = self.data.ledger;
+        match acknowledged & !there & !destroyed {
+            0 => Ok(()),
+            gone => Err(self.violation(format!("the writes {gone:#b} are on no disk any more"))),
+        }
+    }
+
+    /// What a node tells of group 0.
+    pub(super) fn check_files_at(&mut self, node: usize, event: Event) -> Result<(), Violation> {
+        match event {
+            _ if self.data.disks.is_empty() => Ok(()),
+            Event::Starting(group, _) if group.index() == 0 => self.check_start(node),
+            Event::Stopping(group, reason) if group.index() == 0 => self.check_stop(node, reason),
+            _ => Ok(()),
+        }
+    }
+
+    /// A group starts only on files that no node that is heard, and could serve, has more of.
+    pub(super) fn check_start(&mut self, node: usize) -> Result<(), Violation> {
+        let (ours, ledger) = (&self.data.disks[node], &self.data.ledger);
+        let missing = ledger.acknowledged & !ours.files & !ledger.excused;
+        let others = || (0..self.setup.nodes).filter(|other| *other != node);
+        if self.is_forced() {
+            self.data.ledger.excused |= missing;
+            return Ok(());
+        }
+        for other in others().filter(|other| self.is_ready_for(node, *other)) {
+            let theirs = &self.data.disks[other];
+            // What the last owner has not recorded still counts, unless this node was one, too.
+            let last = theirs.record.last_owner && !ours.record.last_owner;
+            let same = theirs.record.generation == ours.record.generation;
+            let known = if last && same { theirs.files } else { theirs.recorded };
+            if missing & known != 0 && !theirs.incomplete {
+                let lacks = missing & known;
+                return Err(
+                    self.violation(format!("n{node} starts without {lacks:#b} of n{other}"))
+                );
+            }
+        }
+        let silent = |other: usize| self.machines[node].heard[other].1 + self.patience() < self.now;
+        if ours.incomplete && ours.record.replicated && others().any(silent) {
+            return Err(self.violation(format!("n{node} starts on a part of the files, alone")));
+        }
+        if ours.record.waits && !ledger.met[node] && missing != 0 {
+            return Err(self.violation(format!("n{node} does not wait, and lacks {missing:#b}")));
+        }
+        // No record shows these: they were unsent at a takeover.
+        let recorded = self.data.disks.iter().fold(0, |all, disk| all | disk.recorded);
+        self.data.ledger.excused |= missing & !recorded;
+        Ok(())
+    }
+
+    fn check_stop(&mut self, node: usize, reason: StopReason) -> Result<(), Violation> {
+        let (ours, ledger) = (&self.data.disks[node], &self.data.ledger);
+        let long_ago = |at: u64| at + self.patience() < self.now;
+        match reason {
+            StopReason::HandOver
+                if self.data.blocked_since.is_some_and(long_ago)
+                    && ledger.unable_at[node].is_none_or(long_ago)
+                    && !self.is_forced() =>
+            {
+                Err(self.violation(format!("n{node} stops for a switchover that cannot complete")))
+            }
+            StopReason::Rival(rival) if self.checker.good_since.is_some() && !self.is_forced() => {
+                let theirs = &self.data.disks[rival.index()];
+                let more = ours.recorded & !theirs.files & !ledger.excused;
+                let settled = long_ago(ours.recorded_at) && long_ago(theirs.recorded_at);
+                if more != 0 && theirs.files & !ours.files == 0 && settled && !ours.incomplete {
+                    return Err(self.violation(format!("n{node} gives way to older files")));
+                }
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Everything works again, and has for a while: every write is served, or is excused, saved
+    /// and shown on every node.
+    pub(super) fn check_served(&self) -> Result<(), Violation> {
+        let (disks, ledger) = (&self.data.disks, &self.data.ledger);
+        let [owner] = self.serving(0)[..] else {
+            return Err(self.violation(format!("g0 is served by {:?}", self.serving(0))));
+        };
+        let missing = ledger.acknowledged & !disks[owner].files;
+        if missing & !ledger.excused != 0 {
+            let lacks = missing & !ledger.excused;
+            return Err(self.violation(format!("n{owner} serves without {lacks:#b}")));
+        }
+        if let Some(node) = disks.iter().position(|disk| disk.files != disks[owner].files) {
+            return Err(self.violation(format!("n{node} has other files than n{owner}")));
+        }
+        let saved = disks.iter().any(|disk| disk.saved != 0);
+        for node in 0..self.setup.nodes {
+            let copies = self.status(node).map(|status| status.groups[0].copies.nodes);
+            let shown = copies.iter().flatten().flatten().any(|copy| copy.conflicts);
+            if shown != saved {
+                return Err(self.violation(format!("n{node} is wrong about conflict copies")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether `node` has heard what `other` has, and that one could serve.
+    fn is_ready_for(&self, node: usize, other: usize) -> bool {
+        let long_ago = |at: u64| at + self.patience() < self.now;
+        let able = self.data.ledger.unable_at[other].is_none_or(long_ago);
+        self.hears(node, other) && able && long_ago(self.data.disks[other].recorded_at)
+    }
+
+    /// A forced move may wait for a node that is away, so it counts until the end of the round.
+    fn is_forced(&self) -> bool {
+        self.data.ledger.forced_at.is_some()
+    }
+
+    /// Whatever was forced has happened.
+    pub(super) fn end_round(&mut self) {
+        self.data.ledger.forced_at = None;
+    }
+
+    /// By then a node has heard what another one has said, or does not hear it at all.
+    fn patience(&self) -> u64 {
+        2 * self.setup.dead
+    }
+}

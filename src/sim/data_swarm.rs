@@ -1,0 +1,138 @@
+//! Random days of a group with files: writes, power cuts of one and of all nodes, lost disks,
+//! partitions, blocked copying and switchovers. After each round everything works again.
+use super::data::DataFault::{self, Block, Empty, Reinstall, Write};
+use super::fault::Fault;
+use super::random::Random;
+use super::setup::Setup;
+use super::swarm::{self, Summary, run_with};
+use super::world::{Violation, World};
+use crate::core::Rule;
+use crate::core::id::GroupSet;
+use crate::core::io::Command;
+
+const ROUNDS: usize = 3;
+
+/// The settings that follow from `seed`: a pair under `assume-dead`, or three nodes.
+pub fn setup(seed: u64) -> Setup {
+    let mut setup = if seed % 3 == 0 { swarm::setup_majority(seed) } else { swarm::setup(seed) };
+    setup.nodes = setup.nodes.min(3);
+    Setup { groups: 1, ..setup }
+}
+
+/// Runs one seed to its end.
+///
+/// # Errors
+/// The first [`Violation`], a panic of the core included.
+pub fn run(seed: u64) -> Result<Summary, Violation> {
+    run_with(setup(seed), |world| play(world, seed))
+}
+
+fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
+    let mut random = Random::new(seed ^ 0xda7a);
+    let (nodes, dead) = (world.setup.nodes, world.setup.dead);
+    world.copy_files(random.chance(250_000));
+    for node in 0..nodes {
+        let service = world.service(node, 0);
+        (service.start_takes, service.limit) = (random.between(100, dead), 2 * dead);
+        service.stop_takes = random.between(100, dead);
+        world.plan(random.between(0, dead), Fault::PowerOn(node));
+    }
+    let lease = if world.setup.rule == Rule::Majority { world.setup.lease() } else { 0 };
+    let unit = world.setup.initial_dead + 2 * dead + lease.max(world.setup.blackout);
+    world.run_until(3 * unit)?;
+    world.apply(Fault::Data(Write));
+    for _ in 0..ROUNDS {
+        let mut at = world.now + unit;
+        for _ in 0..random.between(1, 8) {
+            at = plan_step(world, &mut random, at, unit);
+        }
+        world.run_until(at + unit)?;
+        world.apply(Fault::Data(Block(false)));
+        world.apply(Fault::Mend);
+        world.run_until(world.now + 2 * unit)?;
+        // A node that was still shutting down has ended by now.
+        world.apply(Fault::Mend);
+        world.run_until(world.now + 8 * unit + 2_000_000)?;
+        settle(world, unit)?;
+        world.end_round();
+    }
+    Ok(())
+}
+
+/// A failback may be under way at any moment: the files have to be right within a few more.
+fn settle(world: &mut World, unit: u64) -> Result<(), Violation> {
+    for _ in 0..4 {
+        if world.check_served().is_ok() {
+            break;
+        }
+        world.run_until(world.now + unit)?;
+    }
+    world.check_served()
+}
+
+/// Plans one thing that happens at `at`; when the next one may.
+fn plan_step(world: &mut World, random: &mut Random, at: u64, unit: u64) -> u64 {
+    let (nodes, dead) = (world.setup.nodes, world.setup.dead);
+    let node = random.index(nodes);
+    let span = if random.chance(300_000) { random.between(1, dead) } else { unit * 2 };
+    let end = at + random.between(span / 2, span);
+    let data = |world: &mut World, at: u64, fault: DataFault| world.plan(at, Fault::Data(fault));
+    // Writes just before it, and some time after it.
+    for moment in [at - random.between(1, dead / 8), random.between(at, end), end] {
+        if random.chance(450_000) {
+            data(world, moment, Write);
+        }
+    }
+    match random.below(12) {
+        0 | 1 => world.plan(at, Fault::PowerOff(node)),
+        2 => world.plan(at, Fault::PowerOn(node)),
+        3..=5 => {
+            (0..nodes).for_each(|node| world.plan(at, Fault::PowerOff(node)));
+            match random.below(4) {
+                0 => data(world, at + 1, Empty(node)),
+                1 => data(world, at + 1, Reinstall(node)),
+                _ => {}
+            }
+            let alone = random.chance(400_000);
+            for node in (0..nodes).filter(|other| !alone || *other == node) {
+                world.plan(at + random.between(2, dead), Fault::PowerOn(node));
+            }
+        }
+        6 | 7 => {
+            let others = (0..nodes).filter(|other| *other != node);
+            for (from, to) in others.flat_map(|other| [(node, other), (other, node)]) {
+                for link in 0..world.setup.links {
+                    world.plan(at, Fault::Cut { link, from, to, cut: true });
+                    world.plan(end + 3 * dead, Fault::Cut { link, from, to, cut: false });
+                }
+            }
+        }
+        8 => data(world, at, Block(random.chance(700_000))),
+        9 => {
+            let [begins, ends] = match random.below(3) {
+                0 => [Fault::Kill(node), Fault::Revive(node)],
+                1 => [Fault::Command(node, Command::Shutdown), Fault::Revive(node)],
+                _ => [Fault::Able(node, 0, false), Fault::Able(node, 0, true)],
+            };
+            world.plan(at, begins);
+            world.plan(end, ends);
+        }
+        _ => plan_command(world, random, node, [at, end]),
+    }
+    end + random.between(1, 2 * dead)
+}
+
+fn plan_command(world: &mut World, random: &mut Random, node: usize, [at, end]: [u64; 2]) {
+    let group = GroupSet::first(1);
+    if random.chance(100_000) {
+        world.plan(at, Fault::Command(node, Command::Force(group)));
+    }
+    let [first, second] = [
+        [Command::Standby, Command::Failback(group)],
+        [Command::HandOver(group), Command::CallOff(group)],
+        [Command::Takeover(group), Command::Failback(group)],
+        [Command::KeepStopped(group), Command::Start(group)],
+    ][random.index(4)];
+    world.plan(at + 1, Fault::Command(node, first));
+    world.plan(end + 1, Fault::Command(node, second));
+}

@@ -1,0 +1,59 @@
+//! The first copy into an empty directory. Nothing has to be saved or compared there, so one rsync
+//! fetches all that is not big.
+use super::super::kept::walk;
+use super::super::known::version;
+use super::super::rsync::{Fault, OWN, item};
+use super::Applier;
+use super::compare::Comparing;
+use crate::platform::thread::lock;
+use std::fs;
+use std::hash::{BuildHasher, RandomState};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+
+impl Applier<'_> {
+    /// Fills a directory if it is empty, and adds what has arrived to `known`. Whether nothing is
+    /// left to compare.
+    pub(super) fn copy_afresh(
+        &self,
+        root: &Path,
+        known: &mut Vec<u64>,
+        receiver: &mut dyn Comparing,
+    ) -> Result<bool, Fault> {
+        let is_own = |entry: fs::DirEntry| entry.file_name() == OWN;
+        let is_empty = fs::read_dir(root).is_ok_and(|all| all.flatten().all(is_own));
+        // A copy that has a history may have deleted its files, which is worth a word.
+        if !is_empty || self.recorder.replica().integrity.is_whole() {
+            return Ok(false);
+        }
+        receiver.overwrites(false);
+        // Sums over what rsync has listed and over what is here: nobody watches meanwhile.
+        let (hasher, mut listed, mut found) = (RandomState::new(), 0u64, 0u64);
+        let fetched = self.meddling.unwatched(|| {
+            self.rsync.fetch_all(root, &mut |line| {
+                if let Some(item) = item(line).filter(|item| !item.is_dir) {
+                    let file = (item.name.as_os_str(), item.bytes, item.modified);
+                    listed = listed.wrapping_add(hasher.hash_one(file));
+                }
+            })
+        });
+        let (mut versions, mut sample) = (Vec::new(), lock(self.sample));
+        match fetched {
+            Ok(true) => walk(root, &mut |path, meta| {
+                let name = path.strip_prefix(root).unwrap_or(path);
+                if !meta.is_dir() && !name.starts_with(OWN) {
+                    let file = (name.as_os_str(), meta.len(), Some(meta.mtime()));
+                    found = found.wrapping_add(hasher.hash_one(file));
+                    versions.push(version(path, meta));
+                    sample.offer(&self.rsync.sync.paths, path, meta);
+                }
+            }),
+            Ok(false) | Err(Fault::Some(_)) => return Ok(false),
+            Err(fault) => return Err(fault),
+        }
+        if found == listed {
+            known.append(&mut versions);
+        }
+        Ok(found == listed)
+    }
+}

@@ -1,0 +1,234 @@
+//! Conflict copies, made before files are overwritten or deleted. What cannot be saved stays.
+use super::super::differences::{Difference, Side};
+use super::super::kept::{Batch, Refusal};
+use super::super::known::version;
+use super::super::rsync::{Change, Fault, Item, Scope, item};
+use super::{Applier, here};
+use crate::platform::thread::lock;
+use std::collections::BTreeSet;
+use std::fs::{self, Metadata};
+use std::io::ErrorKind;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+/// What is saved during one step.
+pub(super) struct Saving<'a> {
+    /// Versions that the owner has never had, and those that it may have lost.
+    own: Batch<'a>,
+    lost: Batch<'a>,
+    /// What undoes the owner's changes, where two copies have diverged.
+    undo: Batch<'a>,
+    /// The files that were saved as this node's own, or undo something, or were missing here.
+    sides: Vec<(PathBuf, Side)>,
+    /// What could not be saved, and why the first of it could not.
+    stays: BTreeSet<PathBuf>,
+    pub(super) trouble: Option<String>,
+}
+
+impl Saving<'_> {
+    /// Whether a file, or one in the place of a directory above it, could not be saved: then it is
+    /// not touched.
+    pub(super) fn stays(&self, path: &Path) -> bool {
+        !self.stays.is_empty() && path.ancestors().any(|above| self.stays.contains(above))
+    }
+}
+
+/// Why a file is saved.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reason {
+    /// The owner has never had this version.
+    Own,
+    /// It has had it, and may have lost it.
+    Lost,
+}
+
+impl<'a> Applier<'a> {
+    /// Does something that saves files, and reports what was saved.
+    pub(super) fn saving(
+        &self,
+        work: impl FnOnce(&mut Saving<'a>) -> Result<(), Fault>,
+    ) -> Result<(), Fault> {
+        let (owner, group) = (self.rsync.owner, &self.rsync.sync.group);
+        let confirmed = self.recorder.with(|record| record.live.confirmed);
+        let batch = |why: String| self.shelf.batch(why).without_limit(confirmed);
+        let mut saving = Saving {
+            own: batch(format!("changed here, and never copied to {owner}")),
+            lost: batch(format!("{owner} may have lost it")),
+            undo: self.differences.shelf.batch(String::new()),
+            sides: Vec::new(),
+            stays: BTreeSet::new(),
+            trouble: None,
+        };
+        let done = work(&mut saving);
+        let given_up = || self.rsync.halt.is_said();
+        if let Some((count, first)) = saving.own.settle(&given_up) {
+            let (files, first) = (files(count), first.display());
+            (self.told)(&format!(
+                "{group}: {files} that {owner} has never received saved as conflict copies, such \
+                 as {first}: see `latido sync kept`"
+            ));
+        }
+        if let Some((count, first)) = saving.lost.settle(&given_up) {
+            let (files, first) = (files(count), first.display());
+            (self.told)(&format!(
+                "{group}: {files} that {owner} may have lost saved as conflict copies, such as \
+                 {first}: see `latido sync kept`"
+            ));
+        }
+        saving.undo.settle(&given_up);
+        done.and(saving.trouble.map_or(Ok(()), |text| Err(Fault::Some(text))))
+    }
+
+    /// Why a file here has to be saved before `item` replaces or deletes it, if it has to.
+    pub(super) fn reason(&self, path: &Path, meta: &Metadata, item: &Item) -> Option<Reason> {
+        if !self.known.has(version(path, meta)) {
+            return Some(Reason::Own);
+        }
+        // What differs in its content alone looks like a version that the owner has had.
+        let rotten = item.change == Change::Content
+            && (item.bytes, item.modified) == (meta.len(), Some(meta.mtime()))
+            && self.by_content.get();
+        let doubted = self.wary.get() || rotten || lock(self.doubt).doubts(path, meta, item);
+        doubted.then_some(Reason::Lost)
+    }
+
+    /// Saves what these differences would take away.
+    pub(super) fn save_items(
+        &self,
+        saving: &mut Saving<'_>,
+        root: &Path,
+        items: &[Item],
+    ) -> Result<(), Fault> {
+        let diverged = self.recorder.with(|record| record.diverged);
+        let (mut wanted, mut alike) = (Vec::new(), Vec::new());
+        for item in items.iter().filter(|it| matches!(it.change, Change::Content | Change::Gone)) {
+            let path = root.join(&item.name);
+            match here(root, &item.name) {
+                None if diverged && !item.is_dir => saving.sides.push((path, Side::CreatedThere)),
+                // A directory is nobody's work. What is in it has items of its own.
+                Some(meta) if !meta.is_dir() => match self.reason(&path, &meta, item) {
+                    Some(reason) => {
+                        if item.change == Change::Content && item.bytes == meta.len() {
+                            alike.push(item.name.clone());
+                        }
+                        wanted.push((&item.name, reason));
+                    }
+                    None if diverged => {
+                        let _ = saving.undo.put(&path, &|| self.rsync.halt.is_said());
+                        saving.sides.push((path, Side::There));
+                    }
+                    None => {}
+                },
+                _ => {}
+            }
+        }
+        // A copy that was made by hand has the same content and other times.
+        let differing = self.differing(root, &alike, true)?;
+        let alike: BTreeSet<&PathBuf> = alike.iter().collect();
+        wanted.retain(|(name, _)| !alike.contains(name) || differing.contains(*name));
+        wanted
+            .into_iter()
+            .try_for_each(|(name, reason)| self.save(saving, &root.join(name), reason))
+    }
+
+    /// Those of these files whose content the owner's would replace.
+    pub(super) fn differing(
+        &self,
+        root: &Path,
+        names: &[PathBuf],
+        exact: bool,
+    ) -> Result<BTreeSet<PathBuf>, Fault> {
+        let mut differing = BTreeSet::new();
+        if !names.is_empty() {
+            self.rsync.look(root, Scope::These(names), exact, &mut |line| {
+                differing
+                    .extend(item(line).filter(|it| it.change == Change::Content).map(|it| it.name));
+            })?;
+        }
+        Ok(differing)
+    }
+
+    /// Saves one file. It stays where it is, too.
+    pub(super) fn save(
+        &self,
+        saving: &mut Saving<'_>,
+        path: &Path,
+        reason: Reason,
+    ) -> Result<(), Fault> {
+        let batch = if reason == Reason::Own { &mut saving.own } else { &mut saving.lost };
+        let (group, owner) = (&self.rsync.sync.group, self.rsync.owner);
+        let trouble = match batch.put(path, &|| self.rsync.halt.is_said()) {
+            Ok(()) => {
+                saving.sides.extend((reason == Reason::Own).then(|| (path.into(), Side::Here)));
+                return Ok(());
+            }
+            // It went by itself.
+            Err(Refusal::Failed(_, error)) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            Err(Refusal::Failed(_, error)) if error.kind() == ErrorKind::Interrupted => {
+                return Err(Fault::Halted);
+            }
+            Err(Refusal::Failed(_, error)) => format!(
+                "{} cannot be saved as a conflict copy, so it is not overwritten: {error}; make \
+                 room in {}",
+                path.display(),
+                self.place.display()
+            ),
+            Err(Refusal::Full) => format!(
+                "{} differs from the file on {owner} and is not overwritten, because the conflict \
+                 copies of {group} would exceed kept_mib = {}: raise that, or see the choices with \
+                 `latido sync resolve`",
+                path.display(),
+                self.rsync.sync.kept_mib
+            ),
+        };
+        lock(self.held).add(path);
+        saving.stays.insert(path.to_owned());
+        saving.trouble.get_or_insert(trouble);
+        Ok(())
+    }
+
+    /// Comes between saving files and changing them.
+    pub(super) fn secure(&self, saving: &Saving<'_>) -> Result<(), Fault> {
+        if let Err(error) =
+            saving.own.flush().and(saving.lost.flush()).map_err(std::io::Error::from)
+        {
+            return Err(Fault::All(format!(
+                "conflict copies cannot be written, so nothing is overwritten: {error}; make room \
+                 in {}",
+                self.place.display()
+            )));
+        }
+        // The disk may have taken long, and the group may have started here meanwhile.
+        if self.rsync.halt.is_said() { Err(Fault::Halted) } else { Ok(()) }
+    }
+
+    /// The owner's versions have arrived, and are not noted yet: if one is known all the same, the
+    /// owner has not changed that file.
+    pub(super) fn list_sides(&self, saving: &mut Saving<'_>) {
+        let difference = |(path, side): (PathBuf, Side)| {
+            let now = fs::symlink_metadata(&path).ok().map(|meta| version(&path, &meta));
+            let side = match (side, now.map(|now| self.known.has(now))) {
+                (Side::Here, Some(false)) | (Side::CreatedThere, None) => return None,
+                (Side::CreatedThere, Some(true)) => Side::DeletedHere,
+                (side, _) => side,
+            };
+            Some(Difference { path: path.as_path().into(), side, version: now })
+        };
+        let differences: Vec<Difference> = saving.sides.drain(..).filter_map(difference).collect();
+        // Without a line a file counts as changed on both sides, and a person has to choose.
+        let _ = self.differences.add(&differences);
+        let deleted = || differences.iter().filter(|one| one.side == Side::DeletedHere);
+        if let Some(first) = deleted().next() {
+            let (group, owner) = (&self.rsync.sync.group, self.rsync.owner);
+            let (files, first) = (files(deleted().count()), first.path.0.display());
+            (self.told)(&format!(
+                "{group}: {files} deleted here came back from {owner}, such as {first}: see \
+                 `latido sync resolve`"
+            ));
+        }
+    }
+}
+
+fn files(count: usize) -> String {
+    if count == 1 { "1 file".into() } else { format!("{count} files") }
+}

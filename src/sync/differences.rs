@@ -1,0 +1,104 @@
+//! The list of what a copy has lost when the owner's files replaced it: with the conflict copies,
+//! all that `latido sync resolve` needs to undo that.
+//!
+//! It is `PLACE/undo/GROUP.json`, a line for each file. The versions that only the owner had changed
+//! lie beside it, in batches like conflict copies. Both go when a person has decided.
+use super::kept::Shelf;
+use super::words::Name;
+use crate::config::FileSync;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+/// The directory of all of it.
+pub(super) const UNDO: &str = "undo";
+
+/// Who had changed a file since the two copies were the same.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Side {
+    /// This node alone; its version is a conflict copy.
+    Here,
+    /// This node had deleted it, and the owner had not changed it.
+    DeletedHere,
+    /// The owner alone had changed or deleted it.
+    There,
+    /// The owner had created it.
+    CreatedThere,
+}
+
+/// One file. A conflict copy without such a line was changed on both sides, for all that is known.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Difference {
+    pub(super) path: Name,
+    pub(super) side: Side,
+    /// The owner's version that took its place; `None`: it had none.
+    pub(super) version: Option<u64>,
+}
+
+/// The list of one group.
+#[derive(Debug)]
+pub(super) struct Differences {
+    file: PathBuf,
+    /// This node's versions of the files that only the owner had changed, as far as there is room.
+    pub(super) shelf: Shelf,
+}
+
+impl Differences {
+    pub(super) fn of(place: &Path, sync: &FileSync) -> Differences {
+        let dir = place.join(UNDO).join(sync.group.replace('/', "_"));
+        Differences {
+            file: dir.with_added_extension("json"),
+            shelf: Shelf { dir, ..Shelf::of(place, sync) },
+        }
+    }
+
+    /// Adds these.
+    ///
+    /// # Errors
+    /// The kernel's.
+    pub(super) fn add(&self, differences: &[Difference]) -> io::Result<()> {
+        if differences.is_empty() {
+            return Ok(());
+        }
+        // A power cut may have left half a line.
+        let mut lines = vec![b'\n'];
+        for difference in differences {
+            serde_json::to_writer(&mut lines, difference)?;
+            lines.push(b'\n');
+        }
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.shelf.dir)?;
+        let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(&self.file)?;
+        file.write_all(&lines).and_then(|()| file.sync_data())
+    }
+
+    /// The last line of each file.
+    pub(super) fn read(&self) -> Vec<Difference> {
+        let bytes = fs::read(&self.file).unwrap_or_default();
+        let lines = bytes.split(|byte| *byte == b'\n');
+        let all = lines.filter_map(|line| serde_json::from_slice::<Difference>(line).ok());
+        let last: BTreeMap<Name, Difference> = all.map(|one| (one.path.clone(), one)).collect();
+        last.into_values().collect()
+    }
+
+    /// Changes whenever the list does.
+    pub(super) fn length(&self) -> u64 {
+        fs::metadata(&self.file).map_or(0, |meta| meta.len())
+    }
+
+    /// How many files that this node had deleted are back.
+    pub(super) fn undeleted(&self) -> u64 {
+        self.read().iter().filter(|one| one.side == Side::DeletedHere).count() as u64
+    }
+
+    /// Somebody has decided, or there is nothing to decide.
+    pub(super) fn clear(&self) {
+        if self.file.exists() || self.shelf.dir.exists() {
+            let _ = fs::remove_file(&self.file);
+            let _ = fs::remove_dir_all(&self.shelf.dir);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! The companion's answers to the questions of `latido sync`: `ask.rs`.
+use super::super::ask::{Answer, Question, Saved, What};
+use super::super::differences::Differences;
+use super::super::kept::{Shelf, batches, recount, remove_with_parents, review, room_of, walk};
+use super::super::restore::Restoring;
+use super::super::words::{Held, Name};
+use super::{Groups, Part, Work};
+use crate::control::Client;
+use crate::core::replica::Replica;
+use crate::replica::new_epoch;
+use std::collections::BTreeSet;
+use std::path::{Component, Path};
+
+/// So many missing paths are listed for each node.
+const PENDING_MAX: usize = 10_000;
+
+impl Groups {
+    /// Answers a question of `node`, which may be this one.
+    ///
+    /// # Errors
+    /// Why it is not done, with the remedy.
+    pub(in super::super) fn answer(
+        &self,
+        node: &str,
+        question: &Question,
+        say: &mut dyn FnMut(Answer),
+    ) -> Result<(), String> {
+        let (me, group) = (&self.settings.node, &question.group);
+        let may = |part: &&Part| node == me || part.others.iter().any(|other| other == node);
+        let Some(part) = self.part(group).filter(may) else {
+            return Err(format!("by the file of {me}, {node} gets no files of {group}"));
+        };
+        let not_owner = || format!("{me} does not own {group} any more: try again");
+        match &question.what {
+            What::Conflicts => part.list(say),
+            What::Held => say(part.held()),
+            What::Review => part.review()?,
+            What::Confirm => part.confirm(),
+            What::Choose(decisions) => self.choose(part, *decisions),
+            What::Forget(places) => part.forget(places),
+            What::Pending => {
+                let outbox = part.outbox().ok_or_else(not_owner)?;
+                for (node, path, bytes, age) in outbox.pending(PENDING_MAX) {
+                    say(Answer::Pending { node, path: Name(path), bytes, seconds: age.as_secs() });
+                }
+            }
+            What::Restore { from, which, dry } => {
+                let outbox = part.outbox().ok_or_else(not_owner)?;
+                let report = Client::connect(&self.settings.runtime).and_then(|mut it| it.status());
+                let report = report.map_err(|error| error.to_string())?;
+                let owns = || if outbox.is_closed() { Err(not_owner()) } else { Ok(()) };
+                let (cluster, sync) = ((&self.settings, &report), &part.sync);
+                Restoring { cluster, sync, from, owns: &owns }.run(which, *dry, say)?;
+            }
+        }
+        part.count_conflicts();
+        Ok(())
+    }
+
+    /// A person has chosen this node's copy.
+    fn choose(&self, part: &Part, decisions: u16) {
+        let mut state = part.lock();
+        let choose = |replica: &mut Replica| replica.choose(new_epoch(), decisions);
+        if let Work::Sends(outbox, _) = &state.work {
+            return outbox.accept(choose);
+        }
+        part.rest(&mut state);
+        part.recorder.update(|record| {
+            record.change(choose);
+            record.unseen_by.clone_from(&part.others);
+            record.sample.renew(&part.sync.paths);
+        });
+    }
+}
+
+impl Part {
+    fn held(&self) -> Answer {
+        match &self.lock().work {
+            Work::Receives(.., receiver) => {
+                let comparing = self.recorder.with(|record| record.live.confirmed);
+                Answer::Held { held: receiver.held(), comparing }
+            }
+            _ => Answer::Held { held: Held::default(), comparing: false },
+        }
+    }
+
+    fn list(&self, say: &mut dyn FnMut(Answer)) {
+        let differences = Differences::of(&self.place, &self.sync);
+        let conflicts = Shelf::of(&self.place, &self.sync);
+        for (shelf, undo) in [(&conflicts, false), (&differences.shelf, true)] {
+            for (batch, note) in batches(&shelf.dir) {
+                walk(&batch, &mut |place, meta| {
+                    let path = Path::new("/").join(place.strip_prefix(&batch).unwrap_or(place));
+                    let (at, why, reviewed) = (note.at, note.why.clone(), note.reviewed.is_some());
+                    let (path, batch, bytes) = (Name(path), batch.as_path().into(), room_of(meta));
+                    say(Answer::Saved(Saved { path, batch, at, bytes, why, reviewed, undo }));
+                });
+            }
+        }
+        differences.read().into_iter().for_each(|one| say(Answer::Difference(one)));
+        say(self.held());
+    }
+
+    fn review(&self) -> Result<(), String> {
+        for (batch, _) in batches(&Shelf::of(&self.place, &self.sync).dir) {
+            let failed = |error| format!("{}: {error}: make room there", batch.display());
+            review(&batch).map_err(failed)?;
+        }
+        Differences::of(&self.place, &self.sync).clear();
+        Ok(())
+    }
+
+    fn confirm(&self) {
+        if let Work::Receives(.., receiver) = &self.lock().work {
+            self.recorder.update(|record| record.live.confirmed = true);
+            receiver.retry();
+        }
+    }
+
+    fn forget(&self, places: &[Name]) {
+        let (dir, mut changed) = (Shelf::of(&self.place, &self.sync).dir, BTreeSet::new());
+        for Name(place) in places {
+            let Ok(name) = place.strip_prefix(&dir) else { continue };
+            let plain = name.components().all(|part| matches!(part, Component::Normal(_)));
+            // A conflict copy may be a link: nothing is removed behind it.
+            let linked =
+                place.ancestors().skip(1).take_while(|it| *it != dir).any(Path::is_symlink);
+            if let Some(batch) = name.components().next().filter(|_| plain && !linked) {
+                let batch = dir.join(batch);
+                remove_with_parents(&batch, place);
+                changed.insert(batch);
+            }
+        }
+        // What cannot be counted is counted at the next start.
+        changed.iter().for_each(|batch| _ = recount(batch));
+    }
+}

@@ -1,0 +1,161 @@
+//! What the companion says of each group's files each second: to the engine, and in their record.
+use super::super::differences::Differences;
+use super::super::kept::Shelf;
+use super::super::receive::Receiver;
+use super::{CONFLICT, Groups, Part, State, Work};
+use crate::config::format_duration;
+use crate::control::{CopyReport, SyncPeerReport, SyncReport, SyncRole};
+use crate::core::replica::{Integrity, Replica};
+use crate::platform::thread::lock;
+use crate::replica::Finding;
+
+impl Groups {
+    /// Keeps the records up to date.
+    pub(in super::super) fn look_after(&self) {
+        for part in &self.parts {
+            part.count_conflicts();
+            let mut state = part.lock();
+            let (follows, held) = match &state.work {
+                Work::Receives(.., receiver) => {
+                    (receiver.behind(part.sync.lag).is_none(), receiver.held().files > 0)
+                }
+                Work::Sends(..) => (false, false),
+                Work::Nothing | Work::Hindered(_) => {
+                    part.verify();
+                    (false, false)
+                }
+            };
+            part.change(|replica| replica.follows = follows && replica.integrity.is_whole());
+            let trouble = match &state.work {
+                Work::Receives(.., receiver) if held => receiver.troubles().pop(),
+                _ => None,
+            };
+            state.told_held &= !follows;
+            if let Some(trouble) = trouble.filter(|_| !state.told_held) {
+                let group = &part.sync.group;
+                self.note(group, Some(CONFLICT), format!("{group}: {trouble}"));
+                state.told_held = true;
+            }
+        }
+    }
+
+    /// How the files of each group are.
+    pub(in super::super) fn reports(&self) -> Vec<SyncReport> {
+        let report = |part: &Part| {
+            let state = part.lock();
+            let (role, peers, mut troubles, behind) = match &state.work {
+                Work::Nothing => (SyncRole::Waits, Vec::new(), Vec::new(), part.old()),
+                Work::Hindered(why) => (SyncRole::Waits, Vec::new(), Vec::new(), Some(why.clone())),
+                Work::Sends(outbox, _) => {
+                    let (peers, mut troubles) = (outbox.peers(), outbox.troubles());
+                    troubles.extend(peers.iter().filter_map(|peer| part.lags(&state, peer)));
+                    (SyncRole::Sends, peers, troubles, None)
+                }
+                Work::Receives(.., receiver) => {
+                    // Who has just handed over has what the new owner has.
+                    let same = state.handed.is_some_and(|at| at.elapsed() < part.sync.lag);
+                    let same = same && !receiver.state().complete;
+                    let behind = receiver.behind(part.sync.lag).filter(|_| !same);
+                    (SyncRole::Receives, vec![receiver.state()], receiver.troubles(), behind)
+                }
+            };
+            troubles.extend(state.troubles.iter().cloned().chain(part.recorder.trouble()));
+            SyncReport {
+                group: part.sync.group.clone(),
+                role: role.into(),
+                peers,
+                kept: Shelf::of(&part.place, &part.sync).files(),
+                troubles,
+                behind,
+            }
+        };
+        self.parts.iter().map(report).collect()
+    }
+}
+
+impl Part {
+    /// Changes the record, unless it is so already: that is asked often.
+    fn change(&self, change: impl Fn(&mut Replica)) {
+        let mut replica = self.recorder.replica();
+        let before = replica;
+        change(&mut replica);
+        if replica != before {
+            self.recorder.update(|record| record.change(&change));
+        }
+    }
+
+    /// Records what the core has found out of this copy, for the next engine and the next boot.
+    pub(super) fn learn(&self, own: &CopyReport, owns: bool) {
+        self.change(|replica| {
+            replica.sure |= own.sure;
+            replica.replicated |= own.replicated;
+            replica.provisional &= !(own.sure && owns);
+        });
+    }
+
+    /// Records whether there are conflict copies that nobody has reviewed.
+    pub(super) fn count_conflicts(&self) {
+        let differences = Differences::of(&self.place, &self.sync);
+        let (length, mut known) = (differences.length(), lock(&self.undeleted));
+        if known.0 != length {
+            *known = (length, differences.undeleted());
+        }
+        let conflicts = known.1 > 0 || Shelf::of(&self.place, &self.sync).unreviewed() > 0;
+        self.change(|replica| replica.conflicts = conflicts);
+    }
+
+    /// Nothing watches the files now: looks whether they are still there, or back.
+    fn verify(&self) {
+        let (sample, serves, replica) = self.recorder.with(|record| {
+            (record.sample.clone(), record.live.watched_until.is_some(), record.replica())
+        });
+        // Services that an earlier companion has seen start may still write.
+        if serves {
+            return;
+        }
+        let finding = sample.verify(&self.sync.paths, replica.last_owner);
+        let damaged = finding >= Finding::Emptied;
+        let altered = finding == Finding::Altered && replica.integrity == Integrity::Complete;
+        if altered || damaged != (replica.integrity == Integrity::Damaged) {
+            self.recorder.update(|record| {
+                record.live.damaged = damaged;
+                if altered {
+                    record.altered();
+                }
+            });
+        }
+    }
+
+    /// The problem with a node that lives, and lags more than it may.
+    fn lags(&self, state: &State, peer: &SyncPeerReport) -> Option<String> {
+        let (group, node, lag) = (&self.sync.group, &peer.node, self.sync.lag);
+        let waited = state.sends_since.is_some_and(|since| since.elapsed() > lag);
+        let lags = peer.lag_s > lag.as_secs() || !peer.complete && waited;
+        (lags && state.heard.contains(node)).then(|| {
+            format!(
+                "the files of {group} on {node} are more than {} behind, and a takeover would lose \
+                 what it lacks: `latido sync pending` lists it, `latido status` on {node} says why",
+                format_duration(lag)
+            )
+        })
+    }
+}
+
+/// What was still missing here when the owner went.
+pub(super) fn lacks(receiver: &Receiver, node: &str) -> Option<String> {
+    let known = receiver.state();
+    if !known.complete {
+        return Some(format!(
+            "its files may be older than those on {node}: they were not compared with them yet"
+        ));
+    }
+    match (known.lag_s, known.files) {
+        (0, 0) => None,
+        (lag, 0) => Some(format!("its files are those that {node} had {lag} s ago")),
+        (lag, files) => Some(format!(
+            "what {node} wrote in its last {lag} s is missing: {files} files, {} KiB. It is saved \
+             as conflict copies when {node} is back (`latido sync kept`)",
+            known.bytes.div_ceil(1024)
+        )),
+    }
+}

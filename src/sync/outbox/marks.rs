@@ -1,0 +1,65 @@
+//! Which generation a receiver has reached once it has fetched what it was told.
+//!
+//! The generation counts batches of writes. It is raised, on disk, at the first change after a
+//! receiver was promised the present one: so the owner's record is ahead exactly while something is
+//! unsent, and a week without a receiver costs one write.
+use crate::core::replica::Replica;
+use std::collections::VecDeque;
+
+/// So many promises are remembered. A receiver that is further behind gets none for a while.
+const SEALED_MAX: usize = 64;
+
+/// The generations of one ownership.
+#[derive(Debug, Default)]
+pub(super) struct Marks {
+    /// The last change that each generation stands for, the oldest first.
+    sealed: VecDeque<(u64, Replica)>,
+    /// The present generation was promised to nobody: it stands for further changes, too.
+    is_open: bool,
+    /// There are changes for which it has yet to be raised.
+    is_due: bool,
+    /// This ownership has its epoch.
+    has_epoch: bool,
+}
+
+impl Marks {
+    /// Something has changed.
+    pub(super) fn changed(&mut self) {
+        self.is_due |= !self.is_open;
+    }
+
+    /// Whether the generation has to be raised.
+    pub(super) fn is_due(&self) -> bool {
+        self.is_due
+    }
+
+    /// Whether the next write opens an epoch.
+    pub(super) fn needs_epoch(&self) -> bool {
+        !self.has_epoch
+    }
+
+    /// It was raised.
+    pub(super) fn raised(&mut self) {
+        (self.is_due, self.is_open, self.has_epoch) = (false, true, true);
+    }
+
+    /// From now on `replica` stands for the changes up to `sequence`, and for no later one.
+    pub(super) fn seal(&mut self, sequence: u64, replica: Replica) {
+        let Replica { generation, decisions, provisional, .. } = replica;
+        let replica = Replica { generation, decisions, provisional, ..Replica::default() };
+        if self.is_due || self.sealed.back().is_some_and(|(_, last)| *last == replica) {
+            return;
+        }
+        if self.sealed.len() == SEALED_MAX {
+            self.sealed.pop_front();
+        }
+        self.sealed.push_back((sequence, replica));
+        self.is_open = false;
+    }
+
+    /// The newest generation without the change `untold`, or any later one.
+    pub(super) fn before(&self, untold: Option<u64>) -> Option<Replica> {
+        let told = |(upto, _): &&(u64, Replica)| untold.is_none_or(|untold| *upto < untold);
+        self.sealed.iter().rev().find(told).map(|(_, replica)| *replica)
+    }
+}

@@ -1,0 +1,143 @@
+//! Waits until receivers have the owner's files: before a switchover, and after the group's stop.
+use super::super::words::Amount;
+use super::{LOOK, Outbox, Peer, State};
+use crate::core::generation::Generation;
+use std::time::{Duration, Instant};
+
+/// A node that lives has connected within this time, or cannot.
+const ARRIVES: Duration = Duration::from_secs(6);
+/// What was copied within this time leaves little for the time when the group is stopped.
+const QUICK: Duration = Duration::from_secs(1);
+/// So many rounds are copied at most while the group runs.
+const ROUNDS: usize = 10;
+/// After a switchover, what is written here does not count for so long.
+const HANDED: Duration = Duration::from_secs(3);
+/// A stop that follows the copy for a switchover within this time belongs to it.
+const FOLLOWS: Duration = Duration::from_secs(120);
+
+impl Peer {
+    /// Whether it has reached this generation. A release without records never says.
+    pub(super) fn has(&self, generation: &Generation) -> bool {
+        self.reached.is_some_and(|reached| reached.contains(generation))
+    }
+
+    /// Whether it has everything up to this change.
+    fn has_all(&self, sequence: u64) -> bool {
+        self.lacks.has_all(sequence) && self.deferred.is_none()
+    }
+}
+
+impl Outbox {
+    /// Copies to the node that is to get the group, while that still runs, until little is left.
+    ///
+    /// # Errors
+    /// Why it does not get the files, in words.
+    pub(in super::super) fn copy_first(&self, node: &str) -> Result<(), String> {
+        for _ in 0..ROUNDS {
+            let began = Instant::now();
+            let upto = self.notice_all(began + ARRIVES, &|| false);
+            let (mut state, mut connected) = (self.lock(), Instant::now());
+            loop {
+                let peer = state.peers.get(node).filter(|peer| peer.session.is_some());
+                if peer.zip(upto).is_some_and(|(peer, upto)| peer.has_all(upto)) {
+                    break;
+                }
+                if peer.is_some_and(|peer| peer.trouble.is_none()) {
+                    connected = Instant::now();
+                }
+                if upto.is_none() || state.closed || connected.elapsed() >= ARRIVES {
+                    return Err(state.lack_of(node));
+                }
+                state = self.wait(state, LOOK);
+            }
+            if began.elapsed() < QUICK {
+                break;
+            }
+        }
+        self.lock().copied_first = Some(Instant::now());
+        Ok(())
+    }
+
+    /// The group was stopped: waits until every receiver that is connected has everything, at most
+    /// so long. Whether the record stands for all that was written, and who lacks what.
+    pub(in super::super) fn flush(
+        &self,
+        limit: Duration,
+        given_up: &dyn Fn() -> bool,
+    ) -> (bool, Vec<String>) {
+        let end = Instant::now() + limit;
+        let upto = self.notice_all(end, given_up);
+        let generation = self.recorder.replica().generation;
+        let mut state = self.lock();
+        if state.copied_first.take().is_some_and(|at| at.elapsed() < FOLLOWS) {
+            state.handed_until = Some(end + HANDED);
+        }
+        let has_all = |peer: &Peer| {
+            let recorded = !peer.has_record || peer.has(&generation);
+            upto.is_some_and(|upto| peer.has_all(upto)) && recorded
+        };
+        // A third node that gets its first copy keeps nobody waiting.
+        let helps = |peer: &Peer| peer.session.is_some() && peer.complete && peer.trouble.is_none();
+        while state.peers.values().any(|peer| helps(peer) && !has_all(peer))
+            && !(given_up() || state.closed || Instant::now() >= end)
+        {
+            state = self.wait(state, LOOK);
+        }
+        state.handed_until = state.handed_until.map(|_| Instant::now() + HANDED);
+        let lacks = |peer: &Peer| !has_all(peer) && (peer.complete || peer.sum().1.files > 0);
+        let late = state.peers.iter().filter(|(_, peer)| lacks(peer));
+        (upto.is_some(), late.map(|(node, _)| state.lack_of(node)).collect())
+    }
+
+    /// The group starts here again.
+    pub(in super::super) fn resume(&self) {
+        self.lock().handed_until = None;
+    }
+
+    /// Has every change up to now noticed, recorded and sent at once. The number of the last one;
+    /// `None`: that was not done in time.
+    fn notice_all(&self, end: Instant, given_up: &dyn Fn() -> bool) -> Option<u64> {
+        let mut state = self.lock();
+        state.handed_until = None;
+        // With inotify, or many files, the watch takes a while to be complete.
+        while state.surveying {
+            if given_up() || state.closed || Instant::now() >= end + ARRIVES {
+                return None;
+            }
+            state = self.wait(state, LOOK);
+        }
+        state.asked += 1;
+        let asked = state.asked;
+        state.waker.iter().for_each(|waker| waker.set());
+        self.news.notify_all();
+        while state.noticed < asked {
+            if given_up() || state.closed || Instant::now() >= end + QUICK {
+                return None;
+            }
+            state = self.wait(state, LOOK);
+        }
+        state.urgent = state.sequence;
+        self.news.notify_all();
+        Some(state.sequence)
+    }
+}
+
+impl State {
+    /// What a node lacks, in words.
+    pub(super) fn lack_of(&self, node: &str) -> String {
+        let Some(peer) = self.peers.get(node) else { return format!("{node} is not connected") };
+        let Amount { files, bytes } = peer.sum().1;
+        let megabytes = bytes.div_ceil(1_000_000);
+        let lack = match files {
+            1 => format!("{node} lacks one file ({megabytes} MB)"),
+            _ => format!("{node} lacks {files} files ({megabytes} MB)"),
+        };
+        match (&peer.session, &peer.trouble) {
+            (None, _) if files == 0 => format!("{node} is not connected"),
+            (None, _) => format!("{lack}; it is not connected"),
+            (_, Some(trouble)) => format!("{lack}; {trouble}"),
+            _ if !peer.complete => format!("{lack}; it has not compared everything yet"),
+            _ => lack,
+        }
+    }
+}

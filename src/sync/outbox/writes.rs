@@ -1,0 +1,213 @@
+//! Brings what the owner's services write into its generation record, and notices when its files
+//! disappear without anybody having removed them.
+use super::lacks::Changed;
+use super::{Outbox, rested};
+use crate::core::replica::Integrity;
+use crate::replica::{Finding, Log, Record, Sample, new_epoch};
+use std::collections::BTreeMap;
+use std::fs::{self, Metadata};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+/// What does not raise the generation is recorded after so long.
+const LATER: Duration = Duration::from_secs(2);
+/// A directory may be away for so long before it counts as lost: it may be swapped for another one.
+const SWAP: Duration = Duration::from_secs(2);
+/// Between two looks whether something is due.
+pub(super) const LOOK: Duration = Duration::from_millis(250);
+/// The clock by which the kernel marks files is behind by up to this.
+const TICK: Duration = Duration::from_millis(10);
+/// So many changed paths are gathered, and so many files of a new directory are looked at.
+const GATHERED_MAX: usize = 1024;
+
+/// The changes that the record does not have yet.
+pub(super) struct Unrecorded {
+    /// Each with whether it stands for all that is below it.
+    paths: BTreeMap<Arc<Path>, bool>,
+    /// There were others, of which nothing is known.
+    more: bool,
+    /// One of them has taken a file of the sample away.
+    urgent: bool,
+    recorded: Instant,
+    /// When the sample may be filled again, and the files be verified.
+    refill_at: Instant,
+    verify_at: Instant,
+}
+
+impl Unrecorded {
+    pub(super) fn new() -> Unrecorded {
+        let now = Instant::now();
+        let (paths, more, urgent) = (BTreeMap::new(), false, false);
+        Unrecorded { paths, more, urgent, recorded: now, refill_at: now, verify_at: now }
+    }
+
+    pub(super) fn add(&mut self, found: &[Changed], record: &Record) {
+        for Changed { path, tree, .. } in found {
+            self.urgent |= *tree && record.sample.concerns(path);
+            match self.paths.len() < GATHERED_MAX {
+                true => *self.paths.entry(path.clone()).or_default() |= *tree,
+                false => self.more = true,
+            }
+        }
+    }
+
+    /// Changes were missed.
+    pub(super) fn lose(&mut self) {
+        self.more = true;
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.paths.is_empty() && !self.more
+    }
+}
+
+impl Outbox {
+    /// Records what is due, or everything (`now`). Every change before `watched` has been noticed.
+    pub(super) fn record(&self, changes: &mut Unrecorded, watched: SystemTime, now: bool) {
+        let state = self.lock();
+        if state.handed_until.is_some_and(|until| Instant::now() < until) {
+            // The next owner is starting: what is written here now is not the group's.
+            return;
+        }
+        let (raise, epoch) = (state.marks.is_due(), state.marks.needs_epoch().then(new_epoch));
+        let (sound, surveyed) = (state.suspect_since.is_none(), !state.surveying);
+        let present = self.recorder.replica().generation;
+        let has_all = |node| state.peers.get(node).is_some_and(|peer| peer.has(&present));
+        let all_level = self.others.iter().all(has_all);
+        drop(state);
+        let due = now || changes.urgent || changes.recorded.elapsed() >= LATER;
+        if !raise && (!due || changes.is_empty()) {
+            return;
+        }
+        let (paths, more) = (std::mem::take(&mut changes.paths), std::mem::take(&mut changes.more));
+        (changes.urgent, changes.recorded) = (false, Instant::now());
+        let (sample, logged) = self.examine(&paths);
+        let roots = &self.sync.paths;
+        self.recorder.update(|record| {
+            if all_level && record.unseen_by.is_empty() {
+                record.log = Log::since(present);
+            }
+            logged.iter().for_each(|path| record.log.add(path));
+            record.log.overflowed |= more;
+            if raise {
+                record.change(|replica| replica.write(epoch));
+            }
+            if sound && roots.iter().all(|root| root.is_dir()) {
+                record.sample.renew(roots);
+                record.sample.merge(roots, sample);
+            }
+            if let Some(until) = record.live.watched_until.as_mut().filter(|_| surveyed) {
+                *until = watched.max(*until);
+            }
+        });
+        if raise {
+            self.lock().marks.raised();
+            self.news.notify_all();
+        }
+        let thin = self.recorder.with(|record| record.sample.is_thin());
+        if sound && (thin || more) && Instant::now() >= changes.refill_at {
+            let began = Instant::now();
+            self.survey(None);
+            changes.refill_at = rested(began);
+        }
+    }
+
+    /// The files at changed paths, and those of the paths that explain a difference.
+    fn examine<'p>(&self, paths: &'p BTreeMap<Arc<Path>, bool>) -> (Sample, Vec<&'p Path>) {
+        let (mut sample, mut logged, roots) = (Sample::default(), Vec::new(), &self.sync.paths);
+        let mut left = GATHERED_MAX;
+        for (path, tree) in paths {
+            let found = fs::symlink_metadata(path).ok();
+            let is_directory = found.as_ref().is_some_and(Metadata::is_dir);
+            // The change of a directory's mode says nothing of what is in it.
+            if *tree || !is_directory {
+                logged.push(&**path);
+            }
+            found.iter().for_each(|meta| sample.written(roots, path, meta));
+            if *tree && is_directory && left > 0 {
+                self.walk(path, &mut |path, meta| {
+                    sample.written(roots, path, meta);
+                    left = left.saturating_sub(1);
+                    left > 0
+                });
+            }
+        }
+        (sample, logged)
+    }
+
+    /// Walks through all files and fills the sample. Whatever has changed after `since`, before the
+    /// watch began, counts as written.
+    pub(super) fn survey(&self, since: Option<SystemTime>) {
+        let epoch = |time: SystemTime| time.duration_since(UNIX_EPOCH).unwrap_or_default();
+        let time = |seconds: i64, nanos: i64| Duration::new(seconds.max(0) as u64, nanos as u32);
+        // Where nobody has set the clock, old files lie in the future.
+        let is_new = |at: Duration| {
+            since.is_some_and(|since| at + TICK >= epoch(since)) && at <= epoch(SystemTime::now())
+        };
+        let (mut sample, mut changed, roots) = (Sample::default(), Vec::new(), &self.sync.paths);
+        for root in roots {
+            // A receiver leaves its directory's own time as it was.
+            if fs::metadata(root).is_ok_and(|meta| is_new(time(meta.mtime(), meta.mtime_nsec()))) {
+                changed.push(None);
+            }
+            self.walk(root, &mut |path, meta| {
+                sample.offer(roots, path, meta);
+                if is_new(time(meta.ctime(), meta.ctime_nsec())) && changed.len() < GATHERED_MAX {
+                    changed.push((!meta.is_dir()).then(|| path.to_owned()));
+                }
+                true
+            });
+        }
+        let mut state = self.lock();
+        let other_paths = self.recorder.with(|it| !it.paths.is_empty() && it.paths != *roots);
+        if !changed.is_empty() || other_paths {
+            state.marks.changed();
+        }
+        let sound = state.suspect_since.is_none() && !state.closed;
+        drop(state);
+        if sound {
+            self.recorder.update(|record| {
+                changed.iter().flatten().for_each(|path| record.log.add(path));
+                record.paths.clone_from(roots);
+                record.sample.renew(roots);
+                record.sample.merge(roots, sample);
+            });
+        }
+    }
+
+    /// Looks whether the files are still there, if something speaks against it. `replaced`: one of
+    /// the directories is another one now.
+    pub(super) fn verify(&self, changes: &mut Unrecorded, replaced: bool) {
+        let (now, since) = (Instant::now(), self.lock().suspect_since);
+        if !replaced && since.is_none() {
+            let is_due = now >= changes.verify_at;
+            if is_due {
+                changes.verify_at = now + LATER;
+            }
+            if !is_due || self.ground.trouble().is_none() {
+                return;
+            }
+        }
+        let sample = self.recorder.with(|record| record.sample.clone());
+        let lost = sample.verify(&self.sync.paths, true) >= Finding::Emptied;
+        self.lock().suspect_since = lost.then(|| since.unwrap_or(now));
+        let damaged = lost && since.is_some_and(|since| now - since >= SWAP);
+        let was_damaged = self.recorder.replica().integrity == Integrity::Damaged;
+        if damaged != was_damaged && (damaged || !lost) {
+            self.recorder.update(|record| record.live.damaged = damaged);
+        }
+        if lost || !replaced && since.is_none() {
+            return;
+        }
+        // Nobody has seen how the files have come to be what they are.
+        self.recorder.update(|record| record.unseen_by.clone_from(&self.others));
+        let mut state = self.lock();
+        if !was_damaged {
+            changes.lose();
+            state.marks.changed();
+        }
+        state.lose();
+    }
+}

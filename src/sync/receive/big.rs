@@ -1,0 +1,120 @@
+//! Big files are fetched by a second rsync on a thread of its own, so that small ones do not wait.
+use super::super::apply::Applier;
+use super::super::known::version;
+use super::super::lines::Halt;
+use super::super::rsync::{Fault, Lane};
+use super::super::standing::Standing;
+use super::super::words::{BIG, Entry, News, Report};
+use super::work::EXACT_MAX;
+use super::{STACK, Shared};
+use crate::platform::thread::lock;
+use rustix::fd::AsFd;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Between two looks whether the second thread has ended.
+const LOOK: Duration = Duration::from_millis(20);
+
+/// What the second thread does.
+type Fetch<'a> = &'a (dyn Fn(&Applier<'_>) -> Result<(), Fault> + Sync);
+
+impl Shared {
+    /// Fetches the big files that news have named.
+    pub(super) fn fetch_deferred(&self, applier: &Applier<'_>) {
+        let mut entries = applier.deferred.take();
+        entries.sort_by(|one, other| one.path.cmp(&other.path));
+        entries.dedup_by(|one, other| one.path == other.path);
+        let reached = lock(&self.standing).fetches_big();
+        let paths: Vec<PathBuf> = entries.iter().map(|entry| entry.path.0.clone()).collect();
+        let exact = entries.iter().map(|entry| entry.bytes).sum::<u64>() <= EXACT_MAX;
+        let done = self.beside(applier, &paths, &|big| big.take(&entries, exact));
+        let version = |path: &PathBuf| Some(version(path, &std::fs::symlink_metadata(path).ok()?));
+        let fetched = paths.iter().filter_map(version).filter(|it| self.known.has(*it)).collect();
+        let good = |standing: &mut Standing| Report { fetched, ..standing.has_big() };
+        let _ = self.conclude(applier, done, reached, good);
+    }
+
+    /// Has these paths fetched while this thread follows the news. News that move or remove one of
+    /// them interrupt it; what has arrived of a file is not fetched again.
+    pub(super) fn beside(
+        &self,
+        applier: &Applier<'_>,
+        paths: &[PathBuf],
+        fetch: Fetch<'_>,
+    ) -> Result<(), Fault> {
+        let paths: BTreeSet<&Path> = paths.iter().map(PathBuf::as_path).collect();
+        self.meddling.fetching(true);
+        let done = loop {
+            match self.attempt(applier, &paths, fetch) {
+                (Err(Fault::Halted), Some(news)) => match self.take(applier, &news) {
+                    Ok(()) | Err(Fault::Some(_)) => {}
+                    failed => break failed,
+                },
+                (done, Some(news)) => break self.take(applier, &news).and(done),
+                (done, None) => break done,
+            }
+        };
+        self.meddling.fetching(false);
+        done
+    }
+
+    /// How one attempt has ended, and the news that have interrupted it.
+    fn attempt(
+        &self,
+        applier: &Applier<'_>,
+        paths: &BTreeSet<&Path>,
+        fetch: Fetch<'_>,
+    ) -> (Result<(), Fault>, Option<News>) {
+        let failed = |error| Fault::All(format!("a thread cannot be started: {error}"));
+        let halt = match Halt::new() {
+            Ok(halt) => Arc::new(halt),
+            Err(error) => return (Err(failed(error)), None),
+        };
+        *lock(&self.big) = Some(halt.clone());
+        if self.halt.is_said() {
+            halt.say();
+        }
+        std::thread::scope(|scope| {
+            let thread = std::thread::Builder::new().name("sync-big".into()).stack_size(STACK);
+            let thread = thread.spawn_scoped(scope, || {
+                let done = fetch(&self.applier(Lane::Big, &halt));
+                *lock(&self.big) = None;
+                done
+            });
+            let thread = match thread {
+                Ok(thread) => thread,
+                Err(error) => {
+                    *lock(&self.big) = None;
+                    return (Err(failed(error)), None);
+                }
+            };
+            let mut held = None;
+            while !thread.is_finished() && !halt.is_said() {
+                self.work.clear();
+                let news = lock(&self.standing).take();
+                match news {
+                    Some(news) if news.entries.iter().any(|entry| disturbs(entry, paths)) => {
+                        held = Some(news);
+                        halt.say();
+                    }
+                    // A failure is noted, and made up for by a comparison.
+                    Some(news) => _ = self.take(applier, &news),
+                    None => self.halt.wait(Some(self.work.as_fd()), LOOK),
+                }
+            }
+            (thread.join().unwrap_or(Err(Fault::Halted)), held)
+        })
+    }
+}
+
+/// Whether following an entry would touch one of these files. A big file that has changed again is
+/// only put off again.
+fn disturbs(entry: &Entry, paths: &BTreeSet<&Path>) -> bool {
+    let covers = |path: &Path| paths.range(path..).next().is_some_and(|it| it.starts_with(path));
+    let is_put_off = entry.bytes > BIG && entry.from.is_none();
+    let is_mode = entry.directory && !entry.tree && entry.from.is_none();
+    covers(&entry.path.0) && !is_put_off && !is_mode
+        || entry.from.as_ref().is_some_and(|from| covers(&from.0))
+}

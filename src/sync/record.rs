@@ -1,0 +1,55 @@
+//! The generation record of one group, as the companion changes it: the engine hears of each change
+//! before anybody else does.
+use crate::config::FileSync;
+use crate::control::{Client, Order, Request};
+use crate::core::replica::Replica;
+use crate::replica::{Record, RecordFile};
+use std::path::{Path, PathBuf};
+
+/// Changes the record.
+#[derive(Debug)]
+pub(super) struct Recorder {
+    file: RecordFile,
+    group: String,
+    runtime: PathBuf,
+}
+
+impl Recorder {
+    pub(super) fn open(sync: &FileSync, place: &Path, runtime: &Path) -> Recorder {
+        let file = RecordFile::new(sync, place, runtime);
+        if !file.refresh() {
+            // The engine could not leave it in the runtime directory.
+            file.load(&[]);
+            file.verify();
+        }
+        Recorder { file, group: sync.group.clone(), runtime: runtime.to_owned() }
+    }
+
+    /// Looks at the record. Waits for nothing.
+    pub(super) fn with<T>(&self, look: impl FnOnce(&Record) -> T) -> T {
+        self.file.with(look)
+    }
+
+    pub(super) fn replica(&self) -> Replica {
+        self.with(Record::replica)
+    }
+
+    /// Changes it; returns when the disk and the engine have it.
+    pub(super) fn update(&self, change: impl FnOnce(&mut Record)) {
+        if self.file.update(change) {
+            let request = Request { name: Some(self.group.clone()), ..Request::of(Order::Told) };
+            // An engine that is gone reads it at its start; a busy one with the next report.
+            let _ = Client::connect(&self.runtime).and_then(|mut engine| engine.send(&request));
+        }
+    }
+
+    /// What needs somebody.
+    pub(super) fn trouble(&self) -> Option<String> {
+        let why = self.with(|record| record.live.unsaved.clone())?;
+        Some(format!(
+            "the age of the files of {} cannot be recorded, so that after a reboot older ones may \
+             be served: {why}; make it writable",
+            self.group
+        ))
+    }
+}

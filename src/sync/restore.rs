@@ -1,0 +1,242 @@
+//! Brings back, on the owner, what a node has lost when the owner's files replaced its own. What
+//! that displaces is saved in its turn.
+use super::ask::{Answer, Question, Saved, Step, What, Which, ask};
+use super::differences::{Difference, Side};
+use super::kept::{Shelf, place_in};
+use super::known::version;
+use super::lines::Halt;
+use super::recover::{put_back, refuse_links};
+use super::rsync::{Fault, Lane, Rsync};
+use super::ssh;
+use super::words::Name;
+use crate::config::FileSync;
+use crate::control::SyncSettings;
+use crate::control::report::Report;
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Component, Path, PathBuf};
+use std::sync::Mutex;
+
+/// Files of another node pass through the state directory: so many at once, or so many bytes.
+const AT_ONCE: (usize, u64) = (1000, 64 << 20);
+
+/// One restoration.
+pub(super) struct Restoring<'a> {
+    pub(super) cluster: (&'a SyncSettings, &'a Report),
+    pub(super) sync: &'a FileSync,
+    /// The node that has the conflict copies; it may be this one.
+    pub(super) from: &'a str,
+    /// Whether this node still has the group.
+    pub(super) owns: &'a dyn Fn() -> Result<(), String>,
+}
+
+/// What is done with each path, and the version that is restored.
+type Plan<'a> = BTreeMap<&'a Path, (Step, Option<&'a Saved>)>;
+
+/// What to do about the files that another node has saved. `now`: this node's version of a file.
+fn plan<'a>(
+    (saved, differences): (&'a [Saved], &'a [Difference]),
+    which: &Which,
+    now: &dyn Fn(&Path) -> Option<u64>,
+) -> Plan<'a> {
+    let wanted = |file: &&Saved| match which {
+        Which::Below(Name(path)) => {
+            let place = || place_in(&file.batch.0, &file.path.0);
+            file.path.0.starts_with(path) || place().starts_with(path)
+        }
+        Which::All | Which::Merge => !file.reviewed,
+    };
+    // They come oldest first: the last version of each counts.
+    let last = |undo: bool| -> BTreeMap<&Path, &Saved> {
+        let files = saved.iter().filter(|file| file.undo == undo).filter(wanted);
+        files.map(|file| (file.path.0.as_path(), file)).collect()
+    };
+    let (conflicts, undo, mut plan) = (last(false), last(true), Plan::new());
+    let sides: BTreeMap<&Path, &Difference> =
+        differences.iter().map(|one| (one.path.0.as_path(), one)).collect();
+    for (path, file) in conflicts {
+        let here = now(path);
+        let one_sided =
+            sides.get(path).is_some_and(|it| it.side == Side::Here && it.version == here);
+        let restored = *which != Which::Merge || here.is_none() || one_sided;
+        plan.insert(path, (if restored { Step::Restore } else { Step::Both }, Some(file)));
+    }
+    for (path, difference) in sides {
+        let (here, file) = (now(path), undo.get(path).copied());
+        let step = match (difference.side, which) {
+            (_, Which::Below(_)) | (Side::Here, _) => continue,
+            (Side::DeletedHere | Side::CreatedThere, _) if here.is_none() => continue,
+            (Side::DeletedHere, Which::Merge) if here != difference.version => Step::Both,
+            (Side::DeletedHere, _) | (Side::CreatedThere, Which::All) => Step::Delete,
+            (Side::There, Which::All) if file.is_some() => Step::Restore,
+            (Side::There, Which::All) => Step::Unsaved,
+            (Side::There | Side::CreatedThere, Which::Merge) => continue,
+        };
+        plan.entry(path).or_insert((step, file));
+    }
+    plan
+}
+
+impl Restoring<'_> {
+    /// Says each step, and takes it unless this is a `dry` run.
+    ///
+    /// # Errors
+    /// What is in the way. The steps that were said are done, and no version is lost.
+    pub(super) fn run(
+        &self,
+        which: &Which,
+        dry: bool,
+        say: &mut dyn FnMut(Answer),
+    ) -> Result<(), String> {
+        let (mut saved, mut differences) = (Vec::new(), Vec::new());
+        self.ask(What::Conflicts, &mut |answer| match answer {
+            Answer::Saved(file) if self.is_copied(&file.path.0) => saved.push(file),
+            Answer::Difference(one) if self.is_copied(&one.path.0) => differences.push(one),
+            _ => {}
+        })?;
+        let now = |path: &Path| Some(version(path, &fs::symlink_metadata(path).ok()?));
+        let plan = plan((&saved, &differences), which, &now);
+        // What is deleted may stand in the way of what is restored.
+        let (restored, others): (Vec<_>, Vec<_>) =
+            plan.into_iter().partition(|(_, (step, _))| *step == Step::Restore && !dry);
+        let deleted = others.iter().filter(|(_, (step, _))| *step == Step::Delete && !dry);
+        self.delete(&deleted.map(|(path, _)| *path).collect::<Vec<_>>())?;
+        others.iter().for_each(|(path, (step, _))| say(Answer::Step(*step, (*path).into())));
+        let mut files: Vec<&Saved> = restored.into_iter().filter_map(|(_, it)| it.1).collect();
+        files.sort_by_key(|file| &file.batch);
+        let mut rest = &files[..];
+        while let [first, ..] = rest {
+            let mut bytes = 0;
+            let fits = |file: &&&Saved| {
+                bytes += file.bytes;
+                file.batch == first.batch && bytes <= AT_ONCE.1
+            };
+            let count = rest.iter().take(AT_ONCE.0).take_while(fits).count().max(1);
+            let (some, later) = rest.split_at(count);
+            self.restore(&first.batch.0, some)?;
+            some.iter().for_each(|file| say(Answer::Step(Step::Restore, file.path.clone())));
+            rest = later;
+        }
+        Ok(())
+    }
+
+    fn ask(&self, what: What, each: &mut dyn FnMut(Answer)) -> Result<(), String> {
+        ask(self.cluster, self.from, &Question { group: self.sync.group.clone(), what }, each)
+    }
+
+    /// Nothing is written outside the group's directories, whatever another node says.
+    fn is_copied(&self, path: &Path) -> bool {
+        let plain = !path.components().any(|part| part == Component::ParentDir);
+        plain && self.sync.paths.iter().any(|root| path.starts_with(root) && path != root)
+    }
+
+    fn shelf(&self) -> Shelf {
+        Shelf::of(&self.cluster.0.place, self.sync)
+    }
+
+    fn delete(&self, paths: &[&Path]) -> Result<(), String> {
+        (self.owns)()?;
+        let shelf = self.shelf();
+        let mut batch = shelf.batch(format!("{} did not have it", self.from)).reviewed();
+        let mut work = || -> Result<(), (&Path, io::Error)> {
+            for path in paths {
+                let saved = refuse_links(path.parent().unwrap_or(path))
+                    .and_then(|()| Ok(batch.put(path, &|| false)?));
+                saved.map_err(|error| (*path, error))?;
+            }
+            batch.flush().map_err(|refusal| (shelf.dir.as_path(), refusal.into()))?;
+            paths.iter().try_for_each(|path| fs::remove_file(path).map_err(|error| (*path, error)))
+        };
+        let done = work().map_err(|(path, error)| not_done(path, &error));
+        batch.settle(&|| false);
+        done
+    }
+
+    /// Restores files of one batch.
+    fn restore(&self, batch: &Path, files: &[&Saved]) -> Result<(), String> {
+        (self.owns)()?;
+        let settings = self.cluster.0;
+        let fetched = settings.place.join(format!("fetched-{:?}", std::thread::current().id()));
+        let source = if self.from == settings.node { batch } else { &fetched };
+        let paths: Vec<&Path> = files.iter().map(|file| file.path.0.as_path()).collect();
+        let done = if source == batch { Ok(()) } else { self.fetch(batch, &fetched, &paths) };
+        let done = done.and_then(|()| (self.owns)()).and_then(|()| {
+            put_back(&self.shelf(), source, &paths).map_err(|(path, error)| not_done(&path, &error))
+        });
+        let _ = fs::remove_dir_all(&fetched);
+        done?;
+        let places = paths.iter().map(|path| Name(place_in(batch, path))).collect();
+        self.ask(What::Forget(places), &mut |_| {})
+    }
+
+    /// Fetches files of the other node's batch into a directory that is laid out the same way.
+    fn fetch(&self, batch: &Path, to: &Path, paths: &[&Path]) -> Result<(), String> {
+        let (settings, report) = self.cluster;
+        let words = ssh::words(settings, self.from, &ssh::addresses(settings, report, self.from))?;
+        let _ = fs::remove_dir_all(to);
+        let halt = fs::DirBuilder::new().mode(0o700).create(to).and_then(|()| Halt::new());
+        let halt = halt.map_err(|error| not_done(to, &error))?;
+        let (sync, owner, ssh, lane) = (self.sync, self.from, &Mutex::new(words), Lane::Small);
+        let rsync = Rsync { sync, owner, ssh, halt: &halt, lane, limits: Default::default() };
+        let names: Vec<PathBuf> = paths.iter().map(|path| place_in(Path::new(""), path)).collect();
+        match rsync.fetch_from(batch, to, &names) {
+            Err(Fault::All(why) | Fault::Lost(why) | Fault::Some(why)) => Err(why),
+            Ok(()) | Err(Fault::Halted) => Ok(()),
+        }
+    }
+}
+
+fn not_done(path: &Path, error: &io::Error) -> String {
+    format!("{}: {error}; look what is there, then run the command again", path.display())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_merge_takes_what_one_side_changed_and_keeping_a_node_takes_all_of_it() {
+        let name = |name: &str| Name(Path::new("/www").join(name));
+        let saved = |file: &str, undo| Saved {
+            path: name(file),
+            batch: Name("/kept/1".into()),
+            at: 0.0,
+            bytes: 1,
+            why: String::new(),
+            reviewed: false,
+            undo,
+        };
+        let mut files =
+            ["new", "edited", "both", "edited since"].map(|it| saved(it, false)).to_vec();
+        files.push(saved("theirs", true));
+        let differences = [
+            ("edited", Side::Here, 1),
+            ("edited since", Side::Here, 2),
+            ("deleted", Side::DeletedHere, 1),
+            ("theirs", Side::There, 1),
+            ("too big", Side::There, 1),
+            ("created", Side::CreatedThere, 1),
+        ]
+        .map(|(file, side, version)| Difference {
+            path: name(file),
+            side,
+            version: Some(version),
+        });
+        let now = |path: &Path| (!path.ends_with("new")).then_some(1);
+        let steps = |which: Which| -> Vec<String> {
+            let plan = plan((&files, &differences), &which, &now);
+            plan.iter().map(|(path, (step, _))| format!("{step:?} {}", path.display())).collect()
+        };
+        assert_eq!(
+            steps(Which::Merge).join(", ").replace("/www/", ""),
+            "Both both, Delete deleted, Restore edited, Both edited since, Restore new"
+        );
+        assert_eq!(
+            steps(Which::All).join(", ").replace("/www/", ""),
+            "Restore both, Delete created, Delete deleted, Restore edited, Restore edited since, \
+             Restore new, Restore theirs, Unsaved too big"
+        );
+    }
+}
