@@ -440,7 +440,7 @@ impl Engine {
                 }
                 // Full: the core gives the switchover up when no answer comes.
                 Output::Copy { group, to, job } => {
-                    drop(self.parts.copier.try_send((group, to, job)))
+                    _ = self.parts.copier.try_send((group, to, job));
                 }
                 Output::Transmit { links, len } => self.transmit(links, usize::from(len)),
                 // Full: it is being noted.

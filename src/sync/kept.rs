@@ -53,14 +53,14 @@ pub(super) enum Refusal {
     /// There is no room, and all that is there is too young to be removed.
     Full,
     /// A file could not be linked or copied.
-    Failed(PathBuf, io::Error),
+    Failed(io::Error),
 }
 
 impl From<Refusal> for io::Error {
     fn from(refusal: Refusal) -> io::Error {
         match refusal {
             Refusal::Full => io::ErrorKind::QuotaExceeded.into(),
-            Refusal::Failed(_, error) => error,
+            Refusal::Failed(error) => error,
         }
     }
 }
@@ -289,7 +289,7 @@ impl Batch<'_> {
 
     /// Puts one file, or a directory without its content, aside. It stays where it is, too.
     pub(super) fn put(&mut self, path: &Path, given_up: &dyn Fn() -> bool) -> Result<(), Refusal> {
-        let failed = |error| Refusal::Failed(path.to_owned(), error);
+        let failed = Refusal::Failed;
         let meta = fs::symlink_metadata(path).map_err(failed)?;
         let room = room_of(&meta);
         let wanted = self.bytes + room;
@@ -318,8 +318,8 @@ impl Batch<'_> {
     /// Returns when what was put aside is on its disk. That may be another disk than the files':
     /// without this, a power cut could leave the new version and no copy of the old one.
     pub(super) fn flush(&self) -> Result<(), Refusal> {
-        let (Some(dir), Some((first, _))) = (&self.dir, self.put.first()) else { return Ok(()) };
-        flush_disk(dir).map_err(|error| Refusal::Failed(first.clone(), error))
+        let Some(dir) = self.dir.as_ref().filter(|_| !self.put.is_empty()) else { return Ok(()) };
+        flush_disk(dir).map_err(Refusal::Failed)
     }
 
     fn directory(&mut self) -> io::Result<PathBuf> {

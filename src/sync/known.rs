@@ -172,24 +172,20 @@ mod tests {
     use super::super::scratch::Scratch;
     use super::*;
 
-    fn nowhere(versions: &[u64]) -> Vec<(&'static Path, u64)> {
-        versions.iter().map(|version| (Path::new("/x"), *version)).collect()
-    }
-
     #[test]
     fn what_was_noted_is_known_also_to_a_successor() {
         let scratch = Scratch::new("known");
         let known = Known::open(&scratch.0);
         assert!(!known.has(1));
-        known.note(&nowhere(&[1, u64::MAX]));
+        known.note(&[1, u64::MAX]);
         assert!(known.has(1) && known.has(u64::MAX) && !known.has(2));
         let successor = Known::open(&scratch.0);
-        successor.note(&nowhere(&[2]));
+        successor.note(&[2]);
         assert!([1, 2, u64::MAX].iter().all(|version| successor.has(*version)));
         successor.replace([5, 3].into_iter()).expect("written");
         assert!(successor.has(3) && successor.has(5) && !successor.has(1));
         assert!(Known::open(&scratch.0).has(3) && !Known::open(&scratch.0).has(2));
-        successor.note(&nowhere(&[3, 3, 5]));
+        successor.note(&[3, 3, 5]);
         let length = fs::metadata(scratch.0.join(FILE)).expect("there").len();
         assert_eq!(length, 16, "none is noted twice");
     }
@@ -198,12 +194,12 @@ mod tests {
     fn half_a_version_spoils_no_other() {
         let scratch = Scratch::new("half");
         let known = Known::open(&scratch.0);
-        known.note(&nowhere(&[7]));
+        known.note(&[7]);
         let mut file = OpenOptions::new().append(true).open(scratch.0.join(FILE)).expect("there");
         file.write_all(b"cut").expect("written");
         let successor = Known::open(&scratch.0);
         assert!(successor.has(7));
-        successor.note(&nowhere(&[8]));
+        successor.note(&[8]);
         let last = Known::open(&scratch.0);
         assert!(last.has(7) && last.has(8));
     }

@@ -257,7 +257,8 @@ mod tests {
                 let changes = Changes::watch(&roots).ok();
                 let state = Mutex::new(State { changes, mended: Some(0), ..State::default() });
                 let (patterns, busy) = (Patterns::default(), Wake::new().expect("a descriptor"));
-                let meddling = Meddling { roots, patterns, busy, state };
+                let found = Arc::new(Wake::new().expect("a descriptor"));
+                let meddling = Meddling { roots, patterns, busy, found, state };
                 meddling.expect(&site.join("page"));
                 if is_moved {
                     fs::rename(&site, ground.path("away")).expect("moved");

@@ -414,23 +414,14 @@ mod tests {
     fn a_node_that_was_installed_anew_has_had_no_files() {
         let dir = Scratch::new("anew");
         let mut pi = node(&dir.0, "pi", 'a');
-        pi.syncs = vec![FileSync {
-            group: "www".to_owned(),
-            paths: vec!["/srv/www".into()],
-            exclude: Vec::new(),
-            full: Duration::from_secs(3600),
-            lag: Duration::from_secs(60),
-            kept_for: Duration::from_secs(86_400),
-            kept_mib: 1,
-            hosts: Vec::new(),
-        }];
+        pi.syncs = vec![FileSync { group: "www".to_owned(), ..FileSync::of("/srv/www".into()) }];
         let had = |node| Known::open(&place_of(&pi.place, &pi.syncs[0], node));
         let learn = |letter| {
             let key = identity::own_key(&node(&dir.0, "laptop", letter)).expect("a key");
             identity::learn(&pi, "laptop", &key).expect("learned")
         };
         assert!(learn('b'));
-        ["laptop", "nas"].iter().for_each(|node| had(node).note(&[(Path::new("/srv/www/a"), 7)]));
+        ["laptop", "nas"].iter().for_each(|node| had(node).note(&[7]));
         assert!(!learn('b') && had("laptop").has(7), "the same one");
         assert!(learn('c') && !had("laptop").has(7) && had("nas").has(7));
     }
@@ -472,16 +463,8 @@ mod tests {
         let dir = Scratch::new("begin");
         let mut settings = node(&dir.0, "pi", 'a');
         assert!(begin(&settings).is_err_and(|why| why.contains("no [[sync]]")));
-        settings.syncs = vec![FileSync {
-            group: "web".to_owned(),
-            paths: vec!["/srv/www".into()],
-            exclude: Vec::new(),
-            full: PATIENCE,
-            lag: PATIENCE,
-            kept_for: PATIENCE,
-            kept_mib: 1,
-            hosts: Vec::new(),
-        }];
+        settings.syncs =
+            vec![FileSync { group: "web".to_owned(), ..FileSync::of("/srv/www".into()) }];
         settings.keys.clear();
         assert!(begin(&settings).is_err_and(|why| why.contains("`latido keygen`")));
         settings.keys.push((1, [7; 32]));

@@ -2,10 +2,15 @@
 //! sshd.
 #![cfg(target_os = "linux")]
 mod away;
+mod conflicts;
+mod days;
 mod measure;
+mod newest;
 mod scene;
 mod slow;
+mod switchover;
 mod takeover;
+mod upgrade;
 mod ways;
 #[path = "../world/mod.rs"]
 mod world;

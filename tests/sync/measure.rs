@@ -315,6 +315,38 @@ fn figures_of_latido() {
     kept.renames("many");
 }
 
+/// The first copy of the same files by `rsync -a` over ssh with a `sync` after it, and by Latido.
+#[test]
+#[ignore = "figures, not a verdict"]
+fn figures_of_the_first_copy() {
+    let files = Files::stopped("manual", "");
+    fill(&files.disk("pi", "site"));
+    fs::remove_dir_all(files.disk("laptop", "incoming")).expect("removed");
+    sshd(&files);
+    let key = files.scene.lab.dir().join("key").display().to_string();
+    let ssh = format!("ssh -i {key} -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null");
+    let by_rsync = |target: &str| {
+        rustix::fs::sync();
+        let (begin, command) = (Instant::now(), ["rsync", "-a", "-e", &ssh, "/srv/ftp/", target]);
+        let done = files.scene.lab.node("pi").run(command, LONG).expect("rsync");
+        assert_eq!(done.0, latido::lab::Exit::Code(0), "{}", done.1);
+        rustix::fs::sync();
+        println!("rsync -a and sync: {:.1?}", begin.elapsed());
+    };
+    by_rsync("10.77.0.2:/srv/before");
+    files.scene.start_all();
+    files.scene.settled("ftp", "pi");
+    let begin = Instant::now();
+    files.set_up();
+    let complete = until(LONG, "the first copy", || {
+        std::thread::sleep(Duration::from_millis(100));
+        (sync_of(&files.scene.status("pi"))?["peers"][0]["complete"] == true).then_some(())
+    });
+    complete.unwrap_or_else(|why| panic!("{why}"));
+    println!("latido, from `sync setup` to \"all there\": {:.1?}", begin.elapsed());
+    by_rsync("10.77.0.2:/srv/after");
+}
+
 /// An sshd on the laptop that lets pi in with a key: its process.
 fn sshd(files: &Files) -> i32 {
     files.run("laptop", &["mount", "-t", "tmpfs", "none", "/run"]);

@@ -226,10 +226,15 @@ impl Scene {
 
     /// Starts a node's daemon. It need not answer yet.
     pub fn start(&self, node: &str) {
-        let machine = self.lab.node(node);
         // Another build of it, for figures.
         let program = std::env::var("LATIDO_PROGRAM").unwrap_or_else(|_| PROGRAM.to_owned());
-        let mut command = vec![program, "run".to_owned()];
+        self.start_program(node, &program);
+    }
+
+    /// The same with another build.
+    pub fn start_program(&self, node: &str, program: &str) {
+        let machine = self.lab.node(node);
+        let mut command = vec![program.to_owned(), "run".to_owned()];
         let config = self.config_args(node);
         // Recording scripts stand in for what needs real disks.
         command.extend((config[0] == "--ha-dir").then(|| "--prefer-scripts".to_owned()));

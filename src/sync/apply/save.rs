@@ -163,11 +163,11 @@ impl<'a> Applier<'a> {
                 return Ok(());
             }
             // It went by itself.
-            Err(Refusal::Failed(_, error)) if error.kind() == ErrorKind::NotFound => return Ok(()),
-            Err(Refusal::Failed(_, error)) if error.kind() == ErrorKind::Interrupted => {
+            Err(Refusal::Failed(error)) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            Err(Refusal::Failed(error)) if error.kind() == ErrorKind::Interrupted => {
                 return Err(Fault::Halted);
             }
-            Err(Refusal::Failed(_, error)) => format!(
+            Err(Refusal::Failed(error)) => format!(
                 "{} cannot be saved as a conflict copy, so it is not overwritten: {error}; make \
                  room in {}",
                 path.display(),

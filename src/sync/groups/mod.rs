@@ -451,23 +451,15 @@ mod tests {
     #[test]
     fn a_node_that_has_handed_over_looks_out_for_the_next_owner() {
         let dir = Scratch::new("next-owner");
-        let (files, hour) = (dir.0.join("files"), Duration::from_secs(3600));
+        let files = dir.0.join("files");
         std::fs::create_dir(&files).expect("a directory");
-        let sync = FileSync {
-            group: "www".to_owned(),
-            paths: vec![files],
-            exclude: Vec::new(),
-            full: hour,
-            lag: hour,
-            kept_for: hour,
-            kept_mib: 1,
-            hosts: Vec::new(),
-        };
+        let sync = FileSync { group: "www".to_owned(), kept_mib: 1, ..FileSync::of(files) };
         let groups = Arc::new(Groups::new(SyncSettings {
             node: "pi".to_owned(),
             syncs: vec![sync],
             members: vec![vec!["pi".to_owned(), "laptop".to_owned()]],
             place: dir.0.join("state"),
+            runtime: dir.0.clone(),
             ..SyncSettings::default()
         }));
         let status = |owner: Option<&str>| {

@@ -578,6 +578,8 @@ mod tests {
         let mut count = 0;
         while let Some(Next::Fetch(flight)) = lacks.next(0, later(60)) {
             let entry = |one: &Handed| Entry {
+                bytes: 0,
+                directory: false,
                 path: Name::from(&*one.path),
                 tree: true,
                 from: one.from.as_deref().map(Name::from),

@@ -35,21 +35,27 @@ impl Ground {
     fn open(&self, exclude: &[&str]) -> Open {
         let sync = FileSync {
             group: "www".into(),
-            paths: vec![self.path("www")],
             exclude: exclude.iter().map(|word| (*word).to_owned()).collect(),
-            full: Duration::from_secs(3600),
-            lag: Duration::from_secs(60),
             kept_for: Duration::from_secs(86_400),
             kept_mib: 1,
-            hosts: Vec::new(),
+            ..FileSync::of(self.path("www"))
         };
-        let outbox = Outbox::open(sync, Vec::new(), self.path("state"), false, None);
+        let recorder = Arc::new(Recorder::open(&sync, &self.path("state"), &self.path("")));
+        let outbox = Outbox::open(sync, Vec::new(), self.path("state"), recorder, None);
         Open(outbox.expect("opened"))
     }
 }
 
 /// Closes it in the end.
 struct Open(Arc<Outbox>);
+
+impl Open {
+    /// The error says who is late.
+    fn flush(&self, limit: Duration, given_up: &dyn Fn() -> bool) -> Result<(), String> {
+        let (_, late) = self.0.flush(limit, given_up);
+        if late.is_empty() { Ok(()) } else { Err(late.join("; ")) }
+    }
+}
 
 impl std::ops::Deref for Open {
     type Target = Arc<Outbox>;
@@ -75,7 +81,7 @@ impl Receiver {
     fn connect(outbox: &Open, node: &str) -> (Receiver, Welcome) {
         let (ours, theirs) = UnixStream::pair().expect("a pair");
         ours.set_read_timeout(Some(SOON)).expect("set");
-        let hello = Hello { group: "www".into(), node: node.into() };
+        let hello = Hello { group: "www".into(), node: node.into(), ..Hello::default() };
         let outbox = outbox.0.clone();
         let thread = std::thread::spawn(move || outbox.attend(hello, 7, theirs));
         let mut receiver = Receiver { input: BufReader::new(ours), thread: Some(thread) };

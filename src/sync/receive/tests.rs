@@ -130,6 +130,7 @@ fn news_are_followed() {
         path: rig.here.join(name).as_path().into(),
         tree,
         from: from.map(|from| rig.here.join(from).as_path().into()),
+        ..Entry::default()
     };
     rig.send(vec![
         entry("changes", false, None),
@@ -174,8 +175,13 @@ fn a_rename_follows_no_link_that_has_become_a_directory() {
     fs::rename(there("page"), there("current/deep/page")).expect("renamed");
     let name = |name: &str| rig.here.join(name).as_path().into();
     rig.send(vec![
-        Entry { path: name("current/deep/page"), tree: false, from: Some(name("page")) },
-        Entry { path: name("current"), tree: true, from: None },
+        Entry {
+            path: name("current/deep/page"),
+            tree: false,
+            from: Some(name("page")),
+            ..Entry::default()
+        },
+        Entry { path: name("current"), tree: true, from: None, ..Entry::default() },
     ]);
     until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     receiver.stop();
@@ -390,7 +396,8 @@ fn other_directories_and_refusals_are_told() {
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
     until("it is told", || why().iter().any(|text| text.contains("its `exclude` of [[sync]]")));
     receiver.stop();
-    let nowhere = Link { node: "pi".into(), term: TERM, ssh: vec!["/no/such/ssh".into()] };
+    let nowhere =
+        Link { node: "pi".into(), term: TERM, ssh: vec!["/no/such/ssh".into()], yields: false };
     let receiver = rig.receive_from(nowhere);
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
     until("it is told", || why().iter().any(|text| text.contains("apt install openssh-client")));
@@ -402,7 +409,8 @@ fn nothing_is_taken_from_an_ownership_that_is_over() {
     let rig = Rig::new("term");
     fs::write(rig.there.join("file"), "old").expect("written");
     fs::write(rig.here.join("file"), "written since").expect("written");
-    let receiver = rig.receive_from(Link { node: "pi".into(), term: TERM + 1, ssh: rig.ssh() });
+    let receiver =
+        rig.receive_from(Link { node: "pi".into(), term: TERM + 1, ssh: rig.ssh(), yields: false });
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
     let old = "it sends by term 7, and the present one is 8";
     until("it is told", || why().iter().any(|text| text.contains(old)));
@@ -415,7 +423,8 @@ fn nothing_is_taken_from_an_ownership_that_is_over() {
 fn an_owner_that_has_moved_is_found() {
     let rig = Rig::new("moved");
     fs::write(rig.there.join("file"), "x").expect("written");
-    let nowhere = Link { node: "pi".into(), term: TERM, ssh: vec!["/bin/false".into()] };
+    let nowhere =
+        Link { node: "pi".into(), term: TERM, ssh: vec!["/bin/false".into()], yields: false };
     let receiver = rig.receive_from(nowhere);
     let ssh = rig.ssh();
     receiver.renew(move || Ok(ssh.clone()));

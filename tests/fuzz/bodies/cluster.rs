@@ -277,7 +277,9 @@ impl<N: Node> Play<N> {
                     assert!(group.index() < self.config.groups.len(), "{output:?}");
                     self.jobs.push((group, job));
                 }
-                Output::Announce { group } => assert!(group.index() < self.config.groups.len()),
+                Output::Announce { group } | Output::Copy { group, .. } => {
+                    assert!(group.index() < self.config.groups.len());
+                }
                 Output::Transmit { links, len } => {
                     assert!(!transmitted, "two frames for one input");
                     transmitted = true;

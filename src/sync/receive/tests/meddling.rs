@@ -36,7 +36,7 @@ fn what_a_receiver_does_itself_is_no_meddling() {
         fs::remove_dir_all(there("current")).expect("removed");
         symlink("new", there("current")).expect("linked");
         let name = |name: &str| rig.here.join(name).as_path().into();
-        let entry = |path, tree| Entry { path: name(path), tree, from: None };
+        let entry = |path, tree| Entry { path: name(path), tree, from: None, ..Entry::default() };
         let moved = Entry { from: Some(name("old")), ..entry("site/archive", true) };
         let files = ["site/deep/page", "twin", "current"].map(|path| entry(path, false));
         rig.send(files.into_iter().chain([entry("new", true), moved]).collect());

@@ -1,4 +1,5 @@
-//! An owner on the same machine.
+//! An owner on the same machine. It sends no generation record, like the release before them.
+use super::super::super::record::Recorder;
 use super::super::super::scratch::Scratch;
 use super::super::super::words::{Entry, Hello, News, Report, Welcome};
 use super::super::{Link, Receiver};
@@ -72,13 +73,8 @@ impl Rig {
         }
         let sync = FileSync {
             group: "www".into(),
-            paths: vec![here.clone()],
             exclude: vec!["*.tmp".into()],
-            full: Duration::from_secs(3600),
-            lag: Duration::from_secs(60),
-            kept_for: Duration::from_secs(30 * 86_400),
-            kept_mib: 1024,
-            hosts: Vec::new(),
+            ..FileSync::of(here.clone())
         };
         let rig = Rig {
             reports: Arc::default(),
@@ -110,7 +106,10 @@ impl Rig {
                 let paths = sync.paths.iter().map(|path| path.as_path().into()).collect();
                 let exclude = sync.exclude.clone();
                 let unseen = unseen.exists();
-                write(&mut down, &Welcome { refused: None, term: TERM, paths, exclude, unseen });
+                write(
+                    &mut down,
+                    &Welcome { term: TERM, paths, exclude, unseen, ..Welcome::default() },
+                );
                 *to.lock().expect("no panic") = Some(down);
                 for line in lines {
                     let report = serde_json::from_str(&line).expect("a report");
@@ -123,7 +122,7 @@ impl Rig {
 
     /// What `pi` has, `debian` gets.
     pub(super) fn receive(&self) -> Receiver {
-        self.receive_from(Link { node: "pi".into(), term: TERM, ssh: self.ssh() })
+        self.receive_from(Link { node: "pi".into(), term: TERM, ssh: self.ssh(), yields: false })
     }
 
     pub(super) fn ssh(&self) -> Vec<String> {
@@ -135,7 +134,9 @@ impl Rig {
         let told = Arc::clone(&self.told);
         let told = Box::new(move |text: &str| told.lock().expect("no panic").push(text.to_owned()));
         let place = self.dir.0.join("state");
-        Receiver::start(self.sync.clone(), "debian".into(), from, place, told).expect("started")
+        let recorder = Arc::new(Recorder::open(&self.sync, &place, &self.dir.0));
+        Receiver::start(self.sync.clone(), "debian".into(), from, (place, recorder), told)
+            .expect("started")
     }
 
     pub(super) fn send(&self, entries: Vec<Entry>) {
