@@ -28,7 +28,7 @@ mod services;
 pub use gaps::Gaps;
 pub use memory::{MEMORY_FILE_MAX, Memory};
 pub use notes::{not_stopped, supervisor};
-pub(crate) use notes::{uncopied, uncopied_file};
+pub(crate) use notes::{take_uncopied, uncopied_file};
 pub use others::{Running, occupied, others, rival, running};
 pub use services::{NotedService, Whose, noted_services};
 

@@ -142,6 +142,7 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
     let groups = &args.groups.names;
     if !groups.is_empty() {
         let outcome = move_groups(Order::StopGroup, groups, &args.patience);
+        switchover::report_uncopied(&args.patience.place.runtime_dir, groups);
         return conclude(Order::StopGroup, outcome);
     }
     // Its runtime directory may go with the daemon.
@@ -599,14 +600,7 @@ fn end_daemon(patience: &Patience) -> Result<String, Trouble> {
         }
     }
     let runtime = &patience.place.runtime_dir;
-    for group in &owned {
-        if let Some(why) = crate::runtime::uncopied(runtime, group) {
-            super::complain(format_args!(
-                "stop: not all files of {group} were copied ({why}). They are kept here, and are \
-                 copied or reported when Latido runs here again"
-            ));
-        }
-    }
+    switchover::report_uncopied(runtime, &owned);
     outcome_of_end(&last.node, &crate::runtime::not_stopped(runtime), started)
 }
 

@@ -1,6 +1,7 @@
 //! What the commands that move a group have to know of its files.
 use crate::control::report::{GroupReport, Report};
 use crate::control::{Client, Order};
+use std::path::Path;
 
 /// Whether the owner of a group is copying its files for a switchover.
 pub(super) fn is_copying(group: &GroupReport) -> bool {
@@ -22,7 +23,7 @@ pub(super) fn refusal(before: &Report, now: &Report, names: &[&str]) -> Option<S
         let (name, owner) = (&group.name, refused_by(before, group)?);
         Some(format!(
             "{name} stays on {owner}: its newest files could not be copied to the other node. \
-             `latido sync status` on {owner} says why, `latido sync pending` lists them. To move \
+             `latido sync status` on both nodes says why, `latido sync pending` lists them. To move \
              it without them, add --force: they are then saved on {owner} as conflict copies"
         ))
     })
@@ -48,5 +49,17 @@ pub(super) fn call_off(client: &mut Client, order: Order, before: &Report, names
     let was_standby = before.nodes.iter().any(|node| node.me && node.standby);
     if order == Order::Standby && names.is_empty() && !was_standby {
         let _ = client.order(Order::Fit, &[]);
+    }
+}
+
+/// Says what the stop of these groups on this node could not copy.
+pub(super) fn report_uncopied(runtime: &Path, groups: &[String]) {
+    for group in groups {
+        if let Some(why) = crate::runtime::take_uncopied(runtime, group) {
+            super::complain(format_args!(
+                "stop: not all files of {group} were copied ({why}). They stay on this node, and \
+                 are copied or reported when it reaches the other one again"
+            ));
+        }
     }
 }

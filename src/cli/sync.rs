@@ -187,7 +187,7 @@ fn pending(runtime: &Path, group: Option<&str>, json: bool) -> Result<String, Tr
     }
     if !json {
         // The list only has changes that the owner has seen; the rest is in these lines.
-        text = format!("{} changed and not copied yet\n{}", files(sum), lines(&cluster.report));
+        text = format!("{sum} listed\n{}", lines(&cluster.report));
     }
     Ok(text)
 }
@@ -267,7 +267,7 @@ pub(super) fn lines(report: &Report) -> String {
             });
         }
         if sync.kept > 0 {
-            all.push(format!("{} kept as conflict copies: latido sync kept", files(sync.kept)));
+            all.push(format!("conflict copies of {}: latido sync kept", files(sync.kept)));
         }
         for (place, line) in all.iter().enumerate() {
             text.push_str(&wrapped(if place == 0 { &head } else { &indent }, &indent, line));
@@ -286,7 +286,9 @@ fn line(sync: &SyncReport, peer: &SyncPeerReport) -> String {
     let lag = span(Duration::from_millis(peer.lag_s.saturating_mul(1000)));
     let left = format!("{} to copy{}", files(peer.files), size(peer.bytes));
     let missing = match (peer.complete, peer.connected, peer.files) {
-        (true, _, 0) if peer.lag_s == 0 => "all there".to_owned(),
+        (true, true, 0) if peer.lag_s == 0 => "all there".to_owned(),
+        (true, false, 0) if peer.lag_s == 0 => "no change is waiting".to_owned(),
+        (true, ..) if peer.lag_s == 0 => left,
         (true, ..) => format!("{lag} behind, {left}"),
         (false, true, 0) => "everything is being compared".to_owned(),
         (false, true, _) => format!("being compared, {left}"),

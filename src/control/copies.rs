@@ -1,5 +1,6 @@
 //! The copies of a group's files in a report, and the problems that follow from them.
 use super::report::{GroupReport, Report};
+use super::told::SyncRole;
 use super::words::Word;
 use crate::core::generation::Relation;
 use crate::core::id::NodeId;
@@ -74,6 +75,21 @@ impl GroupReport {
 impl CopyReport {
     fn is_whole(&self) -> bool {
         self.state.known().is_none_or(Integrity::is_whole)
+    }
+}
+
+/// A standby's heartbeats know of damage that it could not tell the owner's companion.
+pub(super) fn correct(report: &mut Report) {
+    for sync in report.syncs.iter_mut().filter(|sync| sync.role == SyncRole::Sends) {
+        let Some(group) = report.groups.iter().find(|group| group.name == sync.group) else {
+            continue;
+        };
+        let is_harmed = |copy: &CopyReport| {
+            copy.state == Integrity::Damaged || copy.state == Integrity::Altered
+        };
+        for peer in &mut sync.peers {
+            peer.complete &= !group.copy_on(&peer.node).is_some_and(is_harmed);
+        }
     }
 }
 

@@ -515,6 +515,7 @@ pub fn report(
         events: events.into_iter().skip(older).map(event_report).collect(),
     };
     own_links::explain(&mut report);
+    super::copies::correct(&mut report);
     report.problems = super::problems(&report);
     report
 }

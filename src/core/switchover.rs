@@ -13,6 +13,7 @@ use super::group::part;
 use super::id::{GroupId, JobId, NodeId};
 use super::io::{Event, Output, Phase, StopReason};
 use super::mutation::{Mutation, on};
+use super::replica::Integrity;
 use super::time::{Duration, Instant};
 
 /// Before a switchover that was called off is tried again; it doubles each time, six times at most.
@@ -74,6 +75,7 @@ impl Cluster {
         let me = self.config.me;
         let lags_little = self.replica(id, to).is_none_or(|theirs| theirs.follows)
             || self.has_same_files(id, to, me);
+        let is_intact = self.replica(id, to).is_none_or(|it| it.integrity == Integrity::Complete);
         let ending = reason == StopReason::Shutdown;
         if !ending && (reason == StopReason::Failing || self.score(id) == 0) {
             // Clients get nothing here: this is a takeover.
@@ -90,7 +92,7 @@ impl Cluster {
             }
             // Whatever keeps the clients away keeps the files here, too.
             Step::Copied { to: known, .. }
-                if known == to && reason != StopReason::HandOver && lags_little =>
+                if known == to && reason != StopReason::HandOver && lags_little && is_intact =>
             {
                 self.announce_copy(id, |own| own.yields = true);
                 true

@@ -90,6 +90,7 @@ pub(super) struct Copies {
     groups: Vec<Copied>,
     nodes: Vec<String>,
     runtime: PathBuf,
+    conditions: Conditions,
     /// Locked while a record is read and told: an older one must not overtake a newer one.
     senses: Mutex<Sender<Sense>>,
 }
@@ -107,7 +108,7 @@ impl Copies {
     pub(super) fn load(
         (config, me): (&Config, usize),
         (state_dir, runtime): (&Path, &Path),
-        senses: Sender<Sense>,
+        (senses, conditions): (Sender<Sense>, Conditions),
         first: bool,
     ) -> Arc<Copies> {
         let (place, mut groups) = (place(state_dir, config, me), Vec::new());
@@ -125,7 +126,8 @@ impl Copies {
             groups.push(Copied { id, name: sync.group.clone(), record });
         }
         let (nodes, runtime) = (config.nodes.clone(), runtime.to_owned());
-        let copies = Arc::new(Copies { groups, nodes, runtime, senses: Mutex::new(senses) });
+        let copies =
+            Arc::new(Copies { groups, nodes, runtime, conditions, senses: Mutex::new(senses) });
         copies.groups.iter().for_each(|group| copies.tell(&group.name));
         copies
     }
@@ -195,6 +197,8 @@ impl Copies {
 
     fn begins(&self, copied: &Copied, limit: Duration, given_up: &dyn Fn() -> bool) {
         let _ = std::fs::remove_file(uncopied_file(&self.runtime, &copied.name));
+        // The owner's files lag behind nobody's, and the companion may not have started yet.
+        let _ = self.conditions.tell(&FileSync::condition(&copied.name), false, "", None);
         let line = format!("begins {} {}", limit.as_millis(), copied.name);
         if self.ask(&line, limit, given_up).is_err() {
             // Without the companion nothing of another node is written here, either.

@@ -194,7 +194,8 @@ impl Startup<'_> {
     fn copies(&self, resources: &Resources, senses: Sender<Sense>) -> Arc<carried::Copies> {
         let places = (self.options.state_dir.as_path(), self.runtime.path());
         let first = !supervisor::is_started_again();
-        let copies = carried::Copies::load((self.config, self.me), places, senses, first);
+        let told = (senses, self.conditions.clone());
+        let copies = carried::Copies::load((self.config, self.me), places, told, first);
         copies.join(resources);
         copies
     }

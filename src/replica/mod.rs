@@ -118,7 +118,18 @@ impl Record {
         if self.replica.integrity == Integrity::Complete {
             self.replica.integrity = Integrity::Altered;
         }
+        self.forget_log();
+    }
+
+    /// What was seen to change explains no difference any more.
+    pub(crate) fn forget_log(&mut self) {
         self.log = Log { void: true, ..Log::since(self.replica.generation) };
+    }
+
+    /// Whether one of these directories was added to `paths` after this copy was made.
+    pub(crate) fn lacks_any_of(&self, roots: &[PathBuf]) -> bool {
+        let is_known = |root: &PathBuf| self.paths.iter().any(|known| root.starts_with(known));
+        !self.paths.is_empty() && !roots.iter().all(is_known)
     }
 
     /// The group starts here.
@@ -209,8 +220,8 @@ impl RecordFile {
                 record.replica.integrity =
                     if has_files { Integrity::Foreign } else { Integrity::Empty };
             }
-            (_, Finding::Intact) => {}
-            (_, Finding::Altered) => record.altered(),
+            (_, Finding::Intact) if !record.lacks_any_of(&self.sync.paths) => {}
+            (_, Finding::Intact | Finding::Altered) => record.altered(),
             (_, Finding::Emptied | Finding::Damaged) => record.live.damaged = true,
         });
     }

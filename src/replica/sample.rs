@@ -132,6 +132,11 @@ impl Sample {
         self.all().any(|known| known.path.starts_with(path))
     }
 
+    /// When the last of its files was written, in seconds since 1970.
+    pub(crate) fn newest(&self) -> i64 {
+        self.all().map(|known| known.modified).max().unwrap_or(i64::MIN)
+    }
+
     /// Whether so many of its files have gone that it should be filled again.
     pub(crate) fn is_thin(&self) -> bool {
         self.spread.len() < 2 * MANY

@@ -62,9 +62,10 @@ pub(crate) fn uncopied_file(dir: &Path, group: &str) -> PathBuf {
     dir.join(format!("{UNCOPIED}{}", group.replace('/', "_")))
 }
 
-/// That note's text.
-pub(crate) fn uncopied(dir: &Path, group: &str) -> Option<String> {
-    std::fs::read_to_string(uncopied_file(dir, group)).ok()
+/// That note's text, once.
+pub(crate) fn take_uncopied(dir: &Path, group: &str) -> Option<String> {
+    let file = uncopied_file(dir, group);
+    std::fs::read_to_string(&file).ok().inspect(|_| _ = std::fs::remove_file(file))
 }
 
 /// When a process started, in clock ticks since the boot: field 22 of proc_pid_stat(5). `None`:

@@ -143,7 +143,7 @@ impl Files<'_> {
         match self.group.owner.as_deref() {
             None => true,
             Some(owner) if owner == conflicts.node => {
-                !copy.sure || copy.state == Integrity::Damaged
+                !copy.sure || copy.state != Integrity::Complete
             }
             Some(owner) => {
                 // Beside this node's copy, which is mostly one of the two.

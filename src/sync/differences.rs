@@ -22,6 +22,8 @@ pub(super) const UNDO: &str = "undo";
 pub(super) enum Side {
     /// This node alone; its version is a conflict copy.
     Here,
+    /// Nobody: the owner had lost this node's version, which is a conflict copy.
+    LostThere,
     /// This node had deleted it, and the owner had not changed it.
     DeletedHere,
     /// The owner alone had changed or deleted it.

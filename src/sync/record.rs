@@ -1,5 +1,6 @@
 //! The generation record of one group, as the companion changes it: the engine hears of each change
 //! before anybody else does.
+use super::outbox::is_full;
 use crate::config::FileSync;
 use crate::control::{Client, Order, Request};
 use crate::core::replica::Replica;
@@ -12,6 +13,7 @@ pub(super) struct Recorder {
     file: RecordFile,
     group: String,
     runtime: PathBuf,
+    place: PathBuf,
 }
 
 impl Recorder {
@@ -22,7 +24,13 @@ impl Recorder {
             file.load(&[]);
             file.verify();
         }
-        Recorder { file, group: sync.group.clone(), runtime: runtime.to_owned() }
+        let (group, runtime, place) = (sync.group.clone(), runtime.to_owned(), place.to_owned());
+        let recorder = Recorder { file, group, runtime, place };
+        // After a reload. What the owner has in a new directory counts as written.
+        if recorder.with(|it| it.lacks_any_of(&sync.paths) && it.live.watched_until.is_none()) {
+            recorder.update(Record::altered);
+        }
+        recorder
     }
 
     /// Looks at the record. Waits for nothing.
@@ -45,7 +53,14 @@ impl Recorder {
 
     /// What needs somebody.
     pub(super) fn trouble(&self) -> Option<String> {
-        let why = self.with(|record| record.live.unsaved.clone())?;
+        let Some(why) = self.with(|record| record.live.unsaved.clone()) else {
+            let place = self.place.display();
+            return is_full(&self.place).then(|| {
+                format!(
+                    "the disk of {place} is full, so no conflict copy can be saved: make room there"
+                )
+            });
+        };
         Some(format!(
             "the age of the files of {} cannot be recorded, so that after a reboot older ones may \
              be served: {why}; make it writable",

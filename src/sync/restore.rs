@@ -41,13 +41,16 @@ fn plan<'a>(
     which: &Which,
     now: &dyn Fn(&Path) -> Option<u64>,
 ) -> Plan<'a> {
-    let wanted = |file: &&Saved| match which {
+    let named = |file: &Saved| match which {
         Which::Below(Name(path)) => {
             let place = || place_in(&file.batch.0, &file.path.0);
             file.path.0.starts_with(path) || place().starts_with(path)
         }
         Which::All | Which::Merge => !file.reviewed,
     };
+    // Acknowledged ones may be what an earlier restoration has displaced.
+    let any_new = saved.iter().any(|file| named(file) && !file.undo && !file.reviewed);
+    let wanted = |file: &&Saved| named(file) && !(any_new && file.reviewed);
     // They come oldest first: the last version of each counts.
     let last = |undo: bool| -> BTreeMap<&Path, &Saved> {
         let files = saved.iter().filter(|file| file.undo == undo).filter(wanted);
@@ -58,15 +61,16 @@ fn plan<'a>(
         differences.iter().map(|one| (one.path.0.as_path(), one)).collect();
     for (path, file) in conflicts {
         let here = now(path);
-        let one_sided =
-            sides.get(path).is_some_and(|it| it.side == Side::Here && it.version == here);
+        let one_sided = sides.get(path).is_some_and(|it| {
+            matches!(it.side, Side::Here | Side::LostThere) && it.version == here
+        });
         let restored = *which != Which::Merge || here.is_none() || one_sided;
         plan.insert(path, (if restored { Step::Restore } else { Step::Both }, Some(file)));
     }
     for (path, difference) in sides {
         let (here, file) = (now(path), undo.get(path).copied());
         let step = match (difference.side, which) {
-            (_, Which::Below(_)) | (Side::Here, _) => continue,
+            (_, Which::Below(_)) | (Side::Here | Side::LostThere, _) => continue,
             (Side::DeletedHere | Side::CreatedThere, _) if here.is_none() => continue,
             (Side::DeletedHere, Which::Merge) if here != difference.version => Step::Both,
             (Side::DeletedHere, _) | (Side::CreatedThere, Which::All) => Step::Delete,
@@ -104,7 +108,9 @@ impl Restoring<'_> {
         let deleted = others.iter().filter(|(_, (step, _))| *step == Step::Delete && !dry);
         self.delete(&deleted.map(|(path, _)| *path).collect::<Vec<_>>())?;
         others.iter().for_each(|(path, (step, _))| say(Answer::Step(*step, (*path).into())));
-        let mut files: Vec<&Saved> = restored.into_iter().filter_map(|(_, it)| it.1).collect();
+        let files = restored.into_iter().filter_map(|(_, it)| it.1);
+        let (mut files, clashes): (Vec<&Saved>, _) = files.partition(|file| has_room(&file.path.0));
+        clashes.iter().for_each(|file| say(Answer::Step(Step::Both, file.path.clone())));
         files.sort_by_key(|file| &file.batch);
         let mut rest = &files[..];
         while let [first, ..] = rest {
@@ -185,6 +191,22 @@ impl Restoring<'_> {
             Err(Fault::All(why) | Fault::Lost(why) | Fault::Some(why)) => Err(why),
             Ok(()) | Err(Fault::Halted) => Ok(()),
         }
+    }
+}
+
+/// Whether no file is in the place of a directory above this one, and no directory with files in its
+/// own. An empty one is removed.
+fn has_room(path: &Path) -> bool {
+    fn remove_empty(dir: &Path) -> bool {
+        let mut below = fs::read_dir(dir).into_iter().flatten().flatten();
+        let is_dir = |entry: &fs::DirEntry| entry.file_type().is_ok_and(|kind| kind.is_dir());
+        below.all(|entry| is_dir(&entry) && remove_empty(&entry.path()))
+            && fs::remove_dir(dir).is_ok()
+    }
+    match fs::symlink_metadata(path) {
+        Ok(found) if found.is_dir() => refuse_links(path).is_ok() && remove_empty(path),
+        Ok(_) => true,
+        Err(error) => error.kind() != io::ErrorKind::NotADirectory,
     }
 }
 

@@ -34,6 +34,11 @@ const FAILED_ONCE_FILES: &[u64] = &[
     // A deaf owner that remembered its peer from before that one's power cut started anew.
     61_687_714_844_361,
 ];
+/// The same, of the swarm whose group has files.
+const FAILED_ONCE_DATA: &[u64] = &[
+    // An owner of the better files gave way at once, because it had met a rival long before.
+    239_258_470_737_520,
+];
 /// The same, of the harsh days.
 const FAILED_ONCE_HARSH: &[u64] = &[
     // A voter that forgot, and restarted while it kept silent, granted at once.
@@ -148,6 +153,9 @@ fn seeds_that_failed_once() {
     }
     for seed in FAILED_ONCE_FILES {
         play_files(*seed);
+    }
+    for seed in FAILED_ONCE_DATA {
+        play_data(*seed);
     }
     for seed in FAILED_ONCE_HARSH {
         play_harsh(*seed);

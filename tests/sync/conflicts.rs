@@ -4,7 +4,10 @@ use std::fs;
 
 /// Both nodes have written during a split. Returns the winner.
 fn diverged(files: &Files) -> &'static str {
-    for name in ["both", "edited-by-pi", "edited-by-laptop", "deleted-by-pi", "deleted-by-laptop"] {
+    let of =
+        |node| ["edited-by", "deleted-by", "directory-on"].map(|name| format!("{name}-{node}"));
+    for name in NODES.into_iter().flat_map(of).chain(["both".to_owned()]) {
+        let name = &name;
         files.write("pi", name, "before");
         files.has("laptop", name, Some("before"));
     }
@@ -18,6 +21,9 @@ fn diverged(files: &Files) -> &'static str {
             files.write(node, &name, node);
         }
         fs::remove_file(files.disk(node, &format!("deleted-by-{node}"))).expect("removed");
+        fs::remove_file(files.disk(node, &format!("directory-on-{node}"))).expect("removed");
+        fs::create_dir(files.disk(node, &format!("directory-on-{node}"))).expect("made");
+        files.write(node, &format!("directory-on-{node}/file"), "inside");
     }
     files.part(false);
     let winner = files.calm();
@@ -42,7 +48,7 @@ fn conflict_copies_are_a_problem_and_a_notification_until_they_are_acknowledged(
     );
     assert_eq!(files.kept_command(winner, &["--acknowledge", "--all-nodes"]).0, 0);
     NODES.iter().for_each(|node| files.has_no_problem(node, "conflict copies"));
-    assert_eq!(files.kept(other(winner)).len(), 3, "they stay until they expire");
+    assert_eq!(files.kept(other(winner)).len(), 4, "they stay until they expire");
 }
 
 #[test]
@@ -60,6 +66,7 @@ fn a_merge_takes_what_only_one_side_has_changed() {
             files.has(node, &format!("edited-by-{by}"), Some(by));
             files.has(node, &format!("photos-{by}/new"), Some(by));
             files.has(node, &format!("deleted-by-{by}"), None);
+            files.has(node, &format!("directory-on-{by}/file"), Some("inside"));
         }
         files.has_no_problem(node, "conflict copies");
     }
@@ -77,6 +84,7 @@ fn keeping_the_loser_brings_all_its_files_back_and_saves_the_others() {
         files.has(node, &format!("edited-by-{winner}"), Some("before"));
         files.has(node, &format!("deleted-by-{winner}"), Some("before"));
         files.has(node, &format!("deleted-by-{loser}"), None);
+        files.has(node, &format!("directory-on-{winner}"), Some("before"));
         files.has(node, &format!("photos-{winner}/new"), None);
     }
     assert_eq!(files.saved_texts(winner).iter().filter(|text| *text == winner).count(), 3);

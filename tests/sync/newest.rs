@@ -86,7 +86,7 @@ fn a_node_that_is_to_wait_serves_only_when_a_person_says_so() {
 #[test]
 fn an_owner_that_was_emptied_while_it_was_off_gets_its_files_back() {
     let files = with_photos("auto");
-    NODES.iter().for_each(|node| files.cut(node));
+    files.blackout();
     fs::remove_dir_all(files.disk("pi", "")).expect("removed");
     fs::create_dir(files.disk("pi", "")).expect("made");
     files.boot_together(&NODES);
@@ -103,6 +103,44 @@ fn an_owner_whose_directory_is_exchanged_gives_the_group_away() {
     files.run("pi", &["touch", "/srv/ftp/upload"]);
     files.scene.settled("ftp", "laptop");
     has_all_photos(&files, "laptop");
+}
+
+#[test]
+fn an_old_backup_in_the_owners_place_reverts_nothing() {
+    let files = with_photos("manual");
+    files.write("pi", "page", "old");
+    files.run("pi", &["sh", "-ec", "touch -d yesterday /srv/ftp/page; cp -a /srv/ftp /srv/backup"]);
+    for name in ["page", "order"] {
+        files.write("pi", name, "new");
+        files.has("laptop", name, Some("new"));
+    }
+    files.settled("pi");
+    files.run("pi", &["mount", "--bind", "/srv/backup", "/srv/ftp"]);
+    files.scene.settled("ftp", "laptop");
+    files.settled("laptop");
+    for node in NODES {
+        assert_eq!(files.run(node, &["cat", "/srv/ftp/page", "/srv/ftp/order"]), "newnew");
+    }
+}
+
+#[test]
+fn a_standby_that_lacks_one_of_the_paths_does_not_get_the_group() {
+    let files = Files::pair("manual");
+    files.scene.write("pi", "disk/more/letter", "dear all");
+    let add = |node| {
+        let config = files.scene.lab.node(node).dir().join("latido.toml");
+        let text = fs::read_to_string(&config).expect("read");
+        fs::write(config, text.replace("[\"/srv/ftp\"]", "[\"/srv/ftp\", \"/srv/more\"]"))
+            .expect("written");
+        assert_eq!(files.scene.latido(node, &["reload"]).0, 0);
+    };
+    add("laptop");
+    files.has_problem("laptop", "write the same into both files");
+    assert_eq!(files.scene.latido("pi", &["standby"]).0, 1);
+    add("pi");
+    files.has("laptop", "../more/letter", Some("dear all"));
+    files.settled("pi");
+    assert_eq!(NODES.map(|node| files.kept(node)), [[], []]);
 }
 
 #[test]

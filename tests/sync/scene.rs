@@ -134,7 +134,16 @@ impl Files {
 
     /// Cuts a node's power.
     pub(crate) fn cut(&self, node: &str) {
+        // Else its daemon would see the cables go first, and stop in order.
+        self.scene.lab.node(node).freeze();
         self.scene.lab.node(node).power_cut().expect("power cut");
+    }
+
+    /// Cuts the power of all nodes at the same moment.
+    pub(crate) fn blackout(&self) {
+        let on = NODES.into_iter().filter(|node| self.scene.lab.node(node).is_on());
+        on.clone().for_each(|node| _ = self.scene.lab.node(node).freeze());
+        on.for_each(|node| self.cut(node));
     }
 
     /// The power returns for these nodes at the same time.

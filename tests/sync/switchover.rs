@@ -61,6 +61,8 @@ fn a_switchover_waits_for_a_big_upload_and_small_files_do_not() {
     });
     files.upload("order", "17\n");
     files.has("laptop", "incoming/order", Some("17\n"));
+    let (_, list) = files.scene.latido("laptop", &["sync", "pending"]);
+    assert!(list.contains("/srv/ftp/video"), "{list}");
     assert!(!files.disk("laptop", "video").exists(), "the order has waited for the video");
     let (code, said) = files.scene.latido("pi", &["standby"]);
     assert_eq!(code, 0, "{said}");

@@ -82,20 +82,17 @@ fn a_group_that_is_handed_back_at_once_brings_its_files_along() {
 }
 
 #[test]
-fn what_a_power_cut_has_taken_from_the_owner_is_kept_on_the_other_node() {
+fn what_a_power_cut_has_taken_from_the_owner_comes_back_from_the_other_node() {
     let files = Files::pair("manual");
     files.upload("order.txt", "two loaves\n");
     files.has("laptop", "incoming/order.txt", Some("two loaves\n"));
     files.settled("pi");
-    for node in ["laptop", "pi"] {
-        files.scene.lab.node(node).power_cut().expect("power cut");
-    }
+    files.blackout();
     // Its name had reached the disk, its content had not.
     fs::write(files.disk("pi", "incoming/order.txt"), "").expect("a file");
-    ["pi", "laptop"].iter().for_each(|node| files.boot(node));
-    files.settled("pi");
-    let order = ("/srv/ftp/incoming/order.txt".to_owned(), "two loaves\n".to_owned());
-    assert_eq!(files.kept("laptop"), [order]);
+    files.boot_together(&["pi", "laptop"]);
+    files.settled("laptop");
+    files.has("pi", "incoming/order.txt", Some("two loaves\n"));
 }
 
 /// A pair whose owner knows that the other node has these two files.
@@ -298,15 +295,10 @@ fn a_power_cut_in_the_middle_leaves_whole_files_and_loses_none() {
     files.scene.wait("more to arrive", || (arrived() > 1500).then_some(()));
     files.scene.lab.node("pi").power_cut().expect("power cut");
     files.scene.settled("ftp", "laptop");
-    let there = arrived();
+    arrived();
+    // Nothing was written meanwhile, so the group returns to the node that has them all.
     files.boot("pi");
-    files.settled("laptop");
-    // Each of them is on both nodes, or was put aside on the one that had it.
-    let kept = files.kept("pi");
-    assert_eq!(arrived(), there, "nothing comes from the old owner");
-    assert_eq!(kept.len() + there, 3000);
-    for (path, kept) in kept {
-        let number = path.rsplit('/').next().and_then(|name| name.parse().ok()).expect("a number");
-        assert_eq!(kept, text(number));
-    }
+    files.calm();
+    assert_eq!(arrived(), 3000);
+    assert_eq!(files.kept("pi"), []);
 }

@@ -96,8 +96,8 @@ fn each_of_all(runtime_dir: &Path, each: &mut dyn FnMut(KeptFile)) -> Result<(),
         for node in &nodes {
             files.conflicts(node).map_err(Trouble::Failed)?.saved.into_iter().for_each(&mut *each);
         }
-        for node in files.group.prefer.iter().filter(|node| !nodes.contains(&node.as_str())) {
-            crate::cli::complain(format_args!("{node} cannot be asked: its copies are not listed"));
+        if let Some(node) = files.group.prefer.iter().find(|node| !nodes.contains(&node.as_str())) {
+            return Err(Trouble::Failed(format!("{node} is not heard: its copies are not listed")));
         }
     }
     Ok(())
@@ -204,9 +204,7 @@ fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Troub
     }
     match restored {
         0 => Err(none(path)),
-        _ => {
-            Ok(format!("{} restored; what was there is saved as a conflict copy", count(restored)))
-        }
+        _ => Ok(format!("{} restored; any file that was in the way is saved", count(restored))),
     }
 }
 

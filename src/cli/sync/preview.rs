@@ -3,6 +3,8 @@ use super::Cluster;
 use super::kept::{count, size};
 use crate::cli::command::Trouble;
 use crate::cli::show;
+use crate::control::CopyReport;
+use crate::core::generation::Relation;
 use crate::core::replica::Integrity;
 use crate::sync::Files;
 use std::io::IsTerminal;
@@ -25,7 +27,14 @@ fn plan(files: &Files<'_>) -> bool {
     let mut replaces = false;
     for node in files.group.prefer.iter().filter(|node| *node != owner) {
         let state = files.group.copy_on(node).and_then(|copy| copy.state.known());
+        let is_unrelated = |it: &CopyReport| it.relation == Relation::Unrelated;
         let is_own = match state {
+            _ if [node, owner]
+                .iter()
+                .any(|it| files.group.copy_on(it).is_some_and(is_unrelated)) =>
+            {
+                true
+            }
             Some(Integrity::Empty | Integrity::Foreign) if node == me => here > 0,
             state => state == Some(Integrity::Foreign),
         };
@@ -41,9 +50,14 @@ fn plan(files: &Files<'_>) -> bool {
     replaces
 }
 
+/// Whether a person can be asked.
+pub(super) fn is_terminal() -> bool {
+    std::io::stdin().is_terminal() && std::io::stdout().is_terminal()
+}
+
 /// Asks a person at a terminal. A script goes on: nothing is lost by it.
 pub(super) fn confirm() -> Result<(), Trouble> {
-    if !std::io::stdin().is_terminal() || !std::io::stdout().is_terminal() {
+    if !is_terminal() {
         return Ok(());
     }
     show("Go on? [y/N] ");

@@ -1,6 +1,7 @@
 //! `latido sync resolve`: a person decides whose files count.
 use super::Cluster;
 use super::kept::{count, plain};
+use super::preview::{confirm, is_terminal};
 use crate::cli::command::Trouble;
 use crate::cli::show;
 use crate::core::replica::Integrity;
@@ -11,12 +12,14 @@ use std::path::Path;
 const AFTER: &str = "\
 Run it on any node. Without an option it shows what needs a decision, and changes nothing.
 
---keep NODE  The files become what NODE had. Use it to confirm the files that are served now, to go
-             back to those of the node that lost, or to start a group that waits for a lost node.
+--keep NODE  NODE's side of the conflict counts, wherever the group runs now. If NODE has conflict
+             copies, they are restored and the other side's changes are undone. It also starts a
+             group that waits for a lost node.
 --merge      Each file that only one side changed is taken from that side. Where both changed a
              file, the one that is served stays, and the other one remains a conflict copy.
 
-Whatever either option overwrites or deletes is saved first: see `latido sync kept`.
+Whatever either option overwrites or deletes is saved first: see `latido sync kept`. At a terminal
+they show their changes and ask. To keep what is served: latido sync kept --acknowledge --all-nodes
 
 Examples:
   latido sync resolve --merge --dry-run
@@ -43,6 +46,9 @@ pub(super) struct Args {
     /// Show what would be done, and change nothing.
     #[arg(long)]
     dry_run: bool,
+    /// Do not ask.
+    #[arg(long)]
+    yes: bool,
 }
 
 pub(super) fn run(args: &Args, runtime: &Path) -> Result<String, Trouble> {
@@ -59,17 +65,31 @@ pub(super) fn run(args: &Args, runtime: &Path) -> Result<String, Trouble> {
         let names: Vec<&str> = all.iter().map(|files| files.group.name.as_str()).collect();
         return Err(Trouble::Failed(format!("add --group with one of: {}", names.join(", "))));
     };
-    let mut run =
-        Run { files, nodes: conflicts(files)?, dry: args.dry_run, steps: BTreeMap::new() };
-    match &args.keep {
-        Some(node) => run.keep(&node.to_ascii_lowercase()),
-        None => run.merge(),
+    let decide = |dry| -> Result<(String, bool), Trouble> {
+        let mut run = Run { files, nodes: conflicts(files)?, dry, steps: BTreeMap::new() };
+        let done = match &args.keep {
+            Some(node) => run.keep(&node.to_ascii_lowercase()),
+            None => run.merge(),
+        };
+        Ok((done.map_err(Trouble::Failed)?, !run.steps.is_empty()))
+    };
+    if !args.dry_run && !args.yes && is_terminal() && decide(true)?.1 {
+        confirm()?;
     }
-    .map_err(Trouble::Failed)
+    Ok(decide(args.dry_run)?.0)
 }
 
 fn conflicts(files: &Files<'_>) -> Result<Vec<Conflicts>, Trouble> {
-    let all = files.nodes().into_iter().map(|node| files.conflicts(node));
+    let nodes = files.nodes();
+    let mut away = files.group.copies.iter().filter(|copy| !nodes.contains(&copy.node.as_str()));
+    let is_sure = files.group.owner.is_some() && !is_doubted(files);
+    if let Some(copy) = away.find(|copy| copy.conflicts).filter(|_| is_sure) {
+        let node = &copy.node;
+        return Err(Trouble::Failed(format!(
+            "{node} has the conflict copies, and is not heard: start it"
+        )));
+    }
+    let all = nodes.into_iter().map(|node| files.conflicts(node));
     all.collect::<Result<_, _>>().map_err(Trouble::Failed)
 }
 
@@ -80,14 +100,32 @@ fn list<'a>(paths: impl Iterator<Item = &'a Path>, all: usize) {
     }
 }
 
+/// Whether the files that are served, or would be here, need a person's word.
+fn is_doubted(files: &Files<'_>) -> bool {
+    let own = files.group.copy_on(files.group.owner.as_ref().unwrap_or(&files.report.node));
+    let is_harmed = |state| matches!(state, Some(Integrity::Damaged | Integrity::Altered));
+    own.is_some_and(|own| own.barred || !own.sure || is_harmed(own.state.known()))
+}
+
+/// What `--keep` of this node would do, in a few words.
+fn effect(files: &Files<'_>, node: &Conflicts) -> String {
+    let (name, is_owner) = (&node.node, files.group.owner.as_ref() == Some(&node.node));
+    let state = files.group.copy_on(name).map_or("", |copy| copy.state.as_str());
+    match files.must_choose(node) {
+        true if is_owner => "accepts the files that are served now".to_owned(),
+        true => format!("serves the files that {name} has now ({state})"),
+        false if node.held > 0 || node.unreviewed() > 0 => {
+            format!("restores the versions of {name}, and undoes the other side's changes")
+        }
+        false => "keeps the files that are served now".to_owned(),
+    }
+}
+
 /// Shows what needs a decision. Whether anything does.
 fn describe(files: &Files<'_>, nodes: &[Conflicts]) -> bool {
-    let (name, me) = (&files.group.name, &files.report.node);
-    let owner = files.group.owner.as_deref();
-    let own = files.group.copy_on(owner.unwrap_or(me));
-    let doubted = own.is_some_and(|own| own.barred || !own.sure || own.state == Integrity::Damaged);
+    let (name, owner) = (&files.group.name, files.group.owner.as_deref());
     let has_lost = |node: &&Conflicts| node.unreviewed() > 0 || node.held > 0;
-    if !doubted && !nodes.iter().any(|node| has_lost(&node)) {
+    if !is_doubted(files) && !nodes.iter().any(|node| has_lost(&node)) {
         return false;
     }
     show(&format!("{name} runs on {}\n", owner.unwrap_or("no node")));
@@ -115,9 +153,11 @@ fn describe(files: &Files<'_>, nodes: &[Conflicts]) -> bool {
     let command = format!("latido sync resolve --group {name}");
     show("Choose one; add --dry-run to see first what it does:\n");
     if owner.is_some() && nodes.iter().any(|node| has_lost(&node)) {
-        show(&format!("  {command} --merge\n"));
+        show(&format!("  {command} --merge\n      takes the changes of both sides\n"));
     }
-    nodes.iter().for_each(|node| _ = show(&format!("  {command} --keep {}\n", node.node)));
+    for node in nodes {
+        show(&format!("  {command} --keep {}\n      {}\n", node.node, effect(files, node)));
+    }
     true
 }
 
@@ -153,8 +193,8 @@ impl Run<'_> {
             let others = files.group.prefer.iter().filter(|other| *other != node);
             let others = others.map(String::as_str).collect::<Vec<_>>().join(", ");
             show(&format!(
-                "{name} runs with the files on {node}; what differs on {others} is saved there as \
-                 conflict copies\n"
+                "{name} runs with the files on {node}; what differs on {others} is saved there, \
+                 or waits for another decision if it is most of its files\n"
             ));
             if !self.dry {
                 files.choose(node)?;
@@ -173,7 +213,13 @@ impl Run<'_> {
                 files.confirm(&other.node)?;
             }
         }
-        self.conclude(&format!("{name} has the files of {node}"))
+        if must_choose || !self.steps.is_empty() {
+            return self.conclude(&format!("{name} has the files of {node}"));
+        }
+        if self.nodes.iter().flat_map(|node| &node.saved).any(|file| file.reviewed) {
+            show("To undo an earlier decision, use `latido sync kept --restore PATH`\n");
+        }
+        self.conclude(&format!("the files of {name} stay as they are served"))
     }
 
     fn merge(&mut self) -> Result<String, String> {

@@ -50,7 +50,7 @@ const SPEAKERS: [&str; 34] = [
 ];
 
 /// Those among them that speak to others, or otherwise, and to whom.
-const ELSEWHERE: [(&str, &str); 22] = [
+const ELSEWHERE: [(&str, &str); 26] = [
     ("src/control/client.rs", "whoever gives a command in a terminal"),
     ("src/desk/metrics.rs", "Prometheus"),
     ("src/desk/notify", "people, by its own words in both languages"),
@@ -65,8 +65,12 @@ const ELSEWHERE: [(&str, &str); 22] = [
     ("src/resource/native.rs", "whoever starts an inner command by hand"),
     ("src/resource/pacemaker.rs", "agents, in the words of Pacemaker"),
     ("src/resource/survey.rs", "`latido check`"),
+    ("src/sync/ask.rs", "whoever gives a command in a terminal"),
+    ("src/sync/decide.rs", "the same"),
     ("src/sync/door.rs", "the other nodes' programs"),
-    ("src/sync/recover.rs", "whoever gives a command in a terminal"),
+    ("src/sync/groups/answers.rs", "whoever gives a command in a terminal"),
+    ("src/sync/recover.rs", "the same"),
+    ("src/sync/restore.rs", "the same"),
     ("src/sync/serve.rs", "the other nodes' programs"),
     ("src/sync/setup.rs", "whoever gives a command in a terminal"),
     ("src/sync/words.rs", "the other nodes' programs"),

@@ -82,7 +82,7 @@ impl Doubt {
         // A power cut leaves files empty that were written just before it.
         let emptied = replaced && item.bytes == 0 && meta.is_file() && meta.len() > 0;
         let explained = path.ancestors().any(|path| self.explained.contains(&hash_of(path)));
-        let updated = replaced && !self.all_explained && item.modified >= Some(meta.mtime());
+        let updated = replaced && !self.all_explained && item.modified > Some(meta.mtime());
         self.is_wary() && (emptied || !explained && !updated)
     }
 }

@@ -18,7 +18,7 @@ pub(super) struct Saving<'a> {
     lost: Batch<'a>,
     /// What undoes the owner's changes, where two copies have diverged.
     undo: Batch<'a>,
-    /// The files that were saved as this node's own, or undo something, or were missing here.
+    /// The files that were saved, or undo something, or were missing here.
     sides: Vec<(PathBuf, Side)>,
     /// What could not be saved, and why the first of it could not.
     stays: BTreeSet<PathBuf>,
@@ -104,7 +104,13 @@ impl<'a> Applier<'a> {
         for item in items.iter().filter(|it| matches!(it.change, Change::Content | Change::Gone)) {
             let path = root.join(&item.name);
             match here(root, &item.name) {
-                None if diverged && !item.is_dir => saving.sides.push((path, Side::CreatedThere)),
+                found
+                    if item.change == Change::Content
+                        && !item.is_dir
+                        && found.as_ref().is_none_or(Metadata::is_dir) =>
+                {
+                    saving.sides.extend(diverged.then_some((path, Side::CreatedThere)));
+                }
                 // A directory is nobody's work. What is in it has items of its own.
                 Some(meta) if !meta.is_dir() => match self.reason(&path, &meta, item) {
                     Some(reason) => {
@@ -159,7 +165,10 @@ impl<'a> Applier<'a> {
         let (group, owner) = (&self.rsync.sync.group, self.rsync.owner);
         let trouble = match batch.put(path, &|| self.rsync.halt.is_said()) {
             Ok(()) => {
-                saving.sides.extend((reason == Reason::Own).then(|| (path.into(), Side::Here)));
+                let side = if reason == Reason::Own { Side::Here } else { Side::LostThere };
+                // A power cut leaves files empty: that is no change which a merge should take.
+                let is_empty = fs::symlink_metadata(path).is_ok_and(|it| it.len() == 0);
+                saving.sides.extend((!is_empty).then(|| (path.into(), side)));
                 return Ok(());
             }
             // It went by itself.

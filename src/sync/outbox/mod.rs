@@ -12,6 +12,8 @@ mod tests;
 mod twins;
 mod writes;
 
+pub(super) use ground::is_full;
+
 use super::pattern::Patterns;
 use super::record::Recorder;
 use super::words::Amount;
@@ -100,13 +102,15 @@ struct Peer {
     lacks: Lacks,
     complete: bool,
     trouble: Option<String>,
-    /// Its connection and that one's number; `None`: it is gone.
-    session: Option<(u64, UnixStream)>,
+    /// Its connection, with that one's number and beginning; `None`: it is gone.
+    session: Option<(u64, UnixStream, Instant)>,
     /// Its release keeps a generation record, and what that has said last.
     has_record: bool,
     reached: Option<Generation>,
     /// What it lacks besides, as it says itself, and since when.
     deferred: Option<(Amount, Instant)>,
+    /// The big files among that: their bytes, and since when.
+    big: BTreeMap<Arc<Path>, (u64, Instant)>,
 }
 
 impl Peer {
@@ -162,7 +166,7 @@ impl Outbox {
         if let Some(waker) = &state.waker {
             waker.set();
         }
-        for (_, stream) in state.peers.values().filter_map(|peer| peer.session.as_ref()) {
+        for (_, stream, _) in state.peers.values().filter_map(|peer| peer.session.as_ref()) {
             let _ = stream.shutdown(std::net::Shutdown::Both);
         }
         self.news.notify_all();
@@ -181,9 +185,17 @@ impl Outbox {
 
     /// Why nobody may fetch anything now; `None`: all that is to be sent is there.
     pub(super) fn unfit(&self) -> Option<String> {
+        let group = &self.sync.group;
         self.ground.trouble().or_else(|| {
-            let (suspect, group) = (self.lock().suspect_since, &self.sync.group);
-            suspect.map(|_| format!("nothing is sent, because most files of {group} are missing"))
+            if self.lock().suspect_since.is_some() {
+                return Some(format!("nothing is sent, because most files of {group} are missing"));
+            }
+            (self.recorder.replica().integrity == Integrity::Altered).then(|| {
+                format!(
+                    "some files of {group} are missing here or older than they were: start a node \
+                     that has them, or accept that with `latido sync resolve`"
+                )
+            })
         })
     }
 
@@ -202,7 +214,8 @@ impl Outbox {
     pub(super) fn pending(&self, most: usize) -> Vec<(String, PathBuf, u64, Duration)> {
         let state = self.lock();
         let all = state.peers.iter().flat_map(|(node, peer)| {
-            let list = peer.lacks.list().take(most);
+            let big = peer.big.iter().map(|(path, (bytes, since))| (&**path, *bytes, *since));
+            let list = big.chain(peer.lacks.list()).take(most);
             list.map(|(path, bytes, since)| (node.clone(), path.into(), bytes, since.elapsed()))
         });
         all.collect()

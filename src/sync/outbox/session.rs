@@ -226,7 +226,10 @@ impl Outbox {
         if !report.fetched.is_empty() {
             known.note(&report.fetched);
         }
+        peer.big.retain(|_, _| report.deferred.files > 0);
         if let Some(flight) = peer.lacks.flight(report.done).cloned() {
+            let big = flight.handed.iter().filter(|one| one.amount.bytes > most);
+            peer.big.extend(big.map(|one| (one.path.clone(), (one.amount.bytes, flight.begun.at))));
             drop(state);
             // First: who waits for the files may make this node a receiver, who needs to know.
             self.note_arrived(known, &flight, most);
@@ -331,7 +334,8 @@ impl State {
         let peer = self.peers.entry(hello.node.clone()).or_default();
         (peer.has_record, peer.reached, peer.deferred) = (hello.replica.is_some(), None, None);
         peer.lacks.begin(self.sequence, peer.complete, Begun::now());
-        if let Some((_, before)) = peer.session.replace((self.sessions, stream)) {
+        if let Some((_, before, _)) = peer.session.replace((self.sessions, stream, Instant::now()))
+        {
             let _ = before.shutdown(std::net::Shutdown::Both);
         }
         self.sessions
@@ -340,7 +344,7 @@ impl State {
     /// The receiver of a connection, if that is still its last one.
     fn current(&mut self, node: &str, session: u64) -> Option<&mut super::Peer> {
         let peer = self.peers.get_mut(node)?;
-        peer.session.as_ref().is_some_and(|(number, _)| *number == session).then_some(peer)
+        peer.session.as_ref().is_some_and(|(number, ..)| *number == session).then_some(peer)
     }
 
     fn leave(&mut self, node: &str, session: u64) {

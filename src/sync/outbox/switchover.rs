@@ -39,11 +39,15 @@ impl Outbox {
             let (mut state, mut connected) = (self.lock(), Instant::now());
             loop {
                 let peer = state.peers.get(node).filter(|peer| peer.session.is_some());
-                if peer.zip(upto).is_some_and(|(peer, upto)| peer.has_all(upto)) {
+                // One that is welcomed and leaves, because its `paths` differ, has reached nothing.
+                let follows = peer.filter(|peer| !peer.has_record || peer.reached.is_some());
+                if follows.zip(upto).is_some_and(|(peer, upto)| peer.has_all(upto)) {
                     break;
                 }
-                if peer.is_some_and(|peer| peer.trouble.is_none()) {
-                    connected = Instant::now();
+                let session = peer.filter(|peer| peer.trouble.is_none());
+                match session.and_then(|peer| peer.session.as_ref()) {
+                    Some((.., since)) if since.elapsed() >= QUICK => connected = Instant::now(),
+                    _ => {}
                 }
                 if upto.is_none() || state.closed || connected.elapsed() >= ARRIVES {
                     return Err(state.lack_of(node));
@@ -127,10 +131,10 @@ impl State {
     pub(super) fn lack_of(&self, node: &str) -> String {
         let Some(peer) = self.peers.get(node) else { return format!("{node} is not connected") };
         let Amount { files, bytes } = peer.sum().1;
-        let megabytes = bytes.div_ceil(1_000_000);
+        let kib = bytes.div_ceil(1024);
         let lack = match files {
-            1 => format!("{node} lacks one file ({megabytes} MB)"),
-            _ => format!("{node} lacks {files} files ({megabytes} MB)"),
+            1 => format!("{node} lacks one file ({kib} KiB)"),
+            _ => format!("{node} lacks {files} files ({kib} KiB)"),
         };
         match (&peer.session, &peer.trouble) {
             (None, _) if files == 0 => format!("{node} is not connected"),

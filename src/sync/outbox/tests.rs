@@ -282,7 +282,7 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
             let flush = scope.spawn(|| outbox.flush(Duration::from_secs(2), &|| false));
             pi.entry(&ground.www("file"));
             let late = flush.join().expect("no panic").expect_err("nas is late");
-            assert_eq!(late, "nas lacks one file (3 MB)");
+            assert_eq!(late, "nas lacks one file (2930 KiB)");
         });
         assert!(outbox.flush(SOON, &|| true).is_err(), "given up");
         nas.say(&Report { trouble: Some("its disk is full".into()), ..Report::default() });

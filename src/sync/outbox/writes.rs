@@ -161,7 +161,9 @@ impl Outbox {
             });
         }
         let mut state = self.lock();
-        let other_paths = self.recorder.with(|it| !it.paths.is_empty() && it.paths != *roots);
+        let other_paths = self
+            .recorder
+            .with(|it| it.lacks_any_of(roots) && it.replica().integrity == Integrity::Complete);
         if !changed.is_empty() || other_paths {
             state.marks.changed();
         }
@@ -191,7 +193,11 @@ impl Outbox {
             }
         }
         let sample = self.recorder.with(|record| record.sample.clone());
-        let lost = sample.verify(&self.sync.paths, true) >= Finding::Emptied;
+        let finding = sample.verify(&self.sync.paths, true);
+        // An old copy may lie below a disk that is not mounted.
+        let least =
+            if self.ground.trouble().is_some() { Finding::Altered } else { Finding::Emptied };
+        let lost = finding >= least;
         self.lock().suspect_since = lost.then(|| since.unwrap_or(now));
         let damaged = lost && since.is_some_and(|since| now - since >= SWAP);
         let was_damaged = self.recorder.replica().integrity == Integrity::Damaged;
@@ -202,12 +208,31 @@ impl Outbox {
             return;
         }
         // Nobody has seen how the files have come to be what they are.
-        self.recorder.update(|record| record.unseen_by.clone_from(&self.others));
+        let is_old = finding == Finding::Altered && !self.has_newer_than(sample.newest());
+        self.recorder.update(|record| {
+            record.unseen_by.clone_from(&self.others);
+            record.forget_log();
+            if is_old {
+                record.altered();
+            }
+        });
         let mut state = self.lock();
-        if !was_damaged {
+        if !was_damaged && !is_old {
             changes.lose();
             state.marks.changed();
         }
         state.lose();
+    }
+
+    /// Whether some file was written after this second: a new release has one, an old backup has not.
+    fn has_newer_than(&self, newest: i64) -> bool {
+        let mut found = false;
+        for root in &self.sync.paths {
+            self.walk(root, &mut |_, meta| {
+                found |= meta.is_file() && meta.mtime() > newest;
+                !found
+            });
+        }
+        found
     }
 }

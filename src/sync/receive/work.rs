@@ -246,7 +246,15 @@ impl Comparing for Comparison<'_, '_> {
             // What the owner has only just deleted is explained by news that are under way.
             shared.halt.wait(None, NEWS);
         }
-        let owner = lock(&shared.doubt).owner;
+        let (owner, own) = (lock(&shared.doubt).owner, shared.recorder.replica());
+        let is_newer = owner.is_some_and(|owner| !owner.generation.contains(&own.generation));
+        if is_newer && own.integrity == Integrity::Damaged {
+            let (group, node) = (&shared.sync.group, &shared.node);
+            (shared.told)(&format!(
+                "{group}: the files that have disappeared here were newer than those that {node} \
+                 serves. If their disk can be mounted again, do it: they become conflict copies"
+            ));
+        }
         shared.recorder.update(|record| {
             let own = record.replica();
             let source = owner.unwrap_or(own);

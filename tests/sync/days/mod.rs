@@ -181,6 +181,7 @@ impl Day {
             "power" if both => self.cut(node),
             "power" => self.boot_all(),
             "blackout" => {
+                NODES.iter().for_each(|node| _ = self.files.scene.lab.node(node).freeze());
                 NODES.iter().for_each(|node| self.cut(node));
                 match self.random.below(3) {
                     0 => self.files.boot(node),
@@ -196,7 +197,7 @@ impl Day {
                 self.tell(format!("{order}: {said:?}"));
             }
             "block" => self.block((self.blocked.is_none() && self.is_on(node)).then_some(node)),
-            "split" => self.part(!self.split),
+            "split" if both => self.part(!self.split),
             _ => {}
         }
         self.take_over();
@@ -224,6 +225,11 @@ impl Day {
 
     fn cut(&mut self, node: &'static str) {
         if self.is_on(node) {
+            self.files.scene.lab.node(node).freeze();
+            // The laboratory forgets a split when a node is switched on.
+            if std::mem::take(&mut self.split) {
+                self.files.part(false);
+            }
             self.files.cut(node);
             self.blocked.take_if(|blocked| *blocked == node);
         }
