@@ -74,11 +74,17 @@ fn status() -> Result<String, String> {
 
 /// A resource, and a line for each of its peers.
 fn lines(name: &str, data: &Data) -> String {
-    let role = if data.primary { "writable here" } else { "not in use here" };
+    let obstacle = data.obstacle();
+    let role = match (data.primary, &obstacle) {
+        (true, None) => "writable here",
+        (true, Some(_)) => "primary here, but NOT writable",
+        (false, _) => "not in use here",
+    };
     let disks =
         |disks: Vec<&str>| if disks.is_empty() { "no disk".into() } else { disks.join(", ") };
     let own = disks(data.volumes.iter().map(|volume| volume.disk.as_str()).collect());
     let mut text = format!("{name:<16} {role}, data {own}\n");
+    text.extend(obstacle.map(|why| format!("    {why}\n")));
     for Peer { name, connection, primary, disks: there, behind, .. } in &data.peers {
         let name = if name.is_empty() { "peer" } else { name };
         let role = if *primary { ", writable there" } else { "" };

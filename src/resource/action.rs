@@ -77,20 +77,28 @@ impl<R: Fn(JobResult)> Worker<R> {
         index: usize,
         resource: &Resource,
     ) -> Result<(), String> {
-        let program = Program::locate(&resource.kind)?;
-        self.started[index] = true;
+        self.try_start(label, index, resource).inspect(|()| self.note_running(resource, true))
+    }
+
+    fn try_start(&mut self, label: &str, index: usize, resource: &Resource) -> Result<(), String> {
+        let program = self.program(resource)?;
+        let was_started = std::mem::replace(&mut self.started[index], true);
         let end = Instant::now() + resource.start_timeout;
+        // How its status ended, if that could not tell.
+        let mut unable = None;
         if !matches!(program, Program::Unit(_)) {
             // Heartbeat's order: what runs already is not started again.
             let limit = Instant::now() + (resource.start_timeout / 2).min(STATUS_LIMIT);
-            match self.status(label, &program, limit, Abort::OnStop) {
-                Ok(State::Running) => {
+            let ran = self.act(label, None, &program, "status", limit, Abort::OnStop);
+            match ran.map(|ran| (program.state(ran.end, &ran.head), ran.end)) {
+                Ok((State::Running, _)) => {
                     info!(target: "resource", "{label}: runs already");
                     self.watched[index].has_spoken();
                     return Ok(());
                 }
-                Ok(State::Unpromoted) => return self.promote(label, index, &program, end),
-                Ok(State::Stopped | State::Failed) => {}
+                Ok((State::Unpromoted, _)) => return self.promote(label, index, &program, end),
+                Ok((State::Unknown, how)) => unable = Some(how),
+                Ok((State::Stopped | State::Failed, _)) => {}
                 Err(Broken::Aborted) => return Err(Broken::Aborted.to_string()),
                 Err(why) => warn!(target: "resource", "{label}: its status {why}"),
             }
@@ -104,7 +112,14 @@ impl<R: Fn(JobResult)> Worker<R> {
                 info!(target: "resource", "{label}: started");
                 self.promote(label, index, &program, end)
             }
-            Ok(ran) => Err(ran.to_string()),
+            Ok(ran) => {
+                if unable == Some(ran.end) {
+                    // It refuses every action alike, as where its tools are not installed: it has
+                    // started nothing, and this node must be able to let the group go.
+                    self.started[index] = was_started;
+                }
+                Err(ran.to_string())
+            }
             Err(why) => Err(why.to_string()),
         }
     }
@@ -117,9 +132,22 @@ impl<R: Fn(JobResult)> Worker<R> {
         started: bool,
         abort: Abort,
     ) -> Result<(), String> {
+        let started = started || index.is_some() && self.has_run(resource);
+        let stopped = self.try_stop(label, index, resource, started, abort);
+        stopped.inspect(|()| self.note_running(resource, false))
+    }
+
+    fn try_stop(
+        &mut self,
+        label: &str,
+        index: Option<usize>,
+        resource: &Resource,
+        started: bool,
+        abort: Abort,
+    ) -> Result<(), String> {
         let end = Instant::now() + resource.stop_timeout;
         let last = end - (resource.stop_timeout / 4).min(STOP_RESERVE);
-        let program = match Program::locate(&resource.kind) {
+        let program = match self.program(resource) {
             Ok(program) => program,
             Err(why) if started => return Err(why),
             Err(why) => {
@@ -155,10 +183,19 @@ impl<R: Fn(JobResult)> Worker<R> {
             };
             warn!(target: "resource", "{label}: stop, attempt {attempt}: {why}");
             let limit = end.max(Instant::now() + STOP_PAUSE);
-            if let Ok(State::Stopped) = self.status(label, &program, limit, abort) {
-                warn!(target: "resource", "{label}: counts as stopped, its status says so, though \
-                    its stop failed; the script should end with 0 when there is nothing to stop");
-                return self.end_rest(label, index, last);
+            match self.status(label, &program, limit, abort) {
+                Ok(State::Stopped) => {
+                    warn!(target: "resource", "{label}: counts as stopped, its status says so, \
+                        though its stop failed; the script should end with 0 when there is nothing \
+                        to stop");
+                    return self.end_rest(label, index, last);
+                }
+                Ok(State::Unknown) if !started => {
+                    warn!(target: "resource", "{label}: counts as stopped: it was not started \
+                        here");
+                    return self.end_rest(label, index, last);
+                }
+                _ => {}
             }
             if hung || Instant::now() + STOP_PAUSE >= last || self.slots.quits() {
                 break;
@@ -191,16 +228,25 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         resource: &Resource,
     ) -> Result<State, String> {
-        let program = match Program::locate(&resource.kind) {
+        let ran = self.has_run(resource);
+        let program = match self.program(resource) {
             Ok(program) => program,
+            Err(why) if ran => return Err(why),
             Err(why) => {
                 warn!(target: "resource", "{label}: counts as stopped: {why}");
                 return Ok(State::Stopped);
             }
         };
         let limit = Instant::now() + resource.start_timeout.min(STATUS_LIMIT);
-        self.status(label, &program, limit, Abort::OnStop)
-            .map_err(|why| format!("its status {why}"))
+        let state = self.status(label, &program, limit, Abort::OnStop);
+        let state = state.map_err(|why| format!("its status {why}"))?;
+        match state {
+            State::Unknown if !ran => return Ok(State::Stopped),
+            State::Unknown | State::Failed => {}
+            State::Running => self.note_running(resource, true),
+            State::Stopped | State::Unpromoted => self.note_running(resource, false),
+        }
+        Ok(state)
     }
 
     pub(super) fn status(

@@ -37,11 +37,16 @@ pub(super) fn start(name: &str, limit: Limit) -> Done {
     let begun = Instant::now();
     loop {
         let data = look(name)?.ok_or_else(|| format!("somebody has taken {name} down"))?;
-        if data.primary {
+        let obstacle = data.obstacle();
+        if data.primary && obstacle.is_none() {
             return Ok(());
         }
         let waited = begun.elapsed() >= PATIENCE;
         let (why, lasts) = match data.ready(young && !waited) {
+            // The advice for old data does not apply.
+            _ if obstacle.is_some() && (data.primary || data.is_up_to_date()) => {
+                (unwritable(name, &obstacle.unwrap_or_default()), waited)
+            }
             Ready::Yes => match run("drbdadm", &["primary", name]) {
                 Ok(_) => return Ok(()),
                 Err(why) => (format!("{name} cannot be made writable here: {why}"), false),
@@ -95,12 +100,28 @@ pub(super) fn stop(name: &str, limit: Limit) -> Done {
     }
 }
 
-pub(super) fn status(name: &str) -> Result<Found, String> {
-    match look(name)?.filter(|data| data.primary) {
-        None => Ok(Found::Stopped),
-        Some(data) if data.is_usable() => Ok(Found::Running),
-        Some(_) => Err(format!("{name} has lost its disk, and no peer with its data answers")),
+fn unwritable(name: &str, why: &str) -> String {
+    format!("{name} cannot be written here: {why}")
+}
+
+pub(super) fn status(name: &str, limit: Limit) -> Result<Found, String> {
+    loop {
+        let Some(data) = look(name)?.filter(|data| data.primary) else { return Ok(Found::Stopped) };
+        // With `fencing resource-and-stonith` that is so until the fence-peer handler has answered.
+        if data.suspended.as_deref() != Some("fencing") || limit.left() <= RESERVE {
+            return judge(&data);
+        }
+        std::thread::sleep(PAUSE);
     }
+}
+
+/// Whether a primary works.
+fn judge(data: &Data) -> Result<Found, String> {
+    let name = &data.name;
+    if !data.is_usable() {
+        return Err(format!("{name} has lost its disk, and no peer with its data answers"));
+    }
+    data.obstacle().map_or(Ok(Found::Running), |why| Err(unwritable(name, &why)))
 }
 
 /// A resource as it is now; `None`: it is down.

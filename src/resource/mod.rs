@@ -25,6 +25,7 @@ mod orders;
 mod pacemaker;
 mod part;
 mod promotable;
+mod ran;
 mod reader;
 mod recover;
 mod route;

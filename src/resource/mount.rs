@@ -6,7 +6,7 @@ mod options;
 mod removal;
 mod table;
 
-use super::native::{Done, Found, Limit};
+use super::native::{Done, Found, Limit, Setting};
 use crate::config::Mount;
 use disk::Device;
 use rustix::io::Errno;
@@ -20,6 +20,8 @@ use table::{Mounted, Table};
 
 /// How long a disk may take to appear: udev gives it its names a moment after DRBD has promoted it.
 const APPEARS: Duration = Duration::from_secs(5);
+/// How long a mount may take to show after `mount` has ended.
+const SHOWS: Duration = Duration::from_secs(2);
 const LOOK: Duration = Duration::from_millis(50);
 /// File systems that nobody can write to.
 const ONLY_READ: [&str; 4] = ["squashfs", "erofs", "iso9660", "cramfs"];
@@ -35,7 +37,7 @@ const BROKEN: [Errno; 8] = [
     Errno::BADMSG,
 ];
 
-pub(super) fn start(it: &Mount, limit: Limit) -> Done {
+pub(super) fn start(it: &Mount, setting: &Setting, limit: Limit) -> Done {
     let device = wait_for(&it.device, limit)?;
     let table = Table::read()?;
     let place = Place::new(it, Some(device), &table);
@@ -58,28 +60,39 @@ pub(super) fn start(it: &Mount, limit: Limit) -> Done {
     }
     match &place.device {
         Some(Device::Disk(disk)) => {
-            refuse_shared(disk, &table)?;
-            prepare(disk, it)?;
+            if !place.is_part_of_another(setting, &table) {
+                refuse_shared(disk, &table)?;
+                prepare(disk, it)?;
+            }
             mount_disk(disk, it, &place.directory)
         }
         _ => mount_by_program(it, &place.directory),
     }
 }
 
-pub(super) fn stop(it: &Mount, limit: Limit) -> Done {
-    let place = Place::new(it, disk::find(&it.device), &Table::read()?);
-    removal::Removal::new(place, limit).run()
+pub(super) fn stop(it: &Mount, setting: &Setting, limit: Limit) -> Done {
+    let table = Table::read()?;
+    let place = Place::new(it, disk::find(&it.device), &table);
+    let whole = place.whole(setting, &table);
+    removal::Removal::new(place, whole, limit).run()
 }
 
-pub(super) fn status(it: &Mount) -> Result<Found, String> {
+pub(super) fn status(it: &Mount, setting: &Setting) -> Result<Found, String> {
     let table = Table::read()?;
-    if table.at(&table.name(&it.directory)).next().is_none() {
+    if !setting.ran && table.at(&table.name(&it.directory)).next().is_none() {
         return Ok(Found::Stopped);
     }
     let place = Place::new(it, disk::find(&it.device), &table);
-    match place.find(&table) {
+    if place.find(&table).is_some() {
+        return place.check(&table).map(|()| Found::Running);
+    }
+    match place.whole(setting, &table) {
         None => Ok(Found::Stopped),
-        Some(_) => place.check(&table).map(|()| Found::Running),
+        Some(one) => Err(format!(
+            "{} is still mounted on {}, here or in a container",
+            it.device,
+            one.directory.display()
+        )),
     }
 }
 
@@ -110,14 +123,9 @@ impl<'a> Place<'a> {
             return true;
         }
         match &self.device {
-            Some(Device::Disk(path)) => {
-                let number = disk::number(path);
-                number == Some(one.disk)
-                    || number.is_some() && number == disk::number(shown)
-                    || one.fs == "btrfs" && disk::are_one(path, shown)
-            }
+            Some(Device::Disk(path)) => is_of(one, path),
             Some(Device::File(path)) => {
-                let (major, minor) = one.disk;
+                let (major, minor) = source_of(one).and_then(disk::number).unwrap_or(one.disk);
                 let file = format!("/sys/dev/block/{major}:{minor}/loop/backing_file");
                 let image = std::fs::read_to_string(file).unwrap_or_default();
                 std::fs::canonicalize(path).is_ok_and(|path| path == Path::new(image.trim_end()))
@@ -130,6 +138,37 @@ impl<'a> Place<'a> {
             // It has gone while it was mounted.
             None => shown.starts_with("/dev") && !shown.exists(),
         }
+    }
+
+    /// Whether its disk is mounted for the machine itself, or by an earlier mount of the group.
+    /// Then this is one more part of it, such as a subvolume of btrfs, and the rest is not its own.
+    fn is_part_of_another(&self, setting: &Setting, table: &Table) -> bool {
+        let Some(Device::Disk(disk)) = &self.device else { return false };
+        let earlier: Vec<PathBuf> = setting.before.iter().map(|dir| table.name(dir)).collect();
+        table.iter().any(|one| {
+            let system = one.is_anonymous() && one.directory == Path::new("/");
+            (system || earlier.contains(&one.directory)) && is_of(one, disk)
+        })
+    }
+
+    /// A mount of the file system, if a stop must unmount all of them: the disk may belong to
+    /// another node next. That still holds when its own directory is unmounted already.
+    fn whole(&self, setting: &Setting, table: &Table) -> Option<Mounted> {
+        if self.is_part_of_another(setting, table) {
+            return None;
+        }
+        let one = match (self.find(table), &self.device) {
+            (_, Some(Device::Directory(_) | Device::Elsewhere)) => return None,
+            (Some(one), _) => one.clone(),
+            (None, Some(Device::Disk(disk))) if setting.ran => {
+                let first = |table: &Table| table.iter().find(|one| is_of(one, disk)).cloned();
+                first(table).or_else(|| first(&holders::elsewhere(|one| is_of(one, disk))?.1))?
+            }
+            (None, _) => return None,
+        };
+        let of_system = table.at(Path::new("/")).any(|root| root.is_same_disk(&one));
+        let on_disk = !one.is_anonymous() || source_of(&one).is_some();
+        (on_disk && !of_system).then_some(one)
     }
 
     /// Whether what is mounted there can be used.
@@ -168,6 +207,21 @@ impl<'a> Place<'a> {
     }
 }
 
+/// The device that a mount names as its source.
+fn source_of(one: &Mounted) -> Option<&Path> {
+    Some(Path::new(&one.source)).filter(|path| path.starts_with("/dev"))
+}
+
+/// Whether a mount shows a disk. btrfs and FUSE have anonymous numbers, never the disk's: only
+/// their source tells.
+fn is_of(one: &Mounted, path: &Path) -> bool {
+    let Some(number) = disk::number(path) else { return false };
+    let is_it = |source: &Path| {
+        disk::number(source) == Some(number) || one.fs == "btrfs" && disk::are_one(path, source)
+    };
+    one.disk == number || source_of(one).is_some_and(is_it)
+}
+
 /// Which part of which disk a directory is: a mount by `bind` shows the same.
 fn part_shown_by(path: &Path, table: &Table) -> Option<((u32, u32), PathBuf)> {
     let path = std::fs::canonicalize(path).ok()?;
@@ -195,8 +249,7 @@ fn wait_for(name: &str, limit: Limit) -> Result<Device, String> {
 /// Two mounts of one disk would be two lives of it: the one that Latido does not know goes on when
 /// the disk belongs to another node.
 fn refuse_shared(disk: &Path, table: &Table) -> Done {
-    let number = disk::number(disk);
-    match table.iter().find(|one| number == Some(one.disk)) {
+    match table.iter().find(|one| is_of(one, disk)) {
         None => Ok(()),
         Some(one) => Err(format!(
             "{} is mounted on {there} already. Latido alone may mount a disk that moves: `umount \
@@ -277,6 +330,20 @@ fn refusal(disk: &Path, fs: &str, error: &io::Error) -> String {
     format!("{disk} cannot be mounted: {cure}")
 }
 
+/// Whether anything is mounted in a directory. Some FUSE programs return a moment too early.
+fn is_mounted_soon(directory: &Path) -> Result<bool, String> {
+    let end = Instant::now() + SHOWS;
+    loop {
+        let table = Table::read()?;
+        // An automount point is not the file system itself.
+        let mounted = table.at(&table.name(directory)).any(|one| one.fs != "autofs");
+        if mounted || Instant::now() >= end {
+            return Ok(mounted);
+        }
+        std::thread::sleep(LOOK);
+    }
+}
+
 /// For servers, images, directories, and types with a program of their own.
 fn mount_by_program(it: &Mount, directory: &Path) -> Done {
     let mut command = Command::new("mount");
@@ -284,11 +351,18 @@ fn mount_by_program(it: &Mount, directory: &Path) -> Done {
         command.args(["-t", fs]);
     }
     if !it.options.is_empty() {
-        command.args(["-o", &it.options]);
+        command.args(["-o", &options::in_foreground(&it.options)]);
     }
     // Its words go to the log, as ours do. It may leave a process behind, which is not waited for.
     let status = command.arg("--").arg(&it.device).arg(directory).status();
     match status.map(|status| status.code()) {
+        Ok(Some(0)) if !is_mounted_soon(directory)? => Err(format!(
+            "{} cannot be mounted on {}: `mount` ended with exit code 0, but nothing is mounted \
+             there; remove options that hide a failure or mount in the background, such as \
+             `nofail`",
+            it.device,
+            directory.display()
+        )),
         Ok(Some(0)) => {
             println!("mounted {} on {}", it.device, directory.display());
             Ok(())

@@ -7,6 +7,7 @@ use super::{drbd, mount, route, source};
 use crate::config::{Kind, Mount, Route};
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -20,10 +21,19 @@ const STOPPED: u8 = 3;
 /// What the process is about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Native {
-    Mount(Mount),
+    Mount(Mount, Setting),
     Drbd(String),
     Route(Route),
     Source(IpAddr),
+}
+
+/// What a mount must know besides its own keys.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Setting {
+    /// The directories of the mounts that stand before it in its group.
+    pub(super) before: Vec<PathBuf>,
+    /// It was mounted here, and no stop has succeeded since.
+    pub(super) ran: bool,
 }
 
 /// Whether it is there.
@@ -56,7 +66,7 @@ impl Native {
     /// Of a kind that needs no script.
     pub(super) fn of(kind: &Kind) -> Option<Native> {
         Some(match kind {
-            Kind::Mount(mount) => Native::Mount(mount.clone()),
+            Kind::Mount(mount) => Native::Mount(mount.clone(), Setting::default()),
             Kind::Drbd(name) => Native::Drbd(name.clone()),
             Kind::Route(route) => Native::Route(route.clone()),
             Kind::Source(address) => Native::Source(*address),
@@ -76,18 +86,18 @@ impl Native {
     fn act(&self, action: &str, limit: Limit) -> Result<u8, String> {
         let done = |done: Done| done.map(|()| DONE);
         match (action, self) {
-            ("start", Native::Mount(mount)) => done(mount::start(mount, limit)),
+            ("start", Native::Mount(it, setting)) => done(mount::start(it, setting, limit)),
             ("start", Native::Drbd(name)) => done(drbd::start(name, limit)),
             ("start", Native::Route(route)) => done(route::start(route)),
             ("start", Native::Source(address)) => done(source::start(*address)),
-            ("stop", Native::Mount(mount)) => done(mount::stop(mount, limit)),
+            ("stop", Native::Mount(it, setting)) => done(mount::stop(it, setting, limit)),
             ("stop", Native::Drbd(name)) => done(drbd::stop(name, limit)),
             ("stop", Native::Route(route)) => done(route::stop(route)),
             ("stop", Native::Source(address)) => done(source::stop(*address)),
             ("status", native) => {
                 let found = match native {
-                    Native::Mount(mount) => mount::status(mount),
-                    Native::Drbd(name) => drbd::status(name),
+                    Native::Mount(it, setting) => mount::status(it, setting),
+                    Native::Drbd(name) => drbd::status(name, limit),
                     Native::Route(route) => route::status(route),
                     Native::Source(address) => source::status(*address),
                 };

@@ -88,13 +88,14 @@ impl Agent {
         command
     }
 
-    /// What a status means. Where something that it needs is not installed it cannot run: many
-    /// agents say that on a node that is only asked whether it runs there.
+    /// What a status means. Only 7 says that it is stopped. An agent that misses a tool ends with 5
+    /// without looking at its resource.
     pub(super) fn state(&self, end: End) -> State {
         match end {
             End::Exited(0 | DEGRADED) if self.ocf.promotable => State::Unpromoted,
             End::Exited(0 | DEGRADED | PROMOTED | DEGRADED_PROMOTED) => State::Running,
-            End::Exited(NOT_RUNNING | NOT_INSTALLED) => State::Stopped,
+            End::Exited(NOT_RUNNING) => State::Stopped,
+            End::Exited(NOT_INSTALLED) => State::Unknown,
             End::Exited(_) | End::Signalled(_) => State::Failed,
         }
     }
@@ -205,7 +206,7 @@ mod tests {
             (8, State::Running, State::Running),
             (9, State::Failed, State::Failed),
             (7, State::Stopped, State::Stopped),
-            (5, State::Stopped, State::Stopped),
+            (5, State::Unknown, State::Unknown),
             (1, State::Failed, State::Failed),
             (190, State::Running, State::Unpromoted),
             (191, State::Running, State::Running),

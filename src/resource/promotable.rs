@@ -273,7 +273,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             State::Running | State::Failed => {
                 self.stop_unpromoted(label, index, resource, Abort::OnJob)?;
             }
-            State::Stopped => {}
+            State::Stopped | State::Unknown => {}
         }
         match self.act(label, Some(index), &program, "start", end, Abort::OnJob) {
             Ok(ran) if ran.end == End::Exited(0) => {
@@ -297,8 +297,9 @@ impl<R: Fn(JobResult)> Worker<R> {
         let state = self.status(label, &program, Instant::now() + STATUS_LIMIT, abort);
         match state {
             Ok(State::Stopped) => return Ok(()),
+            Ok(State::Unknown) if !self.has_run(resource) => return Ok(()),
             Ok(State::Running) => _ = self.demote(label, None, &program, end, abort),
-            Ok(State::Unpromoted | State::Failed) | Err(_) => {}
+            Ok(State::Unpromoted | State::Failed | State::Unknown) | Err(_) => {}
         }
         match self.act(label, Some(index), &program, "stop", end, abort) {
             Ok(ran) if ran.end == End::Exited(0) => {

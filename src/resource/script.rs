@@ -41,6 +41,8 @@ pub(super) enum State {
     Stopped,
     /// It does not work, and some of it may run.
     Failed,
+    /// The program cannot tell. That counts as stopped only for what has not run here.
+    Unknown,
 }
 
 /// The service manager's unit behind a resource: also behind an init script, which hands over to
@@ -188,18 +190,21 @@ impl Program {
     /// code says nothing; `*[Nn][Oo][Tt]\ *[Rr]unning*` is stopped, also with words between the
     /// two, else `running`, `Running` or `OK` is running, else stopped. Scripts from elsewhere also
     /// have an exit code (LSB): 3 is stopped whatever they print — some print a journal, where any
-    /// word may occur — and 0 is running unless they say `stopped`.
+    /// word may occur — and 0 is running unless they say `stopped`. A script that says none of
+    /// these words and has itself failed ([`cannot_tell`]) has not said that it is stopped.
     pub(super) fn state(&self, end: End, printed: &[u8]) -> State {
         let has = |word: &str| printed.windows(word.len()).any(|part| part == word.as_bytes());
         match self {
             Program::Unit(_) => {
-                let word = String::from_utf8_lossy(printed);
-                match word.split_whitespace().next() {
-                    Some("active" | "activating" | "reloading" | "deactivating" | "refreshing") => {
-                        State::Running
+                // Warnings may come first. Without a state it has not reached the service manager.
+                let state = |line: &str| match line.trim() {
+                    "active" | "activating" | "reloading" | "deactivating" | "refreshing" => {
+                        Some(State::Running)
                     }
-                    _ => State::Stopped,
-                }
+                    "inactive" | "failed" | "maintenance" | "unknown" => Some(State::Stopped),
+                    _ => None,
+                };
+                String::from_utf8_lossy(printed).lines().find_map(state).unwrap_or(State::Unknown)
             }
             Program::Agent(agent) => agent.state(end),
             Program::Native(_) => match end {
@@ -216,13 +221,29 @@ impl Program {
                     State::Stopped
                 } else if has("running") || has("Running") || has("OK") {
                     State::Running
-                } else if *heartbeat || has("stopped") || has("Stopped") || end != End::Exited(0) {
+                } else if has("stopped") || has("Stopped") {
+                    State::Stopped
+                } else if cannot_tell(end, *heartbeat && has("ERROR:")) {
+                    State::Unknown
+                } else if *heartbeat || end != End::Exited(0) {
                     State::Stopped
                 } else {
                     State::Running
                 }
             }
         }
+    }
+}
+
+/// Whether a script's status has failed, and says nothing of its resource. In LSB 1 to 3 are kinds
+/// of "not running" and 4 is "unknown"; the shell ends with 126 and 127 when a command is missing.
+/// Heartbeat's scripts pass on the codes of OCF agents, where 7 is "not running", and print
+/// `ERROR:` (`error`) with the others.
+fn cannot_tell(end: End, error: bool) -> bool {
+    match end {
+        End::Exited(0 | 7) => false,
+        End::Exited(1..=3) => error,
+        End::Exited(_) | End::Signalled(_) => true,
     }
 }
 
@@ -303,6 +324,10 @@ mod tests {
             ("running (Primary)", 3, State::Running),
             ("", 0, State::Stopped),
             ("stopped", 0, State::Stopped),
+            ("INFO:  Resource is stopped", 7, State::Stopped),
+            ("", 1, State::Stopped),
+            ("ERROR:  Program is not installed", 5, State::Unknown),
+            ("ERROR:  Generic error", 1, State::Unknown),
         ] {
             assert_eq!(script.state(End::Exited(code), printed.as_bytes()), state, "{printed}");
         }
@@ -320,11 +345,14 @@ mod tests {
             ("vsftpd is running", 0, State::Running),
             ("stopped", 0, State::Stopped),
             ("vsftpd is up", 0, State::Running),
+            ("could not access PID file for vsftpd", 4, State::Unknown),
+            ("vsftpd is not running", 4, State::Stopped),
+            ("pidof: not found", 127, State::Unknown),
             ("nfsd is running, replication not set up, mountd is running", 0, State::Running),
         ] {
             assert_eq!(script.state(End::Exited(code), printed.as_bytes()), state, "{printed}");
         }
-        assert_eq!(script.state(End::Signalled(9), b""), State::Stopped);
+        assert_eq!(script.state(End::Signalled(9), b""), State::Unknown);
     }
 
     #[test]
@@ -334,6 +362,8 @@ mod tests {
         assert_eq!(unit.state(End::Exited(3), b"activating\n"), State::Running);
         assert_eq!(unit.state(End::Exited(3), b"inactive\n"), State::Stopped);
         assert_eq!(unit.state(End::Exited(3), b"failed\n"), State::Stopped);
+        let lost = b"Failed to connect to bus: Connection refused\n";
+        assert_eq!(unit.state(End::Exited(1), lost), State::Unknown);
         let command = unit.command("status");
         let args: Vec<_> = command.get_args().collect();
         assert_eq!(args, ["is-active", "--", "vsftpd"]);

@@ -392,6 +392,12 @@ impl<R: Fn(JobResult)> Worker<R> {
             State::Running => News::Runs,
             State::Unpromoted => News::Unpromoted,
             State::Stopped => News::Stopped(asking.program.denial()),
+            State::Unknown if last.is_empty() => {
+                News::Failed("its status cannot tell whether it runs".to_owned())
+            }
+            State::Unknown => {
+                News::Failed(format!("its status cannot tell whether it runs: {last}"))
+            }
             State::Failed if last.is_empty() => {
                 News::Failed("its status says that it does not work".to_owned())
             }

@@ -400,7 +400,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                 _ => self.probe_script(&self.label(resource), resource),
             };
             give_way();
-            found[index] = matches!(state, Ok(State::Running | State::Failed));
+            found[index] = matches!(state, Ok(State::Running | State::Failed | State::Unknown));
             states.push((self.label(resource), state));
         }
         // Not before all were asked: a lease that is over ends them, and the questions with them.
@@ -412,6 +412,9 @@ impl<R: Fn(JobResult)> Worker<R> {
                 Ok(State::Running) => running += 1,
                 Ok(State::Stopped | State::Unpromoted) => stopped += 1,
                 Ok(State::Failed) => warn!(target: "resource", "{label}: does not work"),
+                Ok(State::Unknown) => {
+                    warn!(target: "resource", "{label}: its status cannot tell whether it runs")
+                }
                 Err(why) => {
                     warn!(target: "resource", "{label}: nobody knows whether it runs: {why}")
                 }

@@ -185,3 +185,23 @@ fn agents_start_fail_start_again_and_move() {
     scene.wait_for_end("pi");
     says(&scene, "laptop", "redis-cli get key", &["laptop-0"]);
 }
+
+/// An agent whose tool is gone ends with 5 without looking at its resource.
+#[test]
+fn an_agent_that_cannot_tell_keeps_its_group_from_the_other_node() {
+    let scene = Scene::pair();
+    let (config, _) = CONFIG.split_once("[[group]]\nname = \"Filesystem").expect("the first group");
+    let config = config.replace("nic = \"eth0\"", "nic = \"eth0\", stop_timeout = \"2s\"");
+    scene.toml(&config.replace("[quorum]", "[quorum]\nstop_failure = \"block\""));
+    let address = "10.77.0.100".parse().expect("an address");
+    scene.start_all();
+    scene.settled("IPaddr2", "pi");
+    let ip = "$(readlink -f /bin/ip)";
+    shell(&scene, "pi", &format!("mount --bind /etc/passwd {ip}")).expect("`ip` is unusable");
+    scene.lab.node("pi").ask(&serde_json::json!({"command": "standby"})).expect("an answer");
+    let is_blocked =
+        |status: &_| (group_of(status, "IPaddr2")?["state"] == "blocked").then_some(());
+    scene.wait_status("laptop", "the group is blocked", is_blocked);
+    assert_eq!(scene.holders(address), ["pi"]);
+    scene.logged("pi", 0, &["stop failed", "not installed"]);
+}

@@ -27,6 +27,12 @@ pub(crate) struct Data {
     pub(crate) primary: bool,
     /// Both sides were written without each other, and DRBD keeps them apart.
     pub(crate) split: bool,
+    /// Why DRBD has frozen all I/O: `quorum`, `fencing`, `no-data`, `user`, or several of them.
+    pub(crate) suspended: Option<String>,
+    /// DRBD 9: a volume has lost its quorum.
+    no_quorum: bool,
+    /// DRBD 9: all I/O fails, since a forced demotion.
+    fails_io: bool,
     pub(crate) volumes: Vec<Volume>,
     pub(crate) peers: Vec<Peer>,
 }
@@ -150,7 +156,13 @@ impl Picture {
                 there: there.into_iter().any(newest),
             }
         };
+        let suspended = is([name, "resource", "", ""], "suspended");
+        let lacks_quorum =
+            |[_, kind, _, volume]: &Place| is([name, kind, "", volume], "quorum") == "no";
         Some(Data {
+            suspended: Some(suspended).filter(|why| !why.is_empty() && why != "no"),
+            no_quorum: all("device").any(lacks_quorum),
+            fails_io: is([name, "resource", "", ""], "force-io-failures") == "yes",
             name: name.to_owned(),
             primary: is([name, "resource", "", ""], "role") == "Primary",
             split: self.split.contains(name),
@@ -191,6 +203,27 @@ impl Data {
         self.volumes.iter().all(|volume| volume.disk == "UpToDate" || volume.there)
     }
 
+    /// Why writes hang or fail, whatever the role and the disks are.
+    pub(crate) fn obstacle(&self) -> Option<String> {
+        let name = &self.name;
+        if self.no_quorum {
+            return Some(format!(
+                "it has no quorum, so that writes hang or fail: `drbdadm status {name}` shows \
+                 which peers are missing"
+            ));
+        }
+        if let Some(why) = &self.suspended {
+            return Some(format!(
+                "DRBD has suspended its I/O (`suspended:{why}`), so that writes hang: restore the \
+                 connection to its peer, or `drbdadm resume-io {name}`"
+            ));
+        }
+        self.fails_io.then(|| {
+            "DRBD fails all its I/O (`force-io-failures`): end what still has the device open"
+                .to_owned()
+        })
+    }
+
     /// Whether it may be written here. `young`: its peers may not have had the time to answer.
     pub(crate) fn ready(&self, young: bool) -> Ready {
         if let Some(peer) = self.peers.iter().find(|peer| peer.primary) {
@@ -206,7 +239,7 @@ impl Data {
                 false if young && waits && !self.peers.iter().all(old) => {
                     Ready::Soon("its peer has not answered yet, and may have newer data".to_owned())
                 }
-                false => Ready::Yes,
+                false => self.obstacle().map_or(Ready::Yes, Ready::Soon),
             };
         };
         let syncs = self.peers.iter().flat_map(|peer| &peer.replication).any(|state| {
@@ -239,6 +272,9 @@ impl Data {
 
     /// Why another node is a better place for it; `None`: this one is as good as any.
     pub(crate) fn flaw(&self) -> Option<String> {
+        if let Some(why) = self.obstacle() {
+            return Some(why);
+        }
         if self.primary && self.is_up_to_date() {
             return None;
         }

@@ -58,14 +58,14 @@ pub(super) fn of(mounts: &[&Mounted]) -> Vec<Holder> {
     processes.all.iter().filter_map(holder).collect()
 }
 
-/// Another mount namespace that has a disk mounted, such as a container's: one of its processes,
+/// Another mount namespace that has such a mount, such as a container's: one of its processes,
 /// and what is mounted there.
-pub(super) fn elsewhere(disk: (u32, u32)) -> Option<(i32, Table)> {
+pub(super) fn elsewhere(wanted: impl Fn(&Mounted) -> bool) -> Option<(i32, Table)> {
     let processes = Processes::read();
     let first = processes.elsewhere.values().filter_map(|pids| pids.first());
     first
         .filter_map(|pid| Some((*pid, Table::of(*pid)?)))
-        .find(|(_, table)| table.iter().any(|one| one.disk == disk))
+        .find(|(_, table)| table.iter().any(&wanted))
 }
 
 /// In which way a process keeps a mount busy.

@@ -69,6 +69,13 @@ pub(super) fn for_the_call(options: &str) -> Option<(MountFlags, CString)> {
     Some((flags, CString::new(data.join(",")).ok()?))
 }
 
+/// The same with `fg` for `bg`. With `bg`, nfs(5) reports success when the server does not answer,
+/// and mounts later: by then the group may run on another node.
+pub(super) fn in_foreground(options: &str) -> String {
+    let words = options.split(',').map(|word| if word.trim() == "bg" { "fg" } else { word });
+    words.collect::<Vec<_>>().join(",")
+}
+
 /// Whether the file system is to be read alone.
 pub(super) fn only_read(options: &str) -> bool {
     let last = options.split(',').map(str::trim).rfind(|word| matches!(*word, "ro" | "rw"));

@@ -1,7 +1,6 @@
 //! Unmounts a file system, with all that stands on it and all that keeps it busy.
 use super::super::native::{Done, Limit};
 use super::Place;
-use super::disk::Device;
 use super::holders::{self, Holder};
 use super::table::{Mounted, Table};
 use crate::platform::namespace::in_mounts_of;
@@ -23,7 +22,7 @@ const RESERVE: Duration = Duration::from_millis(500);
 pub(super) struct Removal<'a> {
     place: Place<'a>,
     /// All of this disk must go, wherever it is mounted: it may belong to another node next.
-    disk: Option<(u32, u32)>,
+    disk: Option<Mounted>,
     /// When those that do not end are killed.
     kill: Instant,
     end: Instant,
@@ -32,10 +31,10 @@ pub(super) struct Removal<'a> {
 }
 
 impl<'a> Removal<'a> {
-    pub(super) fn new(place: Place<'a>, limit: Limit) -> Removal<'a> {
+    pub(super) fn new(place: Place<'a>, disk: Option<Mounted>, limit: Limit) -> Removal<'a> {
         let (now, left) = (Instant::now(), limit.left());
         let (kill, end) = (now + PATIENCE.min(left / 2), now + left - RESERVE.min(left / 4));
-        Removal { place, disk: None, kill, end, asked: BTreeSet::new(), killed: BTreeSet::new() }
+        Removal { place, disk, kill, end, asked: BTreeSet::new(), killed: BTreeSet::new() }
     }
 
     pub(super) fn run(mut self) -> Done {
@@ -46,10 +45,11 @@ impl<'a> Removal<'a> {
             let mut space = None;
             if mounts.is_empty() {
                 // A container keeps the disk, too, and nobody but its processes sees it there.
-                let Some(disk) = self.disk else { return Ok(()) };
-                let Some((pid, other)) = holders::elsewhere(disk) else { return Ok(()) };
+                let Some(disk) = &self.disk else { return Ok(()) };
+                let is_it = |one: &Mounted| one.is_same_disk(disk);
+                let Some((pid, other)) = holders::elsewhere(is_it) else { return Ok(()) };
                 (table, space) = (other, Some(pid));
-                mounts = table.with_all_above(|one| one.disk == disk);
+                mounts = table.with_all_above(is_it);
             }
             let holders = match unmount_one(&mounts, &table, space) {
                 Ok(()) => continue,
@@ -72,18 +72,9 @@ impl<'a> Removal<'a> {
     }
 
     /// What is to be unmounted.
-    fn mounts<'t>(&mut self, table: &'t Table) -> Vec<&'t Mounted> {
-        let of_system = table.at(Path::new("/")).map(|one| one.disk).collect::<Vec<_>>();
-        if let Some(one) = self.place.find(table)
-            && matches!(self.place.device, Some(Device::Disk(_) | Device::File(_)) | None)
-            // Made-up numbers have this major one.
-            && one.disk.0 != 0
-            && !of_system.contains(&one.disk)
-        {
-            self.disk = Some(one.disk);
-        }
-        let wanted = |one: &Mounted| self.disk == Some(one.disk) || self.place.is_it(one, table);
-        table.with_all_above(wanted)
+    fn mounts<'t>(&self, table: &'t Table) -> Vec<&'t Mounted> {
+        let of_disk = |one: &Mounted| self.disk.as_ref().is_some_and(|disk| disk.is_same_disk(one));
+        table.with_all_above(|one| of_disk(one) || self.place.is_it(one, table))
     }
 
     /// Names those that keep it busy, asks them to end, and kills them when their time is over.

@@ -43,6 +43,18 @@ impl Mounted {
         self.parent == other.id
     }
 
+    /// Whether its number is made up, and not that of a disk.
+    pub(super) fn is_anonymous(&self) -> bool {
+        self.disk.0 == 0
+    }
+
+    /// Whether both show the same file system. An anonymous number alone does not tell: the kernel
+    /// gives it to the next file system as soon as it is free.
+    pub(super) fn is_same_disk(&self, other: &Mounted) -> bool {
+        let alike = (&self.fs, &self.source) == (&other.fs, &other.source);
+        self.disk == other.disk && (alike || !self.is_anonymous())
+    }
+
     /// Whether one of its options is `option`.
     pub(super) fn has(&self, option: &str) -> bool {
         self.options.split(',').any(|one| one == option)

@@ -2,7 +2,7 @@
 use super::*;
 use crate::config::{Mount, Route};
 use crate::platform::namespace::new_machine;
-use crate::resource::native::{Found, Limit};
+use crate::resource::native::{Found, Limit, Setting};
 use crate::resource::{mount, route, source};
 use rustix::mount::{MountFlags, MountPropagationFlags, mount_change, mount_remount};
 use std::fs;
@@ -11,7 +11,10 @@ use std::net::UdpSocket;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// A directory, a disk with an ext4 on it, and mounts that only this thread sees.
+/// The first mount of its group, before its first start.
+const ALONE: &Setting = &Setting { before: Vec::new(), ran: false };
+
+/// A directory, a disk with a file system on it, and mounts that only this thread sees.
 struct Disk {
     dir: PathBuf,
     device: String,
@@ -25,15 +28,23 @@ fn run(command: &str) -> String {
 
 impl Disk {
     fn new(name: &str) -> Disk {
+        Disk::with(name, "mkfs.ext4 -q -F", 8 << 20)
+    }
+
+    fn btrfs(name: &str) -> Disk {
+        Disk::with(name, "mkfs.btrfs -q --mixed", 32 << 20)
+    }
+
+    fn with(name: &str, mkfs: &str, size: u64) -> Disk {
         new_machine().expect("these tests need root: run them as root");
         let alone = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
         mount_change("/", alone).expect("mounts that nobody else sees");
         let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
         fs::create_dir_all(&dir).expect("a directory");
         let image = dir.join("image");
-        fs::File::create(&image).and_then(|file| file.set_len(8 << 20)).expect("an image");
+        fs::File::create(&image).and_then(|file| file.set_len(size)).expect("an image");
         let image = image.display();
-        run(&format!("mkfs.ext4 -q -F -L latido-{name} {image}"));
+        run(&format!("{mkfs} -L latido-{name} {image}"));
         Disk { device: run(&format!("losetup --find --show {image}")), dir }
     }
 
@@ -93,35 +104,35 @@ impl Drop for Holder {
 fn a_disk_is_mounted_watched_and_unmounted() {
     let disk = Disk::new("disk");
     let it = disk.mount();
-    assert_eq!(mount::status(&it), Ok(Found::Stopped));
-    mount::start(&it, soon()).expect("its type is found, and its directory made");
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
+    mount::start(&it, ALONE, soon()).expect("its type is found, and its directory made");
     fs::write(it.directory.join("file"), "data").expect("written");
-    assert_eq!(mount::status(&it), Ok(Found::Running));
-    mount::start(&it, soon()).expect("a second start is no error");
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Running));
+    mount::start(&it, ALONE, soon()).expect("a second start is no error");
     let by_name = Mount { device: "LABEL=latido-disk".into(), ..it.clone() };
-    assert_eq!(mount::status(&by_name), Ok(Found::Running), "the same disk");
+    assert_eq!(mount::status(&by_name, ALONE), Ok(Found::Running), "the same disk");
 
     let other = Mount { device: "tmpfs".into(), fs: Some("tmpfs".into()), ..it.clone() };
-    let why = mount::start(&other, soon()).expect_err("another one is there");
+    let why = mount::start(&other, ALONE, soon()).expect_err("another one is there");
     assert!(why.contains(&disk.device) && why.contains("umount"), "{why}");
-    assert_eq!(mount::status(&other), Ok(Found::Stopped));
-    mount::stop(&other, soon()).expect("it is not there");
-    assert_eq!(mount::status(&it), Ok(Found::Running), "and the other one stays");
+    assert_eq!(mount::status(&other, ALONE), Ok(Found::Stopped));
+    mount::stop(&other, ALONE, soon()).expect("it is not there");
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Running), "and the other one stays");
     let twice = Mount { directory: disk.dir.join("twice"), ..it.clone() };
-    let why = mount::start(&twice, soon()).expect_err("it is mounted elsewhere");
+    let why = mount::start(&twice, ALONE, soon()).expect_err("it is mounted elsewhere");
     assert!(why.contains("data") && why.contains("bind"), "{why}");
 
     // As the kernel does it with a damaged disk.
     mount_remount(&it.directory, MountFlags::RDONLY, "").expect("read-only");
-    let why = mount::status(&it).expect_err("nobody can write to it");
+    let why = mount::status(&it, ALONE).expect_err("nobody can write to it");
     assert!(why.contains(&disk.device) && why.contains("read-only"), "{why}");
     let meant = Mount { options: "ro".into(), ..it.clone() };
-    assert_eq!(mount::status(&meant), Ok(Found::Running), "so it is meant to be");
+    assert_eq!(mount::status(&meant, ALONE), Ok(Found::Running), "so it is meant to be");
 
-    mount::stop(&it, soon()).expect("unmounted");
-    assert_eq!(mount::status(&it), Ok(Found::Stopped));
+    mount::stop(&it, ALONE, soon()).expect("unmounted");
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
     assert!(disk.is_free() && !it.directory.join("file").exists());
-    mount::stop(&it, soon()).expect("a second stop is no error");
+    mount::stop(&it, ALONE, soon()).expect("a second stop is no error");
 }
 
 #[test]
@@ -129,23 +140,23 @@ fn a_damaged_disk_is_repaired_before_it_is_mounted_or_refused() {
     let disk = Disk::new("fsck");
     let it = Mount { fsck: true, ..disk.mount() };
     run(&format!("debugfs -w -R 'set_super_value state 2' {}", disk.device));
-    mount::start(&it, soon()).expect("repaired: exit code 1 of fsck");
-    mount::stop(&it, soon()).expect("unmounted");
+    mount::start(&it, ALONE, soon()).expect("repaired: exit code 1 of fsck");
+    mount::stop(&it, ALONE, soon()).expect("unmounted");
     let state = run(&format!("dumpe2fs -h {} 2>/dev/null | grep state", disk.device));
     assert!(state.ends_with(" clean"), "{state}");
     // The first directory has lost its type: that is no question for a program.
     run(&format!("debugfs -w -R 'set_inode_field <2> mode 0' {}", disk.device));
     run(&format!("debugfs -w -R 'set_super_value state 2' {}", disk.device));
-    let why = mount::start(&it, soon()).expect_err("fsck needs a person");
+    let why = mount::start(&it, ALONE, soon()).expect_err("fsck needs a person");
     assert!(why.contains(&format!("fsck {}", disk.device)), "{why}");
-    assert_eq!(mount::status(&it), Ok(Found::Stopped));
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
 }
 
 #[test]
 fn whatever_keeps_a_disk_busy_is_ended() {
     let disk = Disk::new("busy");
     let it = disk.mount();
-    mount::start(&it, soon()).expect("mounted");
+    mount::start(&it, ALONE, soon()).expect("mounted");
     let data = it.directory.display().to_string();
     // Another one below it, one on top of it, and a second place that shows a part of it.
     fs::create_dir_all(format!("{data}/below")).expect("made");
@@ -160,11 +171,11 @@ fn whatever_keeps_a_disk_busy_is_ended() {
     let apart = ["--mount", "--propagation", "private", "sh", "-c", "echo ready; sleep 60"];
     let mut apart = Holder::new("unshare", &apart);
     run(&format!("mount -t tmpfs over {data}"));
-    let why = mount::status(&it).expect_err("it is hidden");
+    let why = mount::status(&it, ALONE).expect_err("it is hidden");
     assert!(why.contains("mounted over"), "{why}");
 
     let begin = Instant::now();
-    mount::stop(&it, soon()).expect("unmounted in time");
+    mount::stop(&it, ALONE, soon()).expect("unmounted in time");
     assert!(begin.elapsed() < Duration::from_secs(3));
     assert!(disk.is_free(), "also in the container");
     assert_eq!(deaf.signal_that_ended_it(), Some(libc::SIGKILL), "it did not listen");
@@ -178,7 +189,7 @@ fn whatever_keeps_a_disk_busy_is_ended() {
 fn a_directory_is_shown_elsewhere_and_its_disk_stays() {
     let disk = Disk::new("bind");
     let first = disk.mount();
-    mount::start(&first, soon()).expect("mounted");
+    mount::start(&first, ALONE, soon()).expect("mounted");
     let www = first.directory.join("www");
     fs::create_dir(&www).expect("made");
     fs::write(www.join("index"), "hello").expect("written");
@@ -188,14 +199,91 @@ fn a_directory_is_shown_elsewhere_and_its_disk_stays() {
         options: "bind".into(),
         ..Mount::default()
     };
-    assert_eq!(mount::status(&second), Ok(Found::Stopped));
-    mount::start(&second, soon()).expect("shown");
-    assert_eq!(mount::status(&second), Ok(Found::Running));
+    assert_eq!(mount::status(&second, ALONE), Ok(Found::Stopped));
+    mount::start(&second, ALONE, soon()).expect("shown");
+    assert_eq!(mount::status(&second, ALONE), Ok(Found::Running));
     assert!(Path::new(&second.directory).join("index").exists());
-    mount::stop(&second, soon()).expect("unmounted");
-    assert_eq!(mount::status(&second), Ok(Found::Stopped));
-    assert_eq!(mount::status(&first), Ok(Found::Running));
-    mount::stop(&first, soon()).expect("unmounted");
+    mount::stop(&second, ALONE, soon()).expect("unmounted");
+    assert_eq!(mount::status(&second, ALONE), Ok(Found::Stopped));
+    assert_eq!(mount::status(&first, ALONE), Ok(Found::Running));
+    mount::stop(&first, ALONE, soon()).expect("unmounted");
+}
+
+/// A container: it keeps its copies of the mounts when ours have gone.
+fn container() -> Holder {
+    let apart = ["--mount", "--propagation", "private", "sh", "-c", "echo ready; exec sleep 60"];
+    Holder::new("unshare", &apart)
+}
+
+#[test]
+fn btrfs_is_refused_when_mounted_elsewhere_and_unmounted_everywhere() {
+    let disk = Disk::btrfs("btrfs");
+    let it = disk.mount();
+    let other = disk.dir.join("other").display().to_string();
+    let mount_other = format!("mkdir -p {other} && mount {} {other}", disk.device);
+    run(&mount_other);
+    let why = mount::start(&it, ALONE, soon()).expect_err("it is mounted elsewhere");
+    assert!(why.contains(&other), "{why}");
+    mount::stop(&it, ALONE, soon()).expect("it was not mounted");
+    run(&format!("umount {other}"));
+
+    mount::start(&it, ALONE, soon()).expect("mounted");
+    run(&mount_other);
+    let _container = container();
+    mount::stop(&it, ALONE, soon()).expect("unmounted");
+    assert!(disk.is_free());
+}
+
+#[test]
+fn a_group_mounts_several_subvolumes_of_its_disk() {
+    let disk = Disk::btrfs("subvolumes");
+    let first = disk.mount();
+    mount::start(&first, ALONE, soon()).expect("mounted");
+    run(&format!("btrfs subvolume create {}/mail", first.directory.display()));
+    let (directory, options) = (disk.dir.join("mail"), "subvol=mail".to_owned());
+    let second = Mount { directory, options, ..first.clone() };
+    let after = &Setting { before: vec![first.directory.clone()], ran: true };
+    mount::start(&second, after, soon()).expect("the group has the disk");
+    mount::stop(&second, after, soon()).expect("unmounted");
+    assert_eq!(mount::status(&second, after), Ok(Found::Stopped));
+    assert_eq!(mount::status(&first, ALONE), Ok(Found::Running), "its restart leaves that alone");
+    mount::stop(&first, ALONE, soon()).expect("unmounted");
+    assert!(disk.is_free());
+}
+
+#[test]
+fn a_disk_is_not_stopped_while_a_container_has_it() {
+    for disk in [Disk::new as fn(&str) -> Disk, Disk::btrfs] {
+        let disk = disk("container");
+        let it = disk.mount();
+        mount::start(&it, ALONE, soon()).expect("mounted");
+        let _container = container();
+        // By hand, or by a stop that has failed halfway.
+        run(&format!("umount {}", it.directory.display()));
+        let ran = &Setting { ran: true, ..Setting::default() };
+        let why = mount::status(&it, ran).expect_err("the kernel still writes to it");
+        assert!(why.contains("still mounted"), "{why}");
+        mount::stop(&it, ran, soon()).expect("unmounted");
+        assert!(disk.is_free());
+        assert_eq!(mount::status(&it, ran), Ok(Found::Stopped));
+    }
+}
+
+#[test]
+fn a_mount_that_only_reports_success_has_failed() {
+    let disk = Disk::new("nofail");
+    // As mount.nfs with `bg` when its server does not answer.
+    let (helper, told) = (disk.dir.join("mount.away"), disk.dir.join("told"));
+    fs::write(&helper, format!("#!/bin/sh\necho \"$@\" >{}\n", told.display())).expect("written");
+    fs::set_permissions(&helper, PermissionsExt::from_mode(0o755)).expect("executable");
+    run(&format!("mount -t tmpfs none /sbin && cp {} /sbin", helper.display()));
+    let (device, options) = ("nas:/export".to_owned(), "bg,hard".to_owned());
+    let it = Mount { device, fs: Some("away".into()), options, ..disk.mount() };
+    let started = mount::start(&it, ALONE, soon());
+    run("umount /sbin");
+    assert!(started.as_ref().is_err_and(|why| why.contains("nothing is mounted")), "{started:?}");
+    let told = fs::read_to_string(told).expect("the helper was called");
+    assert!(told.contains("fg,hard") && !told.contains("bg"), "{told}");
 }
 
 fn to(text: &str) -> Route {

@@ -170,6 +170,35 @@ fn a_failing_stop_is_judged_by_its_status() {
 }
 
 #[test]
+fn a_status_that_cannot_tell_is_stopped_only_for_what_has_not_run() {
+    let mut lab = Lab::new("unknown");
+    let body = format!("[ -e $state.tool ] || exit 127\n{GOOD}");
+    let script = lab.script("needy", &body, Duration::from_secs(1));
+    let tool = lab.dir.join("needy.state.tool");
+    let engine = |lab: &mut Lab| {
+        lab.run(vec![script.clone()]);
+        lab.resources.as_ref().expect("running").keep_output(&lab.dir.join("output"));
+    };
+    engine(&mut lab);
+    assert_eq!(lab.probe(), Outcome::Stopped);
+    assert_eq!(lab.start(), Outcome::Failed);
+    assert_eq!(lab.stop(), Outcome::Stopped, "a node without the tool lets the group go");
+
+    std::fs::write(&tool, "").expect("installed");
+    assert_eq!(lab.start(), Outcome::Running);
+    std::fs::remove_file(&tool).expect("removed");
+    assert_eq!(lab.stop(), Outcome::Failed, "it still runs");
+    engine(&mut lab);
+    assert_eq!(lab.probe(), Outcome::Partial, "the next engine knows that, too");
+    assert_eq!(lab.start(), Outcome::Failed);
+    assert_eq!(lab.stop(), Outcome::Failed);
+    std::fs::write(&tool, "").expect("installed");
+    assert_eq!(lab.stop(), Outcome::Stopped);
+    std::fs::remove_file(&tool).expect("removed");
+    assert_eq!(lab.probe(), Outcome::Stopped);
+}
+
+#[test]
 fn a_hanging_stop_is_killed_and_fails_within_its_time() {
     let mut lab = Lab::new("hangstop");
     let body = "case $action in stop) echo $$ >$state; sleep 60;; status) echo running;; esac";

@@ -141,3 +141,23 @@ fn a_disk_that_drbd_does_not_take_is_no_split_brain() {
     let Ready::No(why) = lone.ready(false) else { panic!("{lone:?}") };
     assert!(why.contains("drbdadm adjust r0") && why.contains("drbdadm create-md r0"), "{why}");
 }
+
+#[test]
+fn a_primary_whose_writes_hang_or_fail_does_not_work() {
+    let (sound, _) = SPLIT_9.split_once("\nchange").expect("the state at the beginning");
+    let judge = super::super::judge;
+    assert_eq!((read(sound).flaw(), judge(&read(sound)).is_ok()), (None, true));
+    for (change, word) in [
+        ("device name:r0 volume:0 minor:0 quorum:no", "no quorum"),
+        ("resource name:r0 suspended:quorum", "suspended:quorum"),
+        ("resource name:r0 suspended:user,fencing", "resume-io r0"),
+        ("resource name:r0 force-io-failures:yes", "force-io-failures"),
+    ] {
+        let data = read(&format!("{sound}\nchange {change}"));
+        assert!(data.flaw().is_some_and(|why| why.contains(word)), "{change}");
+        assert!(judge(&data).is_err_and(|why| why.contains(word)), "{change}");
+        let other =
+            read(&format!("{sound}\nchange {change}\nchange resource name:r0 role:Secondary"));
+        assert!(matches!(other.ready(false), Ready::Soon(_)), "{change}");
+    }
+}
