@@ -14,6 +14,8 @@ const HEAD: usize = 3;
 pub(super) enum Mark {
     /// The sender's copies of the groups' files: `replicas.rs`.
     Replicas = 0xd2,
+    /// Requests to mark replicated disks as outdated, and their answers: `outdating.rs`.
+    Disks = 0xd8,
 }
 
 impl Mark {

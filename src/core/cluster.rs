@@ -25,6 +25,7 @@ use super::leases::Leases;
 use super::limits::{GROUPS_MAX, VOTERS_MAX};
 use super::names::OwnName;
 use super::outbox::Outbox;
+use super::outdating::Disks;
 use super::parting::Parting;
 use super::patience::Patience;
 use super::peer::Peer;
@@ -54,6 +55,9 @@ pub struct Cluster {
     // What is known of the others.
     pub(super) peers: [Peer; VOTERS_MAX],
     pub(super) fences: [Fence; VOTERS_MAX],
+    /// Saved apart: `saved.rs`.
+    #[cfg_attr(feature = "_record", serde(skip))]
+    pub(super) disks: Disks,
     pub(super) peer_configs: PeerConfigs,
     pub(super) list: VoterList,
     pub(super) leases: Leases,
@@ -108,6 +112,7 @@ impl Cluster {
             due: Deadline { at: now, timer: Timer::InitialDead },
             peers: Default::default(),
             fences: Default::default(),
+            disks: Disks::new(),
             peer_configs: PeerConfigs::default(),
             list: VoterList::new(&config),
             leases: Leases::EMPTY,
@@ -222,6 +227,7 @@ impl Cluster {
             }
             Input::Answered { group } => changed |= self.answered(group),
             Input::Contested { group } => changed |= self.contested(group),
+            Input::Disk { step } => changed |= self.take_disk_step(step),
             Input::Power { request } => self.ask_witness(request),
             Input::Beat { node } => self.peers[node.index()].beat = Some(self.now),
             Input::NotRemembered => self.not_remembered(),

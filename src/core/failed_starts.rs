@@ -121,7 +121,8 @@ impl Cluster {
     /// Whether nothing that happened here keeps this node from starting `id`.
     pub(super) fn may_try(&self, id: GroupId) -> bool {
         let failed = &self.groups[id.index()].failed;
-        failed.until.is_none() || self.now >= failed.retry_at && self.is_last(id)
+        let due = failed.until.is_none() || self.now >= failed.retry_at && self.is_last(id);
+        due && !self.misses_writes(id)
     }
 
     /// Whether `node` runs `id` and cannot serve it: it keeps the group for want of a better one.

@@ -96,6 +96,8 @@ impl Cluster {
             due,
             peers,
             fences,
+            // Neither the simulator nor the search has any.
+            disks: _,
             // Which files differ follows from the peers' frames.
             peer_configs: PeerConfigs { another: _, theirs, letter: _, left: _, telling: _ },
             list,

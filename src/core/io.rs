@@ -157,6 +157,11 @@ pub enum Input<'a> {
         /// Whether the other node has all but the changes of the last moments.
         all: bool,
     },
+    /// Something about a replicated disk and a peer.
+    Disk {
+        /// What.
+        step: super::outdating::Step,
+    },
     /// From now on these keys: nothing else changes, no frame is left out and none repeats.
     // Never saved as an input; the others keep their numbers because this one is the last.
     #[cfg_attr(feature = "_record", serde(skip))]

@@ -182,6 +182,7 @@ pub mod mutation;
 mod names;
 mod newest;
 mod outbox;
+pub mod outdating;
 pub mod outline;
 mod ownership;
 mod parting;

@@ -67,7 +67,9 @@ impl Cluster {
             return false;
         };
         let witness = body.flags.witness();
+        let restarted = self.peers[header.node.index()].incarnation != Some(header.incarnation);
         let changed = self.take(link, &header, &mut body, rest);
+        self.learn_disks(&header, rest, restarted);
         self.take_board(&header, Health::behind(rest).filter(|_| witness));
         changed
     }

@@ -54,8 +54,11 @@ fn save_section(mark: Mark, state: &impl Serialize, out: &mut [u8]) -> Option<us
 impl Cluster {
     /// Writes the state into `out`; the length, or `None` if it does not fit.
     pub fn save(&self, out: &mut [u8]) -> Option<usize> {
-        let len = postcard::to_slice(self, out).ok()?.len();
+        let mut len = postcard::to_slice(self, out).ok()?.len();
         // Sections, as in a frame: a node that needs none is saved as earlier releases saved it.
+        if !self.disks.is_empty() {
+            len += save_section(Mark::Disks, &self.disks, out.get_mut(len..)?)?;
+        }
         let (used, rest) = (!self.replicas.used.is_empty(), out.get_mut(len..)?);
         Some(len + if used { save_section(Mark::Replicas, &self.replicas, rest)? } else { 0 })
     }
@@ -70,6 +73,9 @@ impl Cluster {
         cluster.config = Config::new((*cluster.config).clone()).ok()?.with_outline(outline);
         if let Some(replicas) = appendix::find(Mark::Replicas, rest) {
             cluster.replicas = postcard::from_bytes(replicas).ok()?;
+        }
+        if let Some(disks) = appendix::find(Mark::Disks, rest) {
+            cluster.disks = postcard::from_bytes(disks).ok()?;
         }
         appendix::is_sections(rest).then_some(cluster)
     }

@@ -107,7 +107,8 @@ impl Cluster {
 
     /// Writes the sections that end a frame into `out`; their length.
     fn sections(&self, out: &mut [u8]) -> usize {
-        self.write_replicas(out)
+        let len = self.write_disks(out);
+        len + self.write_replicas(out.get_mut(len..).unwrap_or_default())
     }
 
     /// The links whose turn it is: a slow one carries every n-th heartbeat.

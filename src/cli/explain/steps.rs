@@ -154,6 +154,7 @@ fn told(input: Input<'_>, names: &Names) -> String {
                 yes(all, "are copied", "are not")
             )
         }
+        Input::Disk { step } => format!("DRBD: {step:?}"),
         Input::Maintained { on } => format!("maintenance is {}", yes(on, "on", "off")),
         Input::Report { group: id, job, outcome } => {
             format!("job {} for {} has ended: {outcome:?}", job.0, group(id))
