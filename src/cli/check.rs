@@ -1,6 +1,7 @@
 //! `latido check`: everything that is wrong with a configuration, and what it means if nothing is.
 mod answers;
 mod cable;
+mod drbd;
 mod fence;
 mod guards;
 mod here;

@@ -1,5 +1,7 @@
 //! `latido drbd`: how DRBD's data is on this node, and what to do where two nodes have different
 //! data.
+pub(super) mod fence_peer;
+
 use super::Where;
 use crate::control::{Client, groups_with};
 use crate::resource::drbd::{self, Data, Peer};
@@ -16,7 +18,9 @@ Examples:
   latido drbd status
   latido drbd resolve r0 --keep alpha
 
-Exit codes: 0 done, 1 refused or failed";
+Exit codes: 0 done, 1 refused or failed. Those of `fence-peer` are DRBD's: 3 the peer is
+inconsistent, 4 it is outdated, 5 it is unreachable, 6 it is primary or has newer data, 7 it was
+fenced, 1 it is not fenced";
 
 /// Arguments of `latido drbd`.
 #[derive(clap::Args, Clone, Debug)]
@@ -44,12 +48,19 @@ enum What {
         #[arg(long)]
         yes_really: bool,
     },
+    /// DRBD's fence-peer handler: have the peer's data marked as outdated, by the heartbeat links.
+    FencePeer(fence_peer::Args),
 }
 
 pub(super) fn run(args: &Args) -> ExitCode {
     let place = Where { runtime_dir: args.runtime_dir.clone() };
     let done = match &args.what {
         What::Status => status(),
+        What::FencePeer(call) => {
+            let (code, why) = fence_peer::run(call, &args.runtime_dir);
+            super::complain(why);
+            return ExitCode::from(code);
+        }
         What::Resolve { name, keep, yes_really } => resolve(&place, name, keep, *yes_really),
     };
     match done {

@@ -3,21 +3,34 @@
 //! So the node whose data is the newest is the better place, and a group returns to its preferred
 //! node after the end of a resync, not before. DRBD itself cannot know that it is old as long as it
 //! does not hear its peer; the heartbeats may tell: who is cut off from an owner that goes on
-//! writing has its data marked as outdated, and nothing starts on it any more.
+//! writing has its data marked as outdated, and nothing starts on it any more. The owner requests
+//! that (`fencing.rs`); where it does not, this node concludes it by itself a few seconds later.
+mod answer;
+mod call;
+mod door;
+mod fencing;
+
+use super::senses::Sense;
 use crate::config::{Config, Kind, drbd_condition};
 use crate::control::report::Report;
 use crate::control::{Client, Conditions, Defects, groups_with};
 use crate::core::io::Phase;
+use crate::platform::mailbox::Sender;
 use crate::platform::process::{Child, printed_by, spawn, wait_readable};
 use crate::platform::thread;
 use crate::resource::drbd::{self, Data, Picture};
 use crate::tell::{Level, Teller};
+use fencing::Board;
 use rustix::fd::{AsFd, OwnedFd};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::{Duration, Instant};
+
+/// Where the loop shows the requests about disks; `None`: there is no DRBD resource.
+pub(super) type Shared = Option<Arc<Board>>;
 
 const STACK: usize = 192 << 10;
 /// A start waits so long for the first word, so that nothing is claimed before it is known.
@@ -40,12 +53,12 @@ const AFTERWARDS: Duration = Duration::from_secs(2);
 /// # Errors
 /// No thread is to be had.
 pub(super) fn start(
-    config: &Config,
+    (config, me): (&Config, usize),
     runtime: &Path,
-    conditions: &Conditions,
+    (conditions, sender): (&Conditions, &Sender<Sense>),
     (teller, defects): (&Teller, &Defects),
     first: bool,
-) -> std::io::Result<()> {
+) -> std::io::Result<Shared> {
     let mut names = BTreeMap::new();
     for group in &config.groups {
         let nodes = group.prefer.iter().filter_map(|node| config.nodes.get(*node).cloned());
@@ -57,10 +70,13 @@ pub(super) fn start(
         }
     }
     if names.is_empty() {
-        return Ok(());
+        return Ok(None);
     }
+    let (asked, requests) = sync_channel(1);
+    let board = fencing::start((config, me), runtime, (sender, teller), asked)?;
     let (told, wait) = sync_channel(1);
     let mut watch = Watch {
+        board: board.clone(),
         names,
         runtime: runtime.to_owned(),
         conditions: conditions.clone(),
@@ -70,9 +86,12 @@ pub(super) fn start(
     };
     thread::start("drbd", STACK, move || watch.run())?;
     if first {
-        let _ = wait.recv_timeout(FIRST);
+        let end = Instant::now() + FIRST;
+        for word in [wait, requests] {
+            let _ = word.recv_timeout(end.saturating_duration_since(Instant::now()));
+        }
     }
-    Ok(())
+    Ok(Some(board))
 }
 
 /// What is known of a resource.
@@ -87,6 +106,7 @@ struct Known {
 }
 
 struct Watch {
+    board: Arc<Board>,
     names: BTreeMap<String, Known>,
     runtime: PathBuf,
     conditions: Conditions,
@@ -226,6 +246,7 @@ impl Watch {
             false => _ = self.defects.add("drbd", split.join(". ")),
         }
         let _ = self.told.try_send(());
+        self.board.wake.set();
     }
 
     /// Has data marked as outdated that an owner elsewhere goes on writing without this node.
@@ -246,10 +267,7 @@ impl Watch {
                 printed_by(command, LIMIT).is_none()
             });
             let text = match failed {
-                None => format!(
-                    "DRBD resource {name}: {owner} goes on writing without this node, whose data \
-                     is marked as outdated until DRBD has copied the rest"
-                ),
+                None => outdated(name, &owner),
                 Some(volume) => {
                     let minor = &volume.minor;
                     format!("DRBD resource {name}: `drbdsetup outdate {minor}` fails")
@@ -259,6 +277,13 @@ impl Watch {
             known.apart = None;
         }
     }
+}
+
+fn outdated(name: &str, owner: &str) -> String {
+    format!(
+        "DRBD resource {name}: {owner} goes on writing without this node, whose data is marked as \
+         outdated until DRBD has copied the rest"
+    )
 }
 
 /// Whether a peer may write what never comes here.

@@ -27,18 +27,19 @@ impl Startup<'_> {
     ///
     /// # Errors
     /// No thread is to be had.
-    pub(super) fn told(&self, facts: &Facts, sender: Sender<Sense>) -> io::Result<()> {
+    pub(super) fn told(&self, facts: &Facts, sender: Sender<Sense>) -> io::Result<drbd::Shared> {
         let (config, runtime, conditions) = (self.config, self.runtime.path(), &facts.conditions);
         if let Ok(saved) = std::fs::read(runtime.join(FILE)) {
             conditions.recall(&saved);
         }
         let first = !supervisor::is_started_again();
-        drbd::start(config, runtime, conditions, (self.teller, &self.defects), first)?;
+        let people = (self.teller, &self.defects);
+        let disks = drbd::start((config, self.me), runtime, (conditions, &sender), people, first)?;
         if first {
             super::carried::recall(config, (&self.options.state_dir, self.me), conditions);
         }
         let orders = facts.orders.clone().ok_or(io::ErrorKind::NotConnected)?;
-        start(config, runtime, conditions, orders, sender)
+        start(config, runtime, conditions, orders, sender).map(|()| disks)
     }
 }
 

@@ -25,6 +25,8 @@ pub(super) enum Sense {
     CarrierLost(LinkId),
     /// The interface of a link was removed: its socket is bound to nothing.
     Gone(LinkId),
+    /// Something about a DRBD resource and a peer.
+    Disk(crate::core::outdating::Step),
     /// The heartbeat wire of a node changed.
     Beat(NodeId),
     /// The clients of a group can be served through its addresses' interfaces, or not.

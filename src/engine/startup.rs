@@ -8,8 +8,8 @@ use super::turn::{Engine, Parts};
 use super::ways::{self, WaysOut};
 use super::wishes::WishWriter;
 use super::{
-    Options, carried, companions, flight, health, keys, leases, leftovers, manager, panel, reload,
-    watchdog, wires, wishes,
+    Options, carried, companions, drbd, flight, health, keys, leases, leftovers, manager, panel,
+    reload, watchdog, wires, wishes,
 };
 use crate::config::{self, Config};
 use crate::control::report::{Facts, Realtime, takeovers};
@@ -99,8 +99,7 @@ impl Startup<'_> {
         senses::watch(config, sense_sender.clone()).map_err(say("cannot watch the interfaces"))?;
         let (guards, findings) = self.guards(&resources)?;
         let inquest = inquest(config, &guards, teller).map_err(say("cannot start a thread"))?;
-        let recorder =
-            Recorder::open(runtime, config, me, started).map_err(|error| error.to_string())?;
+        let recorder = Recorder::open(runtime, config, me, started).map_err(|it| it.to_string())?;
         let gate = self.gate(&resources);
         let (watchdog, settings) = self.watched(in_force, &gate)?;
         let mut facts = self.facts(&gate, started);
@@ -111,7 +110,7 @@ impl Startup<'_> {
         let copier = copies.follow(&facts.told).map_err(say("cannot start a thread"))?;
         facts.takeovers = takeovers(&watchdog.counted(config), gate.silencer());
         let (files, copy) = (facts.files.clone(), facts.copy.clone());
-        self.companions(&facts, sense_sender)?;
+        let disks = self.companions(&facts, sense_sender)?;
         let (ring, clerk) = keys::connect().map_err(say("no mailbox"))?;
         let (server, control, troubles) =
             control((options, config, me), runtime, teller, facts, clerk, running)
@@ -155,6 +154,7 @@ impl Startup<'_> {
             flight,
             wires,
             copier,
+            disks,
         };
         Ok((parts, server))
     }
@@ -285,11 +285,12 @@ impl Startup<'_> {
     }
 
     /// Threads that pass on what is told, and those that ask by the control socket, as people do.
-    fn companions(&self, facts: &Facts, senses: Sender<Sense>) -> Result<(), String> {
+    fn companions(&self, facts: &Facts, senses: Sender<Sense>) -> Result<drbd::Shared, String> {
         let Startup { config, runtime, teller, .. } = *self;
         let (found, runtime) = ((&facts.unfit, &facts.conditions), runtime.path());
-        self.told(facts, senses)
-            .and_then(|()| health::start(config.health.as_ref(), runtime, found, teller))
+        let say = |error| format!("cannot start a thread: {error}");
+        let disks = self.told(facts, senses).map_err(say)?;
+        health::start(config.health.as_ref(), runtime, found, teller)
             .and_then(|()| panel::start(&config.panel, runtime, self.defects.clone(), teller))
             .and_then(|()| manager::start(runtime))
             .and_then(|()| {
@@ -298,7 +299,8 @@ impl Startup<'_> {
                 let defects = self.defects.clone();
                 companions::start(config, (runtime, desk), node, defects, self.ways.clone())
             })
-            .map_err(|error| format!("cannot start a thread: {error}"))
+            .map(|()| disks)
+            .map_err(say)
     }
 }
 

@@ -102,6 +102,8 @@ pub(super) struct Parts {
     pub(super) wires: Wires,
     /// Has files copied before a switchover.
     pub(super) copier: std::sync::mpsc::SyncSender<super::carried::CopyOrder>,
+    /// Requests about DRBD disks, for their thread.
+    pub(super) disks: super::drbd::Shared,
 }
 
 /// The loop's state.
@@ -373,6 +375,7 @@ impl Engine {
                     self.parts.cluster.handle(self.now, Input::Copied { group, job, all });
                 }
                 Sense::Beat(node) => self.parts.cluster.handle(self.now, Input::Beat { node }),
+                Sense::Disk(step) => self.parts.cluster.handle(self.now, Input::Disk { step }),
                 Sense::Gone(link) => self.parts.ports.lose(link, None),
             }
         }
@@ -554,6 +557,7 @@ impl Engine {
 
     fn publish(&mut self) {
         self.parts.ring.note(&self.parts.cluster);
+        self.parts.disks.iter().for_each(|disks| disks.show(&self.parts.cluster));
         if self.parts.wishes.waits {
             self.parts.wishes.note(self.parts.cluster.wishes());
         }

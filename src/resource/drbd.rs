@@ -11,6 +11,10 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+/// In the runtime directory: where the `fence-peer` handler reaches the daemon.
+pub(crate) const HANDLER_SOCKET: &str = "drbd.sock";
+/// The handler's exit code after which DRBD changes nothing: the peer is not fenced.
+pub(crate) const UNFENCED: u8 = 1;
 /// There while the kernel has DRBD.
 const MODULE: &str = "/sys/module/drbd";
 /// The devices' major number.

@@ -1,5 +1,7 @@
-//! OCF resource agents of Debian's `resource-agents`, unchanged, run by the real daemon.
+//! OCF resource agents of Debian's `resource-agents`, unchanged, run by the real daemon; and DRBD's
+//! handler.
 #![cfg(target_os = "linux")]
+mod drbd;
 #[path = "../world/mod.rs"]
 mod world;
 

@@ -21,7 +21,7 @@ resource r0 {
   meta-disk internal;
   net { protocol C; ping-int 2; timeout 20; connect-int 3; }
   disk { fencing resource-only; c-plan-ahead 0; resync-rate 1M; }
-  handlers { fence-peer "exit 5"; }
+  handlers { fence-peer "/bin/latido drbd fence-peer"; }
   on alpha { address 10.9.1.1:7789; }
   on beta { address 10.9.1.2:7789; }
 }
@@ -153,6 +153,46 @@ fn every_write_survives_a_power_cut_and_the_group_returns_when_all_is_copied() {
     assert_eq!(run(&site, 0, "md5sum </dev/drbd0"), sum, "all of it was copied before");
     let log = site.log(0);
     assert!(!log.contains("start failed"), "it was not tried too early: {log}");
+}
+
+#[test]
+#[ignore = "emulated machines: LATIDO_MACHINES=1 ./test"]
+fn the_handler_outdates_the_peer_over_the_serial_line_and_it_is_never_promoted() {
+    let mut site = pair();
+    let logged = |site: &Site, node: usize, words: &str| {
+        site.until(node, words, |_| site.log(node).contains(words));
+    };
+    let disks = |site: &Site, node: usize, states: &str| {
+        site.until(node, states, |_| run(site, node, "drbdadm dstate r0").contains(states));
+    };
+    site.lan.cut(true);
+    site.crossover.cut(true);
+    logged(&site, 0, "handler ends with 4");
+    disks(&site, 0, "UpToDate/Outdated");
+    disks(&site, 1, "Outdated/");
+    run(&site, 0, "block 7 alone");
+    assert_eq!(site.machines[0].run("latido standby --group data").0, 1);
+    site.isolate(false);
+    site.until(1, "copied", |status| quality(status) == "good");
+
+    // The owner dies, and returns with only the serial line, while the other node has written.
+    site.machines[0].cut();
+    site.until(1, "the owner of the data", |status| owner(status) == NODES[1]);
+    logged(&site, 1, "handler ends with 5");
+    run(&site, 1, "block 7 later");
+    site.lan.cut(true);
+    site.crossover.cut(true);
+    site.machines[0].power_on();
+    site.machines[0].until("end", crate::START);
+    // Then its metadata is marked.
+    run(&site, 0, "drbdadm down r0");
+    up(&site.machines[0]);
+    logged(&site, 0, "marked as outdated");
+    run(&site, 0, "drbdadm up r0");
+    disks(&site, 0, "Outdated/");
+    site.machines[1].cut();
+    logged(&site, 0, "its data is outdated");
+    assert!(run(&site, 0, "drbdadm role r0").starts_with("Secondary"));
 }
 
 /// Both write without each other, and meet again: the one that runs the group then.

@@ -83,7 +83,7 @@ pub(crate) struct Kit<'a> {
 pub(crate) struct Site {
     pub(crate) machines: [Machine; 2],
     pub(crate) lan: Network,
-    crossover: Network,
+    pub(crate) crossover: Network,
     cable: NullModem,
     /// When its client began to ask.
     pub(crate) begun: Instant,

@@ -1,5 +1,5 @@
 //! What a configuration finds on this machine, where that is one of its nodes.
-use super::{answers, cable, interfaces, notify, ocf, page, programs, serial, sync, uplink};
+use super::{answers, cable, drbd, interfaces, notify, ocf, page, programs, serial, sync, uplink};
 use crate::config::{Config, Diagnostic, Group, Kind, Severity, about};
 use crate::{fence, link, resource};
 
@@ -79,6 +79,7 @@ pub(super) fn look(config: &Config, node: usize) -> (Vec<Diagnostic>, Vec<String
     found.extend(programs::missing(config));
     found.extend(sync::look(config));
     found.extend(page::look(config));
+    found.extend(drbd::look(config));
     found.extend(notify::look(config));
     // Of Heartbeat's scripts this was said with their lines.
     if !config.source.is_heartbeat() {

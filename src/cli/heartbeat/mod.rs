@@ -42,6 +42,10 @@ pub(super) fn command() -> Option<ExitCode> {
         "hb_takeover" => moving::takeover(&called, &args),
         "cl_status" => cl_status::run(&args),
         "send_arp" => send_arp::run(&args),
+        "drbd-peer-outdater" => {
+            let (code, why) = super::drbd::fence_peer::as_outdater(&args, &runtime_dir());
+            Reply::err(code, format!("{}\n", why.trim_end()))
+        }
         _ => return None,
     };
     let _ = std::io::stderr().write_all(reply.err.as_bytes());

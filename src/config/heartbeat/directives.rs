@@ -106,7 +106,11 @@ pub(super) fn other(name: Word, words: &[Word], report: &mut Diagnostics) {
 
 /// Programs of Heartbeat that are nothing without it, and what does their work here.
 const CLIENTS: [(&str, &str); 8] = [
-    ("dopd", "let DRBD ask by its own fencing handlers (`fence-peer` in its configuration)"),
+    (
+        "dopd",
+        "its work is built in: remove this line, and in DRBD's configuration replace \
+        drbd-peer-outdater by `/usr/bin/latido drbd fence-peer`",
+    ),
     ("pingd", "`ping` lines tell how this node is connected; remove this one"),
     ("ccm", "the nodes agree among themselves; remove this line"),
     ("mgmtd", "`latido status` shows what it showed; remove this line"),

@@ -12,13 +12,14 @@ use std::path::{Path, PathBuf};
 mod source;
 
 /// Files and directories whose texts reach the page or a notification.
-const SPEAKERS: [&str; 34] = [
+const SPEAKERS: [&str; 35] = [
     "src/config/agents.rs",
     "src/control",
     "src/desk",
     "src/engine/absence.rs",
     "src/engine/companions.rs",
     "src/engine/desk.rs",
+    "src/engine/drbd",
     "src/engine/drbd.rs",
     "src/engine/gate.rs",
     "src/engine/health.rs",

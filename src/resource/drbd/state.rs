@@ -172,10 +172,22 @@ impl Picture {
     }
 }
 
+impl Peer {
+    /// Whether it answers.
+    pub(crate) fn is_connected(&self) -> bool {
+        self.connection == "Connected"
+    }
+
+    /// Whether DRBD knows that it lacks what was written here.
+    pub(crate) fn is_outdated(&self) -> bool {
+        self.disks.iter().any(|disk| disk == "Outdated")
+    }
+}
+
 impl Data {
     /// Whether a peer answers.
     pub(crate) fn is_connected(&self) -> bool {
-        self.peers.iter().any(|peer| peer.connection == "Connected")
+        self.peers.iter().any(Peer::is_connected)
     }
 
     /// Whether DRBD has given up looking for any peer: by hand, or because both sides were written.
@@ -185,7 +197,7 @@ impl Data {
 
     /// Whether DRBD knows that a peer lacks what was written here.
     pub(crate) fn has_outdated_peer(&self) -> bool {
-        self.peers.iter().flat_map(|peer| &peer.disks).any(|disk| disk == "Outdated")
+        self.peers.iter().any(Peer::is_outdated)
     }
 
     /// Whether all of it is here, as new as anybody knows.

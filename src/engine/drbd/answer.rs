@@ -1,0 +1,128 @@
+//! What this node does with its disk when a peer requests that it be marked as outdated.
+use crate::core::outdating::{Answer, Request};
+use crate::resource::drbd::{self, Data, Peer};
+
+/// What is known besides DRBD's state.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Known {
+    /// This node has written without the peer, too.
+    pub(super) ahead: bool,
+    /// DRBD is promoting the disk here, and waits for its handler: `drbdsetup outdate` would hang.
+    pub(super) promoting: bool,
+    /// DRBD would have noticed by now if its connection were lost.
+    pub(super) settled: bool,
+}
+
+/// The answer for a resource that is up; `None`: its disk is to be marked now. `peer`: DRBD's
+/// connection to the node that asks.
+pub(super) fn decide(data: &Data, peer: Option<&Peer>, known: Known) -> Option<Answer> {
+    let any = |states: &[&str]| data.volumes.iter().any(|one| states.contains(&one.disk.as_str()));
+    let connected = peer.is_some_and(Peer::is_connected);
+    Some(match () {
+        () if connected && known.settled => Answer::Connected,
+        () if data.primary => Answer::Primary,
+        () if any(&["Attaching", "Negotiating"]) => Answer::Pending,
+        () if !any(&USABLE) && any(&["Outdated"]) => Answer::Outdated,
+        () if !any(&USABLE) => Answer::Inconsistent,
+        // DRBD refuses the mark while it believes that it is connected.
+        () if connected => Answer::Pending,
+        // Not old, but different: a person chooses, and DRBD does not copy from a marked disk.
+        () if data.is_up_to_date() && (known.ahead || peer.is_some_and(Peer::is_outdated)) => {
+            Answer::Ahead
+        }
+        () if known.promoting => Answer::Pending,
+        () => return None,
+    })
+}
+
+/// States of a disk that DRBD may promote.
+const USABLE: [&str; 2] = ["UpToDate", "Consistent"];
+
+/// Marks the disks of a resource that is up.
+pub(super) fn mark(data: &Data) -> Result<(), String> {
+    // `drbdadm outdate` fails with DRBD 9: it passes the name on, where a number is wanted.
+    let mut usable = data.volumes.iter().filter(|volume| USABLE.contains(&volume.disk.as_str()));
+    usable.try_for_each(|volume| drbd::run("drbdsetup", &["outdate", &volume.minor]).map(drop))
+}
+
+/// The same for a resource that is down, in its metadata.
+pub(super) fn mark_down(name: &str, request: Request) -> Result<Answer, String> {
+    if let Some(answer) = by_metadata(&drbd::run("drbdadm", &["dstate", name])?) {
+        return Ok(answer);
+    }
+    if !request.written {
+        // The metadata does not always show that this is the newest data.
+        return Err(format!("{name} is down here: drbdadm up {name}"));
+    }
+    drbd::run("drbdadm", &["outdate", name]).map(|_| Answer::Outdated)
+}
+
+/// What `drbdadm dstate` prints for a resource that is down, a line for each volume. `UpToDate`
+/// there means that the peer is known to be outdated.
+fn by_metadata(printed: &str) -> Option<Answer> {
+    let states = || printed.lines().filter_map(|line| line.trim().split('/').next());
+    let all = |wanted: &[&str]| states().count() > 0 && states().all(|one| wanted.contains(&one));
+    match () {
+        () if all(&["UpToDate"]) => Some(Answer::Ahead),
+        () if all(&["Inconsistent"]) => Some(Answer::Inconsistent),
+        () if all(&["Outdated", "Inconsistent"]) => Some(Answer::Outdated),
+        () => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::resource::drbd::Picture;
+
+    fn data(role: &str, disk: &str, connection: &str, peer_disk: &str) -> Data {
+        let mut picture = Picture::default();
+        for line in [
+            format!("exists resource name:r0 role:{role}"),
+            format!("exists connection name:r0 peer-node-id:0 connection:{connection}"),
+            format!("exists device name:r0 volume:0 minor:0 disk:{disk}"),
+            format!("exists peer-device name:r0 peer-node-id:0 volume:0 peer-disk:{peer_disk}"),
+        ] {
+            picture.read(&line);
+        }
+        picture.of("r0").expect("it is up")
+    }
+
+    #[test]
+    fn only_a_disk_that_is_merely_behind_is_marked() {
+        let plain = Known::default();
+        let [ahead, promoting, settled] = [
+            Known { ahead: true, ..plain },
+            Known { promoting: true, ..plain },
+            Known { settled: true, ..plain },
+        ];
+        for (state, known, answer) in [
+            ("Secondary UpToDate Connecting DUnknown", plain, None),
+            ("Secondary UpToDate StandAlone DUnknown", settled, None),
+            ("Secondary Consistent Connecting DUnknown", plain, None),
+            ("Secondary Outdated Connecting DUnknown", plain, Some(Answer::Outdated)),
+            ("Secondary Inconsistent Connecting DUnknown", plain, Some(Answer::Inconsistent)),
+            ("Secondary Diskless Connecting DUnknown", plain, Some(Answer::Inconsistent)),
+            ("Secondary Attaching Connecting DUnknown", plain, Some(Answer::Pending)),
+            ("Primary UpToDate Connecting DUnknown", plain, Some(Answer::Primary)),
+            ("Secondary UpToDate Connecting Outdated", plain, Some(Answer::Ahead)),
+            ("Secondary UpToDate Connecting DUnknown", ahead, Some(Answer::Ahead)),
+            ("Secondary UpToDate Connecting DUnknown", promoting, Some(Answer::Pending)),
+            ("Secondary UpToDate Connected UpToDate", plain, Some(Answer::Pending)),
+            ("Secondary UpToDate Connected UpToDate", settled, Some(Answer::Connected)),
+        ] {
+            let words: Vec<&str> = state.split(' ').collect();
+            let data = data(words[0], words[1], words[2], words[3]);
+            assert_eq!(decide(&data, data.peers.first(), known), answer, "{state}, {known:?}");
+        }
+    }
+
+    #[test]
+    fn the_newest_data_is_not_marked_while_it_is_down() {
+        assert_eq!(by_metadata("UpToDate\n"), Some(Answer::Ahead));
+        assert_eq!(by_metadata("Outdated\nInconsistent\n"), Some(Answer::Outdated));
+        assert_eq!(by_metadata("Inconsistent/DUnknown\n"), Some(Answer::Inconsistent));
+        assert_eq!(by_metadata("Outdated\nConsistent\n"), None);
+        assert_eq!(by_metadata(""), None);
+    }
+}

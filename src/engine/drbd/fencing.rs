@@ -1,0 +1,349 @@
+//! The thread between DRBD's `fence-peer` handler, this node's disks and the core's requests.
+//!
+//! It requests of a peer to mark its data as outdated while the handler waits, and afterwards until
+//! DRBD is connected again. DRBD keeps in its metadata that the peer is outdated, so the request
+//! returns after a reboot without a record of our own. It also carries out the peers' requests.
+use super::super::senses::Sense;
+use super::answer::{self, Known};
+use super::call::{Call, UNREACHABLE, Verdict};
+use super::door::{Door, Visitor};
+use crate::config::{Config, Kind, Rule, name_hash};
+use crate::control::Client;
+use crate::core::Cluster;
+use crate::core::id::{GroupId, GroupSet, NodeId};
+use crate::core::outdating::{Answer, DISKS_MAX, Disks, Exchange, Request, Step};
+use crate::core::wire::NameHash;
+use crate::platform::mailbox::Sender;
+use crate::platform::process::{Wake, wait_readable};
+use crate::platform::thread::{self, lock};
+use crate::resource::drbd::{self, Data, Peer, Picture, UNFENCED};
+use crate::tell::{Level, Teller};
+use rustix::fd::AsFd;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::SyncSender;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+/// Between two looks while a handler waits, and otherwise.
+const SOON: Duration = Duration::from_millis(200);
+const LATER: Duration = Duration::from_secs(5);
+/// DRBD notices a lost connection within `ping-int` and `ping-timeout`: 10.5 s by default.
+const NOTICES: Duration = Duration::from_secs(30);
+
+/// What the engine's loop shares with the thread.
+pub(in super::super) struct Board {
+    disks: Mutex<Disks>,
+    /// Set when the requests or DRBD's state have changed.
+    pub(super) wake: Wake,
+}
+
+impl Board {
+    /// Shows the core's requests to the thread. Never waits: the next turn of the loop tries again.
+    pub(in super::super) fn show(&self, cluster: &Cluster) {
+        if let Ok(mut shown) = self.disks.try_lock()
+            && *shown != *cluster.disks()
+        {
+            shown.clone_from(cluster.disks());
+            drop(shown);
+            self.wake.set();
+        }
+    }
+}
+
+/// One DRBD resource and one other node that may work with it.
+struct Pair {
+    resource: String,
+    node: (NodeId, String),
+    /// What is requested of the node.
+    request: Option<Request>,
+    /// The node's request that was looked at last: its number, since when, and the answer.
+    served: Option<(u32, Instant, Answer)>,
+    calls: Vec<(Call, Visitor)>,
+}
+
+struct Fencing {
+    pairs: Vec<Pair>,
+    rule: Rule,
+    /// How long a call waits unless it names a time.
+    patience: Duration,
+    /// The number of the last request.
+    number: u32,
+    board: Arc<Board>,
+    door: Door,
+    runtime: PathBuf,
+    sender: Sender<Sense>,
+    teller: Teller,
+}
+
+/// Starts the thread; `told` gets a word when the core knows what is to be requested at first.
+///
+/// # Errors
+/// The system refuses a thread, a descriptor or random numbers.
+pub(super) fn start(
+    (config, me): (&Config, usize),
+    runtime: &Path,
+    (sender, teller): (&Sender<Sense>, &Teller),
+    told: SyncSender<()>,
+) -> io::Result<Arc<Board>> {
+    let (disks, pairs) = disks(config, me, teller);
+    let board = Arc::new(Board { disks: Mutex::default(), wake: Wake::new()? });
+    let mut fencing = Fencing {
+        pairs,
+        rule: config.rule,
+        patience: NOTICES + config.timing.dead,
+        // cast: any of its bits
+        number: crate::runtime::draw_incarnation()?.0 as u32,
+        board: board.clone(),
+        door: Door::new(runtime),
+        runtime: runtime.to_owned(),
+        sender: sender.clone(),
+        teller: teller.clone(),
+    };
+    thread::start("drbd-fencing", super::STACK, move || {
+        for (name, groups) in disks {
+            fencing.tell(Step::Disk(hash(&name), groups));
+        }
+        fencing.turn(true);
+        let _ = told.try_send(());
+        drop(told);
+        loop {
+            let news = fencing.wait();
+            fencing.turn(news);
+        }
+    })?;
+    Ok(board)
+}
+
+/// The DRBD resources with their groups, and each with its other nodes.
+fn disks(config: &Config, me: usize, teller: &Teller) -> (Vec<(String, GroupSet)>, Vec<Pair>) {
+    let (mut disks, mut pairs) = (Vec::<(String, GroupSet)>::new(), Vec::new());
+    for (id, group) in GroupId::all().zip(&config.groups) {
+        for resource in group.resources.iter().filter(|_| group.prefer.contains(&me)) {
+            let Kind::Drbd(name) = &resource.kind else { continue };
+            if let Some((_, groups)) = disks.iter_mut().find(|(known, _)| known == name) {
+                groups.set(id, true);
+            } else if disks.len() == DISKS_MAX {
+                let why = format!("the fence-peer handler serves {DISKS_MAX} resources at most");
+                teller.say(Level::Warning, format!("DRBD resource {name}: {why}"));
+            } else {
+                disks.push((name.clone(), GroupSet::EMPTY.with(id)));
+                let others = group.prefer.iter().filter(|node| **node != me);
+                pairs.extend(others.filter_map(|node| {
+                    let node = (NodeId::new(*node)?, config.nodes.get(*node)?.clone());
+                    let resource = name.clone();
+                    Some(Pair { resource, node, request: None, served: None, calls: Vec::new() })
+                }));
+            }
+        }
+    }
+    (disks, pairs)
+}
+
+fn hash(name: &str) -> NameHash {
+    NameHash(name_hash(name))
+}
+
+/// Whether DRBD's name of a host means this node; either may have a domain.
+fn is_named(host: &str, node: &str) -> bool {
+    let short = |name: &str| name.split('.').next().unwrap_or_default().to_lowercase();
+    let one_is_short = !host.contains('.') || !node.contains('.');
+    host.eq_ignore_ascii_case(node) || one_is_short && short(host) == short(node)
+}
+
+impl Fencing {
+    /// Waits for news, or until something is due; whether DRBD is to be looked at in any case.
+    fn wait(&self) -> bool {
+        let waits = self.pairs.iter().any(|pair| !pair.calls.is_empty());
+        let fds = [Some(self.board.wake.as_fd()), self.door.fd()];
+        let begun = Instant::now();
+        wait_readable(&fds, Some(if waits { SOON } else { LATER }));
+        self.board.wake.clear();
+        begun.elapsed() < LATER
+    }
+
+    fn turn(&mut self, news: bool) {
+        // Before the look: DRBD has changed its state before it calls the handler.
+        let visitors = self.door.visitors(&self.teller);
+        let disks = lock(&self.board.disks).clone();
+        let open =
+            |one: &Exchange| one.ours.is_some() || one.theirs.is_some() && !one.answer.is_final();
+        if !news && visitors.is_empty() && !disks.iter().flat_map(|disk| &disk.peers).any(open) {
+            return;
+        }
+        let picture = drbd::picture();
+        for visitor in visitors {
+            match picture.as_ref().map(|picture| self.place(&visitor, picture)) {
+                Ok(Ok((index, data))) => self.begin(index, &data, visitor),
+                Ok(Err(verdict)) => self.end(visitor, &verdict),
+                Err(why) => self.end(visitor, &Verdict::new(UNFENCED, why.clone())),
+            }
+        }
+        for index in 0..self.pairs.len() {
+            let Pair { resource, node: (node, _), .. } = &self.pairs[index];
+            let disk = disks.iter().find(|disk| disk.name == hash(resource));
+            let exchange = disk.map(|disk| disk.peers[node.index()]).unwrap_or_default();
+            let data = picture.as_ref().map(|picture| picture.of(resource)).map_err(Clone::clone);
+            if let Ok(data) = &data {
+                self.follow(index, data.as_ref());
+            }
+            self.judge(index, data.clone().ok().flatten().as_ref(), &exchange);
+            if let Some(request) = exchange.theirs {
+                self.serve(index, data, request);
+            }
+        }
+    }
+
+    /// DRBD's connection to the node of a pair. That of DRBD 8.4 has no name.
+    fn peer<'a>(&self, index: usize, data: &'a Data) -> Option<&'a Peer> {
+        let named = data.peers.iter().find(|peer| is_named(&peer.name, &self.pairs[index].node.1));
+        let nameless = |peer: &&Peer| !self.pairs.iter().any(|it| is_named(&peer.name, &it.node.1));
+        named.or(data.peers.first().filter(|_| data.peers.len() == 1).filter(nameless))
+    }
+
+    /// The pair that a call is about, and its resource; or the verdict, if that is clear at once.
+    fn place(&self, visitor: &Visitor, picture: &Picture) -> Result<(usize, Data), Verdict> {
+        let no = |why: String| Verdict::new(UNFENCED, why);
+        let (name, host) = (&visitor.resource, &visitor.peer);
+        let all = || (0..self.pairs.len()).filter(|index| self.pairs[*index].resource == *name);
+        if all().count() == 0 {
+            return Err(no("no group of this node shares it with another node".to_owned()));
+        }
+        let data = picture
+            .of(name)
+            .ok_or_else(|| no(format!("{name} is down here: drbdadm up {name}")))?;
+        if !data.is_up_to_date() {
+            // With its peer outdated, DRBD would promote a disk that is only `Consistent`.
+            return Err(no("the data here is not known to be the newest".to_owned()));
+        }
+        let named = all().find(|index| is_named(host, &self.pairs[*index].node.1));
+        let only = all().next().filter(|_| all().count() == 1 && data.peers.len() <= 1);
+        if let Some(index) = named.or(only) {
+            return Ok((index, data));
+        }
+        if data.peers.len() > 1
+            && !host.is_empty()
+            && all().all(|it| self.peer(it, &data).is_some())
+        {
+            let why = format!("{host} is not one of the nodes that may run the group");
+            return Err(Verdict::new(UNREACHABLE, why));
+        }
+        Err(no(format!(
+            "no node is called `{host}`: use the same names for DRBD's hosts and Latido's nodes"
+        )))
+    }
+
+    /// A call makes a new request: what was answered before may not be true any more.
+    fn begin(&mut self, index: usize, data: &Data, visitor: Visitor) {
+        let written = data.primary || self.pairs[index].request.is_some_and(|it| it.written);
+        self.number = self.number.wrapping_add(1);
+        self.request(index, Some(Request { number: self.number, written }));
+        let end = Instant::now() + visitor.limit.unwrap_or(self.patience);
+        let pair = &mut self.pairs[index];
+        pair.calls.push((Call::new(&pair.node.1, self.rule, end), visitor));
+    }
+
+    /// Makes or ends the request that follows from DRBD's own state.
+    fn follow(&mut self, index: usize, data: Option<&Data>) {
+        let peer = data.and_then(|data| self.peer(index, data));
+        if !data.is_some_and(Data::is_up_to_date) || peer.is_some_and(Peer::is_connected) {
+            self.request(index, None);
+        } else if self.pairs[index].request.is_none() && peer.is_some_and(Peer::is_outdated) {
+            self.number = self.number.wrapping_add(1);
+            self.request(index, Some(Request { number: self.number, written: true }));
+        }
+    }
+
+    /// Ends the calls of a pair that have their verdict.
+    fn judge(&mut self, index: usize, data: Option<&Data>, exchange: &Exchange) {
+        let calls = std::mem::take(&mut self.pairs[index].calls);
+        if calls.is_empty() {
+            return;
+        }
+        let report = Client::connect(&self.runtime).and_then(|mut client| client.status()).ok();
+        for (mut call, visitor) in calls {
+            let (Some(data), Some(request)) = (data, self.pairs[index].request) else {
+                let why = "its state has changed meanwhile".to_owned();
+                self.end(visitor, &Verdict::new(UNFENCED, why));
+                continue;
+            };
+            // The core may still show the reply to an earlier request.
+            let present = exchange.ours.is_some_and(|ours| ours.number == request.number);
+            let reply = if present { exchange.reply } else { Default::default() };
+            let Some(verdict) = call.judge(data, reply, report.as_ref(), Instant::now()) else {
+                self.pairs[index].calls.push((call, visitor));
+                continue;
+            };
+            let written = verdict.lets_write() || request.written && !verdict.yields;
+            self.request(index, written.then_some(Request { written, ..request }));
+            self.end(visitor, &verdict);
+        }
+    }
+
+    fn end(&self, visitor: Visitor, verdict: &Verdict) {
+        let Verdict { code, why, .. } = verdict;
+        let level = if verdict.lets_write() { Level::Notice } else { Level::Warning };
+        let why = format!("the fence-peer handler ends with {code}: {why}");
+        let text = format!("DRBD resource {}: {why}", visitor.resource);
+        self.teller.say(level, text.clone());
+        visitor.answer(*code, &text);
+    }
+
+    /// Carries out the request of a pair's node, unless that is done.
+    fn serve(&mut self, index: usize, data: Result<Option<Data>, String>, request: Request) {
+        let pair = &self.pairs[index];
+        let served = pair.served.filter(|(number, ..)| *number == request.number);
+        let (_, since, before) = served.unwrap_or((0, Instant::now(), Answer::Pending));
+        let known = Known {
+            ahead: pair.request.is_some_and(|ours| ours.written),
+            promoting: self
+                .pairs
+                .iter()
+                .any(|it| it.resource == pair.resource && !it.calls.is_empty()),
+            settled: before == Answer::Primary || since.elapsed() >= NOTICES,
+        };
+        let (name, node) = (&pair.resource, &pair.node.1);
+        let done = match data {
+            _ if before.is_final() => Ok(before),
+            Ok(Some(data)) => self.mark(index, &data, known),
+            Ok(None) => answer::mark_down(name, request),
+            Err(why) => Err(why),
+        };
+        let answer = *done.as_ref().unwrap_or(&Answer::Failed);
+        let text = match done {
+            _ if answer == before => None,
+            Ok(Answer::Outdated) => Some(super::outdated(name, node)),
+            Ok(_) => None,
+            Err(why) => Some(format!(
+                "DRBD resource {name}: it cannot be marked as outdated, as {node} requests: {why}"
+            )),
+        };
+        text.into_iter().for_each(|text| self.teller.say(Level::Warning, text));
+        // Also when it is no news: the core may have dropped the request and heard it again.
+        self.tell(Step::Answer(hash(name), pair.node.0, request.number, answer));
+        self.pairs[index].served = Some((request.number, since, answer));
+    }
+
+    /// The answer for a resource that is up. Only DRBD's state afterwards confirms a mark.
+    fn mark(&self, index: usize, data: &Data, known: Known) -> Result<Answer, String> {
+        let decide = |data: &Data| answer::decide(data, self.peer(index, data), known);
+        if let Some(answer) = decide(data) {
+            return Ok(answer);
+        }
+        let marked = answer::mark(data);
+        let after = drbd::picture()?.of(&data.name);
+        after.as_ref().and_then(decide).map_or_else(|| marked.map(|()| Answer::Failed), Ok)
+    }
+
+    fn request(&mut self, index: usize, request: Option<Request>) {
+        if std::mem::replace(&mut self.pairs[index].request, request) != request {
+            let Pair { resource, node: (node, _), .. } = &self.pairs[index];
+            self.tell(Step::Ask(hash(resource), *node, request));
+        }
+    }
+
+    fn tell(&self, step: Step) {
+        // False: the engine is ending, and this thread with it.
+        let _ = self.sender.put(Sense::Disk(step));
+    }
+}
