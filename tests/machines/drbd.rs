@@ -206,8 +206,12 @@ fn split(site: &Site) -> usize {
     for node in [0, 1] {
         site.until(node, "told of both decisions", shown);
     }
+    // Until the other one has let go and says that its data is worse, the group may still move.
     let status = site.until(0, "of one mind with the other node", |status| {
-        site.status(1).is_some_and(|other| owner(&other) == owner(status))
+        let Some(other) = site.status(1) else { return false };
+        let idle = if owner(status) == NODES[0] { &other } else { status };
+        let settled = idle["groups"][1]["local"] == "stopped" && quality(idle) == "bad";
+        settled && !owner(status).is_empty() && owner(&other) == owner(status)
     });
     usize::from(owner(&status) == NODES[1])
 }
