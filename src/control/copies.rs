@@ -113,11 +113,12 @@ pub(super) fn why_not_started(group: &GroupReport, report: &Report) -> Option<St
         None if away.is_empty() => return None,
         None if own.is_whole() => format!(
             "{name} runs nowhere: {away} may have newer files, and `when_unsure` says to wait. \
-             Start {away}. If that cannot be done: latido sync resolve --group {name} --keep {me}"
+             Switch on {away} and start Latido there. \
+             If that cannot be done: latido sync resolve --group {name} --keep {me}"
         ),
         None => format!(
-            "{name} runs nowhere: {me} does not have all its files, and {away} is not heard. Start \
-             {away}. If its files are lost for good, restore a backup here, then: latido sync \
+            "{name} runs nowhere: {me} does not have all its files, and {away} is not heard. Switch on {away} and start Latido there. \
+             If its files are lost for good, restore a backup here, then: latido sync \
              resolve --group {name} --keep {me}"
         ),
     })
@@ -167,7 +168,8 @@ fn problems(group: &GroupReport, report: &Report) -> Vec<String> {
     if unsure && group.owner.as_ref() == Some(me) && !away.is_empty() {
         problems.push(format!(
             "{name} runs on {me} with files that were not compared since Latido started: {away} \
-             may have newer ones. Start {away}. If that cannot be done: latido sync resolve \
+             may have newer ones. Switch on {away} and start Latido there. \
+             If that cannot be done: latido sync resolve \
              --group {name} --keep {me}"
         ));
     }

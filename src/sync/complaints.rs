@@ -170,10 +170,7 @@ fn whole(errno: Errno, root: &Path) -> Option<String> {
             let mib = free.as_ref().map_or(0, |free| (free.f_bavail * free.f_frsize) >> 20);
             let none = free.as_ref().is_some_and(|free| free.f_files > 0 && free.f_favail == 0);
             let what = if none { "no inodes are left".into() } else { format!("{mib} MiB free") };
-            format!(
-                "the disk of {place} is full ({what}): make room there; `latido sync kept` shows \
-                 what was put aside"
-            )
+            format!("the disk of {place} is full ({what}): make room there")
         }
         Errno::DQUOT => format!("the quota of {place} is used up: raise it, or make room"),
         Errno::ROFS => format!(

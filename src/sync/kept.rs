@@ -18,7 +18,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 const SAME_MAX: u64 = 16 << 20;
 /// What was reviewed less than so long ago makes no room for others.
 const YOUNG: Duration = Duration::from_secs(86_400);
-/// The directory of all that was put aside.
+/// The directory of all that was saved.
 pub(super) const KEPT: &str = "kept";
 
 /// What is said of one batch.
@@ -27,7 +27,7 @@ pub(super) const KEPT: &str = "kept";
 pub(super) struct Note {
     /// Seconds since 1970.
     pub(super) at: f64,
-    /// Why it was put aside.
+    /// Why it was saved.
     pub(super) why: String,
     /// So many files, directories not counted.
     pub(super) files: u64,
@@ -47,7 +47,7 @@ pub(super) struct Shelf {
     pub(super) room: u64,
 }
 
-/// Why something could not be put aside. Then it must not be overwritten either.
+/// Why something could not be saved. Then it must not be overwritten either.
 #[derive(Debug)]
 pub(super) enum Refusal {
     /// There is no room, and all that is there is too young to be removed.
@@ -262,7 +262,7 @@ impl Shelf {
     }
 }
 
-/// What is put aside at once.
+/// What is saved at once.
 pub(super) struct Batch<'a> {
     shelf: &'a Shelf,
     dir: Option<PathBuf>,
@@ -287,7 +287,7 @@ impl Batch<'_> {
         Batch { reviewed: true, ..self.without_limit(true) }
     }
 
-    /// Puts one file, or a directory without its content, aside. It stays where it is, too.
+    /// Saves one file, or a directory without its content. It stays where it is, too.
     pub(super) fn put(&mut self, path: &Path, given_up: &dyn Fn() -> bool) -> Result<(), Refusal> {
         let failed = Refusal::Failed;
         let meta = fs::symlink_metadata(path).map_err(failed)?;
@@ -315,7 +315,7 @@ impl Batch<'_> {
         }
     }
 
-    /// Returns when what was put aside is on its disk. That may be another disk than the files':
+    /// Returns when what was saved is on its disk. That may be another disk than the files':
     /// without this, a power cut could leave the new version and no copy of the old one.
     pub(super) fn flush(&self) -> Result<(), Refusal> {
         let Some(dir) = self.dir.as_ref().filter(|_| !self.put.is_empty()) else { return Ok(()) };

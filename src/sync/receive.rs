@@ -304,7 +304,9 @@ impl Shared {
             Ended::Stuck => "it has been silent for 20 s".to_owned(),
             _ if last.is_empty() => "the connection has ended".to_owned(),
             _ if last.contains("key verification") || last.contains("Permission denied") => {
-                format!("{last} One of the two was installed anew: run `latido sync setup` on both")
+                format!(
+                    "{last} (if one of the two was reinstalled, run `latido sync setup` on both)"
+                )
             }
             _ => last,
         }))

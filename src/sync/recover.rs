@@ -21,7 +21,7 @@ pub(crate) struct KeptFile {
     pub(crate) path: PathBuf,
     /// The group that it belongs to.
     pub(crate) group: String,
-    /// When it was put aside, in seconds since 1970.
+    /// When it was saved, in seconds since 1970.
     pub(crate) at: f64,
     pub(crate) bytes: u64,
     /// Why.
@@ -54,7 +54,7 @@ fn shelves(state_dir: &Path) -> Vec<PathBuf> {
     places.flat_map(|kept| below(&kept)).filter(|shelf| shelf.is_dir()).collect()
 }
 
-/// Shows each file that was put aside on this machine, the oldest first. `path` is where it was or
+/// Shows each file that was saved on this machine, the oldest first. `path` is where it was or
 /// where it is now, or a directory above it.
 pub(crate) fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(KeptFile)) {
     let shelves = shelves(state_dir).into_iter();
@@ -95,7 +95,7 @@ fn settle(files: &[KeptFile]) -> io::Result<()> {
     batches.into_iter().try_for_each(|batch| recount(batch))
 }
 
-/// Removes what was put aside of this path, or everything. Returns how many files that were, and
+/// Removes what was saved of this path, or everything. Returns how many files that were, and
 /// their bytes.
 ///
 /// # Errors
@@ -136,7 +136,7 @@ fn forget_differences(state_dir: &Path) {
     }
 }
 
-/// The last version of each file that was put aside of this path.
+/// The last version of each file that was saved of this path.
 pub(crate) fn last_kept(state_dir: &Path, path: &Path) -> Vec<KeptFile> {
     let mut seen = BTreeSet::new();
     let mut files = all_kept(state_dir, Some(path));
@@ -145,7 +145,7 @@ pub(crate) fn last_kept(state_dir: &Path, path: &Path) -> Vec<KeptFile> {
     files
 }
 
-/// Puts files back where they were. What is there now is put aside in their stead.
+/// Puts files back where they were. What is there now is saved in their stead.
 ///
 /// # Errors
 /// What is in the way, by its path. Those before it are back.
@@ -251,18 +251,20 @@ mod tests {
     use std::time::{SystemTime, UNIX_EPOCH};
 
     const DAY: u64 = 86_400;
+    /// A batch that is so many days old was never reviewed.
+    const UNREVIEWED: u64 = 400;
 
     fn shelf(scratch: &Scratch, mib: u64) -> Shelf {
         let dir = scratch.0.join("sync-c-n/kept/www");
         Shelf { dir, lasts: Duration::from_secs(30 * DAY), room: mib << 20 }
     }
 
-    /// Puts a file aside, and removes it from its place.
+    /// Saves a file, and removes it from its place.
     fn lose(shelf: &Shelf, path: &Path, text: &[u8]) {
         fs::create_dir_all(path.parent().expect("a directory")).expect("made");
         fs::write(path, text).expect("written");
         let mut batch = shelf.batch("a test".into());
-        batch.put(path, &|| false).expect("put aside");
+        batch.put(path, &|| false).expect("saved");
         fs::remove_file(path).expect("removed");
         assert_eq!(batch.settle(&|| false), Some((1, path.to_owned())));
     }
@@ -325,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_go_first_and_the_young_ones_never() {
+    fn only_those_go_that_were_reviewed_over_a_day_ago_and_the_oldest_first() {
         let scratch = Scratch::new("room");
         let shelf = shelf(&scratch, 3);
         let text = vec![b'x'; 1 << 20];
@@ -335,6 +337,7 @@ mod tests {
                 serde_json::from_slice(&fs::read(&file).expect("a note")).expect("read");
             let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock").as_secs_f64();
             note.at = now - (days * DAY) as f64;
+            note.reviewed = (days != UNREVIEWED).then_some(note.at);
             fs::write(&file, serde_json::to_vec(&note).expect("written")).expect("written");
         };
         for (number, days) in [(0, 9), (1, 40), (2, 0)] {
@@ -364,6 +367,10 @@ mod tests {
         assert_eq!(batch.settle(&|| false), None);
         assert_eq!(names(), ["2", "3", "4"]);
         let batch = batches(&shelf.dir).remove(0).0;
+        age(&batch, UNREVIEWED);
+        shelf.tidy();
+        shelf.batch("a test".into()).put(&scratch.0.join("www/5"), &|| false).expect_err("no room");
+        assert_eq!(names().len(), 3);
         age(&batch, 31);
         shelf.tidy();
         assert_eq!(names().len(), 2);

@@ -177,6 +177,7 @@ impl Files {
 
     /// `latido sync setup` on both nodes, as two people would say it.
     pub(crate) fn set_up(&self) {
+        self.scene.met();
         let said = std::thread::scope(|scope| {
             let setup = |node| scope.spawn(move || self.scene.latido(node, &["sync", "setup"]));
             NODES.map(setup).map(|said| said.join().expect("no panic"))

@@ -463,8 +463,8 @@ mod tests {
             ..SyncSettings::default()
         }));
         let status = |owner: Option<&str>| {
-            let owner = owner.map(str::to_owned);
-            let (name, local) = ("www".to_owned(), Phase::Stopped.into());
+            let local = if owner.is_some() { Phase::Running } else { Phase::Stopped };
+            let (name, owner, local) = ("www".to_owned(), owner.map(str::to_owned), local.into());
             let group = GroupReport { name, owner, local, ..GroupReport::default() };
             Report { node: "pi".to_owned(), groups: vec![group], ..Report::default() }
         };

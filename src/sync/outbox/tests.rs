@@ -33,6 +33,10 @@ impl Ground {
     }
 
     fn open(&self, exclude: &[&str]) -> Open {
+        self.open_for(Vec::new(), exclude)
+    }
+
+    fn open_for(&self, others: Vec<String>, exclude: &[&str]) -> Open {
         let sync = FileSync {
             group: "www".into(),
             exclude: exclude.iter().map(|word| (*word).to_owned()).collect(),
@@ -41,7 +45,7 @@ impl Ground {
             ..FileSync::of(self.path("www"))
         };
         let recorder = Arc::new(Recorder::open(&sync, &self.path("state"), &self.path("")));
-        let outbox = Outbox::open(sync, Vec::new(), self.path("state"), recorder, None);
+        let outbox = Outbox::open(sync, others, self.path("state"), recorder, None);
         Open(outbox.expect("opened"))
     }
 }
@@ -290,7 +294,8 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
         // Who is gone is not waited for, and lacks more and more.
         drop(nas);
         until(|| outbox.peers().iter().any(|peer| !peer.connected));
-        outbox.flush(SOON, &|| false).expect("pi has all");
+        let late = outbox.flush(SOON, &|| false).expect_err("that is reported");
+        assert_eq!(late, "nas lacks one file (2930 KiB); it is not connected");
         fs::write(ground.www("more"), "").expect("written");
         pi.entry(&ground.www("more"));
         let nas = &outbox.peers()[0];
@@ -360,6 +365,7 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         assert!(refused.contains("is not there"), "{refused}");
         assert_eq!(outbox.troubles(), [refused]);
         fs::rename(ground.path("away"), ground.path("www")).expect("renamed");
+        until(|| outbox.troubles().is_empty());
         Receiver::new(&outbox, "pi");
     });
 }
@@ -369,7 +375,7 @@ fn another_directory_in_the_same_place_is_compared_with_care() {
     scene::with_own_mounts(|| {
         let ground = Ground::new();
         fs::create_dir(ground.www("photos")).expect("created");
-        let outbox = ground.open(&[]);
+        let outbox = ground.open_for(vec!["pi".into()], &[]);
         let mut pi = Receiver::new(&outbox, "pi");
         let flags = rustix::mount::MountFlags::empty();
         for place in [ground.www("photos"), ground.path("www")] {

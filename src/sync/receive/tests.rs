@@ -80,7 +80,7 @@ fn everything_is_compared_first() {
         [("link/in the way", "x"), ("mine/deep/work", "of a night"), ("tool", "my own tool")];
     assert_eq!(kept, expected);
     let told = rig.told();
-    assert!(told.len() == 1 && told[0].contains("3 files that pi has never had"), "{told:?}");
+    assert!(told.len() == 1 && told[0].contains("3 files that pi has never received"), "{told:?}");
 }
 
 #[test]
@@ -238,7 +238,7 @@ fn an_owner_that_has_lost_its_files_takes_them_from_nobody() {
 }
 
 #[test]
-fn what_an_owner_lacks_after_a_restart_is_kept_as_far_as_there_is_room() {
+fn what_an_owner_lacks_after_a_restart_is_saved() {
     let mut rig = Rig::new("restarted");
     rig.sync.kept_mib = 1;
     let there = |name: &str| rig.there.join(name);
@@ -255,8 +255,9 @@ fn what_an_owner_lacks_after_a_restart_is_kept_as_far_as_there_is_room() {
     rig.restart();
     rig.compare();
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
-    assert_eq!(rig.kept(), ["cut short", "lost"].map(|name| (name.into(), "good".into())));
-    assert!(rig.told()[0].contains("2 files that pi may have lost"), "{:?}", rig.told());
+    let kept: Vec<(String, usize)> = rig.kept().into_iter().map(|it| (it.0, it.1.len())).collect();
+    assert_eq!(kept, [("cut short".into(), 4), ("large".into(), 600 << 10), ("lost".into(), 4)]);
+    assert!(rig.told()[0].contains("3 files that pi may have lost"), "{:?}", rig.told());
 }
 
 #[test]
@@ -301,7 +302,9 @@ fn what_is_left_out_does_not_keep_a_directory_from_becoming_a_link() {
     until("it is compared", || rig.reports().iter().filter(|report| report.compared).count() == 2);
     receiver.stop();
     assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
-    assert!(rig.told().iter().all(|text| text.contains("put aside")) && rig.told().len() == 2);
+    assert!(
+        rig.told().iter().all(|text| text.contains("conflict copies")) && rig.told().len() == 2
+    );
     assert!(rig.told()[0].contains("news/own.tmp/file"), "{:?}", rig.told());
 }
 

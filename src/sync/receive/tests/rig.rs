@@ -173,7 +173,7 @@ impl Rig {
         done.expect("marked");
     }
 
-    /// What was put aside: names below the directory, and contents.
+    /// What was saved: names below the directory, and contents.
     pub(super) fn kept(&self) -> Vec<(String, String)> {
         let mut all = Vec::new();
         let Ok(batches) = fs::read_dir(self.dir.0.join("state/kept/www")) else { return all };
