@@ -23,13 +23,14 @@ pub(super) fn refusal(before: &Report, now: &Report, names: &[&str]) -> Option<S
         let (name, owner) = (&group.name, refused_by(before, group)?);
         Some(format!(
             "{name} stays on {owner}: its newest files could not be copied to the other node. \
-             `latido sync status` on both nodes says why, `latido sync pending` lists them. To move \
-             it without them, add --force: they are then saved on {owner} as conflict copies"
+             `latido sync status` on both nodes says why, `latido sync pending` lists them. To \
+             move it without them, add --force: they are then saved on {owner} as conflict copies"
         ))
     })
 }
 
-/// What to add to a refusal for want of a node that could take these groups (all, if none is named).
+/// What to add to a refusal for want of a node that could take these groups (all, if none is
+/// named).
 pub(super) fn lacking(report: &Report, names: &[String]) -> Option<String> {
     let named = |group: &&GroupReport| names.is_empty() || names.contains(&group.name);
     report.groups.iter().filter(named).find_map(|group| {

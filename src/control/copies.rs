@@ -117,9 +117,9 @@ pub(super) fn why_not_started(group: &GroupReport, report: &Report) -> Option<St
              If that cannot be done: latido sync resolve --group {name} --keep {me}"
         ),
         None => format!(
-            "{name} runs nowhere: {me} does not have all its files, and {away} is not heard. Switch on {away} and start Latido there. \
-             If its files are lost for good, restore a backup here, then: latido sync \
-             resolve --group {name} --keep {me}"
+            "{name} runs nowhere: {me} does not have all its files, and {away} is not heard. \
+             Switch on {away} and start Latido there. If its files are lost for good, restore a \
+             backup here, then: latido sync resolve --group {name} --keep {me}"
         ),
     })
 }

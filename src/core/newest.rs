@@ -108,7 +108,17 @@ impl Cluster {
         self.copies(id).barred.contains(node)
     }
 
-    /// Why they do. A node that has the group bars nobody: its copy is newer after each write.
+    /// Whether a node with better files has only just started, and is about to be able.
+    pub(super) fn awaits_better_files(&self, id: GroupId) -> bool {
+        let is_starting = |node: NodeId| {
+            !self.peers[node.index()].body.flags.ready()
+                || self.phase_at(id, node) == Phase::Unknown
+        };
+        matches!(self.bar(id, self.config.me), Some(Bar::Better(node)) if is_starting(node))
+    }
+
+    /// Why the files keep the group from starting on `node`. A node that has the group bars nobody:
+    /// its copy is newer after each write.
     fn bar(&self, id: GroupId, node: NodeId) -> Option<Bar> {
         let own = self.replica(id, node)?;
         let others = self.members_besides(id, node);

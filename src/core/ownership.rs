@@ -530,7 +530,7 @@ impl Cluster {
         if told || !self.ready || unwanted || self.is_blind(id) {
             return;
         }
-        if self.candidates(id).is_empty() {
+        if self.candidates(id).is_empty() && !self.awaits_better_files(id) {
             self.groups[id.index()].told_nobody = true;
             self.events.push(Event::NobodyAble(id));
         }

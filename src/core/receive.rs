@@ -68,7 +68,11 @@ impl Cluster {
         };
         let witness = body.flags.witness();
         let restarted = self.peers[header.node.index()].incarnation != Some(header.incarnation);
+        let places = self.places(&body).filter(|_| !witness);
         let changed = self.take(link, &header, &mut body, rest);
+        if let Some(places) = &places {
+            self.learn_replicas(&header, (places, rest), restarted);
+        }
         self.learn_disks(&header, rest, restarted);
         self.take_board(&header, Health::behind(rest).filter(|_| witness));
         changed
@@ -80,7 +84,6 @@ impl Cluster {
         let same = body.digest == self.config.digest && body.voters == self.config.voters_digest;
         let listed = if same { Default::default() } else { listing(body) };
         let left = tail.as_ref().map_or(GroupSet::EMPTY, |tail| self.left_by(tail, body));
-        let places = self.places(body).filter(|_| !body.flags.witness());
         // Where its list of groups is another, their numbers are too.
         body.align(self.config.names());
         let judge = Judge {
@@ -106,9 +109,6 @@ impl Cluster {
         let taken = peer.take(&judge, header, body, echo, link);
         let rekeyed = key.is_some_and(|_| self.peers[header.node.index()].key != key);
         self.learn(header, &listed, tail.as_ref(), left);
-        if let Some(places) = &places {
-            self.learn_replicas(header, (places, rest), taken == Taken::Fresh(true));
-        }
         self.reception = Reception::of(&judge, header, link, echo, shown, taken);
         self.heard_of(header, taken, echo.map(|echo| echo.sequence));
         match taken {

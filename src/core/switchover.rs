@@ -20,7 +20,8 @@ use super::time::{Duration, Instant};
 const FIRST_PAUSE: Duration = Duration::from_millis(5_000);
 /// A shutdown copies files for so long at most before it stops the group.
 const SHUTDOWN: Duration = Duration::from_millis(45_000);
-/// [`Command::Force`](super::io::Command::Force) holds for a switchover that begins within this time.
+/// [`Command::Force`](super::io::Command::Force) holds for a switchover that begins within this
+/// time.
 const FORCED: Duration = Duration::from_millis(10_000);
 /// The next owner is waited for at least so long: it has to hear that it has all the files.
 const SUCCESSOR: Duration = Duration::from_millis(500);

@@ -157,8 +157,8 @@ impl Copies {
         });
     }
 
-    /// Tells the core of each change that the companion reports, and starts the thread that has files
-    /// copied before a switchover; where the core's orders go.
+    /// Tells the core of each change that the companion reports, and starts the thread that has
+    /// files copied before a switchover; where the core's orders go.
     ///
     /// # Errors
     /// The thread cannot be started.

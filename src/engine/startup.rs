@@ -13,7 +13,7 @@ use super::{
 };
 use crate::config::{self, Config};
 use crate::control::report::{Facts, Realtime, takeovers};
-use crate::control::{Conditions, Defects, Hooks, Server, Troubles};
+use crate::control::{Conditions, Defects, Hooks, Server, Told, Troubles};
 use crate::core::limits::GROUPS_MAX;
 use crate::core::time::Instant;
 use crate::core::{Cluster, Identity};
@@ -90,31 +90,28 @@ impl Startup<'_> {
         let (senses, sense_sender) = mailbox(LETTERS).map_err(say("no mailbox"))?;
         let shared: Arc<[AtomicU64]> = (0..GROUPS_MAX).map(|_| AtomicU64::new(0)).collect();
         let (resources, running) = self.resources(shared.clone(), report_sender, &sense_sender)?;
-        let copies = self.copies(&resources, sense_sender.clone());
         let ports = opener(config).and_then(Ports::new).map_err(say("cannot open links"))?;
         let (fences, fenced) = fences(config, me).map_err(say("cannot prepare fencing"))?;
         let own = own(config, me).map_err(say("cannot prepare self_fence"))?;
-        let wires = wires::start(config, me, sense_sender.clone(), teller)
-            .map_err(say("cannot start a thread"))?;
+        let wires = self.wires(sense_sender.clone())?;
         senses::watch(config, sense_sender.clone()).map_err(say("cannot watch the interfaces"))?;
         let (guards, findings) = self.guards(&resources)?;
         let inquest = inquest(config, &guards, teller).map_err(say("cannot start a thread"))?;
         let recorder = Recorder::open(runtime, config, me, started).map_err(|it| it.to_string())?;
         let gate = self.gate(&resources);
+        let (told, copier) = self.copies(&resources, sense_sender.clone())?;
         let (watchdog, settings) = self.watched(in_force, &gate)?;
-        let mut facts = self.facts(&gate, started);
+        let mut facts = Facts { told, ..self.facts(&gate, started) };
         (facts.resource_board, facts.orders) = (resources.board(), Some(resources.orders()));
         (facts.fences, facts.references) = (fences.board().clone(), guards.board());
         (facts.inquests, facts.gaps) = (inquest.board(), recorder.board());
-        facts.watchdog = watchdog.board();
-        let copier = copies.follow(&facts.told).map_err(say("cannot start a thread"))?;
-        facts.takeovers = takeovers(&watchdog.counted(config), gate.silencer());
+        let takeovers = takeovers(&watchdog.counted(config), gate.silencer());
+        (facts.watchdog, facts.takeovers) = (watchdog.board(), takeovers);
         let (files, copy) = (facts.files.clone(), facts.copy.clone());
         let disks = self.companions(&facts, sense_sender)?;
         let (ring, clerk) = keys::connect().map_err(say("no mailbox"))?;
-        let (server, control, troubles) =
-            control((options, config, me), runtime, teller, facts, clerk, running)
-                .map_err(say("cannot open the control socket"))?;
+        let control = control((options, config, me), runtime, teller, facts, clerk, running);
+        let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
         let vouch = runtime.vouch().map_err(|error| error.to_string())?;
         let (cluster, leases) = self.born(settings, remembered.as_deref(), &vouch, leases)?;
         let (cluster, wishes, flight) = self.noted(cluster)?;
@@ -191,13 +188,25 @@ impl Startup<'_> {
     }
 
     /// This node's copies of the groups' files, of which the core hears before its first frame.
-    fn copies(&self, resources: &Resources, senses: Sender<Sense>) -> Arc<carried::Copies> {
+    /// Returns what hears the companion, and where the core's orders to copy go.
+    fn copies(
+        &self,
+        resources: &Resources,
+        senses: Sender<Sense>,
+    ) -> Result<(Told, std::sync::mpsc::SyncSender<carried::CopyOrder>), String> {
         let places = (self.options.state_dir.as_path(), self.runtime.path());
-        let first = !supervisor::is_started_again();
-        let told = (senses, self.conditions.clone());
-        let copies = carried::Copies::load((self.config, self.me), places, told, first);
+        let (first, hearers) = (!supervisor::is_started_again(), (senses, self.conditions.clone()));
+        let copies = carried::Copies::load((self.config, self.me), places, hearers, first);
         copies.join(resources);
-        copies
+        let told = Told::default();
+        let copier =
+            copies.follow(&told).map_err(|error| format!("cannot start a thread: {error}"));
+        Ok((told, copier?))
+    }
+
+    fn wires(&self, senses: Sender<Sense>) -> Result<wires::Wires, String> {
+        let wires = wires::start(self.config, self.me, senses, self.teller);
+        wires.map_err(|error| format!("cannot start a thread: {error}"))
     }
 
     /// What is known from the start.

@@ -198,7 +198,8 @@ impl RecordFile {
         known.0 > 0
     }
 
-    /// Begins with what is on the disk, at the daemon's start. `others` have compared nothing since.
+    /// Begins with what is on the disk, at the daemon's start. `others` have compared nothing
+    /// since.
     pub(crate) fn load(&self, others: &[String]) {
         let read = self.disk.read::<Record>().map(|(_, record)| record);
         let mut record = read.unwrap_or_else(|| self.first());
@@ -226,8 +227,8 @@ impl RecordFile {
         });
     }
 
-    /// Changes the record, and returns when the disk has it or has refused. Whether what the core is
-    /// told has changed.
+    /// Changes the record, and returns when the disk has it or has refused. Whether what the core
+    /// is told has changed.
     pub(crate) fn update(&self, change: impl FnOnce(&mut Record)) -> bool {
         let _alone = (lock(&self.changing), self.live.lock());
         self.refresh();

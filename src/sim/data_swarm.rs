@@ -14,7 +14,8 @@ const ROUNDS: usize = 3;
 
 /// The settings that follow from `seed`: a pair under `assume-dead`, or three nodes.
 pub fn setup(seed: u64) -> Setup {
-    let mut setup = if seed % 3 == 0 { swarm::setup_majority(seed) } else { swarm::setup(seed) };
+    let mut setup =
+        if seed.is_multiple_of(3) { swarm::setup_majority(seed) } else { swarm::setup(seed) };
     setup.nodes = setup.nodes.min(3);
     Setup { groups: 1, ..setup }
 }

@@ -1,4 +1,5 @@
-//! What `latido sync` asks a node's companion, on this machine or by ssh: one line of JSON each way.
+//! What `latido sync` asks a node's companion, on this machine or by ssh: one line of JSON each
+//! way.
 use super::differences::Difference;
 use super::lines::{Ended, Halt, Line, read_lines};
 use super::ssh;
@@ -123,8 +124,8 @@ pub(super) fn ask(
     };
     outcome.unwrap_or_else(|| {
         Err(format!(
-            "the companion `sync` on {node} does not answer ({silence}): see `latido status` there, \
-             and whether it runs the same release"
+            "the companion `sync` on {node} does not answer ({silence}): see `latido status` \
+             there, and whether it runs the same release"
         ))
     })
 }

@@ -1,4 +1,5 @@
-//! What people ask of all nodes about one group's files: `latido sync resolve`, `pending` and `kept`.
+//! What people ask of all nodes about one group's files: `latido sync resolve`, `pending` and
+//! `kept`.
 use super::ask::{Answer, Question, Saved, Step, What, Which, ask};
 use super::differences::Side;
 use super::kept::{place_in, walk};

@@ -1,8 +1,8 @@
 //! The list of what a copy has lost when the owner's files replaced it: with the conflict copies,
 //! all that `latido sync resolve` needs to undo that.
 //!
-//! It is `PLACE/undo/GROUP.json`, a line for each file. The versions that only the owner had changed
-//! lie beside it, in batches like conflict copies. Both go when a person has decided.
+//! It is `PLACE/undo/GROUP.json`, a line for each file. The versions that only the owner had
+//! changed lie beside it, in batches like conflict copies. Both go when a person has decided.
 use super::kept::Shelf;
 use super::words::Name;
 use crate::config::FileSync;

@@ -1,8 +1,8 @@
 //! Conflict copies: files that were saved before they were overwritten or deleted, because no other
 //! node has them. No limit of time or space removes one before a person has reviewed it.
 //!
-//! They lie in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such directory
-//! a [`Note`] says where it comes from.
+//! They lie in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such
+//! directory a [`Note`] says where it comes from.
 use super::duplicate::{dress, duplicate, flush_disk};
 use super::known::version;
 use crate::config::{FileSync, Outlives, replace_file};

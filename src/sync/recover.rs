@@ -42,7 +42,7 @@ fn readable<S: serde::Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S
     serializer.serialize_str(&path.to_string_lossy())
 }
 
-/// All directories below `state_dir` in which a group has put something aside.
+/// All directories below `state_dir` in which a group has conflict copies.
 fn shelves(state_dir: &Path) -> Vec<PathBuf> {
     let below = |dir: &Path| -> Vec<PathBuf> {
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();

@@ -194,8 +194,8 @@ impl Restoring<'_> {
     }
 }
 
-/// Whether no file is in the place of a directory above this one, and no directory with files in its
-/// own. An empty one is removed.
+/// Whether no file is in the place of a directory above this one, and no directory with files in
+/// its own. An empty one is removed.
 fn has_room(path: &Path) -> bool {
     fn remove_empty(dir: &Path) -> bool {
         let mut below = fs::read_dir(dir).into_iter().flatten().flatten();

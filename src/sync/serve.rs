@@ -1,5 +1,6 @@
 //! What another node may do here by ssh: talk to the companion, read the files of a group that
-//! this node owns, and read its conflict copies. sshd starts this program, whatever the other node has asked for.
+//! this node owns, and read its conflict copies. sshd starts this program, whatever the other node
+//! has asked for.
 use super::differences::UNDO;
 use super::kept::KEPT;
 use super::programs;

@@ -69,8 +69,8 @@ impl Files {
         files
     }
 
-    /// A pair that is set up, each node with one disk of 8 MiB for its files and its state. From now
-    /// on this thread has mounts of its own.
+    /// A pair that is set up, each node with one disk of 8 MiB for its files and its state. From
+    /// now on this thread has mounts of its own.
     pub(crate) fn on_small_disks(failback: &str) -> Files {
         latido::platform::namespace::new_machine().expect("mounts of its own");
         let private = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
@@ -240,7 +240,8 @@ impl Files {
         });
     }
 
-    /// Waits until the group has come to rest and both nodes have the same files. Returns the owner.
+    /// Waits until the group has come to rest and both nodes have the same files. Returns the
+    /// owner.
     pub(crate) fn calm(&self) -> &'static str {
         let config = fs::read_to_string(self.scene.lab.node("pi").dir().join("latido.toml"));
         let returns = config.expect("read").contains("failback = \"auto\"");

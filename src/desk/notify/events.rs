@@ -68,9 +68,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
             let key = format!("{cause}:{}", record.node);
             vec![Open(subject(), of_group(key, Class::Group, weight))]
         }
-        "group-nowhere" => {
-            vec![Open(subject(), of_group("nowhere".to_owned(), Class::Group, Light))]
-        }
+        "group-nowhere" => vec![Open(subject(), of_group("nowhere".into(), Class::Group, Light))],
         "group-by-hand" => {
             let key = format!("{cause}:{}", own());
             vec![End(subject()), Moment(subject(), of_group(key, Class::Group, Asked))]
@@ -79,20 +77,10 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
             let key = format!("two:{}", term());
             vec![Moment(subject(), of_group(key, Class::Group, Serious))]
         }
-        "data" if cause == "conflict" => {
-            vec![Moment(subject(), of_group(format!("{cause}:{}", own()), Class::Group, Serious))]
-        }
-        "data" if cause == "not-copied" => {
-            vec![Moment(
-                subject(),
-                of_group(format!("{cause}:{}", record.node), Class::Group, Light),
-            )]
-        }
+        "data" => data(record).map(|point| Moment(subject(), point)).into_iter().collect(),
         "link-down" => vec![Open(link(record), Point::new("down", Class::Link, Light))],
         "link-up" => vec![End(link(record))],
-        "started" | "stalled" => {
-            vec![Moment(here(), Point::new(own(), Class::Node, Asked))]
-        }
+        "started" | "stalled" => vec![Moment(here(), Point::new(own(), Class::Node, Asked))],
         "resource" => vec![line(record)],
         // Its period has decided that it is worth telling, and says when it is again.
         "watch" => {
@@ -105,6 +93,17 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         }
         _ => Vec::new(),
     }
+}
+
+/// Conflict copies are told each time, a switchover that fails again and again once.
+fn data(record: &Record) -> Option<Point> {
+    let (node, number) = (&record.node, record.number);
+    let (key, weight) = match record.cause.as_deref()? {
+        "conflict" => (format!("conflict:{node}/{number}"), Weight::Serious),
+        "not-copied" => (format!("not-copied:{node}"), Weight::Light),
+        _ => return None,
+    };
+    Some(Point::new(key, Class::Group, weight).of(&record.group))
 }
 
 /// A link is one thing, from whichever end it is seen; what is lost on one node is that node's.

@@ -51,7 +51,8 @@ impl Applier<'_> {
     ) -> Result<(), Fault> {
         self.by_content.set(exact);
         let done = self.compare_all(exact, receiver);
-        (self.wary.set(false), self.by_content.set(false));
+        self.wary.set(false);
+        self.by_content.set(false);
         done
     }
 

@@ -224,7 +224,8 @@ impl Outbox {
         state.lose();
     }
 
-    /// Whether some file was written after this second: a new release has one, an old backup has not.
+    /// Whether some file was written after this second: a new release has one, an old backup has
+    /// not.
     fn has_newer_than(&self, newest: i64) -> bool {
         let mut found = false;
         for root in &self.sync.paths {

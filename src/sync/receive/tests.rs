@@ -192,7 +192,7 @@ fn a_rename_follows_no_link_that_has_become_a_directory() {
 
 /// The system is on an SD card, say, and the files are on a USB disk.
 #[test]
-fn what_was_put_aside_on_another_disk_outlives_a_power_cut() {
+fn what_was_saved_on_another_disk_outlives_a_power_cut() {
     scene::with_own_mounts(|| {
         let rig = Rig::new("power");
         let sh = |line: &str| {

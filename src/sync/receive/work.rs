@@ -162,8 +162,8 @@ impl Shared {
     }
 
     /// Brings the record to the generation that the files have reached, and returns that if the
-    /// owner has not heard of it. `earlier`: one that they had reached but for big files, which have
-    /// arrived since.
+    /// owner has not heard of it. `earlier`: one that they had reached but for big files, which
+    /// have arrived since.
     fn record(&self, applier: &Applier<'_>, earlier: Option<Replica>) -> Option<Replica> {
         self.notice_meddling(applier);
         let reached = lock(&self.standing).reached(earlier)?;

@@ -12,8 +12,8 @@ struct Write {
     name: String,
     /// `None`: it was deleted.
     text: Option<String>,
-    /// The write that a client has made over it.
-    replaced_by: Option<usize>,
+    /// The writes that clients have made over it: two, if the nodes were apart.
+    replaced_by: Vec<usize>,
     /// It need not be served.
     excused: bool,
     /// Every disk that had it was wiped.
@@ -34,13 +34,13 @@ impl Ledger {
 
     fn push(&mut self, name: &str, text: Option<&str>, excused: bool) {
         let (name, text) = (name.to_owned(), text.map(str::to_owned));
-        self.0.push(Write { name, text, replaced_by: None, excused, destroyed: false });
+        self.0.push(Write { name, text, replaced_by: Vec::new(), excused, destroyed: false });
     }
 
     /// Whether a disk has this write, or one that was made over it.
     fn is_on(&self, write: &Write, disk: &Disk) -> bool {
         disk.get(&write.name) == write.text.as_ref()
-            || write.replaced_by.is_some_and(|later| self.is_on(&self.0[later], disk))
+            || write.replaced_by.iter().any(|later| self.is_on(&self.0[*later], disk))
     }
 
     /// The writes that none of these disks has.
@@ -88,9 +88,11 @@ impl Ledger {
             self.0[*index].excused = true;
         }
         let next = self.0.len();
-        for write in self.0.iter_mut().filter(|it| it.name == name && it.replaced_by.is_none()) {
-            if side == Side::Together || write.text.as_ref() == before.get(name) {
-                write.replaced_by = Some(next);
+        for write in self.0.iter_mut().filter(|it| it.name == name) {
+            if side == Side::Together && write.replaced_by.is_empty()
+                || write.text.as_ref() == before.get(name)
+            {
+                write.replaced_by.push(next);
             }
         }
         self.push(name, text, !missing.is_empty() || side == Side::Reinstalled);
@@ -103,13 +105,14 @@ impl Ledger {
         let mut conflicts = 0;
         for write in self.missing(&[served]).into_iter().map(|index| &self.0[index]) {
             // What replaced it may have been lost, and is judged itself.
-            let is_moot = |later: usize| self.0[later].excused && !served.contains_key(&write.name);
-            if !write.excused && !write.replaced_by.is_some_and(is_moot) {
+            let is_moot =
+                |later: &usize| self.0[*later].excused && !served.contains_key(&write.name);
+            if !write.excused && !write.replaced_by.iter().any(is_moot) {
                 return Err(format!("{write:?} is not served, but {:?}", served.get(&write.name)));
             }
             match &write.text {
                 Some(text) if saved.contains(text) => conflicts += 1,
-                Some(_) if write.replaced_by.is_none() => {
+                Some(_) if write.replaced_by.is_empty() => {
                     return Err(format!("{write:?} is neither served nor saved"));
                 }
                 _ => {}

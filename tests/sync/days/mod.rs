@@ -1,5 +1,5 @@
-//! Random days of a real pair: uploads and deletions by FTP between power cuts, reboots, wiped nodes,
-//! full disks, splits, switchovers and blocked ports. `ledger.rs` judges them.
+//! Random days of a real pair: uploads and deletions by FTP between power cuts, reboots, wiped
+//! nodes, full disks, splits, switchovers and blocked ports. `ledger.rs` judges them.
 //!
 //! A seed decides the faults, not their timing. `LATIDO_DAY=…` is the first seed, `LATIDO_DAYS=…`
 //! plays so many, `LATIDO_DAYS_AT_ONCE=…` of them at the same time.

@@ -182,7 +182,8 @@ proptest! {
             for (index, deed) in deeds.iter().enumerate() {
                 for (name, tree, from) in act(&rig.there, deed, &format!("{turn:02}{index:02}")) {
                     let full = |name: PathBuf| rig.here.join(name).as_path().into();
-                    entries.push(Entry { path: full(name), tree, from: from.map(full), ..Entry::default() });
+                    let (path, from) = (full(name), from.map(full));
+                    entries.push(Entry { path, tree, from, ..Entry::default() });
                 }
             }
             if !entries.is_empty() {
