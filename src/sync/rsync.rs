@@ -282,7 +282,8 @@ impl Rsync<'_> {
         if !matches!(scope, Scope::Everything | Scope::Itself) {
             command.args(["--ignore-missing-args", "--files-from=-", "--from0"]);
         }
-        if !dry {
+        // With one directory for all that is half written, ext4 takes three times as long.
+        if !dry && !afresh {
             let own = root.join(OWN);
             command.arg(option("--temp-dir=", &own.join(self.lane.directory())));
             command.arg(option("--partial-dir=", &own.join(BEGUN)));

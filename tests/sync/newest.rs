@@ -183,6 +183,22 @@ fn a_standby_that_was_filled_by_hand_needs_no_conflict_copies() {
 }
 
 #[test]
+fn a_first_copy_that_is_interrupted_leaves_no_half_file() {
+    let files = Files::strangers_with("manual", "bwlimit = 1024\n");
+    fs::remove_dir_all(files.disk("laptop", "incoming")).expect("removed");
+    files.write("pi", "video", &"x".repeat(4_000_000));
+    files.set_up();
+    files.scene.wait("half of it", || {
+        let mut all = fs::read_dir(files.disk("laptop", "")).ok()?.flatten();
+        all.find(|entry| entry.file_name().to_string_lossy().starts_with(".video."))
+    });
+    files.cut("laptop");
+    files.boot("laptop");
+    files.calm();
+    assert_eq!(files.kept("laptop"), []);
+}
+
+#[test]
 fn a_change_by_hand_on_the_standby_is_repaired() {
     let files = with_photos("manual");
     files.write("laptop", "photo-1", "edited\n");

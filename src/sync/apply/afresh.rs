@@ -1,15 +1,20 @@
 //! The first copy into an empty directory. Nothing has to be saved or compared there, so one rsync
 //! fetches all that is not big.
+use super::super::complaints::fault_of;
 use super::super::kept::walk;
 use super::super::known::version;
 use super::super::rsync::{Fault, OWN, item};
 use super::Applier;
 use super::compare::Comparing;
+use crate::config::{Outlives, replace_file};
 use crate::platform::thread::lock;
 use std::fs;
 use std::hash::{BuildHasher, RandomState};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+
+/// Is in Latido's own directory while a first copy runs, and after it was interrupted.
+const MARK: &str = "first-copy";
 
 impl Applier<'_> {
     /// Fills a directory if it is empty, and adds what has arrived to `known`. Whether nothing is
@@ -20,6 +25,11 @@ impl Applier<'_> {
         known: &mut Vec<u64>,
         receiver: &mut dyn Comparing,
     ) -> Result<bool, Fault> {
+        let mark = root.join(OWN).join(MARK);
+        if mark.exists() {
+            self.remove_half_files(root);
+            let _ = fs::remove_file(&mark);
+        }
         let is_own = |entry: fs::DirEntry| entry.file_name() == OWN;
         let is_empty = fs::read_dir(root).is_ok_and(|all| all.flatten().all(is_own));
         // A copy that has a history may have deleted its files, which is worth a word.
@@ -27,6 +37,7 @@ impl Applier<'_> {
             return Ok(false);
         }
         receiver.overwrites(false);
+        replace_file(&mark, b"", 0o600, Outlives::PowerCut).map_err(|it| fault_of(&it, root))?;
         // Sums over what rsync has listed and over what is here: nobody watches meanwhile.
         let (hasher, mut listed, mut found) = (RandomState::new(), 0u64, 0u64);
         let fetched = self.meddling.unwatched(|| {
@@ -37,6 +48,9 @@ impl Applier<'_> {
                 }
             })
         });
+        if matches!(fetched, Ok(_) | Err(Fault::Some(_))) {
+            let _ = fs::remove_file(&mark);
+        }
         let (mut versions, mut sample) = (Vec::new(), lock(self.sample));
         match fetched {
             Ok(true) => walk(root, &mut |path, meta| {
@@ -55,5 +69,19 @@ impl Applier<'_> {
             known.append(&mut versions);
         }
         Ok(found == listed)
+    }
+
+    /// Removes what an interrupted rsync has left, `.NAME.XXXXXX`: it is no conflict. A file of the
+    /// owner's that has such a name is fetched again.
+    fn remove_half_files(&self, root: &Path) {
+        if self.recorder.replica().integrity.is_whole() {
+            return;
+        }
+        walk(root, &mut |path, meta| {
+            let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+            if matches!(name, [b'.', _, .., b'.', _, _, _, _, _, _]) && meta.is_file() {
+                let _ = self.remove(path, meta);
+            }
+        });
     }
 }
