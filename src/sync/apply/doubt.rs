@@ -83,6 +83,7 @@ impl Doubt {
         let emptied = replaced && item.bytes == 0 && meta.is_file() && meta.len() > 0;
         let explained = path.ancestors().any(|path| self.explained.contains(&hash_of(path)));
         let updated = replaced && !self.all_explained && item.modified > Some(meta.mtime());
-        self.is_wary() && (emptied || !explained && !updated)
+        let reverted = replaced && item.modified.is_some_and(|at| at < meta.mtime());
+        self.is_wary() && (emptied || reverted || !explained && !updated)
     }
 }

@@ -392,8 +392,10 @@ impl Outbox {
         }
         found.iter().for_each(|changed| twins.add(&changed.path));
         // Only a comparison of everything asks whether an empty disk is meant to be empty.
+        let was_suspect = self.lock().suspect_since.is_some();
         self.verify(unrecorded, replaced);
-        if replaced || found.is_empty() && !seen.lost {
+        // What fills a lost directory is not the work of the group's services.
+        if replaced || was_suspect || found.is_empty() && !seen.lost {
             return;
         }
         self.recorder.with(|record| unrecorded.add(&found, record));

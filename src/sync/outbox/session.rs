@@ -248,7 +248,10 @@ impl Outbox {
             let has_seen = peer.lacks.is_known();
             drop(state);
             if has_seen {
-                self.recorder.update(|record| record.unseen_by.retain(|by| by != node));
+                self.recorder.update(|record| {
+                    record.unseen_by.retain(|by| by != node);
+                    record.change(|replica| replica.replicated = true);
+                });
             }
             self.news.notify_all();
             if let Some(begun) = begun {

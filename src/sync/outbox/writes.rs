@@ -30,7 +30,7 @@ pub(super) struct Unrecorded {
     more: bool,
     /// One of them has taken a file of the sample away.
     urgent: bool,
-    recorded: Instant,
+    record_at: Instant,
     /// When the sample may be filled again, and the files be verified.
     refill_at: Instant,
     verify_at: Instant,
@@ -40,7 +40,7 @@ impl Unrecorded {
     pub(super) fn new() -> Unrecorded {
         let now = Instant::now();
         let (paths, more, urgent) = (BTreeMap::new(), false, false);
-        Unrecorded { paths, more, urgent, recorded: now, refill_at: now, verify_at: now }
+        Unrecorded { paths, more, urgent, record_at: now, refill_at: now, verify_at: now }
     }
 
     pub(super) fn add(&mut self, found: &[Changed], record: &Record) {
@@ -77,12 +77,14 @@ impl Outbox {
         let has_all = |node| state.peers.get(node).is_some_and(|peer| peer.has(&present));
         let all_level = self.others.iter().all(has_all);
         drop(state);
-        let due = now || changes.urgent || changes.recorded.elapsed() >= LATER;
+        let due = now || changes.urgent || Instant::now() >= changes.record_at;
         if !raise && (!due || changes.is_empty()) {
             return;
         }
         let (paths, more) = (std::mem::take(&mut changes.paths), std::mem::take(&mut changes.more));
-        (changes.urgent, changes.recorded) = (false, Instant::now());
+        // The first change of a burst is mostly a file that is still empty.
+        let pause = if raise { LOOK } else { LATER };
+        (changes.urgent, changes.record_at) = (false, Instant::now() + pause);
         let (sample, logged) = self.examine(&paths);
         let roots = &self.sync.paths;
         self.recorder.update(|record| {
