@@ -107,6 +107,11 @@ fn an_owner_whose_directory_is_exchanged_gives_the_group_away() {
 
 #[test]
 fn an_old_backup_in_the_owners_place_reverts_nothing() {
+    old_backup("mount --bind /srv/backup /srv/ftp");
+    old_backup("mv /srv/ftp /srv/ftp.old; cp -a /srv/backup /srv/ftp");
+}
+
+fn old_backup(swap: &str) {
     let files = with_photos("manual");
     files.write("pi", "page", "old");
     files.run("pi", &["sh", "-ec", "touch -d yesterday /srv/ftp/page; cp -a /srv/ftp /srv/backup"]);
@@ -115,7 +120,7 @@ fn an_old_backup_in_the_owners_place_reverts_nothing() {
         files.has("laptop", name, Some("new"));
     }
     files.settled("pi");
-    files.run("pi", &["mount", "--bind", "/srv/backup", "/srv/ftp"]);
+    files.run("pi", &["sh", "-ec", swap]);
     files.scene.settled("ftp", "laptop");
     files.settled("laptop");
     for node in NODES {

@@ -210,7 +210,11 @@ impl Changes {
             }
             // First, so that what a directory reports that was replaced is told before.
             self.watcher.read(&mut seen)?;
-            if Instant::now() >= self.next_look {
+            // What fills another directory in the same place must not pass for ordinary changes.
+            let is_other = |root: &Root| root.look() != root.identity;
+            if Instant::now() >= self.next_look
+                || !seen.is_empty() && self.roots.iter().any(is_other)
+            {
                 self.look(&mut seen)?;
                 self.next_look = Instant::now() + LOOK;
             }
