@@ -1,13 +1,14 @@
 //! The first copy into an empty directory. Nothing has to be saved or compared there, so one rsync
 //! fetches all that is not big.
 use super::super::complaints::fault_of;
+use super::super::duplicate::flush_disk;
 use super::super::kept::walk;
 use super::super::known::version;
 use super::super::rsync::{Fault, OWN, item};
 use super::Applier;
 use super::compare::Comparing;
 use crate::config::{Outlives, replace_file};
-use crate::platform::thread::lock;
+use crate::platform::thread::{self, lock};
 use std::fs;
 use std::hash::{BuildHasher, RandomState};
 use std::os::unix::fs::MetadataExt;
@@ -15,6 +16,7 @@ use std::path::Path;
 
 /// Is in Latido's own directory while a first copy runs, and after it was interrupted.
 const MARK: &str = "first-copy";
+const STACK: usize = 64 << 10;
 
 impl Applier<'_> {
     /// Fills a directory if it is empty, and adds what has arrived to `known`. Whether nothing is
@@ -51,6 +53,9 @@ impl Applier<'_> {
         if matches!(fetched, Ok(_) | Err(Fault::Some(_))) {
             let _ = fs::remove_file(&mark);
         }
+        // The disk writes while the files are looked at. Whether it has is asked again afterwards.
+        let disk = root.to_owned();
+        let _ = thread::start("sync-flush", STACK, move || _ = flush_disk(&disk));
         let (mut versions, mut sample) = (Vec::new(), lock(self.sample));
         match fetched {
             Ok(true) => walk(root, &mut |path, meta| {

@@ -50,7 +50,9 @@ impl Applier<'_> {
         receiver: &mut dyn Comparing,
     ) -> Result<(), Fault> {
         self.by_content.set(exact);
+        self.overtaken.replace(Some(Default::default()));
         let done = self.compare_all(exact, receiver);
+        self.overtaken.take();
         self.wary.set(false);
         self.by_content.set(false);
         done

@@ -27,7 +27,7 @@ use crate::replica::Sample;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use save::{Reason, Saving};
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileTypeExt;
@@ -55,6 +55,9 @@ pub(super) struct Applier<'a> {
     pub(super) by_content: Cell<bool>,
     /// Big files that news have named, and that are still to be fetched.
     pub(super) deferred: RefCell<Vec<Entry>>,
+    /// During a comparison: the paths that news have settled since it began, each with whether that
+    /// holds for all below it. What the comparison has found of them is out of date.
+    pub(super) overtaken: RefCell<Option<BTreeMap<PathBuf, bool>>>,
     /// Is told beforehand of everything that is changed here.
     pub(super) meddling: &'a Meddling,
 }
@@ -83,6 +86,9 @@ impl Applier<'_> {
         let roots = &self.rsync.sync.paths;
         let mut wanted: Vec<Wanted> = roots.iter().map(|_| Wanted::default()).collect();
         for entry in entries {
+            if let Some(overtaken) = self.overtaken.borrow_mut().as_mut() {
+                *overtaken.entry(entry.path.0.clone()).or_default() |= entry.tree;
+            }
             let Some((index, name)) = self.place_of(&entry.path.0) else { continue };
             let mut is_tree = entry.tree;
             let from = entry.from.as_ref().and_then(|from| self.place_of(&from.0));
@@ -263,7 +269,10 @@ impl Applier<'_> {
         })?;
         let mut found = survey.read().map_err(failed)?;
         let mut big = Vec::new();
+        // This look is newer than all news.
+        let overtaken = self.overtaken.take();
         let done = self.settle_all(root, &mut found, exact, &mut big, &mut |_| Ok(()));
+        self.overtaken.replace(overtaken);
         self.deferred.borrow_mut().extend(big.iter().map(|item| Entry {
             path: root.join(&item.name).as_path().into(),
             bytes: item.bytes,
@@ -288,6 +297,8 @@ impl Applier<'_> {
             if items.is_empty() {
                 return left_out.map_or(Ok(()), |text| Err(Fault::Some(text)));
             }
+            items
+                .retain(|it| it.change != Change::Gone || !self.is_overtaken(&root.join(&it.name)));
             let is_big = |it: &mut Item| defers && it.change == Change::Content && it.bytes > BIG;
             big.extend(items.extract_if(.., is_big));
             some(&mut left_out, self.settle(root, &items, exact))?;
@@ -296,6 +307,12 @@ impl Applier<'_> {
                 bytes: items.iter().map(|item| item.bytes).sum(),
             })?;
         }
+    }
+
+    fn is_overtaken(&self, path: &Path) -> bool {
+        self.overtaken.borrow().as_ref().is_some_and(|told| {
+            told.contains_key(path) || path.ancestors().any(|above| told.get(above) == Some(&true))
+        })
     }
 
     /// Makes these differences go away.

@@ -445,8 +445,9 @@ fn a_disk_that_is_unmounted_further_down_has_no_files_removed() {
         let refused = welcome.refused.expect("refused");
         assert!(refused.contains(&format!("`mount {}`", disk.display())), "{refused}");
         assert_eq!(outbox.troubles(), [refused]);
-        // Without its directory it is gone on purpose.
+        // Without its directory, and with a person's word, it is gone on purpose.
         fs::remove_dir(&disk).expect("removed");
+        outbox.accept(|replica| replica.choose(2, 0));
         Receiver::new(&outbox, "pi");
     });
 }

@@ -261,6 +261,21 @@ fn what_an_owner_lacks_after_a_restart_is_saved() {
 }
 
 #[test]
+fn a_file_that_is_created_again_during_a_comparison_stays() {
+    let rig = Rig::new("again");
+    ["page", "stays"].iter().for_each(|it| fs::write(rig.there.join(it), "1").expect("written"));
+    rig.compare();
+    fs::remove_file(rig.there.join("page")).expect("removed");
+    let receiver = rig.after_the_look(|receiver| {
+        fs::write(rig.there.join("page"), "new").expect("written");
+        rig.send(vec![Entry { path: rig.here.join("page").as_path().into(), ..Entry::default() }]);
+        until("the news are heard", || receiver.state().files == 1);
+    });
+    until("all is compared", || receiver.state().complete);
+    assert_eq!(fs::read_to_string(rig.here.join("page")).ok().as_deref(), Some("new"));
+}
+
+#[test]
 fn a_queue_that_has_run_empty_is_emptied_unless_nobody_saw_it() {
     let rig = Rig::new("queue");
     let job = || {

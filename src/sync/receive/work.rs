@@ -63,6 +63,7 @@ impl Shared {
             wary: Cell::new(false),
             by_content: Cell::new(false),
             deferred: RefCell::default(),
+            overtaken: RefCell::default(),
             meddling: &self.meddling,
         }
     }

@@ -42,6 +42,12 @@ if [ -e "DIR/slow" ]; then
     shift 3
     set -- rsync --server --sender --bwlimit=3000 "$@"
 fi
+if [ -e "DIR/pause" ]; then
+    "$@"
+    mv "DIR/pause" "DIR/paused"
+    while [ -e "DIR/paused" ]; do sleep 0.01; done
+    exit
+fi
 exec "$@"
 "#;
 
@@ -142,7 +148,8 @@ impl Rig {
     pub(super) fn send(&self, entries: Vec<Entry>) {
         let mut number = self.number.lock().expect("no panic");
         *number += 1;
-        let news = News { number: *number, entries, ..News::default() };
+        let news =
+            News { number: *number, files: entries.len() as u64, entries, ..News::default() };
         write(self.down.lock().expect("no panic").as_mut().expect("connected"), &news);
     }
 
@@ -164,6 +171,17 @@ impl Rig {
         let receiver = self.receive();
         until("all is compared", || receiver.state().complete);
         receiver.stop();
+    }
+
+    /// Starts a receiver, and does something after it has looked at the owner's files and before it
+    /// acts on that.
+    pub(super) fn after_the_look(&self, meanwhile: impl FnOnce(&Receiver)) -> Receiver {
+        fs::write(self.dir.0.join("pause"), "").expect("marked");
+        let (receiver, paused) = (self.receive(), self.dir.0.join("paused"));
+        until("it has looked", || paused.exists());
+        meanwhile(&receiver);
+        fs::remove_file(paused).expect("removed");
+        receiver
     }
 
     /// Whether the connection is a slow one.
