@@ -166,6 +166,8 @@ impl Cluster {
             self.refuse_switchover(id, to);
         }
         self.stays(id);
+        // A forced move has ended here, and the next one is not forced.
+        self.copies_mut(id).switchover.forced_until = None;
     }
 
     /// A person has asked for a move: it is tried at once.

@@ -4,9 +4,13 @@
 //! It is judged by which writes are on which disk, not by the generations that the core compares.
 use super::data::Writes;
 use super::world::{Violation, World};
+use crate::core::generation::Relation;
 use crate::core::io::{Command, Event, StopReason};
 use crate::core::limits::VOTERS_MAX;
 use crate::core::replica::{Integrity, Replica};
+
+/// A node remembers `--force` for so many microseconds.
+const FORCED: u64 = 10_000_000;
 
 /// What has become of the writes.
 #[derive(Clone, Debug, Default)]
@@ -89,6 +93,14 @@ impl World {
                 self.data.ledger.unable_at[node] = Some(self.now);
             }
             self.data.ledger.met[node] |= (0..self.setup.nodes).any(|it| self.hears(node, it));
+        }
+        // Two sides, too: a write has arrived, but not its generation, when the next owner writes.
+        for (one, other) in
+            self.data.disks.iter().flat_map(|one| self.data.disks.iter().map(move |it| (one, it)))
+        {
+            if one.record.generation.relation(&other.record.generation) == Relation::Diverged {
+                self.data.ledger.excused |= one.files ^ other.files;
+            }
         }
         let there = self.data.disks.iter().fold(0, |all, disk| all | disk.files | disk.saved);
         let Ledger { acknowledged, destroyed, .. } = self.data.ledger;
@@ -207,7 +219,8 @@ impl World {
 
     /// Whatever was forced has happened.
     pub(super) fn end_round(&mut self) {
-        self.data.ledger.forced_at = None;
+        let now = self.now;
+        self.data.ledger.forced_at.take_if(|at| *at + FORCED < now);
     }
 
     /// By then a node has heard what another one has said, or does not hear it at all.

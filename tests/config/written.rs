@@ -172,6 +172,8 @@ full = "2h"
 lag = "5m"
 kept_for = "168h"
 kept_mib = 512
+when_unsure = "wait"
+bwlimit = 2048
 hosts = ["10.0.0.1", "b.lan"]
 [hooks]
 program = ["/bin/true", "x"]

@@ -36,8 +36,11 @@ const FAILED_ONCE_FILES: &[u64] = &[
 ];
 /// The same, of the swarm whose group has files.
 const FAILED_ONCE_DATA: &[u64] = &[
-    // An owner of the better files gave way at once, because it had met a rival long before.
+    // An owner of the better files gave way, because a move had been forced seconds before.
     239_258_470_737_520,
+    // The checker took diverged generations for ordered, because all files had arrived.
+    243_209_404_007_739,
+    246_006_854_257_481,
 ];
 /// The same, of the harsh days.
 const FAILED_ONCE_HARSH: &[u64] = &[
