@@ -4,7 +4,7 @@
 //! decided in `apply`.
 use super::complaints::Complaints;
 use super::lines::{Ended, Halt, Line, read_lines};
-use super::words::BIG;
+use super::words::{Amount, BIG};
 use crate::config::FileSync;
 use crate::platform::thread::lock;
 use rustix::fd::OwnedFd;
@@ -29,8 +29,8 @@ const WORTH: u64 = 1 << 20;
 /// It prints nothing while it copies a file, however long that takes: it notices by itself when the
 /// other side sends nothing for an hour. So long it may read a file to compare its content.
 const SILENCE: Duration = Duration::MAX;
-/// Stands for the line of a file that was too big.
-const SKIPPED: &[u8] = b"skipped";
+/// What stands before the numbers of entries, of directories and of bytes in `--stats`.
+const STATISTICS: [&str; 3] = ["Number of files: ", "dir: ", "Total file size: "];
 const TIMEOUT: &str = "--timeout=3600";
 
 /// Two rsyncs may run at once. Each has a directory for what it is writing.
@@ -154,17 +154,24 @@ impl Rsync<'_> {
         self.run(root, scope, (false, exact), each)
     }
 
-    /// Fetches all of a directory but its big files; `each` hears of all that it has fetched.
-    /// Whether there are no big ones.
-    pub(super) fn fetch_all(
-        &self,
-        root: &Path,
-        each: &mut dyn FnMut(&[u8]),
-    ) -> Result<bool, Fault> {
-        let mut all = true;
-        self.run(root, Scope::Everything, (false, false), &mut |line| match line {
-            SKIPPED => all = false,
-            line => each(line),
+    /// Fetches all of a directory but its big files. Returns how much the owner has, without
+    /// directories: a line for each file would cost a fifth of the time.
+    pub(super) fn fetch_all(&self, root: &Path) -> Result<Amount, Fault> {
+        let mut all = Amount::default();
+        self.run(root, Scope::Everything, (false, false), &mut |line| {
+            let line = String::from_utf8_lossy(line);
+            let after = |words: &str| -> Option<u64> {
+                line.split_once(words)?
+                    .1
+                    .split(|it: char| !it.is_ascii_digit())
+                    .next()?
+                    .parse()
+                    .ok()
+            };
+            if let Some(files) = after(STATISTICS[0]) {
+                all.files = files.saturating_sub(after(STATISTICS[1]).unwrap_or(0));
+            }
+            all.bytes = after(STATISTICS[2]).unwrap_or(all.bytes);
         })?;
         Ok(all)
     }
@@ -202,7 +209,7 @@ impl Rsync<'_> {
             let mut on_line = |line: Line<'_>| {
                 match line {
                     Line::Said([b'=', item @ ..]) => each(item),
-                    Line::Said(line) if line.ends_with(b" is over max-size") => each(SKIPPED),
+                    Line::Said(line) if is_afresh(scope, dry) => each(line),
                     Line::Said(_) => {}
                     Line::Complained(line) => match blocked(line).filter(|_| dry) {
                         Some(item) => each(&item),
@@ -265,15 +272,19 @@ impl Rsync<'_> {
         // Two changes within a second differ in their nanoseconds.
         command.arg(format!("--modify-window={}", coarse.map_or(-1, |step| i32::from(step) - 1)));
         command.args(["--outbuf=L", "--8-bit-output", "--no-human-readable"]);
-        command.args(["-ii", "--out-format==%i %l@%M %n//%L"]);
+        let afresh = is_afresh(scope, dry);
+        command.args(if afresh {
+            &["--stats"][..]
+        } else {
+            &["-ii", "--out-format==%i %l@%M %n//%L"]
+        });
         command.arg(format!("--exclude=/{OWN}/"));
         command.args(self.sync.exclude.iter().map(|pattern| format!("--exclude={pattern}")));
-        let afresh = !dry && matches!(scope, Scope::Everything);
         match scope {
             // It touches nothing that has appeared here meanwhile.
-            _ if afresh => command
-                .args(["-r", "--ignore-existing", "--info=skip", "--outbuf=B"])
-                .arg(format!("--max-size={BIG}")),
+            _ if afresh => {
+                command.args(["-r", "--ignore-existing"]).arg(format!("--max-size={BIG}"))
+            }
             Scope::Everything | Scope::Trees(_) => command.args(["-r", "--delete"]),
             Scope::Inside(_) => command.args(["-d", "--delete"]),
             Scope::These(_) => command.arg("-d"),
@@ -291,6 +302,11 @@ impl Rsync<'_> {
         command.arg(source(self.owner, root)).arg(root.join(""));
         command
     }
+}
+
+/// Everything is fetched at once only into an empty directory.
+fn is_afresh(scope: Scope<'_>, dry: bool) -> bool {
+    !dry && matches!(scope, Scope::Everything)
 }
 
 /// To how many seconds the file system of this directory of ours keeps times; `None`: more finely.

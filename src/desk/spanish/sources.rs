@@ -81,11 +81,12 @@ const ELSEWHERE: [(&str, &str); 26] = [
 ];
 
 /// Beginnings of texts that need no pair, and why.
-const EXCEPTIONS: [(&str, &str); 50] = [
+const EXCEPTIONS: [(&str, &str); 51] = [
     (" still answers for its addresses", "a sign by which a whole sentence is known again"),
     (" still beats", "the same"),
     (": it is us", "the same"),
-    (" is over max-size", "a sign in what rsync prints"),
+    ("Number of files: ", "a sign in what rsync prints"),
+    ("Total file size: ", "the same"),
     ("send {", "a line for programs"),
     ("default-src", "a line for browsers"),
     ("data: {line}", "the same"),

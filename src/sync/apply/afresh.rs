@@ -4,14 +4,13 @@ use super::super::complaints::fault_of;
 use super::super::duplicate::flush_disk;
 use super::super::kept::walk;
 use super::super::known::version;
-use super::super::rsync::{Fault, OWN, item};
+use super::super::rsync::{Fault, OWN};
+use super::super::words::Amount;
 use super::Applier;
 use super::compare::Comparing;
 use crate::config::{Outlives, replace_file};
 use crate::platform::thread::{self, lock};
 use std::fs;
-use std::hash::{BuildHasher, RandomState};
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 /// Is in Latido's own directory while a first copy runs, and after it was interrupted.
@@ -40,40 +39,33 @@ impl Applier<'_> {
         }
         receiver.overwrites(false);
         replace_file(&mark, b"", 0o600, Outlives::PowerCut).map_err(|it| fault_of(&it, root))?;
-        // Sums over what rsync has listed and over what is here: nobody watches meanwhile.
-        let (hasher, mut listed, mut found) = (RandomState::new(), 0u64, 0u64);
-        let fetched = self.meddling.unwatched(|| {
-            self.rsync.fetch_all(root, &mut |line| {
-                if let Some(item) = item(line).filter(|item| !item.is_dir) {
-                    let file = (item.name.as_os_str(), item.bytes, item.modified);
-                    listed = listed.wrapping_add(hasher.hash_one(file));
-                }
-            })
-        });
+        // Nobody watches meanwhile: what is here afterwards is counted.
+        let fetched = self.meddling.unwatched(|| self.rsync.fetch_all(root));
         if matches!(fetched, Ok(_) | Err(Fault::Some(_))) {
             let _ = fs::remove_file(&mark);
         }
         // The disk writes while the files are looked at. Whether it has is asked again afterwards.
         let disk = root.to_owned();
         let _ = thread::start("sync-flush", STACK, move || _ = flush_disk(&disk));
-        let (mut versions, mut sample) = (Vec::new(), lock(self.sample));
-        match fetched {
-            Ok(true) => walk(root, &mut |path, meta| {
-                let name = path.strip_prefix(root).unwrap_or(path);
-                if !meta.is_dir() && !name.starts_with(OWN) {
-                    let file = (name.as_os_str(), meta.len(), Some(meta.mtime()));
-                    found = found.wrapping_add(hasher.hash_one(file));
-                    versions.push(version(path, meta));
-                    sample.offer(&self.rsync.sync.paths, path, meta);
-                }
-            }),
-            Ok(false) | Err(Fault::Some(_)) => return Ok(false),
-            Err(fault) => return Err(fault),
-        }
-        if found == listed {
+        let theirs = match fetched {
+            Err(Fault::Some(_)) => return Ok(false),
+            fetched => fetched?,
+        };
+        let (mut versions, mut found, mut sample) =
+            (Vec::new(), Amount::default(), lock(self.sample));
+        walk(root, &mut |path, meta| {
+            if !meta.is_dir() && !path.strip_prefix(root).is_ok_and(|name| name.starts_with(OWN)) {
+                found.add(Amount { files: 1, bytes: meta.len() });
+                versions.push(version(path, meta));
+                sample.offer(&self.rsync.sync.paths, path, meta);
+            }
+        });
+        // An empty directory is compared in no time, and rsync may have printed other words.
+        let is_all = found == theirs && found.files > 0;
+        if is_all {
             known.append(&mut versions);
         }
-        Ok(found == listed)
+        Ok(is_all)
     }
 
     /// Removes what an interrupted rsync has left, `.NAME.XXXXXX`: it is no conflict. A file of the
