@@ -49,6 +49,8 @@ struct Day {
     written: usize,
     /// The nodes have not always heard each other since the last check.
     apart: bool,
+    /// Copying was not always possible since then.
+    hindered: bool,
     split: bool,
     /// The node whose port is blocked, whose disk is full, and that was wiped.
     blocked: Option<&'static str>,
@@ -77,6 +79,7 @@ impl Day {
             story: Vec::new(),
             written: 0,
             apart: false,
+            hindered: false,
             split: false,
             blocked: None,
             full: None,
@@ -200,6 +203,7 @@ impl Day {
             "split" if both => self.part(!self.split),
             _ => {}
         }
+        self.hindered |= self.full.is_some() || self.blocked.is_some();
         self.take_over();
     }
 
@@ -314,7 +318,7 @@ impl Day {
         for node in NODES.iter().filter(|_| conflicts > 0) {
             self.files.has_problem(node, "conflict copies");
         }
-        if !self.apart {
+        if !self.apart && !self.hindered {
             assert_eq!(NODES.map(|node| self.files.conflicts(node)), [[], []], "nobody was apart");
         }
         let choices: [&[&str]; 2] = [&["--merge"], &["--keep", owner]];
@@ -323,7 +327,7 @@ impl Day {
         self.tell(self.files.resolve(node, choice));
         self.files.calm();
         NODES.iter().for_each(|node| self.files.has_no_problem(node, "conflict copies"));
-        self.apart = false;
+        (self.apart, self.hindered) = (false, false);
         conflicts
     }
 }
