@@ -70,8 +70,6 @@ impl Day {
     fn play(seed: u64) {
         let mut random = Random::new(seed);
         let files = Files::on_small_disks(["auto", "manual"][random.index(2)]);
-        files.write("pi", &format!("incoming/{ANCHOR}"), "anchor");
-        files.has("laptop", &format!("incoming/{ANCHOR}"), Some("anchor"));
         let mut day = Day {
             files,
             random,
@@ -87,6 +85,9 @@ impl Day {
         };
         let mut conflicts = 0;
         for _ in 0..2 {
+            // To keep the side of a reinstalled node has removed it.
+            day.files.write(day.files.calm(), &format!("incoming/{ANCHOR}"), "anchor");
+            day.files.calm();
             day.ledger = Ledger::of(&day.disk("pi"));
             for _ in 0..FAULTS {
                 day.work();
