@@ -210,6 +210,9 @@ impl Day {
 
     /// Waits until a node that is alone serves, or says that its files are the reason.
     fn take_over(&mut self) {
+        // After an earlier takeover the copies may have diverged, and either side of a split may
+        // win.
+        let diverged = self.apart && self.split;
         let alone = |node: &&str| self.is_on(node) && (self.split || !self.is_on(other(node)));
         for node in NODES.into_iter().filter(alone).collect::<Vec<_>>() {
             self.apart = true;
@@ -222,7 +225,7 @@ impl Day {
                 });
             let disk = self.disk(node);
             assert!(serves || self.wiped == Some(node), "{node} has files, and does not serve");
-            if serves && !self.is_on(other(node)) && disk.contains_key(ANCHOR) {
+            if serves && (diverged || !self.is_on(other(node))) && disk.contains_key(ANCHOR) {
                 self.ledger.taken_over(&disk);
             }
         }
