@@ -172,7 +172,9 @@ impl Cluster {
         if !self.peers[rival.index()].alive(now, self.dead(rival)) {
             // A rival that stays deaf would never stop.
             let since = *self.copies_mut(id).rival_since.get_or_insert(now);
-            return if now.since(since) < self.config.interval { Duel::Waits } else { Duel::Loses };
+            // Its next heartbeat may take a whole interval, and a little more to arrive.
+            let waits = now.since(since) < self.config.interval.times(2);
+            return if waits { Duel::Waits } else { Duel::Loses };
         }
         let group = &mut self.groups[id.index()];
         group.term = Term { count: term.max(group.term).count.saturating_add(1), node: me };

@@ -41,6 +41,8 @@ const FAILED_ONCE_DATA: &[u64] = &[
     // The checker took diverged generations for ordered, because all files had arrived.
     243_209_404_007_739,
     246_006_854_257_481,
+    // It gave way a moment before the heartbeat by which its rival heard it.
+    246_156_820_496_527,
 ];
 /// The same, of the harsh days.
 const FAILED_ONCE_HARSH: &[u64] = &[
