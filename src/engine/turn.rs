@@ -127,6 +127,8 @@ pub(super) struct Engine {
     next_pet: Instant,
     /// A fence that nothing here can carry out.
     unarmed: Option<(NodeId, JobId)>,
+    /// Copies for a switchover that found their queue full.
+    unqueued: [Option<JobId>; core::limits::GROUPS_MAX],
     /// What a witness is asked.
     asked: Option<SwitchRequest>,
     /// The note of the longest leases that is being written.
@@ -157,6 +159,7 @@ impl Engine {
             armed: Instant::NEVER,
             next_pet: now,
             unarmed: None,
+            unqueued: [None; core::limits::GROUPS_MAX],
             asked: None,
             noting: None,
             forgotten: false,
@@ -423,6 +426,12 @@ impl Engine {
             self.parts.cluster.handle(self.now, Input::Fenced { node, request, outcome });
             self.drain(memory);
         }
+        for group in group_ids(self.parts.groups) {
+            if let Some(job) = self.unqueued[group.index()].take() {
+                self.parts.cluster.handle(self.now, Input::Copied { group, job, all: false });
+                self.drain(memory);
+            }
+        }
     }
 
     fn drain(&mut self, memory: &mut Memory) {
@@ -441,9 +450,10 @@ impl Engine {
                     self.vouch();
                     self.parts.resources.start(group, job);
                 }
-                // Full: the core gives the switchover up when no answer comes.
                 Output::Copy { group, to, job } => {
-                    _ = self.parts.copier.try_send((group, to, job));
+                    if self.parts.copier.try_send((group, to, job)).is_err() {
+                        self.unqueued[group.index()] = Some(job);
+                    }
                 }
                 Output::Transmit { links, len } => self.transmit(links, usize::from(len)),
                 // Full: it is being noted.
