@@ -155,7 +155,7 @@ impl Rsync<'_> {
     }
 
     /// Fetches all of a directory but its big files. Returns how much the owner has, without
-    /// directories: a line for each file would cost a fifth of the time.
+    /// directories: a line for each file would cost time on both ends of the pipe.
     pub(super) fn fetch_all(&self, root: &Path) -> Result<Amount, Fault> {
         let mut all = Amount::default();
         self.run(root, Scope::Everything, (false, false), &mut |line| {

@@ -49,8 +49,6 @@ struct Day {
     written: usize,
     /// The nodes have not always heard each other since the last check.
     apart: bool,
-    /// Copying was not always possible since then.
-    hindered: bool,
     split: bool,
     /// The node whose port is blocked, whose disk is full, and that was wiped.
     blocked: Option<&'static str>,
@@ -77,7 +75,6 @@ impl Day {
             story: Vec::new(),
             written: 0,
             apart: false,
-            hindered: false,
             split: false,
             blocked: None,
             full: None,
@@ -204,15 +201,11 @@ impl Day {
             "split" if both => self.part(!self.split),
             _ => {}
         }
-        self.hindered |= self.full.is_some() || self.blocked.is_some();
         self.take_over();
     }
 
     /// Waits until a node that is alone serves, or says that its files are the reason.
     fn take_over(&mut self) {
-        // After an earlier takeover the copies may have diverged, and either side of a split may
-        // win.
-        let diverged = self.apart && self.split;
         let alone = |node: &&str| self.is_on(node) && (self.split || !self.is_on(other(node)));
         for node in NODES.into_iter().filter(alone).collect::<Vec<_>>() {
             self.apart = true;
@@ -225,7 +218,7 @@ impl Day {
                 });
             let disk = self.disk(node);
             assert!(serves || self.wiped == Some(node), "{node} has files, and does not serve");
-            if serves && (diverged || !self.is_on(other(node))) && disk.contains_key(ANCHOR) {
+            if serves && !self.is_on(other(node)) && disk.contains_key(ANCHOR) {
                 self.ledger.taken_over(&disk);
             }
         }
@@ -322,7 +315,7 @@ impl Day {
         for node in NODES.iter().filter(|_| conflicts > 0) {
             self.files.has_problem(node, "conflict copies");
         }
-        if !self.apart && !self.hindered {
+        if !self.apart {
             assert_eq!(NODES.map(|node| self.files.conflicts(node)), [[], []], "nobody was apart");
         }
         let choices: [&[&str]; 2] = [&["--merge"], &["--keep", owner]];
@@ -331,7 +324,7 @@ impl Day {
         self.tell(self.files.resolve(node, choice));
         self.files.calm();
         NODES.iter().for_each(|node| self.files.has_no_problem(node, "conflict copies"));
-        (self.apart, self.hindered) = (false, false);
+        self.apart = false;
         conflicts
     }
 }
