@@ -7,7 +7,7 @@ use crate::control::{Answer, Conditions, SyncSettings, Told};
 use crate::core::id::{GroupId, JobId, NodeId};
 use crate::platform::mailbox::Sender;
 use crate::platform::thread::{self, lock};
-use crate::replica::{Record, RecordFile};
+use crate::replica::{FileTime, Record, RecordFile};
 use crate::resource::{Moment, Resources};
 use crate::runtime::{RuntimeDir, uncopied_file};
 use std::io::{self, BufRead, BufReader, Write};
@@ -203,7 +203,7 @@ impl Copies {
         if self.ask(&line, limit, given_up).is_err() {
             // Without the companion nothing of another node is written here, either.
             let record = copied.record.clone();
-            within(DISK, move || _ = record.update(Record::serve));
+            within(DISK, move || _ = record.update(|it| it.serve(FileTime::now())));
         }
     }
 

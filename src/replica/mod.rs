@@ -2,9 +2,11 @@
 //!
 //! The engine reads it before its first heartbeat; the companion `sync` changes it. What it means
 //! for placement is decided in the core ([`Replica`]).
+mod file_time;
 mod sample;
 mod slots;
 
+pub(crate) use file_time::FileTime;
 pub(crate) use sample::{Finding, Sample, hash_of};
 
 use crate::config::{FileSync, WhenUnsure};
@@ -16,7 +18,6 @@ use serde::{Deserialize, Serialize};
 use slots::Slots;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use std::time::SystemTime;
 
 /// The id of the epoch that stands for everything that a release without records has written.
 const BEFORE_RECORDS: u32 = 1;
@@ -50,7 +51,7 @@ pub(crate) struct Live {
     /// Most of the files have gone.
     pub(crate) damaged: bool,
     /// The group runs here, and every change before this moment is in the generation.
-    pub(crate) watched_until: Option<SystemTime>,
+    pub(crate) watched_until: Option<FileTime>,
     /// A person has confirmed that the owner's files replace these, however many that deletes.
     pub(crate) confirmed: bool,
     /// Why the disk does not have this record.
@@ -133,9 +134,9 @@ impl Record {
     }
 
     /// The group starts here.
-    pub(crate) fn serve(&mut self) {
+    pub(crate) fn serve(&mut self, now: FileTime) {
         self.change(|replica| replica.serve(new_epoch()));
-        self.live.watched_until.get_or_insert_with(SystemTime::now);
+        self.live.watched_until.get_or_insert(now);
     }
 
     /// Without what only holds until the daemon ends.

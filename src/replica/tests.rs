@@ -13,7 +13,7 @@ impl Node {
         (0..100).for_each(|number| fs::write(node.file(number), "text").expect("written"));
         let (file, roots) = (node.boot(), [node.0.path("www")]);
         file.update(|record| {
-            record.serve();
+            record.serve(FileTime::default());
             for path in (0..100).map(|number| node.file(number)) {
                 record.sample.written(&roots, &path, &fs::metadata(&path).expect("there"));
             }

@@ -10,9 +10,11 @@ use std::path::{Path, PathBuf};
 /// day, and in the tests' own laboratory, nowhere else.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 13] = [
+    const STAMPS: [&str; 15] = [
         "platform/calendar.rs",
         "platform/changes/unwatched.rs",
+        "replica/file_time.rs",
+        "engine/carried.rs",
         "tell/",
         "history/",
         "engine/absence.rs",
@@ -25,8 +27,8 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "cli/explain/",
         "lab/",
     ];
-    // What the standard library, rustix and libc call it.
-    const WALL_CLOCK: [&str; 9] = [
+    // What the standard library, rustix, libc and we call it.
+    const WALL_CLOCK: [&str; 10] = [
         "SystemTime",
         "UNIX_EPOCH",
         "ClockId::Realtime",
@@ -36,6 +38,7 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "localtime",
         "libc::time(",
         "calendar::",
+        "FileTime::now",
     ];
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let (mut read, mut stamps) = (0, 0);

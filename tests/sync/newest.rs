@@ -111,6 +111,15 @@ fn an_old_backup_in_the_owners_place_reverts_nothing() {
     old_backup("mv /srv/ftp /srv/ftp.old; cp -a /srv/backup /srv/ftp");
 }
 
+/// Most files are back long before the last one is.
+#[test]
+fn an_old_backup_that_is_restored_slowly_reverts_nothing() {
+    old_backup(
+        "mv /srv/ftp /srv/ftp.old; mkdir /srv/ftp; cp -a /srv/backup/photo-* /srv/ftp
+         for name in /srv/backup/*; do cp -a $name /srv/ftp; sleep 0.02; done",
+    );
+}
+
 fn old_backup(swap: &str) {
     let files = with_photos("manual");
     files.write("pi", "page", "old");

@@ -19,7 +19,7 @@ use crate::control::report::{GroupReport, Report};
 use crate::control::{Client, SyncSettings};
 use crate::core::io::Phase;
 use crate::platform::thread::lock;
-use crate::replica::Record;
+use crate::replica::FileTime;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
@@ -103,7 +103,7 @@ impl Part {
             *known = term.max(*known);
             if is_new {
                 outbox.resume();
-                self.recorder.update(Record::serve);
+                self.recorder.update(|record| record.serve(FileTime::now()));
             }
             return;
         }
@@ -122,7 +122,7 @@ impl Part {
                 record.unseen_by.clone_from(&self.others);
             }
             if serves {
-                record.serve();
+                record.serve(FileTime::now());
             }
         });
         let (sync, others, place) = (self.sync.clone(), self.others.clone(), self.place.clone());

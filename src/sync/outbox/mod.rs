@@ -24,7 +24,7 @@ use crate::core::replica::{Integrity, Replica};
 use crate::platform::changes::{Change, Changes, Coverage, Seen, What};
 use crate::platform::process::Wake;
 use crate::platform::thread::{self, lock};
-use crate::replica::Finding;
+use crate::replica::{FileTime, Finding};
 use ground::Ground;
 use lacks::{Changed, Lacks};
 use marks::Marks;
@@ -34,7 +34,7 @@ use std::os::unix::fs::FileTypeExt;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 use twins::Twins;
 use writes::Unrecorded;
 
@@ -89,8 +89,11 @@ struct State {
     marks: Marks,
     /// It is not known yet what has changed before the watch began.
     surveying: bool,
-    /// Since when most of the files are missing, though nobody was seen to remove them.
+    /// Since when the files are not trusted: most are missing, though nobody was seen to remove
+    /// them, or a directory was replaced.
     suspect_since: Option<Instant>,
+    /// A directory that was replaced is still being filled, and is judged when that has ended.
+    filling: bool,
     /// When the files were last copied for a switchover, and until when the next owner starts.
     copied_first: Option<Instant>,
     handed_until: Option<Instant>,
@@ -183,8 +186,18 @@ impl Outbox {
         self.news.notify_all();
     }
 
-    /// Why nobody may fetch anything now; `None`: all that is to be sent is there.
+    /// Why nobody may fetch anything now; `None`: all that is to be sent is there. It waits
+    /// for the few seconds in which that is not known.
     pub(super) fn unfit(&self) -> Option<String> {
+        let mut state = self.lock();
+        while state.filling && !state.closed {
+            state = self.wait(state, LOOK);
+        }
+        drop(state);
+        self.known_unfit()
+    }
+
+    fn known_unfit(&self) -> Option<String> {
         let group = &self.sync.group;
         self.ground.trouble().or_else(|| {
             if self.lock().suspect_since.is_some() {
@@ -205,7 +218,9 @@ impl Outbox {
             record.change(change);
             record.unseen_by.clone_from(&self.others);
         });
-        self.lock().suspect_since = None;
+        let mut state = self.lock();
+        (state.suspect_since, state.filling) = (None, false);
+        drop(state);
         self.survey(None);
         self.news.notify_all();
     }
@@ -241,8 +256,8 @@ impl Outbox {
 
     /// What needs somebody, each with what to do.
     pub(super) fn troubles(&self) -> Vec<String> {
-        let mut troubles: Vec<String> =
-            self.unfit().into_iter().chain(self.ground.full()).collect();
+        let unfit = self.known_unfit().filter(|_| !self.lock().filling);
+        let mut troubles: Vec<String> = unfit.into_iter().chain(self.ground.full()).collect();
         let state = self.lock();
         troubles.extend(state.trouble.clone());
         if let Some(coverage) = state.coverage.filter(|coverage| coverage.unwatched > 0) {
@@ -276,7 +291,7 @@ impl Outbox {
 
     /// The thread that watches.
     fn watch(self: &Arc<Self>, mut given: Option<Changes>) {
-        let opened = SystemTime::now();
+        let opened = FileTime::now();
         while !self.lock().closed {
             let watched = self.recorder.with(|record| record.live.watched_until);
             let gap = given.is_none().then(|| watched.unwrap_or(opened));
@@ -286,7 +301,7 @@ impl Outbox {
                 self.follow(changes)
             });
             let mut state = self.lock();
-            state.waker = None;
+            (state.waker, state.filling) = (None, false);
             state.trouble = failed.err().map(|error| {
                 format!(
                     "the files cannot be watched, so that their changes are not sent: {error}; if \
@@ -302,7 +317,7 @@ impl Outbox {
     }
 
     /// Finds out, beside the watch, what has changed from `gap` on until that began.
-    fn begin_survey(self: &Arc<Self>, gap: Option<SystemTime>) {
+    fn begin_survey(self: &Arc<Self>, gap: Option<FileTime>) {
         let survey = |outbox: &Outbox, gap| {
             outbox.survey(gap);
             let mut state = outbox.lock();
@@ -346,7 +361,7 @@ impl Outbox {
             let waits = state.marks.is_due() || state.suspect_since.is_some();
             let limit = if waits || !unrecorded.is_empty() { writes::LOOK } else { IDLE };
             drop(state);
-            let watched = SystemTime::now();
+            let watched = FileTime::now();
             let seen = changes.read(twins.wait().unwrap_or(limit).min(limit))?;
             let is_quiet = seen.changes.is_empty();
             self.note(&seen, &mut twins, &mut unrecorded);
@@ -393,7 +408,7 @@ impl Outbox {
         found.iter().for_each(|changed| twins.add(&changed.path));
         // Only a comparison of everything asks whether an empty disk is meant to be empty.
         let was_suspect = self.lock().suspect_since.is_some();
-        self.verify(unrecorded, replaced);
+        self.verify(unrecorded, replaced, !found.is_empty() || seen.lost);
         // What fills a lost directory is not the work of the group's services.
         if replaced || was_suspect || found.is_empty() && !seen.lost {
             return;

@@ -104,7 +104,7 @@ impl Outbox {
         let mut state = self.lock();
         state.handed_until = None;
         // With inotify, or many files, the watch takes a while to be complete.
-        while state.surveying {
+        while state.surveying || state.filling {
             if given_up() || state.closed || Instant::now() >= end + ARRIVES {
                 return None;
             }

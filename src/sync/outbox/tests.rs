@@ -595,3 +595,19 @@ fn whoever_follows_the_news_has_the_same_files() {
         }
     });
 }
+
+#[test]
+fn files_count_as_written_if_the_clock_was_set_back_while_nothing_watched_them() {
+    let ground = Ground::new();
+    let sync = FileSync { group: "www".into(), ..FileSync::of(ground.path("www")) };
+    let recorder = Recorder::open(&sync, &ground.path("state"), &ground.path(""));
+    let ahead = FileTime(FileTime::now().0 + Duration::from_secs(3600));
+    recorder.update(|record| record.serve(ahead));
+    let before = recorder.replica().generation;
+    fs::write(ground.www("order"), "17").expect("written");
+    let outbox = ground.open(&[]);
+    until(|| outbox.recorder.replica().generation != before);
+    // Or every later gap would count, too.
+    fs::write(ground.www("order"), "18").expect("written");
+    until(|| outbox.recorder.with(|it| it.live.watched_until.is_some_and(|until| until < ahead)));
+}

@@ -3,18 +3,21 @@
 use super::lacks::Changed;
 use super::{Outbox, rested};
 use crate::core::replica::Integrity;
-use crate::replica::{Finding, Log, Record, Sample, new_epoch};
+use crate::replica::{FileTime, Finding, Log, Record, Sample, new_epoch};
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 /// What does not raise the generation is recorded after so long.
 const LATER: Duration = Duration::from_secs(2);
 /// A directory may be away for so long before it counts as lost: it may be swapped for another one.
 const SWAP: Duration = Duration::from_secs(2);
+/// A directory that was replaced is judged when nothing has changed in it for so long: half a
+/// restored backup looks like anything. A busy service holds that up for no longer than the second.
+const FILLING: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
 /// Between two looks whether something is due.
 pub(super) const LOOK: Duration = Duration::from_millis(250);
 /// The clock by which the kernel marks files is behind by up to this.
@@ -34,13 +37,16 @@ pub(super) struct Unrecorded {
     /// When the sample may be filled again, and the files be verified.
     refill_at: Instant,
     verify_at: Instant,
+    /// When something last changed while the files were not trusted.
+    filled_at: Option<Instant>,
 }
 
 impl Unrecorded {
     pub(super) fn new() -> Unrecorded {
         let now = Instant::now();
         let (paths, more, urgent) = (BTreeMap::new(), false, false);
-        Unrecorded { paths, more, urgent, record_at: now, refill_at: now, verify_at: now }
+        let (record_at, refill_at, verify_at) = (now, now, now);
+        Unrecorded { paths, more, urgent, record_at, refill_at, verify_at, filled_at: None }
     }
 
     pub(super) fn add(&mut self, found: &[Changed], record: &Record) {
@@ -65,7 +71,7 @@ impl Unrecorded {
 
 impl Outbox {
     /// Records what is due, or everything (`now`). Every change before `watched` has been noticed.
-    pub(super) fn record(&self, changes: &mut Unrecorded, watched: SystemTime, now: bool) {
+    pub(super) fn record(&self, changes: &mut Unrecorded, watched: FileTime, now: bool) {
         let state = self.lock();
         if state.handed_until.is_some_and(|until| Instant::now() < until) {
             // The next owner is starting: what is written here now is not the group's.
@@ -101,7 +107,7 @@ impl Outbox {
                 record.sample.merge(roots, sample);
             }
             if let Some(until) = record.live.watched_until.as_mut().filter(|_| surveyed) {
-                *until = watched.max(*until);
+                *until = watched;
             }
         });
         if raise {
@@ -141,14 +147,17 @@ impl Outbox {
 
     /// Walks through all files and fills the sample. Whatever has changed after `since`, before the
     /// watch began, counts as written.
-    pub(super) fn survey(&self, since: Option<SystemTime>) {
-        let epoch = |time: SystemTime| time.duration_since(UNIX_EPOCH).unwrap_or_default();
+    pub(super) fn survey(&self, since: Option<FileTime>) {
         let time = |seconds: i64, nanos: i64| Duration::new(seconds.max(0) as u64, nanos as u32);
         // Where nobody has set the clock, old files lie in the future.
         let is_new = |at: Duration| {
-            since.is_some_and(|since| at + TICK >= epoch(since)) && at <= epoch(SystemTime::now())
+            since.is_some_and(|since| at + TICK >= since.0) && at <= FileTime::now().0
         };
         let (mut sample, mut changed, roots) = (Sample::default(), Vec::new(), &self.sync.paths);
+        if since.is_some_and(|since| since > FileTime::now()) {
+            // The clock was set back: the times of the files do not show what has changed.
+            changed.push(None);
+        }
         for root in roots {
             // A receiver leaves its directory's own time as it was.
             if fs::metadata(root).is_ok_and(|meta| is_new(time(meta.mtime(), meta.mtime_nsec()))) {
@@ -182,8 +191,8 @@ impl Outbox {
     }
 
     /// Looks whether the files are still there, if something speaks against it. `replaced`: one of
-    /// the directories is another one now.
-    pub(super) fn verify(&self, changes: &mut Unrecorded, replaced: bool) {
+    /// the directories is another one now. `changed`: something in them has just changed.
+    pub(super) fn verify(&self, changes: &mut Unrecorded, replaced: bool, changed: bool) {
         let (now, since) = (Instant::now(), self.lock().suspect_since);
         if !replaced && since.is_none() {
             let is_due = now >= changes.verify_at;
@@ -200,7 +209,18 @@ impl Outbox {
         let least =
             if self.ground.trouble().is_some() { Finding::Altered } else { Finding::Emptied };
         let lost = finding >= least;
-        self.lock().suspect_since = lost.then(|| since.unwrap_or(now));
+        if replaced || changed && since.is_some() {
+            changes.filled_at = Some(now);
+        }
+        let is_busy = changes.filled_at.is_some_and(|at| now - at < FILLING.0);
+        let filling = !lost && is_busy && since.is_none_or(|since| now - since < FILLING.1);
+        if lost || filling {
+            let mut state = self.lock();
+            (state.suspect_since, state.filling) = (since.or(Some(now)), filling);
+        }
+        if filling {
+            return;
+        }
         let damaged = lost && since.is_some_and(|since| now - since >= SWAP);
         let was_damaged = self.recorder.replica().integrity == Integrity::Damaged;
         if damaged != was_damaged && (damaged || !lost) {
@@ -218,7 +238,9 @@ impl Outbox {
                 record.altered();
             }
         });
+        // Nothing is sent before the record has the verdict.
         let mut state = self.lock();
+        (state.suspect_since, state.filling) = (None, false);
         if !was_damaged && !is_old {
             changes.lose();
             state.marks.changed();
