@@ -111,7 +111,8 @@ impl Keys {
     }
 
     /// The same, with the sections (`appendix.rs`) that `sections` writes and measures behind that.
-    pub(super) fn seal_sections(
+    #[doc(hidden)] // For the fuzzer.
+    pub fn seal_sections(
         &self,
         header: &Header,
         (body, request, tail): (&Body, Option<SwitchRequest>, Option<&Tail<'_>>),

@@ -1,6 +1,7 @@
 //! The whole core, fed with arbitrary inputs: frames of its peers that are plausible often enough
 //! to get far, frames of strangers, reports, commands, links, jumps of the clock, restarts.
 use super::bytes::Bytes;
+use super::copies;
 use latido::core::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, Term};
 use latido::core::io::{Command, Fenced, Input, Outcome, Output, Phase, Watchdog};
 use latido::core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
@@ -12,6 +13,7 @@ use latido::core::wire::{
 use latido::core::witness::power::SwitchRequest;
 use latido::core::{Cluster, Config, Identity, MEMORY_MAX, Rule, Settings, StopFailure};
 use latido::sim::Setup;
+use std::io::Write;
 use std::ops::Deref;
 
 /// One input costs the fuzzer some microseconds: enough for any story.
@@ -33,6 +35,7 @@ pub(crate) fn cluster(data: &[u8]) -> u64 {
 pub(super) fn live<N: Node>(data: &[u8]) -> u64 {
     let mut bytes = Bytes::new(data);
     let mut play = Play::<N>::new(&mut bytes);
+    play.has_copies = matches!(data.first(), Some(0xb0..=0xdf));
     play.drain(None);
     for _ in 0..STEPS_MAX {
         if bytes.is_empty() {
@@ -99,10 +102,14 @@ struct Play<N> {
     hung_up: LinkSet,
     jobs: Vec<(GroupId, JobId)>,
     fences: Vec<(NodeId, JobId)>,
+    /// The copy before a switchover that was asked for last.
+    copying: Option<(GroupId, JobId)>,
     /// The note that was asked for.
     notes: Option<JobId>,
     /// The runtime directory cannot be written.
     full: bool,
+    /// The groups have replicated files and disks.
+    has_copies: bool,
     said: u64,
 }
 
@@ -110,11 +117,11 @@ fn keys() -> Keys {
     Keys::new(1, &[(1, [42; 32])]).expect("one key")
 }
 
-fn node(index: usize) -> NodeId {
+pub(super) fn node(index: usize) -> NodeId {
     NodeId::new(index % VOTERS_MAX).expect("within the table")
 }
 
-fn group(index: usize) -> GroupId {
+pub(super) fn group(index: usize) -> GroupId {
     GroupId::new(index % GROUPS_MAX).expect("within the table")
 }
 
@@ -190,14 +197,20 @@ impl<N: Node> Play<N> {
             hung_up: LinkSet::EMPTY,
             jobs: Vec::new(),
             fences: Vec::new(),
+            copying: None,
             notes: None,
             full: false,
+            has_copies: false,
             said: 0xcbf2_9ce4_8422_2325,
         }
     }
 
     fn step(&mut self, bytes: &mut Bytes<'_>) {
         self.advance(bytes);
+        if self.has_copies && bytes.rarely(64) {
+            let input = copies::input(bytes, &self.config, &mut self.copying);
+            return self.handle(input);
+        }
         match bytes.below(16) {
             0 | 1 => self.handle(Input::Tick),
             2..=5 => {
@@ -277,8 +290,10 @@ impl<N: Node> Play<N> {
                     assert!(group.index() < self.config.groups.len(), "{output:?}");
                     self.jobs.push((group, job));
                 }
-                Output::Announce { group } | Output::Copy { group, .. } => {
-                    assert!(group.index() < self.config.groups.len());
+                Output::Announce { group } => assert!(group.index() < self.config.groups.len()),
+                Output::Copy { group, to, job } => {
+                    assert!(group.index() < self.config.groups.len() && to != self.config.me);
+                    self.copying = Some((group, job));
                 }
                 Output::Transmit { links, len } => {
                     assert!(!transmitted, "two frames for one input");
@@ -497,7 +512,10 @@ impl<N: Node> Play<N> {
             },
         };
         let mut out = [0; FRAME_MAX];
-        let len = keys.seal(&header, &body, &mut out).unwrap_or(0);
+        let sections =
+            if self.has_copies { copies::sections(bytes, &self.config) } else { Vec::new() };
+        let append = |mut room: &mut [u8]| room.write(&sections).unwrap_or(0);
+        let len = keys.seal_sections(&header, (&body, None, None), append, &mut out).unwrap_or(0);
         out[..len].to_vec()
     }
 

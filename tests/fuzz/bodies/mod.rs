@@ -3,6 +3,7 @@
 //! Each takes any bytes and panics if a promise is broken.
 mod bytes;
 mod cluster;
+mod copies;
 #[cfg(feature = "std")]
 mod files;
 mod flight;
