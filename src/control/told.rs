@@ -225,6 +225,12 @@ impl Told {
         fresh.map(|(report, _)| report.clone()).collect()
     }
 
+    /// The companion `sync` has ended, and its connections with it: what it has said of the other
+    /// nodes does not hold any more.
+    pub(crate) fn forget_sync_peers(&self) {
+        self.lock().syncs.values_mut().for_each(|(report, _)| report.peers.clear());
+    }
+
     /// The ways out; `None`: nobody asks them.
     pub fn uplinks(&self) -> Option<UplinksReport> {
         let table = self.lock();

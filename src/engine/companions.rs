@@ -7,7 +7,7 @@
 //! not ask for is not started. A thread of its own looks after them, and nothing waits for it.
 use super::ways::{WaysOut, ways_of};
 use crate::config::{Config, Question, format_duration};
-use crate::control::{Client, Defects, UNNAMED, UNSERVED, UNTOLD, watched};
+use crate::control::{Client, Defects, Told, UNNAMED, UNSERVED, UNTOLD, watched};
 use crate::platform::output::Output;
 use crate::platform::process::{Child, End, Launch, spawn_connected, wait_readable};
 use crate::platform::thread;
@@ -48,7 +48,7 @@ pub(super) fn start(
     config: &Config,
     (runtime, desk): (&Path, PathBuf),
     node: &str,
-    defects: Defects,
+    (defects, told): (Defects, Told),
     ways: Arc<WaysOut>,
 ) -> std::io::Result<()> {
     let jobs = users(config).into_iter().map(Job::Watch);
@@ -65,6 +65,9 @@ pub(super) fn start(
     thread::start("companions", STACK, move || {
         loop {
             companions.iter_mut().for_each(|companion| companion.look_after(&runtime, &ways));
+            if companions.iter().any(|one| matches!(one.job, Job::Sync) && one.process.is_none()) {
+                told.forget_sync_peers();
+            }
             for word in ["checks", "desk", "sync", "uplink", "monitor"] {
                 let those = companions.iter().filter(|companion| companion.job.word() == word);
                 let wrong: Vec<&str> = those.filter_map(|one| one.wrong.as_deref()).collect();

@@ -305,8 +305,8 @@ impl Startup<'_> {
             .and_then(|()| {
                 let desk = super::desk::place(&self.options.state_dir, config, self.me);
                 let node = &config.nodes[self.me];
-                let defects = self.defects.clone();
-                companions::start(config, (runtime, desk), node, defects, self.ways.clone())
+                let said = (self.defects.clone(), facts.told.clone());
+                companions::start(config, (runtime, desk), node, said, self.ways.clone())
             })
             .map(|()| disks)
             .map_err(say)

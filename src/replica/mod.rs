@@ -66,7 +66,7 @@ pub(crate) struct Log {
     pub(crate) since: Generation,
     /// Hashes of the paths. That of a directory stands for all below it.
     pub(crate) paths: Vec<u32>,
-    /// There were more.
+    /// There were more, or may have been.
     pub(crate) overflowed: bool,
     /// Files were changed by hand before: even a path that was written since may hide a loss.
     pub(crate) void: bool,
@@ -205,6 +205,8 @@ impl RecordFile {
         let read = self.disk.read::<Record>().map(|(_, record)| record);
         let mut record = read.unwrap_or_else(|| self.first());
         record.unseen_by = others.to_vec();
+        // The paths of the last seconds before a power cut have not reached the disk.
+        record.log.overflowed |= record.replica.last_owner && !record.log.void;
         let number = self.live.read::<Record>().map_or(0, |(number, _)| number) + 1;
         // Without it each process goes on with what it knows.
         let _ = self.live.write(number, &record, false);

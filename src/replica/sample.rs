@@ -137,6 +137,11 @@ impl Sample {
         self.all().map(|known| known.modified).max().unwrap_or(i64::MIN)
     }
 
+    /// Whether one of its files is an older version now.
+    pub(crate) fn has_reverted(&self) -> bool {
+        self.all().any(|known| known.now().is_some_and(|now| now.modified < known.modified))
+    }
+
     /// Whether so many of its files have gone that it should be filled again.
     pub(crate) fn is_thin(&self) -> bool {
         self.spread.len() < 2 * MANY

@@ -77,3 +77,12 @@ fn a_release_without_records_has_left_whether_it_sent_or_received() {
     let receiver = node.replica();
     assert!(receiver.integrity.is_whole() && sender.is_better_than(&receiver));
 }
+
+#[test]
+fn after_a_power_cut_the_log_of_an_owner_is_not_taken_for_complete() {
+    let node = Node::new();
+    assert!(node.boot().with(|record| record.log.overflowed));
+    // But files that were changed by hand are still not explained by their times.
+    node.boot().update(Record::altered);
+    assert!(node.boot().with(|record| record.log.void && !record.log.overflowed));
+}

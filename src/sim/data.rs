@@ -122,7 +122,8 @@ impl World {
     /// The machine is off: nobody will notice its last writes.
     pub(super) fn data_power_off(&mut self, node: usize) {
         if let Some(disk) = self.data.disks.get_mut(node) {
-            disk.unnoticed = 0;
+            let unnoticed = std::mem::take(&mut disk.unnoticed);
+            self.leave_unrecorded(node, unnoticed);
         }
     }
 

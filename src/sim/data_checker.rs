@@ -5,7 +5,7 @@
 use super::data::Writes;
 use super::world::{Violation, World};
 use crate::core::generation::Relation;
-use crate::core::io::{Command, Event, StopReason};
+use crate::core::io::{Command, Event, Phase, StopReason};
 use crate::core::limits::VOTERS_MAX;
 use crate::core::replica::{Integrity, Replica};
 
@@ -74,6 +74,18 @@ impl World {
         let left = whole.fold(0, |all, disk| all | disk.recorded);
         self.data.ledger.excused |= lost & !left;
         self.data.ledger.destroyed |= lost;
+    }
+
+    /// A node has lost its power before it recorded these writes. If another node has taken over
+    /// already, they were made on the losing side of a split.
+    pub(super) fn leave_unrecorded(&mut self, node: usize, writes: Writes) {
+        let is_up = |other: &usize| {
+            let phase = self.status(*other).map(|status| status.groups[0].local);
+            *other != node && matches!(phase, Some(Phase::Starting | Phase::Running))
+        };
+        let lacked = |other: usize| writes & !self.data.disks[other].files;
+        let lost = (0..self.setup.nodes).filter(is_up).map(lacked).fold(0, |all, it| all | it);
+        self.data.ledger.excused |= lost;
     }
 
     pub(super) fn note_command(&mut self, node: usize, command: Command) {

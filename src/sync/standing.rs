@@ -174,7 +174,8 @@ impl Standing {
         self.oldest = (news.behind_ms > 0).then(|| now.checked_sub(behind).unwrap_or(self.began));
         (self.last, self.reaches) = (news.last, news.reaches.or(self.reaches));
         (self.files, self.bytes) = (news.files, news.bytes);
-        if news.whole {
+        self.by_content |= news.by_content;
+        if news.whole || news.by_content {
             self.needs_comparison(now);
         }
         if news.number == 0 {
@@ -360,9 +361,9 @@ impl Standing {
             return Report { done: self.arrived, ..Report::default() };
         }
         self.compare_at = self.compare_at.min(now + full);
-        (self.is_complete, self.by_content, self.covered) = (true, false, self.covers);
+        (self.is_complete, self.covered) = (true, self.covers);
         if self.covered == self.needs {
-            self.repairing = 0;
+            (self.repairing, self.by_content) = (0, false);
         }
         self.pause = AGAIN.0;
         self.trouble = None;

@@ -54,6 +54,9 @@ pub(super) struct Welcome {
     pub(super) replica: Option<Replica>,
 }
 
+/// Up to so many bytes, files are compared by their content and not only by size and time.
+pub(super) const EXACT_MAX: u64 = 16 << 20;
+
 /// What has changed at the owner's; without entries it only says that it lives.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -67,6 +70,8 @@ pub(super) struct News {
     pub(super) last: bool,
     /// Changes were missed: everything is to be compared.
     pub(super) whole: bool,
+    /// A directory was replaced, and is small enough: everything is to be compared by content.
+    pub(super) by_content: bool,
     /// The owner's files may have changed while nobody watched them, since the receiver last had
     /// them all: by a power cut, an old backup, another disk. What they lack may have been lost.
     pub(super) unseen: bool,

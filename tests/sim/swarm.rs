@@ -43,6 +43,8 @@ const FAILED_ONCE_DATA: &[u64] = &[
     246_006_854_257_481,
     // It gave way a moment before the heartbeat by which its rival heard it.
     246_156_820_496_527,
+    // The checker overlooked a split whose losing side lost its power right after a write.
+    252_166_167_105_646,
 ];
 /// The same, of the harsh days.
 const FAILED_ONCE_HARSH: &[u64] = &[

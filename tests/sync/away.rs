@@ -1,5 +1,6 @@
 //! A node that gets nothing for a while, and all of it afterwards.
 use crate::scene::{Files, sync_of};
+use rustix::process::Signal;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -137,4 +138,17 @@ fn an_hour_switched_off() {
 #[ignore = "takes an hour: cargo test --features _sim --test sync an_hour -- --ignored"]
 fn an_hour_behind_a_firewall() {
     behind_a_firewall(HOUR);
+}
+
+#[test]
+fn an_owner_whose_sync_process_has_hung_does_not_say_that_all_is_there() {
+    let files = Files::pair("manual");
+    files.scene.lab.node("pi").signal(files.companion("pi"), Signal::STOP).expect("stopped");
+    files.upload("order", "17\n");
+    let peers = files.scene.wait_status("pi", "its process is missed", |status| {
+        let missed = status["problems"].to_string().contains("files are not copied");
+        missed.then(|| status["syncs"][0]["peers"].to_string())
+    });
+    assert!(!peers.contains(r#""connected":true"#), "{peers}");
+    files.has("laptop", "incoming/order", Some("17\n"));
 }

@@ -281,13 +281,6 @@ impl Kept {
     }
 }
 
-/// Latido's companion on a node.
-fn companion(files: &Files, node: &str) -> i32 {
-    let name = |pid| fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
-    let all = files.scene.lab.node(node).processes();
-    all.iter().find(|one| name(one.pid) == "latido-sync\n").expect("it runs").pid
-}
-
 #[test]
 #[ignore = "figures, not a verdict"]
 fn figures_of_latido() {
@@ -307,7 +300,7 @@ fn figures_of_latido() {
     let (code, said) = files.scene.latido("laptop", &["sync", "now"]);
     assert_eq!(code, 0, "{said}");
     println!("latido, comparison by content: {:.1?}", worked(&files, complete));
-    let roots = NODES.map(|node| companion(&files, node));
+    let roots = NODES.map(|node| files.companion(node));
     let delay = Duration::from_secs(1);
     let mut kept = Kept { name: "latido".to_owned(), files, roots, delay, beat: 0.0 };
     kept.idle();

@@ -120,6 +120,25 @@ fn an_old_backup_that_is_restored_slowly_reverts_nothing() {
     );
 }
 
+#[test]
+fn what_a_service_writes_into_an_old_backup_does_not_make_it_the_newest() {
+    old_backup("mv /srv/ftp /srv/ftp.old; mv /srv/backup /srv/ftp; sleep 0.3; date > /srv/ftp/log");
+}
+
+#[test]
+fn a_deployment_is_copied_even_if_its_files_keep_their_size_and_time() {
+    let files = with_photos("manual");
+    files.write("pi", "page", "v3");
+    files.has("laptop", "page", Some("v3"));
+    files.settled("pi");
+    let deploy = "cd /srv; cp -a ftp new; printf v4 > new/page; touch -r ftp/page new/page
+                  mv ftp old; mv new ftp";
+    files.run("pi", &["sh", "-ec", deploy]);
+    let (code, said) = files.scene.latido("pi", &["standby"]);
+    assert_eq!(code, 0, "{said}");
+    assert_eq!(files.run("laptop", &["cat", "/srv/ftp/page"]), "v4");
+}
+
 fn old_backup(swap: &str) {
     let files = with_photos("manual");
     files.write("pi", "page", "old");

@@ -259,6 +259,13 @@ impl Files {
         })
     }
 
+    /// The process id of a node's companion `sync`.
+    pub(crate) fn companion(&self, node: &str) -> i32 {
+        let name = |pid| fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
+        let all = self.scene.lab.node(node).processes();
+        all.iter().find(|one| name(one.pid) == "latido-sync\n").expect("it runs").pid
+    }
+
     /// Waits until one of a node's problems has these words.
     pub(crate) fn has_problem(&self, node: &str, words: &str) {
         self.scene.wait_status(node, format!("a problem says: {words}"), |status| {

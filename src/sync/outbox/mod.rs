@@ -110,6 +110,8 @@ struct Peer {
     /// Its release keeps a generation record, and what that has said last.
     has_record: bool,
     reached: Option<Generation>,
+    /// It is yet to be told to compare by content.
+    by_content: bool,
     /// What it lacks besides, as it says itself, and since when.
     deferred: Option<(Amount, Instant)>,
     /// The big files among that: their bytes, and since when.

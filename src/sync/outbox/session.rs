@@ -149,6 +149,7 @@ impl Outbox {
                 size: handed.iter().map(|one| one.amount.bytes).fold(0, u64::saturating_add),
                 last: peer.lacks.is_all_told(),
                 whole,
+                by_content: std::mem::take(&mut peer.by_content),
                 unseen: log.is_some(),
                 log: log.filter(|_| whole),
                 reaches,

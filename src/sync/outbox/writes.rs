@@ -1,5 +1,6 @@
 //! Brings what the owner's services write into its generation record, and notices when its files
 //! disappear without anybody having removed them.
+use super::super::words::EXACT_MAX;
 use super::lacks::Changed;
 use super::{Outbox, rested};
 use crate::core::replica::Integrity;
@@ -39,6 +40,8 @@ pub(super) struct Unrecorded {
     verify_at: Instant,
     /// When something last changed while the files were not trusted.
     filled_at: Option<Instant>,
+    /// Files that are older than this have come with a replaced directory, and not from a service.
+    replaced_at: FileTime,
 }
 
 impl Unrecorded {
@@ -46,7 +49,8 @@ impl Unrecorded {
         let now = Instant::now();
         let (paths, more, urgent) = (BTreeMap::new(), false, false);
         let (record_at, refill_at, verify_at) = (now, now, now);
-        Unrecorded { paths, more, urgent, record_at, refill_at, verify_at, filled_at: None }
+        let (filled_at, replaced_at) = (None, FileTime::default());
+        Unrecorded { paths, more, urgent, record_at, refill_at, verify_at, filled_at, replaced_at }
     }
 
     pub(super) fn add(&mut self, found: &[Changed], record: &Record) {
@@ -67,6 +71,11 @@ impl Unrecorded {
     pub(super) fn is_empty(&self) -> bool {
         self.paths.is_empty() && !self.more
     }
+}
+
+/// One of a file's times, since 1970.
+fn time(seconds: i64, nanos: i64) -> Duration {
+    Duration::new(seconds.max(0) as u64, nanos as u32)
 }
 
 impl Outbox {
@@ -148,7 +157,6 @@ impl Outbox {
     /// Walks through all files and fills the sample. Whatever has changed after `since`, before the
     /// watch began, counts as written.
     pub(super) fn survey(&self, since: Option<FileTime>) {
-        let time = |seconds: i64, nanos: i64| Duration::new(seconds.max(0) as u64, nanos as u32);
         // Where nobody has set the clock, old files lie in the future.
         let is_new = |at: Duration| {
             since.is_some_and(|since| at + TICK >= since.0) && at <= FileTime::now().0
@@ -212,6 +220,9 @@ impl Outbox {
         if replaced || changed && since.is_some() {
             changes.filled_at = Some(now);
         }
+        if replaced {
+            changes.replaced_at = FileTime(FileTime::now().0.saturating_sub(LOOK));
+        }
         let is_busy = changes.filled_at.is_some_and(|at| now - at < FILLING.0);
         let filling = !lost && is_busy && since.is_none_or(|since| now - since < FILLING.1);
         if lost || filling {
@@ -230,7 +241,10 @@ impl Outbox {
             return;
         }
         // Nobody has seen how the files have come to be what they are.
-        let is_old = finding == Finding::Altered && !self.has_newer_than(sample.newest());
+        // What the service writes into an old backup does not make that a new release.
+        let before = sample.has_reverted().then_some(changes.replaced_at);
+        let is_old = finding == Finding::Altered && !self.has_written(sample.newest(), before);
+        let is_small = self.is_small();
         self.recorder.update(|record| {
             record.unseen_by.clone_from(&self.others);
             record.forget_log();
@@ -246,15 +260,30 @@ impl Outbox {
             state.marks.changed();
         }
         state.lose();
+        // A build may give all its files the same time.
+        state.peers.values_mut().for_each(|peer| peer.by_content |= is_small);
     }
 
-    /// Whether some file was written after this second: a new release has one, an old backup has
-    /// not.
-    fn has_newer_than(&self, newest: i64) -> bool {
+    /// Whether all files may be compared by content.
+    fn is_small(&self) -> bool {
+        let mut bytes = 0;
+        for root in &self.sync.paths {
+            self.walk(root, &mut |_, meta| {
+                bytes = meta.len().saturating_add(bytes);
+                bytes <= EXACT_MAX
+            });
+        }
+        bytes <= EXACT_MAX
+    }
+
+    /// Whether some file was written after this second, and `before` then: a new release has one,
+    /// an old backup has not.
+    fn has_written(&self, after: i64, before: Option<FileTime>) -> bool {
         let mut found = false;
         for root in &self.sync.paths {
             self.walk(root, &mut |_, meta| {
-                found |= meta.is_file() && meta.mtime() > newest;
+                let is_early = before.is_none_or(|it| time(meta.mtime(), meta.mtime_nsec()) < it.0);
+                found |= meta.is_file() && meta.mtime() > after && is_early;
                 !found
             });
         }

@@ -5,7 +5,7 @@ use super::super::lines::Halt;
 use super::super::meddling::Meddled;
 use super::super::rsync::{Fault, Item, Lane, Rsync, clear_place};
 use super::super::standing::{Standing, Task};
-use super::super::words::{Amount, Entry, News, Report};
+use super::super::words::{Amount, EXACT_MAX, Entry, News, Report};
 use super::Shared;
 use crate::core::replica::{Integrity, Replica};
 use crate::platform::thread::lock;
@@ -15,8 +15,6 @@ use std::cell::{Cell, RefCell};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Up to so many bytes, files are compared by their content and not only by size and time.
-pub(super) const EXACT_MAX: u64 = 16 << 20;
 /// The owner's news of a change come within this time.
 const NEWS: Duration = Duration::from_millis(600);
 
