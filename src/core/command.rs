@@ -11,6 +11,20 @@ const WANTED: Duration = Duration::from_millis(120_000);
 impl Cluster {
     /// Carries out a command, or refuses it.
     pub(super) fn command(&mut self, command: Command) -> Reply {
+        let reply = self.carry_out(command);
+        let moved = match command {
+            Command::HandOver(set) | Command::Takeover(set) | Command::Failback(set) => set,
+            Command::Standby => GroupSet::first(self.config.groups.len()),
+            _ => GroupSet::EMPTY,
+        };
+        if reply.is_err() {
+            // The force was meant for this command alone.
+            moved.iter().for_each(|id| self.copies_mut(id).switchover.unforce());
+        }
+        reply
+    }
+
+    fn carry_out(&mut self, command: Command) -> Reply {
         if command == Command::Shutdown {
             self.parting.begun = true;
             self.outbox.urgent = true;

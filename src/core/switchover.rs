@@ -55,6 +55,11 @@ pub(super) struct Switchover {
 }
 
 impl Switchover {
+    /// Files count again.
+    pub(super) fn unforce(&mut self) {
+        self.forced_until = None;
+    }
+
     /// When something changes by itself.
     pub(super) fn deadline(&self) -> Option<Instant> {
         match self.step {
@@ -167,7 +172,7 @@ impl Cluster {
         }
         self.stays(id);
         // A forced move has ended here, and the next one is not forced.
-        self.copies_mut(id).switchover.forced_until = None;
+        self.copies_mut(id).switchover.unforce();
     }
 
     /// A person has asked for a move: it is tried at once.
@@ -189,7 +194,7 @@ impl Cluster {
         let group = &mut self.groups[id.index()];
         group.declined &= group.claim.is_none();
         (group.hand_back, group.wanted) = (false, None);
-        self.copies_mut(id).switchover.forced_until = None;
+        self.copies_mut(id).switchover.unforce();
         self.saving.dirty = true;
         self.outbox.urgent = true;
     }

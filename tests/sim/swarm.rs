@@ -45,6 +45,8 @@ const FAILED_ONCE_DATA: &[u64] = &[
     246_156_820_496_527,
     // The checker overlooked a split whose losing side lost its power right after a write.
     252_166_167_105_646,
+    // The force of a command that was refused made the owner of the better files give way.
+    253_762_047_809_891,
 ];
 /// The same, of the harsh days.
 const FAILED_ONCE_HARSH: &[u64] = &[
