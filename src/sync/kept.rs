@@ -272,8 +272,13 @@ pub(super) struct Batch<'a> {
     spare: Option<u64>,
     /// A person has asked for what displaces these files.
     reviewed: bool,
-    /// Where each was, its inode and its version.
-    put: Vec<(PathBuf, (u64, u64))>,
+    /// Where each was, its inode and its version, and the directory that really had it.
+    put: Vec<(PathBuf, (u64, u64), Option<PathBuf>)>,
+}
+
+/// The directory that a file is in, without links.
+fn real_parent(path: &Path) -> Option<PathBuf> {
+    fs::canonicalize(path.parent()?).ok()
 }
 
 impl Batch<'_> {
@@ -306,12 +311,17 @@ impl Batch<'_> {
         match duplicate(path, &to, given_up) {
             Ok(()) => {
                 self.bytes += room;
-                self.put.push((path.to_owned(), (meta.ino(), version(path, &meta))));
+                let then = (meta.ino(), version(path, &meta));
+                self.put.push((path.to_owned(), then, real_parent(path)));
                 Ok(())
             }
             // Twice in one batch.
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
-            Err(error) => Err(failed(error)),
+            Err(error) => {
+                // Empty directories would count as conflict copies.
+                remove_with_parents(&dir, &to);
+                Err(failed(error))
+            }
         }
     }
 
@@ -358,9 +368,11 @@ impl Batch<'_> {
             fs::symlink_metadata(path).is_ok_and(|meta| (meta.ino(), version(path, &meta)) == then)
         };
         let mut kept = Vec::new();
-        for (path, then) in self.put {
+        for (path, then, parent) in self.put {
             let place = place_in(&dir, &path);
-            if stays(&path, then) || !given_up() && is_same(&path, &place) {
+            let is_there = stays(&path, then) || !given_up() && is_same(&path, &place);
+            // What is found through a new link is another file.
+            if is_there && real_parent(&path) == parent {
                 remove_with_parents(&dir, &place);
             } else {
                 kept.push(path);

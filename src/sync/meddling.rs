@@ -59,6 +59,8 @@ struct State {
     /// What the receiver itself is changing now, with the inode of each directory that is to stay:
     /// one that somebody moves away meanwhile makes no other event than the receiver does.
     own: BTreeMap<PathBuf, Option<u64>>,
+    /// Those of them that it has written. The kernel's news do not say who has removed one.
+    arrived: BTreeSet<PathBuf>,
     /// Counts the looks at which something else may have changed.
     count: u64,
     /// What it had counted when the last comparison began that has made everything the same.
@@ -119,12 +121,21 @@ impl Meddling {
         let mut state = lock(&self.state);
         let from = state.own.range_mut::<Path, _>((Included(path), Unbounded));
         from.take_while(|(other, _)| other.starts_with(path)).for_each(|(_, inode)| *inode = None);
+        let from = state.arrived.range::<Path, _>((Included(path), Unbounded));
+        for gone in from.take_while(|it| it.starts_with(path)).cloned().collect::<Vec<_>>() {
+            state.arrived.remove(&gone);
+        }
     }
 
     /// The receiver has done all that was expected.
     pub(super) fn done(&self) {
         let mut state = lock(&self.state);
         self.look(&mut state);
+        let mut gone = std::mem::take(&mut state.arrived);
+        gone.retain(|path| std::fs::symlink_metadata(path).is_err());
+        if !gone.is_empty() {
+            self.report(&mut state, gone, false);
+        }
         if state.fetching {
             return;
         }
@@ -133,6 +144,11 @@ impl Meddling {
             state.meddled.more = true;
         }
         state.own.clear();
+    }
+
+    /// The receiver has written these.
+    pub(super) fn arrived(&self, paths: Vec<PathBuf>) {
+        lock(&self.state).arrived.extend(paths);
     }
 
     /// Big files begin to arrive beside the small ones, or have arrived.
@@ -227,12 +243,17 @@ impl Meddling {
             strange.extend(from.into_iter().chain([path]).filter(|it| is_strange(it)).cloned());
         }
         if seen.lost || seen.replaced || !strange.is_empty() {
-            state.count += 1;
-            let room = PATHS_MAX.saturating_sub(state.meddled.paths.len());
-            state.meddled.more |= seen.lost || seen.replaced || strange.len() > room;
-            state.meddled.paths.extend(strange.into_iter().take(room));
-            self.found.set();
+            self.report(state, strange, seen.lost || seen.replaced);
         }
+    }
+
+    /// Somebody else has changed these, and perhaps `more`.
+    fn report(&self, state: &mut State, paths: BTreeSet<PathBuf>, more: bool) {
+        state.count += 1;
+        let room = PATHS_MAX.saturating_sub(state.meddled.paths.len());
+        state.meddled.more |= more || paths.len() > room;
+        state.meddled.paths.extend(paths.into_iter().take(room));
+        self.found.set();
     }
 }
 

@@ -1,5 +1,6 @@
 //! Brings back, on the owner, what a node has lost when the owner's files replaced its own. What
 //! that displaces is saved in its turn.
+use super::apply::here;
 use super::ask::{Answer, Question, Saved, Step, What, Which, ask};
 use super::differences::{Difference, Side};
 use super::kept::{Shelf, place_in};
@@ -100,7 +101,7 @@ impl Restoring<'_> {
             Answer::Difference(one) if self.is_copied(&one.path.0) => differences.push(one),
             _ => {}
         })?;
-        let now = |path: &Path| Some(version(path, &fs::symlink_metadata(path).ok()?));
+        let now = |path: &Path| Some(version(path, &self.found(path)?));
         let plan = plan((&saved, &differences), which, &now);
         // What is deleted may stand in the way of what is restored.
         let (restored, others): (Vec<_>, Vec<_>) =
@@ -109,7 +110,8 @@ impl Restoring<'_> {
         self.delete(&deleted.map(|(path, _)| *path).collect::<Vec<_>>())?;
         others.iter().for_each(|(path, (step, _))| say(Answer::Step(*step, (*path).into())));
         let files = restored.into_iter().filter_map(|(_, it)| it.1);
-        let (mut files, clashes): (Vec<&Saved>, _) = files.partition(|file| has_room(&file.path.0));
+        let (mut files, clashes): (Vec<&Saved>, _) =
+            files.partition(|file| self.has_room(&file.path.0));
         clashes.iter().for_each(|file| say(Answer::Step(Step::Both, file.path.clone())));
         files.sort_by_key(|file| &file.batch);
         let mut rest = &files[..];
@@ -136,6 +138,22 @@ impl Restoring<'_> {
     fn is_copied(&self, path: &Path) -> bool {
         let plain = !path.components().any(|part| part == Component::ParentDir);
         plain && self.sync.paths.iter().any(|root| path.starts_with(root) && path != root)
+    }
+
+    /// What is at a path. Below the group's directories no link is followed: what it leads to is
+    /// not copied, or is another file.
+    fn found(&self, path: &Path) -> Option<fs::Metadata> {
+        let mut roots = self.sync.paths.iter();
+        roots.find_map(|root| here(root, path.strip_prefix(root).ok()?))
+    }
+
+    /// Whether no file or link is in the place of a directory above this one, and no directory with
+    /// files in its own. An empty one is removed.
+    fn has_room(&self, path: &Path) -> bool {
+        let is_other = |above: &Path| self.found(above).is_some_and(|it| !it.is_dir());
+        let is_dir = || self.found(path).is_some_and(|it| it.is_dir());
+        !path.ancestors().skip(1).any(is_other)
+            && (!is_dir() || refuse_links(path).is_ok() && remove_empty(path))
     }
 
     fn shelf(&self) -> Shelf {
@@ -194,20 +212,11 @@ impl Restoring<'_> {
     }
 }
 
-/// Whether no file is in the place of a directory above this one, and no directory with files in
-/// its own. An empty one is removed.
-fn has_room(path: &Path) -> bool {
-    fn remove_empty(dir: &Path) -> bool {
-        let mut below = fs::read_dir(dir).into_iter().flatten().flatten();
-        let is_dir = |entry: &fs::DirEntry| entry.file_type().is_ok_and(|kind| kind.is_dir());
-        below.all(|entry| is_dir(&entry) && remove_empty(&entry.path()))
-            && fs::remove_dir(dir).is_ok()
-    }
-    match fs::symlink_metadata(path) {
-        Ok(found) if found.is_dir() => refuse_links(path).is_ok() && remove_empty(path),
-        Ok(_) => true,
-        Err(error) => error.kind() != io::ErrorKind::NotADirectory,
-    }
+/// Removes a directory that has no files in it. Whether it was one.
+fn remove_empty(dir: &Path) -> bool {
+    let mut below = fs::read_dir(dir).into_iter().flatten().flatten();
+    let is_dir = |entry: &fs::DirEntry| entry.file_type().is_ok_and(|kind| kind.is_dir());
+    below.all(|entry| is_dir(&entry) && remove_empty(&entry.path())) && fs::remove_dir(dir).is_ok()
 }
 
 fn not_done(path: &Path, error: &io::Error) -> String {

@@ -2,6 +2,14 @@
 use crate::scene::{Files, NODES, other};
 use std::fs;
 
+/// Both nodes serve, and do not hear each other.
+fn split(files: &Files) {
+    files.part(true);
+    files.scene.wait_status("laptop", "it takes over", |status| {
+        (status["groups"][0]["local"] == "running").then_some(())
+    });
+}
+
 /// Both nodes have written during a split. Returns the winner.
 fn diverged(files: &Files) -> &'static str {
     let of =
@@ -12,10 +20,7 @@ fn diverged(files: &Files) -> &'static str {
         files.has("laptop", name, Some("before"));
     }
     files.settled("pi");
-    files.part(true);
-    files.scene.wait_status("laptop", "it takes over", |status| {
-        (status["groups"][0]["local"] == "running").then_some(())
-    });
+    split(files);
     for node in NODES {
         for name in ["both".to_owned(), format!("edited-by-{node}"), format!("photos-{node}/new")] {
             files.write(node, &name, node);
@@ -119,4 +124,45 @@ fn what_does_not_fit_among_the_conflict_copies_stays_in_place() {
     files.resolve("pi", &["--merge"]);
     NODES.iter().for_each(|node| files.has(node, "film", Some(&film)));
     files.settled("pi");
+}
+
+/// In a split each node has moved one directory and left a link, and has written into the other
+/// one. Returns the node that has lost.
+fn linked(files: &Files) -> &'static str {
+    for node in NODES {
+        files.write("pi", &format!("{node}/old"), "old");
+        files.has("laptop", &format!("{node}/old"), Some("old"));
+    }
+    files.settled("pi");
+    split(files);
+    for node in NODES {
+        files.run(node, &["sh", "-ec", "cd /srv/ftp; mv $0 $0-moved; ln -s $0-moved $0", node]);
+        files.write(node, &format!("{}/new", other(node)), "new");
+    }
+    files.part(false);
+    let loser = other(files.calm());
+    files.has_problem(loser, "conflict copies");
+    loser
+}
+
+#[test]
+fn a_side_that_is_kept_gets_the_files_back_that_a_link_has_hidden() {
+    let files = Files::pair("manual");
+    let loser = linked(&files);
+    files.resolve(loser, &["--keep", loser]);
+    for node in NODES {
+        files.has(node, &format!("{}/old", other(loser)), Some("old"));
+        files.has(node, &format!("{}/new", other(loser)), Some("new"));
+    }
+}
+
+#[test]
+fn nothing_is_restored_through_a_link() {
+    let files = Files::pair("manual");
+    let loser = linked(&files);
+    let winner = other(loser);
+    let said = files.resolve(loser, &["--merge"]);
+    assert!(said.contains(&format!("keep     /srv/ftp/{winner}/new")), "{said}");
+    assert!(!files.disk(winner, &format!("{winner}-moved/new")).exists(), "{said}");
+    assert!(files.kept(loser).contains(&(format!("/srv/ftp/{winner}/new"), "new".to_owned())));
 }

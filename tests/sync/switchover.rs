@@ -69,3 +69,17 @@ fn a_switchover_waits_for_a_big_upload_and_small_files_do_not() {
     assert_eq!(owner(&files.scene.status("pi")), Some("laptop"));
     assert_eq!(fs::metadata(files.disk("laptop", "video")).expect("it is there").len(), 15 << 20);
 }
+
+#[test]
+fn no_service_starts_on_a_standby_that_was_emptied_a_moment_before() {
+    let files = Files::pair("manual");
+    (0..20).for_each(|number| files.write("pi", &format!("page-{number}"), "text"));
+    files.has("laptop", "page-19", Some("text"));
+    files.settled("pi");
+    files.run("laptop", &["sh", "-c", "rm /srv/ftp/page-*"]);
+    files.scene.latido("pi", &["standby"]);
+    files.scene.wait_status("laptop", "it serves", |status| {
+        (status["groups"][0]["local"] == "running").then_some(())
+    });
+    assert!((0..20).all(|number| files.disk("laptop", &format!("page-{number}")).exists()));
+}

@@ -194,10 +194,15 @@ impl Applier<'_> {
         names: &[PathBuf],
         exact: bool,
     ) -> Result<BTreeSet<PathBuf>, Fault> {
-        let mut listed = BTreeSet::new();
+        let (mut listed, mut written) = (BTreeSet::new(), Vec::new());
         let done = self.rsync.fetch(root, names, exact, &mut |line| {
-            listed.extend(item(line).map(|item| item.name));
+            let Some(item) = item(line) else { return };
+            written.extend((item.change == Change::Content).then(|| root.join(&item.name)));
+            listed.insert(item.name);
         });
+        if done.is_ok() {
+            self.meddling.arrived(written);
+        }
         if let Err(Fault::Some(_)) = &done {
             // The others have arrived.
             listed.clear();
@@ -462,7 +467,7 @@ fn prepare(root: &Path, lane: Lane) -> Result<(), Fault> {
 }
 
 /// What is in this place. Links to directories are not followed on the way.
-fn here(root: &Path, name: &Path) -> Option<Metadata> {
+pub(super) fn here(root: &Path, name: &Path) -> Option<Metadata> {
     nearest(root, name).filter(|(place, _)| place == name).map(|(_, meta)| meta)
 }
 

@@ -18,6 +18,7 @@ use crate::config::{FileSync, Outlives, replace_file};
 use crate::control::report::{GroupReport, Report};
 use crate::control::{Client, SyncSettings};
 use crate::core::io::Phase;
+use crate::core::replica::Integrity;
 use crate::platform::thread::lock;
 use crate::replica::FileTime;
 use std::path::{Path, PathBuf};
@@ -26,6 +27,9 @@ use std::time::{Duration, Instant};
 
 /// What the worker has said counts for so long, whatever a status says that may be older.
 const SETTLES: Duration = Duration::from_secs(2);
+/// Services wait so long before they start on files that have gone: the engine calls the start off
+/// if another node has them.
+const CALLED_OFF: Duration = Duration::from_secs(1);
 /// The cause of an event that needs a person: notifications go by it.
 const CONFLICT: &str = "conflict";
 
@@ -200,6 +204,10 @@ impl Groups {
         }
         state.owns = false;
         part.send(&mut state, 0, true);
+        drop(state);
+        if part.recorder.replica().integrity == Integrity::Damaged {
+            std::thread::sleep(CALLED_OFF);
+        }
         String::new()
     }
 

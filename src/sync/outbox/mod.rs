@@ -144,6 +144,9 @@ impl Outbox {
         // The next owner of an emptied copy may not have noticed yet.
         let damaged = replica.integrity == Integrity::Damaged
             || sample.verify(&sync.paths, true) == Finding::Damaged;
+        if damaged {
+            recorder.update(|record| record.live.damaged = true);
+        }
         let state = State {
             surveying: true,
             suspect_since: damaged.then(Instant::now),
