@@ -80,7 +80,12 @@ impl Cluster {
         let is_sure = |node| known(&node) && self.replica(id, node).is_some_and(|it| it.sure);
         let met = others.iter().all(|node| known(&node)) || others.iter().any(is_sure);
         let behind = |node: &NodeId| known(node) && self.outranks(id, *node, me);
-        let sure = own.sure || met && (own.follows || !others.iter().any(|node| behind(&node)));
+        // To follow the owner makes up for lag, and not for another history.
+        let lags = |node| {
+            let is_ahead = |theirs: &Replica| theirs.generation.contains(&own.generation);
+            own.follows && self.replica(id, node).is_some_and(is_ahead)
+        };
+        let sure = own.sure || met && others.iter().all(|node| !behind(&node) || lags(node));
         let whole = |node| self.replica(id, node).is_some_and(|it| it.integrity.is_whole());
         let replicated = own.replicated || others.iter().any(whole);
         let owner = others.iter().find(|node| self.is_running_at(id, *node));
@@ -130,17 +135,18 @@ impl Cluster {
             let awaited = self.copies(id).awaited.contains(*other);
             self.is_there(*other) && !self.has_group(id, *other) && (counts || awaited)
         };
-        if let Some(other) = others.iter().find(bars) {
+        let there = || others.iter().filter(|other| self.is_there(*other));
+        let heard = || there().filter_map(|other| self.replica(id, other)).chain([own]);
+        let whole = heard().any(|copy| copy.integrity.is_whole());
+        let away = heard().any(|it| it.replicated) && others.iter().any(|it| !self.is_there(it));
+        // Nobody receives a part of the files, which would then pass for all of them.
+        if let Some(other) = others.iter().find(bars).filter(|_| whole || !away) {
             return Some(Bar::Better(other));
         }
-        let there = || others.iter().filter(|other| self.is_there(*other));
         if there().any(|other| self.announced(id, other).is_some_and(|it| it.yields)) {
             return None;
         }
-        let whole = |other| self.replica(id, other).is_some_and(|it| it.integrity.is_whole());
-        let elsewhere =
-            there().any(whole) || own.replicated && others.iter().any(|it| !self.is_there(it));
-        if !own.integrity.is_whole() && elsewhere && !on(Mutation::ServesPartOfTheFiles) {
+        if !own.integrity.is_whole() && (whole || away) && !on(Mutation::ServesPartOfTheFiles) {
             return Some(Bar::NotWhole);
         }
         (own.waits && !own.sure && !on(Mutation::NeverWaits)).then_some(Bar::Unsure)

@@ -47,6 +47,8 @@ const FAILED_ONCE_DATA: &[u64] = &[
     252_166_167_105_646,
     // The force of a command that was refused made the owner of the better files give way.
     253_762_047_809_891,
+    // An emptied and a reinstalled node took each other's word while the third had the files.
+    254_606_725_093_326,
 ];
 /// The same, of the harsh days.
 const FAILED_ONCE_HARSH: &[u64] = &[
