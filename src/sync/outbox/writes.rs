@@ -224,7 +224,9 @@ impl Outbox {
             changes.replaced_at = FileTime(FileTime::now().0.saturating_sub(LOOK));
         }
         let is_busy = changes.filled_at.is_some_and(|at| now - at < FILLING.0);
-        let filling = !lost && is_busy && since.is_none_or(|since| now - since < FILLING.1);
+        // Where nothing was amiss at any time, what follows is the services' work.
+        let waits = since.map_or(finding != Finding::Intact, |since| now - since < FILLING.1);
+        let filling = !lost && is_busy && waits;
         if lost || filling {
             let mut state = self.lock();
             (state.suspect_since, state.filling) = (since.or(Some(now)), filling);
