@@ -307,8 +307,7 @@ impl Batch<'_> {
         if meta.is_dir() {
             return dress_parents(&dir, &path.join("x")).map_err(failed);
         }
-        dress_parents(&dir, path).map_err(failed)?;
-        match duplicate(path, &to, given_up) {
+        match dress_parents(&dir, path).and_then(|()| duplicate(path, &to, given_up)) {
             Ok(()) => {
                 self.bytes += room;
                 let then = (meta.ino(), version(path, &meta));
@@ -413,13 +412,9 @@ fn is_same(path: &Path, kept: &Path) -> bool {
 /// Removes a file and the directories that are empty without it.
 pub(super) fn remove_with_parents(batch: &Path, file: &Path) {
     let _ = fs::remove_file(file).or_else(|_| fs::remove_dir(file));
-    let mut dir = file.parent();
-    while let Some(parent) = dir.filter(|parent| *parent != batch && parent.starts_with(batch)) {
-        if fs::remove_dir(parent).is_err() {
-            break;
-        }
-        dir = parent.parent();
-    }
+    let is_inside = |dir: &&Path| *dir != batch && dir.starts_with(batch);
+    // Some may never have been made.
+    file.ancestors().skip(1).take_while(is_inside).for_each(|dir| _ = fs::remove_dir(dir));
 }
 
 /// Where a file of this full path is in a batch.

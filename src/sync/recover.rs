@@ -270,6 +270,22 @@ mod tests {
     }
 
     #[test]
+    fn a_file_that_cannot_be_saved_leaves_no_conflict_copy() {
+        let scratch = Scratch::new("unsaved");
+        let (shelf, mut dir) = (shelf(&scratch, 9), scratch.0.join("www"));
+        // Below the batch's directory, this path is longer than the kernel allows.
+        while dir.as_os_str().len() < 4070 {
+            dir.push("ten-bytes");
+        }
+        fs::create_dir_all(&dir).expect("made");
+        fs::write(dir.join("file"), "text").expect("written");
+        let mut batch = shelf.batch("a test".into());
+        assert!(batch.put(&dir.join("file"), &|| false).is_err());
+        assert_eq!(batch.settle(&|| false), None);
+        assert_eq!(shelf.files(), 0);
+    }
+
+    #[test]
     fn files_come_back_and_nothing_is_lost_for_it() {
         let scratch = Scratch::new("back");
         let (shelf, file) = (shelf(&scratch, 9), scratch.0.join("www/a/b"));

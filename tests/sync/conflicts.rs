@@ -161,6 +161,9 @@ fn nothing_is_restored_through_a_link() {
     let files = Files::pair("manual");
     let loser = linked(&files);
     let winner = other(loser);
+    let (code, said) = files.kept_command(loser, &["--restore", &format!("/srv/ftp/{winner}")]);
+    let named = format!("not restored, such as /srv/ftp/{winner}/new");
+    assert!(code == 1 && said.contains(&named), "{said}");
     let said = files.resolve(loser, &["--merge"]);
     assert!(said.contains(&format!("keep     /srv/ftp/{winner}/new")), "{said}");
     assert!(!files.disk(winner, &format!("{winner}-moved/new")).exists(), "{said}");

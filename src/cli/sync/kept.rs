@@ -5,7 +5,7 @@ use crate::cli::command::{Trouble, conclude_as};
 use crate::cli::history::events::moment;
 use crate::cli::show;
 use crate::control::ClientError;
-use crate::sync::{KeptFile, each_kept, last_kept, remove_kept, restore_kept, review_kept};
+use crate::sync::{KeptFile, Step, each_kept, last_kept, remove_kept, restore_kept, review_kept};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -167,7 +167,7 @@ fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Troub
         Err(trouble) => return Err(trouble),
     };
     let all = cluster.as_ref().and_then(|cluster| cluster.files(None).ok()).unwrap_or_default();
-    let mut restored = 0;
+    let (mut restored, mut blocked) = (0, Vec::new());
     // Through the owner: on another node it would be a change by hand, and be undone.
     for files in all.iter().filter(|files| files.group.owner.is_some()) {
         let mut sources = Vec::new();
@@ -181,6 +181,9 @@ fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Troub
         sources.sort_unstable();
         let Some((_, node)) = sources.pop() else { continue };
         let mut step = |step, path: &Path| {
+            if step != Step::Restore {
+                return blocked.push(plain(path));
+            }
             restored += 1;
             show(&step_line(step, path, node));
         };
@@ -188,6 +191,13 @@ fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Troub
         for (_, other) in sources {
             show(&format!("{other} has other copies there: see `latido sync kept --all-nodes`\n"));
         }
+    }
+    if let Some(first) = blocked.first() {
+        return Err(Trouble::Failed(format!(
+            "{} not restored, such as {first}: a file or a link is in the place of a directory, or \
+             the reverse. Move it away on the owner, then run the command again",
+            count(blocked.len() as u64)
+        )));
     }
     if restored == 0 {
         let mut files = last_kept(&args.state_dir, path);

@@ -16,9 +16,11 @@ use std::time::{Duration, Instant};
 const LATER: Duration = Duration::from_secs(2);
 /// A directory may be away for so long before it counts as lost: it may be swapped for another one.
 const SWAP: Duration = Duration::from_secs(2);
-/// A directory that was replaced is judged when nothing has changed in it for so long: half a
-/// restored backup looks like anything. A busy service holds that up for no longer than the second.
-const FILLING: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(5));
+/// A replaced directory is verified when nothing has changed in it for so long, because a restore
+/// that is still running can look like a deployment.
+const QUIET: Duration = Duration::from_millis(500);
+/// A busy service delays that by so long at most.
+const FILLING_MAX: Duration = Duration::from_secs(5);
 /// Between two looks whether something is due.
 pub(super) const LOOK: Duration = Duration::from_millis(250);
 /// The clock by which the kernel marks files is behind by up to this.
@@ -223,9 +225,9 @@ impl Outbox {
         if replaced {
             changes.replaced_at = FileTime(FileTime::now().0.saturating_sub(LOOK));
         }
-        let is_busy = changes.filled_at.is_some_and(|at| now - at < FILLING.0);
+        let is_busy = changes.filled_at.is_some_and(|at| now - at < QUIET);
         // Where nothing was amiss at any time, what follows is the services' work.
-        let waits = since.map_or(finding != Finding::Intact, |since| now - since < FILLING.1);
+        let waits = since.map_or(finding != Finding::Intact, |since| now - since < FILLING_MAX);
         let filling = !lost && is_busy && waits;
         if lost || filling {
             let mut state = self.lock();
@@ -242,11 +244,11 @@ impl Outbox {
         if lost || !replaced && since.is_none() {
             return;
         }
-        // Nobody has seen how the files have come to be what they are.
         // What the service writes into an old backup does not make that a new release.
         let before = sample.has_reverted().then_some(changes.replaced_at);
         let is_old = finding == Finding::Altered && !self.has_written(sample.newest(), before);
         let is_small = self.is_small();
+        // Nobody has seen how the files have come to be what they are.
         self.recorder.update(|record| {
             record.unseen_by.clone_from(&self.others);
             record.forget_log();
