@@ -1,16 +1,16 @@
-//! What one heartbeat costs the core: `cargo bench --no-default-features --features _sim`.
+//! What one heartbeat costs the core: `cargo bench -p latido-sim`.
 //!
 //! Real peers exchange real frames; what is measured is one frame of one of them, handled by a copy
 //! of another in the steady state.
 use divan::Bencher;
 use divan::counter::BytesCount;
-use latido::core::framing::{Deframer, ENCODED_MAX, encode};
-use latido::core::id::{Incarnation, LinkId};
-use latido::core::io::{Input, Outcome, Output, Phase};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX};
-use latido::core::time::Instant;
-use latido::core::{Cluster, Identity, Rule};
-use latido::sim::Setup;
+use latido_core::framing::{Deframer, ENCODED_MAX, encode};
+use latido_core::id::{Incarnation, LinkId};
+use latido_core::io::{Input, Outcome, Output, Phase};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
+use latido_core::time::Instant;
+use latido_core::{Cluster, Identity, Rule};
+use latido_sim::Setup;
 use std::hint::black_box;
 
 /// Voters and groups.

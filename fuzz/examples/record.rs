@@ -1,13 +1,13 @@
 //! Writes frames of real clusters, what they look like on a serial line, and what a flight recorder
 //! has of a node to `corpus`: once more after each change of a format.
-use latido::core::framing::{ENCODED_MAX, encode};
-use latido::core::id::{Incarnation, LinkId};
-use latido::core::io::{Command, Input, Outcome, Output};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX};
-use latido::core::time::Instant;
-use latido::core::{Cluster, Identity, Rule};
-use latido::flight::{Head, Record, Recorded};
-use latido::sim::Setup;
+use latido_core::framing::{ENCODED_MAX, encode};
+use latido_core::id::{Incarnation, LinkId};
+use latido_core::io::{Command, Input, Outcome, Output};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
+use latido_core::time::Instant;
+use latido_core::{Cluster, Identity, Rule};
+use latido_recorder::{Head, Record, Recorded};
+use latido_sim::Setup;
 use std::path::{Path, PathBuf};
 
 fn main() -> std::io::Result<()> {

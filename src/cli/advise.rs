@@ -1,9 +1,10 @@
 //! `latido advise`: times that suit the network, from what the heartbeats have shown.
 use super::Where;
-use crate::control::{Client, ClientError, MeasuredReport};
-use crate::core::time::Duration;
-use crate::quality::{Advice, Bound, Measured, Now, Peer, TARGET, TOO_FEW, Verdict, advise, lines};
-use crate::tell::span;
+use latido_api::link_stats::{
+    Advice, Bound, Measured, Now, Peer, TARGET, TOO_FEW, Verdict, advise, lines,
+};
+use latido_api::{Client, ClientError, MeasuredReport, span};
+use latido_core::time::Duration;
 use serde::Serialize;
 use std::fmt::Write;
 use std::process::ExitCode;
@@ -215,7 +216,7 @@ fn round(number: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::quality::MeasuredGaps;
+    use latido_api::link_stats::MeasuredGaps;
 
     fn report(count: u64, heartbeat: bool) -> MeasuredReport {
         let gaps = MeasuredGaps {

@@ -21,8 +21,8 @@ mod witness;
 
 pub use times::Tried;
 
-use crate::config::lease::KERNEL_LIFETIME;
-use crate::config::{
+use latido_config::lease::KERNEL_LIFETIME;
+use latido_config::{
     Config, Deaf, Diagnostic, Failback, Link, Loaded, Medium, Rule, Severity, Source, about,
     colours, deaf_links, describe, disagreements, format_duration, load,
 };

@@ -1,12 +1,12 @@
 //! Commands that change something: they wait for the outcome and report it.
 use super::{Where, switchover};
-use crate::board::doctor::gate;
-use crate::control::report::{GroupReport, NodeReport, Report};
-use crate::control::words::Word;
-use crate::control::{Client, ClientError, Order, group_problem};
-use crate::core::io::{NodeState, Phase};
-use crate::engine::remove_left_ways;
-use crate::platform::gate::Tag;
+use crate::setup::doctor::gate;
+use latido_api::report::{GroupReport, NodeReport, Report};
+use latido_api::words::Word;
+use latido_api::{Client, ClientError, Order, group_problem};
+use latido_core::io::{NodeState, Phase};
+use latido_engine::remove_left_ways;
+use latido_platform::gate::Tag;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fd::OwnedFd;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
@@ -149,7 +149,7 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
     let gate = Tag::of_directory(&args.patience.place.runtime_dir);
     let outcome = match end_daemon(&args.patience) {
         Err(Trouble::Client(ClientError::NotRunning(path))) => {
-            match crate::runtime::supervisor(&args.patience.place.runtime_dir) {
+            match latido_node::run_dir::supervisor(&args.patience.place.runtime_dir) {
                 Some((pid, process)) => end_supervisor(pid, &process, args.patience.seconds()),
                 None => Ok(nothing_runs(&path, &args.patience.place.runtime_dir)),
             }
@@ -601,7 +601,7 @@ fn end_daemon(patience: &Patience) -> Result<String, Trouble> {
     }
     let runtime = &patience.place.runtime_dir;
     switchover::report_uncopied(runtime, &owned);
-    outcome_of_end(&last.node, &crate::runtime::not_stopped(runtime), started)
+    outcome_of_end(&last.node, &latido_node::run_dir::not_stopped(runtime), started)
 }
 
 fn outcome_of_end(node: &str, not_stopped: &[String], started: Instant) -> Result<String, Trouble> {

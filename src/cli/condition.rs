@@ -1,8 +1,8 @@
 //! `latido condition`: tells a fact about this node that groups can need.
 use super::Where;
 use super::command::{Trouble, conclude};
-use crate::config::parse_duration;
-use crate::control::{Client, Order, Request};
+use latido_api::{Client, Order, Request};
+use latido_config::parse_duration;
 use std::process::ExitCode;
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Files of other programs that copy files (incron, lsyncd): what `latido check` and `latido
 //! migrate` make of them.
 use super::check::plural;
-use crate::config::{
+use latido_config::{
     Copied, Copier, Diagnostic, FileSync, Severity, colours, print_all, read_copier,
 };
 use std::fmt::Write as _;

@@ -1,11 +1,11 @@
 //! `latido ddns`: names in the Internet, and whether whoever answers for them was told.
 use super::command::{Trouble, conclude_as};
 use super::notify::note;
-use crate::config::format_duration;
-use crate::control::Client;
-use crate::desk::{ASKED_AGAIN, NameReport, names_told};
-use crate::history::Record;
-use crate::platform::user;
+use latido_api::Client;
+use latido_api::history::Record;
+use latido_config::format_duration;
+use latido_platform::user;
+use latido_web::{ASKED_AGAIN, NameReport, names_told};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -27,7 +27,7 @@ pub(super) struct Args {
     #[command(subcommand)]
     what: What,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

@@ -3,14 +3,14 @@ mod fault;
 mod picture;
 mod table;
 
-use crate::config::{Diagnostic, Severity, Source, differences, load, print_all};
-use crate::lab::client::Probe;
-use crate::lab::error::{Doing, Result};
-use crate::lab::pair::{Link, Pair, Settings, Step};
-use crate::lab::{Switch, heartbeat, permission, process, wait};
-use crate::platform::signal::{self, Signals};
 use clap::{Args as ClapArgs, ValueEnum};
 use fault::{Fault, Measure};
+use latido_config::{Diagnostic, Severity, Source, differences, load, print_all};
+use latido_lab::client::Probe;
+use latido_lab::error::{Doing, Result};
+use latido_lab::pair::{Link, Pair, Settings, Step};
+use latido_lab::{Switch, heartbeat, permission, process, wait};
+use latido_platform::signal::{self, Signals};
 use std::collections::BTreeMap;
 use std::io::{Write, stderr, stdout};
 use std::path::{Path, PathBuf};
@@ -160,7 +160,7 @@ fn demo(args: &Args) -> Result<()> {
         if !found.is_empty() {
             print_all(&found);
             let message = format!("{} has errors: correct them first", dir.display());
-            return Err(crate::lab::Error::new(message));
+            return Err(latido_lab::Error::new(message));
         }
     }
     // Before there are threads: a user namespace wants one alone.

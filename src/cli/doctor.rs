@@ -1,8 +1,8 @@
 //! `latido doctor`: what is wrong with this machine, and the cure.
 use super::complain;
-use crate::board::doctor::{Finding, Level, look};
-use crate::board::{detect, named};
-use crate::config::{HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, Source, load, load_for_another};
+use crate::setup::doctor::{Finding, Level, look};
+use crate::setup::{detect, named};
+use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, Source, load, load_for_another};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 

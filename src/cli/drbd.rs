@@ -3,8 +3,8 @@
 pub(super) mod fence_peer;
 
 use super::Where;
-use crate::control::{Client, groups_with};
-use crate::resource::drbd::{self, Data, Peer};
+use latido_api::{Client, groups_with};
+use latido_node::resource::drbd::{self, Data, Peer};
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -29,7 +29,7 @@ pub(super) struct Args {
     #[command(subcommand)]
     what: What,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

@@ -6,10 +6,10 @@ mod silence;
 
 use super::Where;
 use super::command::{Trouble, carry_out};
-use crate::config::{Config, load, source_of};
-use crate::control::report::Report;
-use crate::control::{Client, ClientError, Order};
 use clap::ValueEnum;
+use latido_api::report::Report;
+use latido_api::{Client, ClientError, Order};
+use latido_config::{Config, load, source_of};
 use std::io::Write as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};

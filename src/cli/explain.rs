@@ -5,9 +5,9 @@ mod steps;
 mod story;
 mod times;
 
-use crate::core::time::{Duration, Instant};
-use crate::flight::{Reason, Record, records};
-use crate::history;
+use latido_api::history;
+use latido_core::time::{Duration, Instant};
+use latido_recorder::{Reason, Record, records};
 use serde::Serialize;
 use std::fs;
 use std::io::{self, Write as _};
@@ -64,7 +64,7 @@ pub(super) struct Args {
     #[arg(long, conflicts_with = "all")]
     json: bool,
     /// Where the daemon keeps its records.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::STATE_DIR)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
 }
 

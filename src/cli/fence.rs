@@ -1,9 +1,9 @@
 //! `latido fence` and `latido confirm-dead`: what decides about a machine's life.
 use super::Where;
 use super::command::{Trouble, conclude};
-use crate::control::report::{NodeReport, Report};
-use crate::control::{Client, Order};
-use crate::core::Rule;
+use latido_api::report::{NodeReport, Report};
+use latido_api::{Client, Order};
+use latido_core::Rule;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 

@@ -1,7 +1,7 @@
 //! `latido image add`: Latido on a mounted card.
 use super::complain;
-use crate::board::card::{Cargo, add};
-use crate::board::named;
+use crate::setup::card::{Cargo, add};
+use crate::setup::named;
 use std::path::PathBuf;
 use std::process::ExitCode;
 

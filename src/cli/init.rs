@@ -1,7 +1,7 @@
 //! `latido init`: a first latido.toml for this machine.
 use super::complain;
-use crate::board::{Profile, Wish, detect, first_config, named};
-use crate::config::{Diagnostic, KEYS_FILE, LATIDO_TOML, load_for_another};
+use crate::setup::{Profile, Wish, detect, first_config, named};
+use latido_config::{Diagnostic, KEYS_FILE, LATIDO_TOML, load_for_another};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};

@@ -2,10 +2,10 @@
 use super::command::Trouble;
 use super::keygen;
 use super::reload::{WAIT, read_again};
-use crate::config::{KeyFile, Source, source_of};
-use crate::control::report::Report;
-use crate::control::{Client, ClientError, HEARD};
 use clap::Subcommand;
+use latido_api::report::Report;
+use latido_api::{Client, ClientError, HEARD};
+use latido_config::{KeyFile, Source, source_of};
 use std::io::{IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -169,7 +169,7 @@ impl Target {
 
     /// Between two heartbeats.
     fn interval(&self) -> Duration {
-        let config = crate::config::load(&self.source).config;
+        let config = latido_config::load(&self.source).config;
         config.map_or(Duration::from_secs(1), |config| config.timing.interval)
     }
 
@@ -179,7 +179,7 @@ impl Target {
             (Some(client), _) => Ok(Some(client)),
             (None, true) => Ok(None),
             (None, false) => {
-                let path = crate::runtime::socket_path(&self.runtime_dir);
+                let path = latido_api::socket_path(&self.runtime_dir);
                 Err(Trouble::Client(ClientError::NotRunning(path)))
             }
         }

@@ -1,10 +1,9 @@
 //! `latido keygen`: a new key, in a file that only its owner may read.
-use crate::config::{KEYS_FILE, Keys, NewFile, Outlives, directory, key_file};
-use std::fs;
-use std::io;
+use latido_config::{KEYS_FILE, Keys, NewFile, Outlives, directory, key_file};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::{fs, io};
 
 /// Make the cluster's key; copy the file to every node.
 #[derive(clap::Args, Debug)]

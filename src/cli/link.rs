@@ -1,9 +1,9 @@
 //! `latido link test`: what is wrong with a cable, in words.
-use crate::config::{self, Config, Link, Source, link_of, source_of};
-use crate::control::report::Report;
-use crate::control::{Client, ClientError};
 use crate::linktest::{self, Plan, Verdict};
 use clap::Subcommand;
+use latido_api::report::Report;
+use latido_api::{Client, ClientError};
+use latido_config::{Config, Link, Source, link_of, source_of};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -125,7 +125,7 @@ impl Wanted {
                 kind(device, true, toml)?
             }
             [word, interface] if word == "udp" => {
-                let port = args.port.unwrap_or(config::PORT);
+                let port = args.port.unwrap_or(latido_config::PORT);
                 let cast = if args.peer.is_empty() {
                     "udp = \"broadcast\"\n".to_owned()
                 } else {
@@ -231,10 +231,10 @@ fn configuration(
         Err(why) if named => return Err(why),
         Err(_) => return Ok(None),
     };
-    let loaded = config::load(&source);
+    let loaded = latido_config::load(&source);
     let Some(config) = loaded.config else {
         let errors = loaded.diagnostics.iter();
-        let mut errors = errors.filter(|found| found.severity == config::Severity::Error);
+        let mut errors = errors.filter(|found| found.severity == latido_config::Severity::Error);
         let why = errors.next().map_or_else(String::new, ToString::to_string);
         return Err(format!("the configuration has errors: latido check: {why}"));
     };
@@ -250,7 +250,7 @@ fn named(config: &Config, name: &str, baud: Option<u32>) -> Result<Link, String>
         return Err(format!("there is no link {name}: the links are: {}", names.join(", ")));
     };
     match (&link.medium, baud) {
-        (config::Medium::Serial { device, .. }, Some(baud)) => {
+        (latido_config::Medium::Serial { device, .. }, Some(baud)) => {
             link_of(&linktest::serial(&device.display().to_string(), baud))
         }
         (_, Some(_)) => Err(format!("{name} is no serial line: --baud means nothing there")),

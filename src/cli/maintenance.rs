@@ -2,8 +2,8 @@
 use super::Where;
 use super::command::conclude;
 use super::condition::{millis, send};
-use crate::config::parse_duration;
-use crate::control::{Order, Request};
+use latido_api::{Order, Request};
+use latido_config::parse_duration;
 use std::process::ExitCode;
 use std::time::Duration;
 

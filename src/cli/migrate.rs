@@ -1,7 +1,7 @@
 //! `latido migrate`: Heartbeat's files as a `latido.toml`, and those of incron, lsyncd and mon as
 //! parts of one.
 use super::keygen;
-use crate::config::{
+use latido_config::{
     Config, HA_DIR, KEYS_FILE, Kind, Loaded, Severity, Source, key_file, load, migrate_with_keys,
     print_all,
 };
@@ -51,7 +51,7 @@ pub fn run(args: Args) -> ExitCode {
     if !copiers.is_empty() {
         return super::copiers::migrate(&copiers, args.group.as_deref());
     }
-    let dir = args.ha_dir.unwrap_or_else(|| PathBuf::from(crate::config::HA_DIR));
+    let dir = args.ha_dir.unwrap_or_else(|| PathBuf::from(latido_config::HA_DIR));
     let loaded = load(&Source::Heartbeat(dir.clone()).with_scripts(args.prefer_scripts));
     let Some(text) = convert(&dir, &loaded, args.keys.as_deref(), args.place.as_deref()) else {
         print_all(&loaded.diagnostics);

@@ -188,12 +188,11 @@ enum Command {
 #[derive(Args, Clone, Debug)]
 pub struct Where {
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     pub runtime_dir: PathBuf,
 }
 
 /// The command line as it is defined: what manual pages are made of.
-#[cfg_attr(program_only, expect(dead_code, reason = "the manual pages are made of it"))]
 pub fn definition() -> clap::Command {
     Cli::command()
 }
@@ -207,27 +206,27 @@ pub fn main() -> ExitCode {
     let called = std::env::args_os().next().unwrap_or_default();
     let args: Vec<String> =
         std::env::args_os().skip(1).map_while(|arg| arg.into_string().ok()).collect();
-    if let Some(code) = crate::resource::answer(&called.to_string_lossy(), &args) {
+    if let Some(code) = latido_node::resource::answer(&called.to_string_lossy(), &args) {
         return ExitCode::from(code);
     }
-    if let Some(code) = crate::lab::subcommand(&args) {
+    if let Some(code) = latido_lab::subcommand(&args) {
         return code;
     }
     match Cli::parse().command {
         Command::Run(args) => run::run(&args),
         Command::Engine(args) => run::engine(&args),
         Command::Output { file } => {
-            crate::resource::read_on(&file);
+            latido_node::resource::read_on(&file);
             ExitCode::SUCCESS
         }
         Command::Hooks => {
-            crate::tell::call();
+            latido_node::logging::call();
             ExitCode::SUCCESS
         }
-        Command::ResourceAction { action } => ExitCode::from(crate::resource::act(&action)),
-        Command::Watch { user } => ExitCode::from(crate::watch::run(user)),
+        Command::ResourceAction { action } => ExitCode::from(latido_node::resource::act(&action)),
+        Command::Watch { user } => ExitCode::from(latido_checks::companion::run(user)),
         #[cfg(feature = "desk")]
-        Command::Desk => ExitCode::from(crate::desk::run()),
+        Command::Desk => ExitCode::from(latido_web::run()),
         Command::Check(args) => check::run(args),
         Command::Status(args) => status::run(&args),
         Command::Events(args) => history::events::run(&args),

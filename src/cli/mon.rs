@@ -1,10 +1,10 @@
 //! What `latido check`, `migrate` and `status` say of watched services, and of mon's files.
 use super::check::plural;
-use crate::config::monitor::{AlertBy, Auth, MON_PORT, Plan, complete_plan, read_mon_cf};
-use crate::config::{Config, Diagnostic, Severity, colours, plan_of, print_all};
-use crate::control::Client;
-use crate::control::report::Report;
-use crate::platform::user::User;
+use latido_api::Client;
+use latido_api::report::Report;
+use latido_config::monitor::{AlertBy, Auth, MON_PORT, Plan, complete_plan, read_mon_cf};
+use latido_config::{Config, Diagnostic, Severity, colours, plan_of, print_all};
+use latido_platform::user::User;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;

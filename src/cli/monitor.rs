@@ -1,10 +1,9 @@
 //! `latido monitor`: the watched services.
 use super::Where;
 use super::command::{Trouble, conclude_as};
-use crate::control::Client;
-use crate::control::watched::{self, Overview, Standing, WatchReport, WatchedService, escape};
-use crate::core::time;
-use crate::tell::span;
+use latido_api::watched::{self, Overview, Standing, WatchReport, WatchedService, escape};
+use latido_api::{Client, span};
+use latido_core::time;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -31,7 +30,7 @@ pub(super) struct Args {
     #[command(subcommand)]
     what: What,
     /// Runtime directory of the daemon.
-    #[arg(long, global = true, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR)]
+    #[arg(long, global = true, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     runtime_dir: PathBuf,
 }
 
@@ -88,8 +87,8 @@ enum What {
 pub(super) fn run(args: &Args) -> ExitCode {
     let place = || place(&Where { runtime_dir: args.runtime_dir.clone() });
     let (word, done) = match &args.what {
-        What::Run => return ExitCode::from(crate::monitor::run()),
-        What::Watcher => return ExitCode::from(crate::monitor::run_watcher()),
+        What::Run => return ExitCode::from(latido_mon::run()),
+        What::Watcher => return ExitCode::from(latido_mon::run_watcher()),
         What::List { name, json } => {
             ("list", place().and_then(|it| list(&it, name.as_deref(), *json)))
         }

@@ -1,10 +1,10 @@
 //! `latido notify`: what people were told of, and whether they are reached at all.
 use super::command::{Trouble, conclude_as};
-use crate::config::Notify;
-use crate::control::{Client, DeskReport, Order, Request};
-use crate::desk::{Open, open_notices, way_labels};
-use crate::history::Record;
-use crate::platform::user;
+use latido_api::history::Record;
+use latido_api::{Client, DeskReport, Order, Request};
+use latido_config::Notify;
+use latido_platform::user;
+use latido_web::{Open, open_notices, way_labels};
 use std::collections::BTreeSet;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
@@ -31,7 +31,7 @@ pub(super) struct Args {
     #[command(subcommand)]
     what: What,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

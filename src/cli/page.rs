@@ -1,7 +1,7 @@
 //! `latido page user`: who may log in on the page.
-use crate::config::{NewFile, Outlives, Page, Source, load_without_keys};
-use crate::desk::hash;
-use crate::platform::terminal;
+use latido_config::{NewFile, Outlives, Page, Source, load_without_keys};
+use latido_platform::terminal;
+use latido_web::hash;
 use std::path::PathBuf;
 use std::process::ExitCode;
 

@@ -1,9 +1,9 @@
 //! `latido reload`: has the file read again, and tells what has become of the groups that run here.
 use super::Where;
 use super::command::{Trouble, conclude, is_under_way, state, timed};
-use crate::control::report::{GroupReport, Report};
-use crate::control::{Client, ClientError, Order};
-use crate::core::io::Phase;
+use latido_api::report::{GroupReport, Report};
+use latido_api::{Client, ClientError, Order};
+use latido_core::io::Phase;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::process::ExitCode;

@@ -2,11 +2,10 @@
 use super::Where;
 use super::command::{Trouble, conclude};
 use super::condition::send;
-use crate::control::report::{Report, ResourceReport};
-use crate::control::words::ResourceState;
-use crate::control::{Client, Order, Request};
-use crate::core::time::Duration;
-use crate::tell::span;
+use latido_api::report::{Report, ResourceReport};
+use latido_api::words::ResourceState;
+use latido_api::{Client, Order, Request, span};
+use latido_core::time::Duration;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -35,7 +34,7 @@ pub(super) struct Args {
     #[command(subcommand)]
     what: What,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

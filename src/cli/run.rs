@@ -1,11 +1,11 @@
 //! `latido run`: the daemon in the foreground.
-use crate::config::Source;
-use crate::platform::gate::Tag;
-use crate::platform::presence::{Part, Presence};
-use crate::platform::signal::{self, Signals};
-use crate::supervisor::{self, Guard, Patience, Plan};
-use crate::tell::notify::Notify;
 use clap::Args;
+use latido_config::Source;
+use latido_engine::supervisor::{self, Guard, Patience, Plan};
+use latido_node::logging::notify::Notify;
+use latido_platform::gate::Tag;
+use latido_platform::presence::{Part, Presence};
+use latido_platform::signal::{self, Signals};
 use std::ffi::OsString;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::PathBuf;
@@ -44,10 +44,10 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAME")]
     pub node: Option<String>,
     /// Where the daemon keeps its socket and its memory; one daemon for each.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     pub runtime_dir: PathBuf,
     /// Where the daemon notes what must outlive the machine's start (rule majority: the voters).
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::STATE_DIR)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     pub state_dir: PathBuf,
 }
 
@@ -90,7 +90,7 @@ impl RunArgs {
 /// The supervisor.
 pub(super) fn run(args: &RunArgs) -> ExitCode {
     // Before anything else: whatever is wrong with our own files, what runs is not ours to touch.
-    if let Some(other) = crate::runtime::occupied(&args.runtime_dir) {
+    if let Some(other) = latido_node::run_dir::occupied(&args.runtime_dir) {
         super::complain(format_args!(
             "another latido runs on this machine: {other}. Nothing was changed. `latido status` \
              shows what it does, `latido reload` makes it read its configuration again, `latido \
@@ -118,7 +118,7 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
     let mut hands = Guard::new(args.runtime_dir.clone());
     let _shown = show(args, Part::Supervisor);
     let code = supervisor::run(&plan, &signals, &mut hands);
-    crate::control::watched::wait_for_last_alerts(&args.runtime_dir);
+    latido_api::watched::wait_for_last_alerts(&args.runtime_dir);
     if code != 0 && reboots_on_failure() {
         // An end before that is a failure to systemd whatever the exit code, and this machine would
         // start, fail and reboot for ever.
@@ -136,7 +136,7 @@ pub(super) fn refused() -> u8 {
 
 /// As `latido watchdog setup --manager` sets it up.
 fn reboots_on_failure() -> bool {
-    std::env::var_os(crate::engine::MANAGER_REBOOTS).is_some()
+    std::env::var_os(latido_engine::MANAGER_REBOOTS).is_some()
 }
 
 /// Lets others know that the runtime directory is at work. It may be refused: then its lock alone
@@ -149,13 +149,13 @@ fn show(args: &RunArgs, part: Part) -> Option<Presence> {
 
 /// The engine.
 pub(super) fn engine(args: &RunArgs) -> ExitCode {
-    crate::platform::sched::keep_for_myself();
-    crate::platform::closer::connect();
+    latido_platform::sched::keep_for_myself();
+    latido_platform::closer::connect();
     let _shown = show(args, Part::Engine);
     // If the file cannot be found, because somebody is replacing it, the copy of the configuration
     // in force is used.
     let source =
-        args.source().or_else(|error| crate::engine::kept_source(&args.runtime_dir).ok_or(error));
+        args.source().or_else(|error| latido_engine::kept_source(&args.runtime_dir).ok_or(error));
     let source = match source {
         Ok(source) => source,
         Err(error) => {
@@ -163,13 +163,13 @@ pub(super) fn engine(args: &RunArgs) -> ExitCode {
             return ExitCode::from(supervisor::EXIT_CONFIG);
         }
     };
-    let options = crate::engine::Options {
+    let options = latido_engine::Options {
         source,
         node: args.node.clone(),
         runtime_dir: args.runtime_dir.clone(),
         state_dir: args.state_dir.clone(),
     };
-    ExitCode::from(crate::engine::run(&options))
+    ExitCode::from(latido_engine::run(&options))
 }
 
 #[cfg(test)]

@@ -2,12 +2,10 @@
 mod fence;
 
 use super::Where;
-use crate::control::report::{GroupReport, NodeReport, PeerLinkReport, Report};
-use crate::control::{Client, ClientError};
-use crate::control::{guards, problems};
-use crate::core::io::LinkState;
-use crate::core::time::Duration;
-use crate::tell::span;
+use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
+use latido_api::{Client, ClientError, guards, problems, span};
+use latido_core::io::LinkState;
+use latido_core::time::Duration;
 use std::fmt::Write;
 use std::io::IsTerminal;
 use std::process::ExitCode;
@@ -51,7 +49,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
         Ok(_) => ExitCode::from(super::FAILED),
         Err(error) => {
             if let ClientError::NotRunning(_) = error
-                && let Some((pid, _)) = crate::runtime::supervisor(&args.place.runtime_dir)
+                && let Some((pid, _)) = latido_node::run_dir::supervisor(&args.place.runtime_dir)
             {
                 super::complain(format_args!(
                     "the supervisor runs (process {pid}), but its engine does not stay up: see \

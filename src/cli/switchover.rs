@@ -1,6 +1,6 @@
 //! What the commands that move a group have to know of its files.
-use crate::control::report::{GroupReport, Report};
-use crate::control::{Client, Order};
+use latido_api::report::{GroupReport, Report};
+use latido_api::{Client, Order};
 use std::path::Path;
 
 /// Whether the owner of a group is copying its files for a switchover.
@@ -56,7 +56,7 @@ pub(super) fn call_off(client: &mut Client, order: Order, before: &Report, names
 /// Says what the stop of these groups on this node could not copy.
 pub(super) fn report_uncopied(runtime: &Path, groups: &[String]) {
     for group in groups {
-        if let Some(why) = crate::runtime::take_uncopied(runtime, group) {
+        if let Some(why) = latido_node::run_dir::take_uncopied(runtime, group) {
             super::complain(format_args!(
                 "stop: not all files of {group} were copied ({why}). They stay on this node, and \
                  are copied or reported when it reaches the other one again"

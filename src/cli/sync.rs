@@ -5,12 +5,11 @@ mod resolve;
 
 use super::command::{Trouble, conclude_as};
 use super::status::wrapped;
-use crate::config::{SYNC_DOOR, parse_duration};
-use crate::control::report::Report;
-use crate::control::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings};
-use crate::core::time::Duration;
-use crate::sync::Files;
-use crate::tell::span;
+use latido_api::report::Report;
+use latido_api::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings, span};
+use latido_config::{SYNC_DOOR, parse_duration};
+use latido_core::time::Duration;
+use latido_sync::Files;
 use std::io::{BufRead as _, Write as _};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
@@ -48,7 +47,7 @@ pub(super) struct Args {
     #[command(subcommand)]
     what: What,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 
@@ -108,9 +107,9 @@ enum What {
 
 pub(super) fn run(args: &Args) -> ExitCode {
     let done = match &args.what {
-        What::Run => return ExitCode::from(crate::sync::run()),
+        What::Run => return ExitCode::from(latido_sync::run()),
         What::Serve { node, place } => {
-            return ExitCode::from(crate::sync::serve(node, &args.runtime_dir, place));
+            return ExitCode::from(latido_sync::serve(node, &args.runtime_dir, place));
         }
         What::Setup { wait, dry_run, yes } => {
             return conclude_as("sync setup", set_up(&args.runtime_dir, *wait, *dry_run, *yes));
@@ -207,13 +206,13 @@ fn set_up(
     }
     let mut client = Client::connect(runtime)?;
     let mut say = |line: &str| _ = super::show(&format!("{line}\n"));
-    crate::sync::set_up(&mut client, wait, &mut say)?.map_err(Trouble::Failed)
+    latido_sync::set_up(&mut client, wait, &mut say)?.map_err(Trouble::Failed)
 }
 
 type Done = Result<String, (u8, String)>;
 
 fn report(runtime_dir: &Path) -> Result<Report, (u8, String)> {
-    use crate::control::ClientError::NotRunning;
+    use latido_api::ClientError::NotRunning;
     Client::connect(runtime_dir).and_then(|mut client| client.status()).map_err(|error| {
         let code = if let NotRunning(_) = error { super::NOT_RUNNING } else { super::FAILED };
         (code, error.to_string())
@@ -232,7 +231,7 @@ fn status(runtime_dir: &Path, json: bool) -> Done {
     }
     let mut text = String::new();
     let troubles = report.syncs.iter().flat_map(|sync| sync.troubles.clone());
-    for trouble in crate::control::file_problems(&report).into_iter().chain(troubles) {
+    for trouble in latido_api::file_problems(&report).into_iter().chain(troubles) {
         text.push_str(&wrapped("  ! ", "    ", &trouble));
     }
     Ok(text + &lines(&report))

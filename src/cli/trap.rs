@@ -1,9 +1,9 @@
 //! `latido trap send`: tells a watch how a service is.
 use super::Where;
 use super::command::{Trouble, conclude_as};
-use crate::config::monitor::MON_PORT;
-use crate::control::watched;
-use crate::monitor::Trap;
+use latido_api::watched;
+use latido_config::monitor::MON_PORT;
+use latido_mon::Trap;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::PathBuf;

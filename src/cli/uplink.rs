@@ -2,12 +2,11 @@
 use super::Where;
 use super::command::{Trouble, conclude_as};
 use super::status::wrapped;
-use crate::control::report::Report;
-use crate::control::{
-    Client, ClientError, Order, Request, UplinkReport, UplinkState, UplinksReport,
+use latido_api::report::Report;
+use latido_api::{
+    Client, ClientError, Order, Request, UplinkReport, UplinkState, UplinksReport, span,
 };
-use crate::core::time;
-use crate::tell::span;
+use latido_core::time;
 use std::fmt::Write as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -67,7 +66,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
         What::Status { json, place } => status(*json, place),
         What::Use { name, place } => conclude_as("uplink use", wish(Some(name), place)),
         What::Auto { place } => conclude_as("uplink auto", wish(None, place)),
-        What::Run => ExitCode::from(crate::uplink::run()),
+        What::Run => ExitCode::from(latido_uplink::run()),
     }
 }
 

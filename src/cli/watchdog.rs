@@ -1,10 +1,10 @@
 //! `latido watchdog`: has the device handed over, and proves that it resets this machine.
 use super::Where;
 use super::command::{Trouble, conclude};
-use crate::config::{Outlives, replace_file};
-use crate::control::{Client, ClientError, Order};
-use crate::platform::watchdog::{APART, Marks, Wanted, holder, open};
 use clap::Subcommand;
+use latido_api::{Client, ClientError, Order};
+use latido_config::{Outlives, replace_file};
+use latido_platform::watchdog::{APART, Marks, Wanted, holder, open};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -97,7 +97,7 @@ struct TestArgs {
     #[arg(long, value_name = "SECONDS", default_value_t = 10)]
     timeout: u32,
     /// Where the daemon notes what must outlive the machine's start.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::STATE_DIR)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
     #[command(flatten)]
     place: Where,

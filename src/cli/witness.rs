@@ -1,7 +1,7 @@
 //! `latido witness`: a third vote on any Linux machine.
 mod provision;
 
-use crate::config::{self, Medium, WitnessConfig};
+use latido_config::{Medium, WitnessConfig};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -80,7 +80,7 @@ fn udp(text: &str) -> Result<Medium, String> {
             Ok(port) if port > 0 => (interface, port),
             _ => return Err(format!("`{port}` is no port: 1 to 65535")),
         },
-        None => (text, config::PORT),
+        None => (text, latido_config::PORT),
     };
     if interface.is_empty() || interface.len() > 15 || interface.contains(['/', ' ']) {
         return Err(format!("`{interface}` is no interface: such as eth0"));
@@ -98,7 +98,7 @@ fn serial(text: &str) -> Result<Medium, String> {
     if !(50..=4_000_000).contains(&baud) {
         return Err(format!("{baud} baud: 50 to 4000000"));
     }
-    Ok(Medium::Serial { device: device.into(), baud, line: config::Line::default() })
+    Ok(Medium::Serial { device: device.into(), baud, line: latido_config::Line::default() })
 }
 
 pub(super) fn run(args: &Args) -> ExitCode {
@@ -111,7 +111,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
     let name = args.name.as_deref();
     let (config, diagnostics) =
         WitnessConfig::load(args.config.as_deref(), name, &args.cluster, &media);
-    config::print_all(&diagnostics);
+    latido_config::print_all(&diagnostics);
     let config = match config {
         Ok(config) => config,
         Err(error) => {
@@ -119,7 +119,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
             return ExitCode::from(super::run::refused());
         }
     };
-    match crate::witness::run(&config, args.verbose) {
+    match latido_engine::witness::run(&config, args.verbose) {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
             super::complain(error);
@@ -139,7 +139,7 @@ mod tests {
         assert_eq!(udp("eth0:7000"), eth0(7000));
         assert!(udp("eth0:0").is_err() && udp("eth0:x").is_err() && udp(":694").is_err());
         let line = |device: &str, baud| {
-            let line = config::Line::default();
+            let line = latido_config::Line::default();
             Ok(Medium::Serial { device: device.into(), baud, line })
         };
         assert_eq!(serial("/dev/ttyUSB0"), line("/dev/ttyUSB0", 115_200));

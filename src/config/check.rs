@@ -6,14 +6,14 @@ mod serial;
 
 use super::compare::rule_name;
 use super::diagnostic::{At, Diagnostics, Located};
-use super::fence;
 use super::raw::{Raw, RawGroup, RawResource, RawTiming};
-use super::references;
 use super::suggest::did_you_mean;
 use super::values::{INTERFACE_MAX, format_duration, hosts, unusable};
-use super::watchdog;
-use super::{Address, Config, Group, Kind, Link, Medium, Resource, Rule, Source, Timing};
-use crate::core::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+use super::{
+    Address, Config, Group, Kind, Link, Medium, Resource, Rule, Source, Timing, fence, references,
+    watchdog,
+};
+use latido_core::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::time::Duration;
@@ -27,10 +27,10 @@ const RESOURCES_MAX: usize = 512;
 /// Bytes of a usual frame on a serial line, framing included.
 const SERIAL_FRAME_BYTES: u64 = 150;
 /// What a condition may be called.
-pub(crate) const CONDITION_NAME: &str = "1 to 64 bytes without blanks, such as `uplink`";
+pub const CONDITION_NAME: &str = "1 to 64 bytes without blanks, such as `uplink`";
 
 /// Whether a condition may have this name.
-pub(crate) fn is_condition(name: &str) -> bool {
+pub fn is_condition(name: &str) -> bool {
     let odd = |c: char| c.is_whitespace() || c.is_control();
     (1..=64).contains(&name.len()) && !name.contains(odd)
 }

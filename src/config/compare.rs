@@ -34,7 +34,7 @@ impl Config {
 
 /// The name with this tag, if it is `name` in another spelling. A tag is only a hash: others have
 /// to be asked for theirs.
-pub(crate) fn other_spelling(name: &str, tag: u32) -> Option<String> {
+pub fn other_spelling(name: &str, tag: u32) -> Option<String> {
     let lower = name.to_lowercase();
     let mut letters = lower.chars();
     let capital = letters.next().map(|first| first.to_uppercase().chain(letters).collect());
@@ -52,7 +52,7 @@ pub(crate) fn other_spelling(name: &str, tag: u32) -> Option<String> {
 }
 
 /// How a rule is written.
-pub(crate) fn rule_name(rule: Rule) -> &'static str {
+pub fn rule_name(rule: Rule) -> &'static str {
     match rule {
         Rule::AssumeDead => "assume-dead",
         Rule::Fencing => "fencing",
@@ -79,7 +79,7 @@ pub(crate) fn failback_name(failback: Failback) -> &'static str {
 }
 
 /// A resource in words; directories of scripts are left out, they are each node's own.
-pub(crate) fn describe(resource: &Resource) -> String {
+pub fn describe(resource: &Resource) -> String {
     let text = match &resource.kind {
         Kind::Address(address) => describe_address(address),
         Kind::Service { name, .. } => format!("service {name}"),

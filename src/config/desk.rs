@@ -77,7 +77,7 @@ impl Page {
     pub const USERS: &'static str = "/etc/latido/users";
 
     /// Where it is served, unless written: on this machine alone.
-    pub(crate) fn usual_listen() -> Vec<SocketAddr> {
+    pub fn usual_listen() -> Vec<SocketAddr> {
         vec![([127, 0, 0, 1], PAGE_PORT).into(), ([0, 0, 0, 0, 0, 0, 0, 1], PAGE_PORT).into()]
     }
 

@@ -158,7 +158,7 @@ pub fn log_all(diagnostics: &[Diagnostic]) {
 }
 
 /// Whether to print colours: on a terminal, unless NO_COLOR is set (no-color.org).
-pub(crate) fn colours(stream: &impl std::io::IsTerminal) -> bool {
+pub fn colours(stream: &impl std::io::IsTerminal) -> bool {
     let unwanted = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
     stream.is_terminal() && !unwanted
 }

@@ -202,7 +202,7 @@ fn time(span: Duration) -> String {
 
 /// Which resource it is, whatever its time limits are and how it is watched. The same for ever:
 /// what runs is found again by it.
-pub(crate) fn subject(resource: &Resource) -> String {
+pub fn subject(resource: &Resource) -> String {
     what(resource).0
 }
 

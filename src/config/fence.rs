@@ -1,10 +1,9 @@
 //! Fencing: devices that switch a node's power off, and what a machine does to itself.
-use super::agents;
 use super::diagnostic::{At, Diagnostics, Located};
 use super::raw::Raw;
 use super::suggest::did_you_mean;
-use super::{Config, Group, Rule, StopFailure, format_duration};
-use crate::core::witness::power::RELAYS;
+use super::{Config, Group, Rule, StopFailure, agents, format_duration};
+use latido_core::witness::power::RELAYS;
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;

@@ -4,7 +4,7 @@ use super::migrate::quote;
 use std::time::Duration;
 
 /// What a hook can be called for, as `events` names it.
-pub(crate) const EVENTS: [&str; 14] = [
+pub const EVENTS: [&str; 14] = [
     "group-running",
     "group-stopped",
     "group-failed",

@@ -75,7 +75,7 @@ impl Config {
     }
 
     /// As [`Config::local_node`]; the error is the name and where it comes from.
-    pub(crate) fn find_node(&self, name: Option<&str>) -> Result<usize, String> {
+    pub fn find_node(&self, name: Option<&str>) -> Result<usize, String> {
         let (name, from) = match name {
             Some(name) => (name.to_string(), "--node".to_string()),
             None => match self.nodeinfo() {

@@ -1,8 +1,7 @@
 //! Keys: the key file of `latido keygen`, and the derivation of frame keys from secrets.
-use super::Keys;
 use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics};
-use super::files;
+use super::{Keys, files};
 use hkdf::Hkdf;
 use sha2::Sha256;
 use std::path::Path;
@@ -32,23 +31,23 @@ pub fn derive(secret: &[u8], cluster: &str) -> [u8; 32] {
 
 /// The key by which the desks of a cluster know each other: who has it can read what they say, and
 /// cannot seal a heartbeat.
-pub(crate) fn desk_key(frame_key: &[u8; 32]) -> [u8; 32] {
+pub fn desk_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido desk key v1", frame_key)
 }
 
 /// The same for nodes that tell each other the public keys by which they copy files.
-pub(crate) fn sync_key(frame_key: &[u8; 32]) -> [u8; 32] {
+pub fn sync_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido sync key v1", frame_key)
 }
 
 /// The same for nodes that tell each other what they know of watched services.
-pub(crate) fn monitor_key(frame_key: &[u8; 32]) -> [u8; 32] {
+pub fn monitor_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido monitor key v1", frame_key)
 }
 
 impl Keys {
     /// The keys of a companion, made by one of these functions; the active one first.
-    pub(crate) fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {
+    pub fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {
         let mut keys: Vec<_> = self.keys.iter().map(|(number, key)| (*number, make(key))).collect();
         keys.sort_by_key(|(number, _)| *number != self.active);
         keys

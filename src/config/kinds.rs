@@ -88,14 +88,14 @@ impl Route {
 }
 
 /// The condition that tells how the data of a DRBD resource is on a node.
-pub(crate) fn drbd_condition(name: &str) -> String {
+pub fn drbd_condition(name: &str) -> String {
     format!("drbd:{name}")
 }
 
 impl Group {
     /// All conditions that must be good where it runs, if there is such a node: those that it
     /// names, and that the data of its DRBD resources is the newest.
-    pub(crate) fn conditions(&self) -> Vec<String> {
+    pub fn conditions(&self) -> Vec<String> {
         let data = self.resources.iter().filter_map(|resource| match &resource.kind {
             Kind::Drbd(name) => Some(drbd_condition(name)),
             _ => None,

@@ -2,7 +2,7 @@
 //! (docs/protocol.md, rule 8).
 use super::diagnostic::{Diagnostics, Located};
 use super::{Config, Group, Resource, Rule, StopFailure, Timing, format_duration, span};
-use crate::core;
+
 use std::time::Duration;
 
 /// How long an address stays up after its last renewal if the daemon cannot take it down: its
@@ -78,7 +78,7 @@ fn lease(timing: &Timing, endings: &Endings) -> Account {
     ];
     parts.extend(endings.parts());
     let needed: Duration = parts.iter().map(|part| part.span).sum();
-    let total = Duration::from_micros(core::Config::lease_for(span(needed)).micros());
+    let total = Duration::from_micros(latido_core::Config::lease_for(span(needed)).micros());
     let source = "2/98 of the lease: two clocks, each up to 1 % wrong";
     parts.push(Part::new("clocks", total - needed, source));
     Account { total, parts }
@@ -139,7 +139,7 @@ impl Config {
     /// interval) and what must have ended before, and 2/98 of it for two clocks that may each be
     /// wrong by 1 %.
     ///
-    /// The same as [`crate::core::Config::lease`].
+    /// The same as [`latido_core::Config::lease`].
     pub fn lease(&self, group: &Group, silencer: Silencer) -> Account {
         lease(&self.timing, &self.endings(group, silencer))
     }
@@ -240,7 +240,7 @@ impl Config {
     /// been silent for `warn`.
     fn probing(&self, group: &Group) -> Option<Part> {
         let timing = &self.timing;
-        let window = core::Config::ask_window_for(span(timing.dead));
+        let window = latido_core::Config::ask_window_for(span(timing.dead));
         let window = Duration::from_micros(window.micros());
         let beyond = (timing.warn + window).saturating_sub(timing.dead);
         let asked = self.probe && group.has_address() && !beyond.is_zero();
@@ -258,12 +258,12 @@ pub fn whole_ms(span: Duration) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::{
+    use crate::{
         Address, Failback, Fencing, Keys, Kind, Log, Monitoring, Mount, References, SelfFence,
         Source,
     };
-    use crate::core::id::{GroupId, GroupSet, NodeId, NodeSet};
-    use crate::core::{GroupSettings, Settings};
+    use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};
+    use latido_core::{GroupSettings, Settings};
 
     fn ms(ms: u64) -> Duration {
         Duration::from_millis(ms)
@@ -317,10 +317,10 @@ mod tests {
             fencing: Fencing::default(),
             watchdog: None,
             wires: Vec::new(),
-            panel: crate::config::Panel::default(),
+            panel: crate::Panel::default(),
             health: None,
             hooks: None,
-            desk: crate::config::Desk::default(),
+            desk: crate::Desk::default(),
             syncs: Vec::new(),
             uplinks: Vec::new(),
             monitor: Default::default(),
@@ -421,11 +421,12 @@ mod tests {
         assert_eq!(takeover.total, ms(6100) + config.longest_fence(), "{takeover:?}");
     }
 
-    fn in_the_core(timing: &Timing, endings: &Endings) -> core::Config {
-        let span = |span: Duration| core::time::Duration::from_micros(span.as_micros() as u64);
+    fn in_the_core(timing: &Timing, endings: &Endings) -> latido_core::Config {
+        let span =
+            |span: Duration| latido_core::time::Duration::from_micros(span.as_micros() as u64);
         let node = NodeId::new(0).expect("in range");
         let group = GroupSettings {
-            name: core::wire::NameHash(1),
+            name: latido_core::wire::NameHash(1),
             prefer: [node].into_iter().collect(),
             failback: false,
             stop_budget: span(endings.stop),
@@ -442,9 +443,9 @@ mod tests {
             dead: span(timing.dead),
             initial_dead: span(timing.initial_dead),
             failback_delay: span(timing.failback_delay),
-            rule: core::Rule::Majority,
+            rule: latido_core::Rule::Majority,
             blackout: span(ms(10_000)),
-            stop_failure: core::StopFailure::Block,
+            stop_failure: latido_core::StopFailure::Block,
             fence_delay: span(ms(0)),
             fence_retry: span(ms(0)),
             switched: NodeSet::EMPTY,
@@ -458,9 +459,9 @@ mod tests {
             tag: 0,
             digest: 0,
             voters_digest: 0,
-            keys: core::seal::Keys::new(1, &[(1, [1; 32])]).expect("a key"),
+            keys: latido_core::seal::Keys::new(1, &[(1, [1; 32])]).expect("a key"),
         };
-        core::Config::new(settings).expect("sound")
+        latido_core::Config::new(settings).expect("sound")
     }
 
     #[test]

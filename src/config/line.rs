@@ -1,10 +1,10 @@
 //! Serial lines: how they are wired, what a frame costs on them, and how the nodes of one bus take
 //! turns.
 use super::{Config, Link, Medium, micros};
-use crate::core::framing;
-use crate::core::id::{Incarnation, LinkSet, NodeId, Term};
-use crate::core::limits::{FRAME_MAX, GROUPS_MAX, VOTERS_MAX};
-use crate::core::wire::{
+use latido_core::framing;
+use latido_core::id::{Incarnation, LinkSet, NodeId, Term};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX, VOTERS_MAX};
+use latido_core::wire::{
     BODY_MAX, Body, ClaimPart, FRAME_MIN, GrantPart, GroupPart, Heard, NameHash,
 };
 use std::path::PathBuf;
@@ -239,7 +239,7 @@ mod tests {
 
     #[test]
     fn the_speeds_of_the_documentation_are_the_real_ones() {
-        let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/cables.md");
+        let docs = latido_testing::repository("docs/cables.md");
         let text = std::fs::read_to_string(docs).expect("docs/cables.md");
         assert!(text.contains(&table()), "docs/cables.md should have:\n{}", table());
     }

@@ -6,9 +6,9 @@
 use super::compare::{failback_name, rule_name, stop_failure_name};
 use super::digest::{digest, name_hash};
 use super::{Config, Group, Kind, Resource, format_duration};
-use crate::core::limits::{GROUPS_MAX, VOTERS_MAX};
-use crate::core::outline::{GroupOutline, Outline, Parts};
-use crate::core::wire::NameHash;
+use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
+use latido_core::outline::{GroupOutline, Outline, Parts};
+use latido_core::wire::NameHash;
 
 /// Longer texts are cut: no frame could name a place behind that.
 const TEXT_MAX: usize = 16 * 1024;
@@ -60,7 +60,7 @@ impl Config {
     }
 
     /// Everything cluster-wide, a line each: what it costs, what it is, its value.
-    pub(crate) fn outline_text(&self) -> String {
+    pub fn outline_text(&self) -> String {
         let mut text = String::new();
         for Line { cost, what, value } in self.outline_lines() {
             let line = format!("{}{SEPARATOR}{what}{SEPARATOR}{value}\n", cost.letter());
@@ -104,7 +104,7 @@ impl Config {
 }
 
 /// The group and its resources, if a line called `what` lists them; none where it has no `value`.
-pub(crate) fn resources_told(what: &str, value: Option<&str>) -> Option<(String, Vec<String>)> {
+pub fn resources_told(what: &str, value: Option<&str>) -> Option<(String, Vec<String>)> {
     let group = what.strip_prefix(RESOURCES_OF)?;
     let resources = value.into_iter().flat_map(|value| value.split(THEN)).map(str::to_owned);
     Some((group.to_owned(), resources.collect()))
@@ -112,7 +112,7 @@ pub(crate) fn resources_told(what: &str, value: Option<&str>) -> Option<(String,
 
 /// What a resource is, wherever it runs. Nodes compare hashes of this text, also nodes of different
 /// releases: it never changes.
-pub(crate) fn identity(resource: &Resource) -> String {
+pub fn identity(resource: &Resource) -> String {
     if let Some(script) = &resource.replaces {
         return format!("script {}", script.replace("::", " "));
     }
@@ -168,7 +168,7 @@ impl Cost {
 
 impl Cost {
     /// In one word, for programs.
-    pub(crate) fn word(self) -> &'static str {
+    pub fn word(self) -> &'static str {
         match self {
             Cost::Nodes => "nodes",
             Cost::Rule => "rule",
@@ -188,20 +188,20 @@ struct Line {
 
 /// Something that two files say differently.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Difference {
+pub struct Difference {
     /// What follows from it.
-    pub(crate) cost: Cost,
+    pub cost: Cost,
     /// What: `dead`, `resources of group web`.
-    pub(crate) what: String,
+    pub what: String,
     /// Its value here; `None`: it does not stand in this file.
-    pub(crate) ours: Option<String>,
+    pub ours: Option<String>,
     /// The same there.
-    pub(crate) theirs: Option<String>,
+    pub theirs: Option<String>,
 }
 
 /// What two outlines in words disagree on. The other one is text from outside: a line that is none
 /// is left out.
-pub(crate) fn differences(ours: &str, theirs: &str) -> Vec<Difference> {
+pub fn differences(ours: &str, theirs: &str) -> Vec<Difference> {
     let (ours, theirs) = (read(ours), read(theirs));
     let value = |lines: &[Line], what: &str| {
         lines.iter().find(|line| line.what == what).map(|line| line.value.clone())

@@ -5,7 +5,7 @@ use super::{Diagnostic, Severity, Source, files};
 
 /// A diagnostic about a word (an interface, an address): with the first line that has it, or about
 /// the configuration as a whole if none has it so.
-pub(crate) fn about(
+pub fn about(
     source: &Source,
     word: &str,
     severity: Severity,

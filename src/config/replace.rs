@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 /// What a file outlives once it was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Outlives {
+pub enum Outlives {
     /// The end of this program. Enough for what a boot of the machine makes void, and for threads
     /// that must not wait for a disk.
     Process,
@@ -22,12 +22,7 @@ pub(crate) enum Outlives {
 ///
 /// # Errors
 /// It could not be done; the file is as it was.
-pub(crate) fn replace_file(
-    path: &Path,
-    bytes: &[u8],
-    mode: u32,
-    outlives: Outlives,
-) -> io::Result<()> {
+pub fn replace_file(path: &Path, bytes: &[u8], mode: u32, outlives: Outlives) -> io::Result<()> {
     let new = with_suffix(path, ".new");
     // What a predecessor left that was ended before the rename.
     let _ = fs::remove_file(&new);
@@ -36,7 +31,7 @@ pub(crate) fn replace_file(
 
 /// A new file that is complete, and does not have its name yet. If it never gets it, it is removed.
 #[derive(Debug)]
-pub(crate) struct NewFile {
+pub struct NewFile {
     file: File,
     place: PathBuf,
     path: PathBuf,
@@ -49,7 +44,7 @@ impl NewFile {
     ///
     /// # Errors
     /// It cannot be written; nothing of it is left.
-    pub(crate) fn write(path: &Path, bytes: &[u8], mode: u32) -> io::Result<NewFile> {
+    pub fn write(path: &Path, bytes: &[u8], mode: u32) -> io::Result<NewFile> {
         let place = with_suffix(path, &format!(".{}.new", std::process::id()));
         NewFile::create(place, path, bytes, mode)
     }
@@ -76,7 +71,7 @@ impl NewFile {
     ///
     /// # Errors
     /// Those of `fchmod(2)`; some file systems have no permissions.
-    pub(crate) fn set_mode(&self, mode: u32) -> io::Result<()> {
+    pub fn set_mode(&self, mode: u32) -> io::Result<()> {
         self.file.set_permissions(fs::Permissions::from_mode(mode))
     }
 
@@ -84,7 +79,7 @@ impl NewFile {
     ///
     /// # Errors
     /// It cannot be done; the old file is as it was.
-    pub(crate) fn replace(self, outlives: Outlives) -> io::Result<()> {
+    pub fn replace(self, outlives: Outlives) -> io::Result<()> {
         self.finish(outlives, |place, path| fs::rename(place, path))
     }
 
@@ -92,7 +87,7 @@ impl NewFile {
     ///
     /// # Errors
     /// It cannot be done, or there is one ([`io::ErrorKind::AlreadyExists`]).
-    pub(crate) fn name_if_free(self, outlives: Outlives) -> io::Result<()> {
+    pub fn name_if_free(self, outlives: Outlives) -> io::Result<()> {
         // Unlike a rename, a link never replaces what somebody else made meanwhile.
         self.finish(outlives, |place, path| {
             fs::hard_link(place, path)?;
@@ -126,7 +121,7 @@ impl Drop for NewFile {
 }
 
 /// The directory that a file stands in.
-pub(crate) fn directory(path: &Path) -> &Path {
+pub fn directory(path: &Path) -> &Path {
     match path.parent() {
         Some(dir) if !dir.as_os_str().is_empty() => dir,
         _ => Path::new("."),

@@ -3,10 +3,9 @@
 use super::characters::{self, Syntax};
 use super::diagnostic::Diagnostics;
 use super::{HA_DIR, Keys, NewFile, Outlives, Severity, Source, files, heartbeat, keys};
-use std::fs;
-use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// Which kind of file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -290,7 +289,7 @@ fn renumbered(line: &str, number: u8) -> String {
 }
 
 /// Where the configuration of a report was read.
-pub(crate) fn source_of(place: &str) -> Source {
+pub fn source_of(place: &str) -> Source {
     let path = PathBuf::from(place);
     if path.is_dir() || place == HA_DIR { Source::Heartbeat(path) } else { Source::Latido(path) }
 }

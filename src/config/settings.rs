@@ -1,11 +1,11 @@
 //! From the checked configuration to the core's settings.
 use super::lease::Silencer;
 use super::{Config, Failback, name_hash};
-use crate::core::id::{GroupId, GroupSet, NodeId, NodeSet};
-use crate::core::seal::Keys;
-use crate::core::time::Duration;
-use crate::core::wire::NameHash;
-use crate::core::{self, ConfigError, GroupSettings, Settings};
+use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};
+use latido_core::seal::Keys;
+use latido_core::time::Duration;
+use latido_core::wire::NameHash;
+use latido_core::{ConfigError, GroupSettings, Settings};
 
 /// A voter that has lost its memory may have granted by a longer lease than its configuration says
 /// now: it grants nothing for at least so long.
@@ -18,8 +18,7 @@ const FENCE_RETRY: Duration = Duration::from_millis(10_000);
 ///
 /// # Errors
 /// What the configuration check should have refused.
-#[cfg(feature = "_sim")]
-pub fn core_config(config: &Config, me: usize) -> Result<core::Config, String> {
+pub fn core_config(config: &Config, me: usize) -> Result<latido_core::Config, String> {
     settings(config, me, true, Silencer::Gate)
 }
 
@@ -29,12 +28,12 @@ pub fn core_config(config: &Config, me: usize) -> Result<core::Config, String> {
 ///
 /// # Errors
 /// What the configuration check should have refused.
-pub(crate) fn settings(
+pub fn settings(
     config: &Config,
     me: usize,
     in_force: bool,
     silencer: Silencer,
-) -> Result<core::Config, String> {
+) -> Result<latido_core::Config, String> {
     let node = |index: usize| NodeId::new(index).ok_or("more than 8 nodes".to_owned());
     let groups = config.groups.iter().map(|group| {
         Ok(GroupSettings {
@@ -79,7 +78,7 @@ pub(crate) fn settings(
         keys: Keys::new(config.keys.active, &config.keys.keys)
             .ok_or("the active key is not among the keys")?,
     };
-    let checked = core::Config::new(settings).map_err(|error| {
+    let checked = latido_core::Config::new(settings).map_err(|error| {
         match error {
             ConfigError::Voters => {
                 "rules assume-dead and fencing are for exactly two nodes, majority for three to \
@@ -111,11 +110,11 @@ fn nodes_where(is: impl Fn(usize) -> bool) -> NodeSet {
 }
 
 /// A time as the core counts it.
-pub(crate) fn span(span: std::time::Duration) -> Duration {
+pub fn span(span: std::time::Duration) -> Duration {
     Duration::from_micros(micros(span))
 }
 
 /// Whole microseconds; those of 584,000 years for all that is longer.
-pub(crate) fn micros(span: std::time::Duration) -> u64 {
+pub fn micros(span: std::time::Duration) -> u64 {
     u64::try_from(span.as_micros()).unwrap_or(u64::MAX)
 }

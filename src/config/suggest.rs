@@ -4,10 +4,7 @@
 const WORD_MAX: usize = 64;
 
 /// The candidate that `word` was probably meant to be. Case does not count; of equals the first.
-pub(crate) fn suggest<'a>(
-    word: &str,
-    candidates: impl IntoIterator<Item = &'a str>,
-) -> Option<&'a str> {
+pub fn suggest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let name = word.to_lowercase();
     let word: Vec<char> = name.chars().collect();
     if word.is_empty() || word.len() > WORD_MAX {

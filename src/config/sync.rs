@@ -8,7 +8,7 @@ use std::time::Duration;
 /// The port at which the nodes fetch each other's files.
 pub const SYNC_PORT: u16 = 7695;
 /// The socket of the companion `sync`, in the runtime directory.
-pub(crate) const SYNC_DOOR: &str = "sync";
+pub const SYNC_DOOR: &str = "sync";
 
 /// Files that the owner of a group sends to the other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +59,7 @@ impl FileSync {
     pub(super) const KEPT_MIB: u32 = 1024;
 
     /// One directory, of which nothing else is said; it belongs to no group yet.
-    pub(crate) fn of(path: PathBuf) -> FileSync {
+    pub fn of(path: PathBuf) -> FileSync {
         FileSync {
             group: String::new(),
             paths: vec![path],
@@ -75,13 +75,13 @@ impl FileSync {
     }
 
     /// The condition that tells how old the files of a group are on a node.
-    pub(crate) fn condition(group: &str) -> String {
+    pub fn condition(group: &str) -> String {
         format!("data:{group}")
     }
 
     /// The file that says, in the directory of the companion `sync`, that the files of a group are
     /// copies of another node's.
-    pub(crate) fn copies(place: &Path, group: &str) -> PathBuf {
+    pub fn copies(place: &Path, group: &str) -> PathBuf {
         place.join(format!("copies-{}", group.replace('/', "_")))
     }
 

@@ -3,8 +3,8 @@ use super::check::name_links;
 use super::diagnostic::{Diagnostic, Diagnostics};
 use super::latido::witness::read;
 use super::{Keys, Link, Medium, keys, tag_of, values};
-use crate::core::limits::LINKS_MAX;
-use crate::core::witness::KEYS_MAX;
+use latido_core::limits::LINKS_MAX;
+use latido_core::witness::KEYS_MAX;
 use std::path::{Path, PathBuf};
 
 /// Clusters that one witness serves at most.
@@ -162,7 +162,7 @@ mod tests {
             Medium::Serial {
                 device: "/dev/ttyS9".into(),
                 baud: 9600,
-                line: crate::config::Line::default(),
+                line: crate::Line::default(),
             },
         ];
         let (told, _) = WitnessConfig::load(None, Some("pico"), &clusters, &media);

@@ -189,7 +189,7 @@ impl Cluster {
             Input::CarrierLost { link } => changed |= self.lose_carrier(link),
             Input::Able { group, able } => {
                 // The others count on it: told at once.
-                let before = ::core::mem::replace(&mut self.groups[group.index()].able, able);
+                let before = core::mem::replace(&mut self.groups[group.index()].able, able);
                 self.outbox.urgent |= before != able;
                 changed = true;
             }
@@ -203,7 +203,7 @@ impl Cluster {
                 }
             }
             Input::Maintained { on } => {
-                changed |= ::core::mem::replace(&mut self.maintained, on) != on;
+                changed |= core::mem::replace(&mut self.maintained, on) != on;
             }
             Input::Report { group, job, outcome } => {
                 self.report(group, job, outcome);
@@ -293,7 +293,7 @@ impl Cluster {
         if let Some(group) = self.unannounced() {
             return Some(Output::Announce { group });
         }
-        if ::core::mem::take(&mut self.list.untold) {
+        if core::mem::take(&mut self.list.untold) {
             return Some(Output::InForce);
         }
         if let Some(number) = self.unwritten_note() {

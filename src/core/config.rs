@@ -332,7 +332,7 @@ impl Config {
     }
 }
 
-impl ::core::ops::Deref for Config {
+impl core::ops::Deref for Config {
     type Target = Settings;
     fn deref(&self) -> &Settings {
         &self.0

@@ -26,7 +26,7 @@ impl Events {
 
     pub(super) fn pop(&mut self) -> Option<Event> {
         self.ring.pop_front().or_else(|| {
-            let lost = ::core::mem::take(&mut self.lost);
+            let lost = core::mem::take(&mut self.lost);
             (lost > 0).then_some(Event::Lost(lost))
         })
     }

@@ -217,7 +217,7 @@ impl Cluster {
         }
         if !self.fences[node.index()].is_seen() && !self.config.rule.fences_unseen() {
             let fence = &mut self.fences[node.index()];
-            if !::core::mem::replace(&mut fence.told_unseen, true) {
+            if !core::mem::replace(&mut fence.told_unseen, true) {
                 self.events.push(Event::FenceUnseen(node));
             }
             return;

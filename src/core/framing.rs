@@ -17,9 +17,9 @@ const DECODED_MAX: usize = FRAME_MAX + CHECK_LEN;
 pub const ENCODED_MAX: usize = cobs::max_encoding_length(DECODED_MAX) + 2;
 
 // A table makes it eight times as fast for 1 KiB; a microcontroller's flash is dearer than that.
-#[cfg(feature = "std")]
+#[cfg(feature = "crc-table")]
 static CHECK: Crc<u32, Table<1>> = Crc::<u32, Table<1>>::new(&CRC_32_ISCSI);
-#[cfg(not(feature = "std"))]
+#[cfg(not(feature = "crc-table"))]
 static CHECK: Crc<u32, Table<0>> = Crc::<u32, Table<0>>::new(&CRC_32_ISCSI);
 
 /// Writes `frame` to `out` as it goes on the line and returns the length.
@@ -45,7 +45,6 @@ pub const FRAME_AT: usize = ENCODED_MAX - DECODED_MAX - 1;
 
 /// The same without a second buffer, for a machine with little memory: the frame of `len` bytes
 /// stands at [`FRAME_AT`], and what goes on the line then stands at the start.
-#[cfg_attr(program_only, expect(dead_code, reason = "the witness boards use it"))]
 pub fn encode_in_place(buffer: &mut [u8; ENCODED_MAX], len: usize) -> Option<usize> {
     if len == 0 || len > FRAME_MAX {
         return None;
@@ -144,7 +143,6 @@ impl Deframer {
     }
 
     /// The frame that was complete last, until more bytes come.
-    #[cfg_attr(program_only, expect(dead_code, reason = "the witness boards use it"))]
     pub fn last(&self) -> &[u8] {
         self.buffer.get(..self.last).unwrap_or_default()
     }
@@ -178,10 +176,10 @@ impl Deframer {
 
     /// A delimiter came: judges the run before it and starts anew.
     fn finish(&mut self) -> Option<usize> {
-        let begun = ::core::mem::take(&mut self.begun);
-        let skipped = ::core::mem::take(&mut self.skipping);
-        let len = ::core::mem::take(&mut self.len);
-        let mut state = ::core::mem::replace(&mut self.state, DecoderState::Idle);
+        let begun = core::mem::take(&mut self.begun);
+        let skipped = core::mem::take(&mut self.skipping);
+        let len = core::mem::take(&mut self.len);
+        let mut state = core::mem::replace(&mut self.state, DecoderState::Idle);
         if !begun {
             return None;
         }

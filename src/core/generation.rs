@@ -3,7 +3,7 @@
 //! An *epoch* is one ownership during which files were written. It has a random id, because neither
 //! terms (they restart at a reboot) nor clocks (a Pi has none) can order epochs. A copy descends
 //! from a chain of epochs, and has received some number of the writes of each.
-use ::core::cmp::Ordering;
+use core::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 
 /// How many of its newest epochs a generation names.

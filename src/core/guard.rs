@@ -276,10 +276,10 @@ impl Cluster {
         // Before the first answer, an open window only means that the time is not over yet.
         let answered = self.groups[id.index()].answered.is_some();
         let held = held.filter(|(_, doubt)| *doubt != Doubt::Answers || answered);
-        let before = ::core::mem::replace(&mut self.groups[id.index()].held_back, held);
+        let before = core::mem::replace(&mut self.groups[id.index()].held_back, held);
         if let Some((node, doubt)) = held
-            && before.map(|(_, doubt)| ::core::mem::discriminant(&doubt))
-                != Some(::core::mem::discriminant(&doubt))
+            && before.map(|(_, doubt)| core::mem::discriminant(&doubt))
+                != Some(core::mem::discriminant(&doubt))
         {
             self.events.push(Event::HeldBack(id, node, doubt));
         }

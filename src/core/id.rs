@@ -82,7 +82,6 @@ macro_rules! index {
             }
 
             /// How many.
-            #[cfg_attr(program_only, allow(dead_code, reason = "the witness boards use it"))]
             pub const fn len(self) -> u32 {
                 self.0.count_ones()
             }

@@ -10,7 +10,7 @@ use super::peer::Peer;
 use super::peer_configs::PeerConfigs;
 use super::time::Instant;
 use super::wire::Body;
-use ::core::hash::{Hash, Hasher};
+use core::hash::{Hash, Hasher};
 
 /// One group as the node's tables have it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -767,7 +767,6 @@ pub struct Status {
     /// This node.
     pub me: NodeId,
     /// Its incarnation.
-    #[cfg_attr(program_only, expect(dead_code, reason = "for those who build on the core"))]
     pub incarnation: Incarnation,
     /// Claims may be made: `initial dead` is over or all nodes were seen.
     pub ready: bool,
@@ -886,7 +885,6 @@ pub struct GroupStatus {
     /// Nodes that could own it now, as far as this node knows.
     pub candidates: NodeSet,
     /// A living node's file says something else of it.
-    #[cfg_attr(program_only, expect(dead_code, reason = "for those who build on the core"))]
     pub varies: bool,
     /// It is not started here, because this node may run a part of it under another name.
     pub waits_for: Option<NodeId>,

@@ -182,7 +182,7 @@ impl Cluster {
 
     /// The note that is to be written now: its number.
     pub(super) fn unwritten_note(&mut self) -> Option<JobId> {
-        if self.leases.asked.is_some() || !::core::mem::take(&mut self.leases.due) {
+        if self.leases.asked.is_some() || !core::mem::take(&mut self.leases.due) {
             return None;
         }
         let number = self.jobs.next();

@@ -124,7 +124,7 @@ impl Cluster {
             voters: self.config.voters_digest,
             incarnation: self.own.incarnation,
             standby: self.standby,
-            seen: ::core::array::from_fn(|index| self.fences.get(index).and_then(Fence::seen)),
+            seen: core::array::from_fn(|index| self.fences.get(index).and_then(Fence::seen)),
             forgotten: self
                 .config
                 .group_ids()

@@ -134,7 +134,7 @@ impl Mutation {
 
 #[cfg(feature = "_mutate")]
 mod chosen {
-    use ::core::sync::atomic::{AtomicU8, Ordering};
+    use core::sync::atomic::{AtomicU8, Ordering};
 
     static CHOSEN: AtomicU8 = AtomicU8::new(0);
 

@@ -9,7 +9,7 @@ use super::io::Phase;
 use super::limits::VOTERS_MAX;
 use super::mutation::{Mutation, on};
 use super::replica::{Integrity, Replica};
-use ::core::cmp::Ordering;
+use core::cmp::Ordering;
 
 /// What is known of all copies of one group's files.
 #[derive(Clone, Copy, Debug, Default)]

@@ -171,13 +171,13 @@ impl Cluster {
                 if exchange.ours.map(|ours| ours.number) != request.map(|new| new.number) {
                     (exchange.reply, exchange.before) = (Reply::None, self.outbox.sent);
                 }
-                self.outbox.urgent |= ::core::mem::replace(&mut exchange.ours, request) != request;
+                self.outbox.urgent |= core::mem::replace(&mut exchange.ours, request) != request;
             }
             (Step::Answer(_, node, number, answer), Some(disk)) => {
                 let exchange = &mut disk.peers[node.index()];
                 if exchange.theirs.is_some_and(|request| request.number == number) {
                     self.outbox.urgent |=
-                        ::core::mem::replace(&mut exchange.answer, answer) != answer;
+                        core::mem::replace(&mut exchange.answer, answer) != answer;
                 }
             }
             (Step::Ask(..) | Step::Answer(..), None) => return false,
@@ -243,7 +243,7 @@ impl Cluster {
 
 /// The entries of a section, as far as they can be read.
 fn entries(mut section: &[u8]) -> impl Iterator<Item = Entry> {
-    ::core::iter::from_fn(move || {
+    core::iter::from_fn(move || {
         let (entry, rest) = postcard::take_from_bytes(section).ok()?;
         section = rest;
         Some(entry)

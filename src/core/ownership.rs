@@ -397,7 +397,7 @@ impl Cluster {
         let adoptable = self.groups[id.index()].adoptable.take();
         let ours = adoptable.filter(|owned| self.may_adopt(id, *owned));
         let ours = ours.filter(|_| self.own_vote_is_free(id));
-        let half = ::core::mem::take(&mut self.groups[id.index()].half_started);
+        let half = core::mem::take(&mut self.groups[id.index()].half_started);
         match (outcome, ours) {
             // What was half started may say that it runs before all of it does.
             (Outcome::Running, Some(owned)) if !half => self.adopt(id, owned, JobKind::Adopt),

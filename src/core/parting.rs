@@ -25,7 +25,7 @@ impl Parting {
 
     /// Whether the last goodbye is sent and the program may end: told once.
     pub(super) fn ends(&mut self) -> bool {
-        self.goodbyes == 0 && !::core::mem::replace(&mut self.exit_told, true)
+        self.goodbyes == 0 && !core::mem::replace(&mut self.exit_told, true)
     }
 }
 

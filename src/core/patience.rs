@@ -59,7 +59,6 @@ impl Patience {
     }
 
     /// What still matters of it; a node that is `ready` waits no longer.
-    #[cfg(any(test, feature = "_sim"))]
     pub(super) fn left(self, ready: bool) -> Patience {
         let Patience { met, known_predecessor, turn, .. } = self;
         if ready { Patience { met, known_predecessor, turn, ..Patience::default() } } else { self }

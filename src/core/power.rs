@@ -43,7 +43,7 @@ impl Cluster {
 
     /// What has come of the request, if that is news.
     pub(super) fn power_news(&mut self) -> Option<Output> {
-        let news = ::core::mem::take(&mut self.power_request.untold);
+        let news = core::mem::take(&mut self.power_request.untold);
         let PowerRequest { request, outcome, .. } = self.power_request;
         let number = request.filter(|_| news)?.number;
         Some(Output::Power { number, outcome: outcome? })

@@ -16,11 +16,6 @@ pub const MARK: u8 = 0xA5;
 /// Bytes of a board's name.
 pub const BOARD_MAX: usize = 16;
 
-/// The earlier name of [`BoardRequest`].
-#[cfg_attr(program_only, expect(dead_code, reason = "a released name"))]
-#[deprecated(note = "use `BoardRequest`")]
-pub type Request = BoardRequest;
-
 /// To the board.
 // There is one at a time, and no heap to keep its large part in.
 #[allow(clippy::large_enum_variant)]
@@ -46,18 +41,13 @@ pub struct Settings {
     pub keys: Vec<(u8, [u8; 32]), KEYS_MAX>,
 }
 
-impl ::core::fmt::Debug for Settings {
+impl core::fmt::Debug for Settings {
     /// Without the keys.
-    fn fmt(&self, out: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+    fn fmt(&self, out: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         let mut out = out.debug_struct("Settings");
         out.field("name", &self.name).field("tag", &self.tag).finish_non_exhaustive()
     }
 }
-
-/// The earlier name of [`BoardAnswer`].
-#[cfg_attr(program_only, expect(dead_code, reason = "a released name"))]
-#[deprecated(note = "use `BoardAnswer`")]
-pub type Answer = BoardAnswer;
 
 /// From the board.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,7 +5,7 @@
 //! it to the core with [`Input::Replica`](super::io::Input::Replica).
 use super::generation::{Generation, Relation};
 use super::mutation::{Mutation, on};
-use ::core::cmp::Ordering;
+use core::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 
 /// Whether a copy has the files that its generation stands for.

@@ -157,7 +157,7 @@ impl Cluster {
             let name = body.groups.get(place)?.name;
             self.config.names().position(|own| own == name).and_then(GroupId::new)
         };
-        (!self.replicas.used.is_empty()).then(|| ::core::array::from_fn(ours))
+        (!self.replicas.used.is_empty()).then(|| core::array::from_fn(ours))
     }
 
     /// Takes over what the newest frame of a node says of its copies. `renewed`: it is the first

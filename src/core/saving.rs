@@ -40,14 +40,14 @@ impl Saving {
 impl Cluster {
     /// What was to be written down is: it may be told. Whether anything has changed by that.
     pub(super) fn remembered(&mut self) -> bool {
-        if !::core::mem::take(&mut self.saving.under_way) {
+        if !core::mem::take(&mut self.saving.under_way) {
             return false;
         }
         self.saving.retry_at = None;
         let mut changed = false;
         for group in &mut self.groups {
             if let Some(grant) = &mut group.grant {
-                changed |= !::core::mem::replace(&mut grant.saved, true);
+                changed |= !core::mem::replace(&mut grant.saved, true);
             }
         }
         changed
@@ -55,7 +55,7 @@ impl Cluster {
 
     /// The memory could not be written.
     pub(super) fn not_remembered(&mut self) {
-        if !::core::mem::take(&mut self.saving.under_way) {
+        if !core::mem::take(&mut self.saving.under_way) {
             return;
         }
         self.saving.dirty = true;

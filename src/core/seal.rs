@@ -51,9 +51,9 @@ pub enum VerifyError {
     Seal,
 }
 
-impl ::core::fmt::Debug for Keys {
+impl core::fmt::Debug for Keys {
     /// The numbers alone.
-    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         let numbers = self.accepted.iter().map(|key| key.0);
         write!(f, "Keys({}", self.sealing)?;
         numbers.filter(|number| *number != self.sealing).try_for_each(|n| write!(f, ", {n}"))?;

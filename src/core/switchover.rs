@@ -134,7 +134,7 @@ impl Cluster {
         let owner = self.config.others().find(|node| self.is_running_at(id, *node));
         let switchover = &mut self.copies_mut(id).switchover;
         switchover.forced_until.take_if(|until| now >= *until);
-        if !::core::mem::replace(&mut switchover.asked, asked) && asked {
+        if !core::mem::replace(&mut switchover.asked, asked) && asked {
             // A person is not kept waiting.
             switchover.retry_at = None;
         }
@@ -215,7 +215,7 @@ impl Cluster {
         for group in self.replicas.used.iter() {
             if let Step::Copying { to, job, issued, .. } =
                 &mut self.copies_mut(group).switchover.step
-                && !::core::mem::replace(issued, true)
+                && !core::mem::replace(issued, true)
             {
                 return Some(Output::Copy { group, to: *to, job: *job });
             }

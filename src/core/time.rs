@@ -2,7 +2,7 @@
 //!
 //! On Linux they are microseconds of `CLOCK_BOOTTIME`, so that a machine's sleep counts as time.
 //! All arithmetic saturates: 64 bits of microseconds are 584,000 years.
-use ::core::ops::{Add, Sub};
+use core::ops::{Add, Sub};
 use serde::{Deserialize, Serialize};
 
 /// A point in time, in microseconds since the machine's start.

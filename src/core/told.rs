@@ -29,7 +29,7 @@ impl Cluster {
             let peer = &self.peers[node.index()];
             let state = peer.state(now, warn, dead, waiting);
             let state = self.as_told(node, state);
-            let told = ::core::mem::replace(&mut self.peers[node.index()].told, state);
+            let told = core::mem::replace(&mut self.peers[node.index()].told, state);
             if told != state {
                 // A successor is to know whom this node has met, and who was stopped on purpose.
                 self.saving.dirty |= matches!(state, NodeState::Alive | NodeState::Left);

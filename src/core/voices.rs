@@ -147,7 +147,7 @@ impl Cluster {
             let there = peer.speaks(now, dead) || !self.ready;
             let since = peer.voices.since(now, dead).filter(|_| !there);
             let deaf = since.is_some_and(|since| now.since(since) >= dead);
-            if ::core::mem::replace(&mut peer.told_deaf, deaf) != deaf && deaf {
+            if core::mem::replace(&mut peer.told_deaf, deaf) != deaf && deaf {
                 self.events.push(Event::NodeDeaf(node));
             }
         }

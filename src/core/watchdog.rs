@@ -40,7 +40,7 @@ impl Cluster {
     pub(super) fn watch_reset(&mut self, group: GroupId) {
         let due = self.reset_due(group).is_some_and(|at| self.now >= at);
         let state = &mut self.groups[group.index()];
-        let told = ::core::mem::replace(&mut state.reset_told, due);
+        let told = core::mem::replace(&mut state.reset_told, due);
         if due && !told {
             state.reset_unissued = true;
             self.events.push(Event::Reset(group));
@@ -58,11 +58,11 @@ impl Cluster {
     /// What the watchdog is to be told now.
     pub(super) fn watchdog(&mut self) -> Option<Watchdog> {
         for id in self.config.group_ids() {
-            if ::core::mem::take(&mut self.groups[id.index()].reset_unissued) {
+            if core::mem::take(&mut self.groups[id.index()].reset_unissued) {
                 return Some(Watchdog::Reset(id));
             }
         }
-        let pet = ::core::mem::take(&mut self.outbox.pet);
+        let pet = core::mem::take(&mut self.outbox.pet);
         (pet && self.may_pet()).then_some(Watchdog::Pet)
     }
 }

@@ -3,10 +3,10 @@
 //!
 //! A power cut leaves no word. But every system writes something now and then, and the time of the
 //! last of these files is not far from the truth.
-use crate::history::{Journal, Record};
-use crate::platform::{calendar, clock};
-use crate::runtime::Vouch;
 use crate::supervisor;
+use latido_api::history::{Journal, Record};
+use latido_node::run_dir::Vouch;
+use latido_platform::{calendar, clock};
 use std::fs;
 use std::path::Path;
 use std::time::{Duration, SystemTime};

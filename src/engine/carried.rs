@@ -2,14 +2,15 @@
 //! that the core is told, and how starts, stops and switchovers wait for the companion.
 use super::last_good;
 use super::senses::Sense;
-use crate::config::{Config, FileSync, Outlives, SYNC_DOOR, Source, replace_file, sync_key};
-use crate::control::{Answer, Conditions, SyncSettings, Told};
-use crate::core::id::{GroupId, JobId, NodeId};
-use crate::platform::mailbox::Sender;
-use crate::platform::thread::{self, lock};
-use crate::replica::{FileTime, Record, RecordFile};
-use crate::resource::{Moment, Resources};
-use crate::runtime::{RuntimeDir, uncopied_file};
+use crate::control::{Conditions, Told};
+use latido_api::replica::{FileTime, Record, RecordFile};
+use latido_api::{Answer, SyncSettings};
+use latido_config::{Config, FileSync, Outlives, SYNC_DOOR, Source, replace_file, sync_key};
+use latido_core::id::{GroupId, JobId, NodeId};
+use latido_node::resource::{Moment, Resources};
+use latido_node::run_dir::{RuntimeDir, uncopied_file};
+use latido_platform::mailbox::Sender;
+use latido_platform::thread::{self, lock};
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};

@@ -7,12 +7,12 @@
 //! configuration stays in force. The next engine finds everything as its configuration wants it;
 //! what is not, such as an address that has got another interface, it puts right.
 use super::{dismissed, elsewhere, last_good};
-use crate::config::{Config, Group, Resource, identity};
-use crate::control::report::{GroupReport, Report};
-use crate::control::{Answer, Client, ClientError, Order};
-use crate::core::io::Phase;
-use crate::resource::{Leftovers, Parts, Step, is_same};
-use crate::runtime::RuntimeDir;
+use latido_api::report::{GroupReport, Report};
+use latido_api::{Answer, Client, ClientError, Order};
+use latido_config::{Config, Group, Resource, identity};
+use latido_core::io::Phase;
+use latido_node::resource::{Leftovers, Parts, Step, is_same};
+use latido_node::run_dir::RuntimeDir;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 

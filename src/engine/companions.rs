@@ -6,12 +6,13 @@
 //! what happens. `latido monitor run` watches everybody's services. What the configuration does
 //! not ask for is not started. A thread of its own looks after them, and nothing waits for it.
 use super::ways::{WaysOut, ways_of};
-use crate::config::{Config, Question, format_duration};
-use crate::control::{Client, Defects, Told, UNNAMED, UNSERVED, UNTOLD, watched};
-use crate::platform::output::Output;
-use crate::platform::process::{Child, End, Launch, spawn_connected, wait_readable};
-use crate::platform::thread;
-use crate::platform::user::User;
+use crate::control::{Defects, Told};
+use latido_api::{Client, UNNAMED, UNSERVED, UNTOLD, watched};
+use latido_config::{Config, Question, format_duration};
+use latido_platform::output::Output;
+use latido_platform::process::{Child, End, Launch, spawn_connected, wait_readable};
+use latido_platform::thread;
+use latido_platform::user::User;
 use log::{Level, info, warn};
 use std::collections::BTreeSet;
 use std::os::unix::process::CommandExt;

@@ -1,10 +1,10 @@
 //! Gathers what the companion `desk` works by: passwords, certificates and keys that only root can
 //! read. The desk gets them over its connection, and has no right to any file.
 use super::last_good;
-use crate::config::{Config, Desk, Source, Tls, Way, desk_key};
-use crate::control::{Answer, DeskReport};
-use crate::platform::user::User;
-use crate::runtime::RuntimeDir;
+use latido_api::{Answer, DeskReport};
+use latido_config::{Config, Desk, Source, Tls, Way, desk_key};
+use latido_node::run_dir::RuntimeDir;
+use latido_platform::user::User;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 

@@ -3,11 +3,11 @@
 //! has ordered that stop. So a group that is in the file again, or whose reload was broken off, is
 //! started again.
 use super::last_good::write;
-use crate::config::Config;
-use crate::control::report::Report;
-use crate::control::{Client, ClientError, Order};
-use crate::core::io::NodeState;
-use crate::platform::thread;
+use latido_api::report::Report;
+use latido_api::{Client, ClientError, Order};
+use latido_config::Config;
+use latido_core::io::NodeState;
+use latido_platform::thread;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};

@@ -3,9 +3,9 @@
 //!
 //! The core holds back whole groups whose resources run elsewhere under another name. What is added
 //! to one that runs is started at once, so it is looked at here, before anything changes.
-use crate::config::{Config, Group, Resource, identity, resources_told};
-use crate::control::report::{NodeReport, Report};
-use crate::core::io::NodeState;
+use latido_api::report::{NodeReport, Report};
+use latido_config::{Config, Group, Resource, identity, resources_told};
+use latido_core::io::NodeState;
 
 /// Whose `resource` is at the moment, if another node runs it in another group than `group`: the
 /// node, and its group. `ours`: the configuration in force.

@@ -3,12 +3,13 @@
 //!
 //! What belongs together is one file. It is written a moment after the first event, so that what
 //! followed is in it, and again when more follows.
-use crate::config::{Config, Outlives, replace_file};
-use crate::core::io::{Event, Reason as ClaimReason, StopReason, Subject};
-use crate::core::time::{Duration, Instant};
-use crate::flight::{Head, Reason, Record, Recorded, Tape, records};
-use crate::platform::{clock, thread};
-use crate::tell::{self, Level, Names, Teller};
+use latido_api::{Level, Names};
+use latido_config::{Config, Outlives, replace_file};
+use latido_core::io::{Event, Reason as ClaimReason, StopReason, Subject};
+use latido_core::time::{Duration, Instant};
+use latido_node::logging::{self, Teller};
+use latido_platform::{clock, thread};
+use latido_recorder::{Head, Reason, Record, Recorded, Tape, records};
 use std::io;
 use std::mem::{Discriminant, discriminant};
 use std::os::unix::fs::DirBuilderExt as _;
@@ -201,7 +202,7 @@ impl Clerk {
             self.open = None;
         }
         let open = self.open.get_or_insert_with(Open::default);
-        open.reasons.push(Reason { at, text: tell::event(event, &self.names).text });
+        open.reasons.push(Reason { at, text: logging::event(event, &self.names).text });
         true
     }
 
@@ -258,12 +259,12 @@ impl Clerk {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::core::id::{GroupId, NodeId, Term};
-    use crate::core::io::Doubt;
+    use latido_core::id::{GroupId, NodeId, Term};
+    use latido_core::io::Doubt;
 
     fn clerk(dir: PathBuf) -> Clerk {
-        let settings = tell::Settings::new(crate::config::Log::default());
-        let (teller, _) = tell::start(settings, Names::default()).expect("a log");
+        let settings = logging::Settings::new(latido_config::Log::default());
+        let (teller, _) = logging::start(settings, Names::default()).expect("a log");
         Clerk {
             dir,
             tape: Tape::default(),

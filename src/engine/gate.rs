@@ -1,12 +1,13 @@
 //! The lease gate in front of this engine's addresses, or the reason why there is none.
-use crate::config::lease::{KERNEL_LIFETIME, Silencer};
-use crate::config::{Address, Config, Kind, Rule};
 use crate::control::Defects;
-use crate::control::report::GateFact;
-use crate::core::time::{Duration, Instant};
-use crate::platform::gate::{Gate, Others, Tag, look_after_others};
-use crate::platform::netlink::{Link, Socket};
-use crate::tell::{Level, Teller};
+use crate::control::facts::GateFact;
+use latido_api::Level;
+use latido_config::lease::{KERNEL_LIFETIME, Silencer};
+use latido_config::{Address, Config, Kind, Rule};
+use latido_core::time::{Duration, Instant};
+use latido_node::logging::Teller;
+use latido_platform::gate::{Gate, Others, Tag, look_after_others};
+use latido_platform::netlink::{Link, Socket};
 use std::net::IpAddr;
 use std::path::Path;
 
@@ -69,14 +70,14 @@ impl LeaseGate {
         };
         // The other rules have no lease that could be made longer for it.
         let waits = silencer == Silencer::Lifetime && config.rule == Rule::Majority;
-        let lifetime = if waits { crate::config::span(KERNEL_LIFETIME) } else { Duration::ZERO };
+        let lifetime = if waits { latido_config::span(KERNEL_LIFETIME) } else { Duration::ZERO };
         LeaseGate { gate, fact, silencer, lifetime }
     }
 
     /// Lets the resources' threads wait until the gate covers an interface that has just come. If
     /// the gate silences the addresses of a dead engine everywhere, those threads look less often
     /// whether this engine still vouches.
-    pub(super) fn guard(&self, resources: &crate::resource::Resources) {
+    pub(super) fn guard(&self, resources: &latido_node::resource::Resources) {
         if let Some(gate) = &self.gate {
             resources.wait_for(gate.cover());
             if self.silencer == Silencer::Gate {
@@ -149,11 +150,11 @@ fn tell_others(others: &Others, teller: &Teller, defects: &Defects) {
     }
 }
 
-fn addresses(group: &crate::config::Group) -> Vec<IpAddr> {
+fn addresses(group: &latido_config::Group) -> Vec<IpAddr> {
     group.resources.iter().filter_map(|one| address(one).map(|address| address.address)).collect()
 }
 
-fn address(resource: &crate::config::Resource) -> Option<&Address> {
+fn address(resource: &latido_config::Resource) -> Option<&Address> {
     match &resource.kind {
         Kind::Address(address) => Some(address),
         _ => None,

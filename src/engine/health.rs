@@ -1,11 +1,12 @@
 //! Hands this node's groups over when the machine is too hot, has a weak supply or a bad disk,
 //! before it fails: a thread of its own tells a condition that every group needs.
 use super::outside::HEALTH;
-use crate::config::Health;
-use crate::control::{Client, Conditions, Order};
-use crate::platform::health::{Feeling, Senses, Unfit};
-use crate::platform::thread;
-use crate::tell::{Level, Teller};
+use crate::control::Conditions;
+use latido_api::{Client, Level, Order};
+use latido_config::Health;
+use latido_node::logging::Teller;
+use latido_platform::health::{Feeling, Senses, Unfit};
+use latido_platform::thread;
 use std::path::Path;
 use std::time::{Duration, Instant};
 

@@ -1,14 +1,14 @@
 //! Keys between the control socket's thread, which reads files, whoever waits for the other nodes,
 //! and the loop, which does neither.
 use super::last_good;
-use crate::config::{Config, Keys as Configured};
-use crate::control::{Answer, Client, HEARD};
-use crate::core::Cluster;
-use crate::core::id::NodeId;
-use crate::core::limits::VOTERS_MAX;
-use crate::core::seal::Keys;
-use crate::platform::mailbox::{Mailbox, Sender, mailbox};
-use crate::runtime::RuntimeDir;
+use latido_api::{Answer, Client, HEARD};
+use latido_config::{Config, Keys as Configured};
+use latido_core::Cluster;
+use latido_core::id::NodeId;
+use latido_core::limits::VOTERS_MAX;
+use latido_core::seal::Keys;
+use latido_node::run_dir::RuntimeDir;
+use latido_platform::mailbox::{Mailbox, Sender, mailbox};
 use rustix::fd::{AsFd, BorrowedFd};
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};

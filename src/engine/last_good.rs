@@ -1,10 +1,10 @@
 //! The configuration in force, kept in the runtime directory: whatever an engine dies of, its
 //! successor goes on by this. The file belongs to whoever edits it, until somebody says `reload`.
-use crate::config::{self, Config, Outlives, Source};
-use crate::core::wire::NameHash;
-use crate::core::{MEMORY_MAX, rename_groups};
-use crate::platform::thread;
-use crate::runtime::RuntimeDir;
+use latido_config::{Config, Outlives, Source};
+use latido_core::wire::NameHash;
+use latido_core::{MEMORY_MAX, rename_groups};
+use latido_node::run_dir::RuntimeDir;
+use latido_platform::thread;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,7 @@ pub(super) fn replace(
     renamed: &[(&str, &str)],
     runtime: &RuntimeDir,
 ) -> io::Result<()> {
-    let hash = config::name_hash;
+    let hash = latido_config::name_hash;
     let line = |(old, new): &(&str, &str)| format!("{} {}\n", hash(old), hash(new));
     write(&names(runtime), &renamed.iter().map(line).collect::<String>())?;
     keep(config, runtime)
@@ -57,7 +57,7 @@ pub(super) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Ve
 /// Keeps `config`. Not for the real-time loop.
 pub(super) fn keep(config: &Config, runtime: &RuntimeDir) -> io::Result<()> {
     let (file, keys) = paths(runtime);
-    write(&keys, &config::key_file(&config.keys))?;
+    write(&keys, &latido_config::key_file(&config.keys))?;
     let kind = match config.source {
         Source::Latido(_) => "latido",
         Source::Heartbeat(_) => "heartbeat",
@@ -65,7 +65,7 @@ pub(super) fn keep(config: &Config, runtime: &RuntimeDir) -> io::Result<()> {
     };
     write(&origin(runtime.path()), &format!("{kind} {}", config.source.path().display()))?;
     // It stands beside the copy, however the runtime directory was named.
-    write(&file, &config::migrate_with_keys(config, Path::new(KEYS)))
+    write(&file, &latido_config::migrate_with_keys(config, Path::new(KEYS)))
 }
 
 /// Where it stands of what files the configuration in force was read.
@@ -75,7 +75,7 @@ fn origin(runtime_dir: &Path) -> PathBuf {
 
 /// What the configuration in force was read of, for an engine that starts in the very moment in
 /// which somebody replaces that file.
-pub(crate) fn source(runtime_dir: &Path) -> Option<Source> {
+pub fn source(runtime_dir: &Path) -> Option<Source> {
     let text = std::fs::read_to_string(origin(runtime_dir)).ok()?;
     let (kind, path) = text.split_once(' ').filter(|_| is_kept(runtime_dir))?;
     match kind {
@@ -93,7 +93,7 @@ pub(super) fn is_kept(runtime_dir: &Path) -> bool {
 /// What was kept, as if it had been read from `source`.
 pub(super) fn recall(source: &Source, runtime: &RuntimeDir) -> Option<Config> {
     let (file, _) = paths(runtime);
-    let mut config = config::load(&Source::Latido(file)).config?;
+    let mut config = latido_config::load(&Source::Latido(file)).config?;
     config.source = source.clone();
     Some(config)
 }
@@ -113,7 +113,7 @@ pub(super) fn compare(config: &Config) -> io::Result<()> {
     let config = config.clone();
     let look = move || {
         let path = config.source.path().display();
-        match config::load(&config.source).config {
+        match latido_config::load(&config.source).config {
             None => log::warn!(
                 "{path} is not valid and was not read: going on by the last good configuration; \
                  see `latido check`, mend the file and reload"
@@ -129,5 +129,5 @@ pub(super) fn compare(config: &Config) -> io::Result<()> {
 
 /// Replaces a file of the runtime directory that only root may read.
 pub(super) fn write(path: &Path, text: &str) -> io::Result<()> {
-    config::replace_file(path, text.as_bytes(), 0o600, Outlives::Process)
+    latido_config::replace_file(path, text.as_bytes(), 0o600, Outlives::Process)
 }

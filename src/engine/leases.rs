@@ -3,21 +3,21 @@
 //! The runtime directory goes with the power, and a configuration may be shortened: without a note
 //! nobody would know for how long this node has promised its vote before. Short leases, which
 //! every voter waits for anyway, are not noted.
-use crate::config::{Config, Outlives, Rule, replace_file};
 use crate::control::Defects;
-use crate::core::Cluster;
-use crate::core::id::{GroupId, JobId};
-use crate::core::limits::GROUPS_MAX;
-use crate::core::time::Duration;
-use crate::platform::thread;
-use crate::tell::{Level, Teller};
+use latido_api::Level;
+use latido_config::{Config, Outlives, Rule, replace_file};
+use latido_core::Cluster;
+use latido_core::id::{GroupId, JobId};
+use latido_core::limits::GROUPS_MAX;
+use latido_core::time::Duration;
+use latido_node::logging::Teller;
+use latido_platform::thread;
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
+use std::{fs, io};
 
 /// After a note that could not be written: tried again after so long.
 pub(super) const AGAIN: std::time::Duration = std::time::Duration::from_secs(2);

@@ -1,18 +1,18 @@
 //! What runs here of a configuration that is not in force, noted in the runtime directory until it
-//! is stopped ([`crate::resource::Leftovers`]).
+//! is stopped ([`latido_node::resource::Leftovers`]).
 //!
 //! A reload notes what it is about to start. A daemon that has died leaves the configuration that
 //! was in force, and the words by which its engine vouched for its groups: what ran here and is not
 //! in the file of the next daemon is stopped at its start.
 use super::change::twin;
 use super::last_good;
-use crate::config::{self, Config, Group, Keys, Kind, Resource, Source};
 use crate::control::Defects;
-use crate::core::id::{GroupId, JobId};
-use crate::core::io::Outcome;
-use crate::platform::thread;
-use crate::resource::{JobResult, Leftovers, Resources, Who, is_same};
-use crate::runtime::{BootId, RuntimeDir};
+use latido_config::{Config, Group, Keys, Kind, Resource, Source};
+use latido_core::id::{GroupId, JobId};
+use latido_core::io::Outcome;
+use latido_node::resource::{JobResult, Leftovers, Resources, Who, is_same};
+use latido_node::run_dir::{BootId, RuntimeDir};
+use latido_platform::thread;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -171,7 +171,7 @@ fn write(base: &Config, groups: &[Group], place: &Path) -> io::Result<()> {
         keys: Keys { authenticated: false, active: 0, keys: Vec::new() },
         ..base.clone()
     };
-    last_good::write(&file, &format!("{}{}", boot(), config::migrate(&config)))?;
+    last_good::write(&file, &format!("{}{}", boot(), latido_config::migrate(&config)))?;
     // What cannot be read back would be forgotten.
     match read(place).is_empty() {
         true => Err(io::Error::other("more than one configuration can hold")),
@@ -186,7 +186,7 @@ fn read(place: &Path) -> Vec<Group> {
     if text.is_empty() || !text.starts_with(&boot()) {
         return Vec::new();
     }
-    let loaded = config::load(&Source::Latido(file.clone()));
+    let loaded = latido_config::load(&Source::Latido(file.clone()));
     if loaded.config.is_none() {
         let file = file.display();
         log::error!("{file} is damaged: services that no file names may run here; look for them");
@@ -210,7 +210,7 @@ mod tests {
     fn config(dir: &Path, groups: &str) -> Config {
         let file = dir.join("latido.toml");
         std::fs::write(&file, format!("{FILE_TEXT}{groups}")).expect("written");
-        let loaded = config::load(&Source::Latido(file));
+        let loaded = latido_config::load(&Source::Latido(file));
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     }
 

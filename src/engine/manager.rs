@@ -1,10 +1,10 @@
 //! One line for `systemctl status`: what this node does, and what is wrong first.
 //!
 //! A thread of its own, which asks as any command does. Nothing is sent while nothing changes.
-use crate::control::Client;
-use crate::control::report::Report;
-use crate::platform::thread;
-use crate::tell::notify::Notify;
+use latido_api::Client;
+use latido_api::report::Report;
+use latido_node::logging::notify::Notify;
+use latido_platform::thread;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -73,7 +73,7 @@ fn line(report: &Report) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::control::report::{GroupReport, NodeReport};
+    use latido_api::report::{GroupReport, NodeReport};
 
     #[test]
     fn one_line_says_what_runs_here_who_lives_and_what_is_wrong() {

@@ -1,8 +1,8 @@
 //! What the engine notes in the runtime directory for its supervisor and for the commands.
-use crate::config::Config;
-use crate::core::id::{GroupId, GroupSet};
-use crate::runtime::{self, RuntimeDir};
 use crate::supervisor;
+use latido_config::Config;
+use latido_core::id::{GroupId, GroupSet};
+use latido_node::run_dir::{self, RuntimeDir};
 
 /// Leaves word for `latido stop` of what may still run here.
 pub(super) fn tell_not_stopped(
@@ -28,8 +28,8 @@ pub(super) fn tell_not_stopped(
 
 /// What the supervisor ends in the engine's place.
 pub(super) struct Owned {
-    addresses: Vec<runtime::NotedAddress>,
-    services: Vec<runtime::NotedService>,
+    addresses: Vec<run_dir::NotedAddress>,
+    services: Vec<run_dir::NotedService>,
 }
 
 impl Owned {

@@ -3,15 +3,14 @@
 use super::drbd;
 use super::senses::Sense;
 use super::startup::Startup;
-use crate::config::{Config, Outlives, replace_file};
 use crate::control::Conditions;
-use crate::control::report::Facts;
-use crate::core::id::GroupId;
-use crate::platform::clock;
-use crate::platform::mailbox::Sender;
-use crate::platform::thread;
-use crate::resource::Orders;
+use crate::control::facts::Facts;
 use crate::supervisor;
+use latido_config::{Config, Outlives, replace_file};
+use latido_core::id::GroupId;
+use latido_node::resource::Orders;
+use latido_platform::mailbox::Sender;
+use latido_platform::{clock, thread};
 use std::io;
 use std::path::Path;
 
@@ -52,7 +51,7 @@ fn start(
 ) -> io::Result<()> {
     super::roles::watch(config, runtime, orders.clone())?;
     let file = runtime.join(FILE);
-    let needs = |group: &crate::config::Group| {
+    let needs = |group: &latido_config::Group| {
         let always = [HEALTH, super::programs::FAILFAST].map(str::to_owned);
         group.conditions().into_iter().chain(always).collect()
     };

@@ -1,12 +1,13 @@
 //! Lamps that show this node's state, and a button that switches over.
 //!
 //! A thread of its own, which asks as any command does: nothing of it touches the loop.
-use crate::config;
-use crate::control::report::Report;
-use crate::control::{Client, Defects, Order};
-use crate::platform::gpio::{self, Input, Output, Pin, Rest};
-use crate::platform::thread;
-use crate::tell::{Level, Teller};
+
+use crate::control::Defects;
+use latido_api::report::Report;
+use latido_api::{Client, Level, Order};
+use latido_node::logging::Teller;
+use latido_platform::gpio::{self, Input, Output, Pin, Rest};
+use latido_platform::thread;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -207,7 +208,7 @@ impl Wanted {
 /// # Errors
 /// No thread is to be had.
 pub(super) fn start(
-    settings: &config::Panel,
+    settings: &latido_config::Panel,
     runtime: &Path,
     defects: Defects,
     teller: &Teller,
@@ -257,8 +258,8 @@ pub(super) fn start(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::control::report::{GroupReport, NodeReport};
-    use crate::platform::gpio::simulated::SimulatedPin;
+    use latido_api::report::{GroupReport, NodeReport};
+    use latido_platform::gpio::simulated::SimulatedPin;
 
     #[derive(Default)]
     struct Bench {

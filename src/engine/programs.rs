@@ -4,15 +4,15 @@
 //! One thread starts them, starts them again when they end, and ends them with the daemon. When the
 //! engine dies or is started anew, the kernel asks them to end; the next engine waits for that, and
 //! starts them anew.
-use crate::config::{Config, Program};
 use crate::control::{Conditions, Defects};
-use crate::platform::family::Family;
-use crate::platform::gate::Tag;
-use crate::platform::output::Output;
-use crate::platform::process::{Child, End, Launch, Wake, spawn_as, wait_readable};
-use crate::platform::thread;
-use crate::platform::user::User;
-use crate::tell::{Calls, Teller};
+use latido_config::{Config, Program};
+use latido_node::logging::{Calls, Teller};
+use latido_platform::family::Family;
+use latido_platform::gate::Tag;
+use latido_platform::output::Output;
+use latido_platform::process::{Child, End, Launch, Wake, spawn_as, wait_readable};
+use latido_platform::thread;
+use latido_platform::user::User;
 use log::{Level, error, info, warn};
 use rustix::fd::AsFd;
 use std::ffi::OsString;
@@ -26,7 +26,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 /// Names the runtime directory to what this daemon starts, and to commands by Heartbeat's names.
-pub(crate) const RUNTIME_DIR: &str = "LATIDO_RUNTIME_DIR";
+pub const RUNTIME_DIR: &str = "LATIDO_RUNTIME_DIR";
 
 /// Whose end this is does not want to be started again.
 const NOT_AGAIN: i32 = 100;
@@ -50,10 +50,10 @@ const NOTE: &str = "programs";
 pub(super) const FAILFAST: &str = "failfast";
 
 /// What scripts are told.
-pub(super) fn who(config: &Config, me: usize) -> crate::resource::Who<'_> {
+pub(super) fn who(config: &Config, me: usize) -> latido_node::resource::Who<'_> {
     let ha_dir = config.source.is_heartbeat().then(|| config.source.path());
     let node = config.nodes.get(me).map_or("", String::as_str);
-    crate::resource::Who { node, ha_dir, rule: config.rule }
+    latido_node::resource::Who { node, ha_dir, rule: config.rule }
 }
 
 /// What the configuration adds to that, and where the daemon is found that runs the script.
@@ -86,7 +86,7 @@ impl Programs {
         defects: &Defects,
     ) -> io::Result<(Programs, Conditions)> {
         let who = who(config, me);
-        let mut environment = crate::resource::environment(who.node, who.ha_dir);
+        let mut environment = latido_node::resource::environment(who.node, who.ha_dir);
         environment.push(("LATIDO_NODE".to_owned(), who.node.to_owned()));
         environment.extend(for_scripts(config, runtime));
         if let Some(hooks) = config.hooks.clone() {
@@ -234,7 +234,7 @@ impl Job {
         let path = self.path();
         let user = self.program.user.as_deref().map(|user| User::find(user, None)).transpose()?;
         if user.as_ref().is_none_or(|user| user.uid == 0) {
-            crate::resource::refuse_strangers(Path::new(path))?;
+            latido_platform::permissions::refuse_strangers(Path::new(path))?;
         }
         let mut command = Command::new(path);
         command.args(&self.program.command[1..]).envs(environment.iter().cloned());

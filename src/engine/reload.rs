@@ -7,14 +7,15 @@
 use super::Options;
 use super::change::Change;
 use super::keys::{Exchange, KeyHandle};
-use crate::config::lease::Silencer;
-use crate::config::{self, Config, Rule};
-use crate::control::report::Facts;
-use crate::control::{Answer, Reloaded};
-use crate::core::id::NodeId;
-use crate::resource::{Leftovers, Parts};
-use crate::runtime::RuntimeDir;
-use crate::tell::notify::Notify;
+use crate::control::Reloaded;
+use crate::control::facts::Facts;
+use latido_api::Answer;
+use latido_config::lease::Silencer;
+use latido_config::{Config, Rule};
+use latido_core::id::NodeId;
+use latido_node::logging::notify::Notify;
+use latido_node::resource::{Leftovers, Parts};
+use latido_node::run_dir::RuntimeDir;
 use std::sync::{Arc, Mutex};
 
 /// What the control socket's thread needs for a reload.
@@ -63,10 +64,12 @@ impl Reload {
         if let Some(now) = self.next.lock().ok().and_then(|mut next| next.take()) {
             self.config = now;
         }
-        let loaded = config::load(&self.options.source);
-        config::log_all(&loaded.diagnostics);
+        let loaded = latido_config::load(&self.options.source);
+        latido_config::log_all(&loaded.diagnostics);
         let Some(new) = loaded.config else {
-            let error = |found: &&config::Diagnostic| found.severity == config::Severity::Error;
+            let error = |found: &&latido_config::Diagnostic| {
+                found.severity == latido_config::Severity::Error
+            };
             let first = loaded.diagnostics.iter().find(error);
             let why = first.map_or_else(|| "it has errors".to_owned(), ToString::to_string);
             return Err(Answer::no(
@@ -132,8 +135,8 @@ impl Reload {
 
     /// What is to be done for more than other keys.
     fn change(&self, new: Config) -> Result<Change, Answer> {
-        crate::config::settings(&new, self.me, false, Silencer::Lifetime)
-            .and_then(|_| crate::resource::refuse_own(&new))
+        latido_config::settings(&new, self.me, false, Silencer::Lifetime)
+            .and_then(|_| latido_node::resource::refuse_own(&new))
             .map_err(|error| Answer::no(format!("nothing was changed: {error}"), "mend it"))?;
         Ok(Change {
             new,
@@ -178,7 +181,7 @@ impl Reload {
 
     /// A key that the peer has not seen yet would make two lonely nodes of a healthy pair.
     fn keys_reach_the_peer(&self, new: &Config) -> Result<(), Answer> {
-        let key = |keys: &config::Keys, number: u8| {
+        let key = |keys: &latido_config::Keys, number: u8| {
             keys.keys.iter().find(|key| key.0 == number).map(|key| key.1)
         };
         let (old, new) = (&self.config.keys, &new.keys);
@@ -198,7 +201,7 @@ impl Reload {
     /// The other nodes and the witnesses.
     fn peers(&self) -> impl Iterator<Item = (NodeId, String)> {
         let nodes = (0..self.config.nodes.len()).filter(|index| *index != self.me);
-        let witnesses = (0..self.config.witnesses.len()).filter_map(crate::core::Config::witness);
+        let witnesses = (0..self.config.witnesses.len()).filter_map(latido_core::Config::witness);
         let all = nodes.filter_map(NodeId::new).chain(witnesses);
         all.map(|node| (node, self.facts.names.node(node).to_owned()))
     }

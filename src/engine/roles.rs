@@ -3,13 +3,13 @@
 //!
 //! It asks as `latido status` does, and only where such an agent is configured: the loop has no
 //! part in it.
-use crate::config::{Config, Group, Kind};
-use crate::control::Client;
-use crate::control::report::{GroupReport, Report};
-use crate::core::id::GroupId;
-use crate::core::io::{NodeState, Phase};
-use crate::platform::thread;
-use crate::resource::{Orders, Roles, Seen};
+use latido_api::Client;
+use latido_api::report::{GroupReport, Report};
+use latido_config::{Config, Group, Kind};
+use latido_core::id::GroupId;
+use latido_core::io::{NodeState, Phase};
+use latido_node::resource::{Orders, Roles, Seen};
+use latido_platform::thread;
 use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};

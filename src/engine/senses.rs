@@ -2,13 +2,13 @@
 //!
 //! This is a thread of its own, because the kernel may take a while to answer. The engine is told
 //! only what has changed.
-use crate::config::{Address, Config, Kind};
-use crate::core::id::{GroupId, JobId, LinkId, NodeId};
-use crate::core::replica::Replica;
-use crate::core::time::Duration;
-use crate::platform::mailbox::Sender;
-use crate::platform::netlink::{Change, Monitor, Socket};
-use crate::platform::thread;
+use latido_config::{Address, Config, Kind};
+use latido_core::id::{GroupId, JobId, LinkId, NodeId};
+use latido_core::replica::Replica;
+use latido_core::time::Duration;
+use latido_platform::mailbox::Sender;
+use latido_platform::netlink::{Change, Monitor, Socket};
+use latido_platform::thread;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::io;
 
@@ -26,7 +26,7 @@ pub(super) enum Sense {
     /// The interface of a link was removed: its socket is bound to nothing.
     Gone(LinkId),
     /// Something about a DRBD resource and a peer.
-    Disk(crate::core::outdating::Step),
+    Disk(latido_core::outdating::Step),
     /// The heartbeat wire of a node changed.
     Beat(NodeId),
     /// The clients of a group can be served through its addresses' interfaces, or not.
@@ -72,7 +72,7 @@ struct Watch {
 /// # Errors
 /// No netlink socket or no thread is to be had.
 pub(super) fn watch(config: &Config, sender: Sender<Sense>) -> io::Result<()> {
-    let watched = |link: &crate::config::Link| {
+    let watched = |link: &latido_config::Link| {
         let interface = link.medium.interface()?.to_owned();
         Some(Watched { interface, direct: link.direct, carrier: true })
     };
@@ -115,8 +115,8 @@ pub(super) fn watch(config: &Config, sender: Sender<Sense>) -> io::Result<()> {
     Ok(())
 }
 
-fn addresses(group: &crate::config::Group) -> Vec<(Address, Option<u32>)> {
-    let address = |resource: &crate::config::Resource| match &resource.kind {
+fn addresses(group: &latido_config::Group) -> Vec<(Address, Option<u32>)> {
+    let address = |resource: &latido_config::Resource| match &resource.kind {
         Kind::Address(address) => Some((address.clone(), None)),
         _ => None,
     };

@@ -11,26 +11,28 @@ use super::{
     Options, carried, companions, drbd, flight, health, keys, leases, leftovers, manager, panel,
     reload, watchdog, wires, wishes,
 };
-use crate::config::{self, Config};
-use crate::control::report::{Facts, Realtime, takeovers};
+use crate::control::facts::{Facts, takeovers};
 use crate::control::{Conditions, Defects, Hooks, Server, Told, Troubles};
-use crate::core::limits::GROUPS_MAX;
-use crate::core::time::Instant;
-use crate::core::{Cluster, Identity};
-use crate::fence::{FenceResult, Fences, Own};
-use crate::flight::Recorded;
-use crate::link::{Opener, Ports};
-use crate::platform::filter::HeaderFilter;
-use crate::platform::mailbox::{Mailbox, Sender, mailbox};
-use crate::platform::signal::Signals;
-use crate::platform::{clock, sched};
-use crate::quality::Recorder;
-use crate::reference::{Finding, Guards, Inquest, Rival};
-use crate::resource::{Contest, JobResult, Resources};
-use crate::runtime::{self, RuntimeDir, Vouch};
 use crate::supervisor;
-use crate::tell::notify::Notify;
-use crate::tell::{self, Level, Teller};
+use latido_api::Level;
+use latido_api::report::Realtime;
+use latido_config::Config;
+use latido_core::limits::GROUPS_MAX;
+use latido_core::time::Instant;
+use latido_core::{Cluster, Identity};
+use latido_node::fence::{FenceResult, Fences, Own};
+use latido_node::link::{Opener, Ports};
+use latido_node::link_stats::Recorder;
+use latido_node::logging::notify::Notify;
+use latido_node::logging::{self, Teller};
+use latido_node::reachability::{Finding, Guards, Inquest, Rival};
+use latido_node::resource::{Contest, JobResult, Resources};
+use latido_node::run_dir::{self, RuntimeDir, Vouch};
+use latido_platform::filter::HeaderFilter;
+use latido_platform::mailbox::{Mailbox, Sender, mailbox};
+use latido_platform::signal::Signals;
+use latido_platform::{clock, sched};
+use latido_recorder::Recorded;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -40,7 +42,7 @@ use std::sync::atomic::AtomicU64;
 const LETTERS: usize = 128;
 
 /// What runs here, for whoever changes it; and what of it is not in force.
-type Running = (crate::resource::Parts, Arc<crate::resource::Leftovers>);
+type Running = (latido_node::resource::Parts, Arc<latido_node::resource::Leftovers>);
 
 /// What this engine was started with: every part of it is made from that.
 pub(super) struct Startup<'a> {
@@ -64,7 +66,7 @@ impl Startup<'_> {
         remembered: Option<Vec<u8>>,
         noted: (std::sync::mpsc::SyncSender<()>, leases::LeaseNote),
         signals: Signals,
-        tongue: tell::NoticeSender,
+        tongue: logging::NoticeSender,
         started: Instant,
     ) -> Result<(Box<Engine>, Server), String> {
         let (parts, server) = self.parts(in_force, remembered, noted, signals, tongue, started)?;
@@ -81,7 +83,7 @@ impl Startup<'_> {
         remembered: Option<Vec<u8>>,
         (voters, leases): (std::sync::mpsc::SyncSender<()>, leases::LeaseNote),
         signals: Signals,
-        tongue: tell::NoticeSender,
+        tongue: logging::NoticeSender,
         started: Instant,
     ) -> Result<(Parts, Server), String> {
         let Startup { options, config, me, runtime, teller, .. } = *self;
@@ -118,9 +120,9 @@ impl Startup<'_> {
         let parts = Parts {
             cluster,
             groups: config.groups.len(),
-            leased: config.rule == config::Rule::Majority,
-            interval: config::span(config.timing.interval),
-            dead: config::span(config.timing.dead),
+            leased: config.rule == latido_config::Rule::Majority,
+            interval: latido_config::span(config.timing.interval),
+            dead: latido_config::span(config.timing.dead),
             resources,
             ports,
             reports,
@@ -159,7 +161,7 @@ impl Startup<'_> {
 
 impl Startup<'_> {
     /// The lease gate, for which the resources' threads wait where an interface has just come.
-    fn gate(&self, resources: &crate::resource::Resources) -> LeaseGate {
+    fn gate(&self, resources: &latido_node::resource::Resources) -> LeaseGate {
         let gate = LeaseGate::open(self.config, self.runtime.path(), self.teller, &self.defects);
         gate.guard(resources);
         gate
@@ -224,19 +226,19 @@ impl Startup<'_> {
         &self,
         in_force: bool,
         gate: &LeaseGate,
-    ) -> Result<(watchdog::WatchdogKeeper, crate::core::Config), String> {
+    ) -> Result<(watchdog::WatchdogKeeper, latido_core::Config), String> {
         let Startup { config, me, runtime, teller, .. } = *self;
         let places = (runtime.path(), self.options.state_dir.as_path());
         let watchdog = watchdog::WatchdogKeeper::choose(config, places, teller);
         let counted = watchdog.counted(config);
-        let settings = config::settings(&counted, me, in_force, gate.silencer())?;
+        let settings = latido_config::settings(&counted, me, in_force, gate.silencer())?;
         Ok((watchdog, settings))
     }
 
     /// The core, with what was remembered, and whoever notes its leases.
     fn born(
         &self,
-        settings: crate::core::Config,
+        settings: latido_core::Config,
         memory: Option<&[u8]>,
         vouch: &Vouch,
         leases: leases::LeaseNote,
@@ -316,7 +318,7 @@ impl Startup<'_> {
 /// What fails too often makes this node a poor place for its group.
 fn tell_troubles(resources: &Resources, senses: Sender<Sense>) {
     resources.tell_troubles(move |trouble| {
-        let failing = trouble.failing.map(config::span);
+        let failing = trouble.failing.map(latido_config::span);
         let _ = senses.put(Sense::Failing(trouble.group, failing));
     });
 }
@@ -327,7 +329,7 @@ fn identity(
     held_until: [Instant; GROUPS_MAX],
 ) -> Result<Identity<'_>, String> {
     let draw =
-        || runtime::draw_incarnation().map_err(|error| format!("no random numbers: {error}"));
+        || run_dir::draw_incarnation().map_err(|error| format!("no random numbers: {error}"));
     Ok(Identity { incarnation: draw()?, memory, held_until, seed: draw()?.0 })
 }
 
@@ -339,7 +341,7 @@ fn held_until(vouch: &Vouch) -> [Instant; GROUPS_MAX] {
 /// What opens the links; the kernel keeps back frames that are none of the cluster's.
 fn opener(config: &Config) -> io::Result<Opener> {
     let tag = config.cluster_tag();
-    let filter = HeaderFilter::new(crate::core::wire::VERSION, &[tag]).with_strangers();
+    let filter = HeaderFilter::new(latido_core::wire::VERSION, &[tag]).with_strangers();
     Opener::new(config.links.clone(), filter, config.realtime)
 }
 

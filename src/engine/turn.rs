@@ -11,26 +11,26 @@ use super::senses::Sense;
 use super::watchdog::WatchdogKeeper;
 use super::wires::Wires;
 use crate::control::{EnginePort, Snapshot, Troubles};
-use crate::core;
-use crate::core::MEMORY_MAX;
-use crate::core::id::{GroupSet, JobId, LinkSet, NodeId};
-use crate::core::io::{Command, Fenced, Input, Output, Watchdog};
-use crate::core::limits::{FRAME_MAX, LINKS_MAX, VOTERS_MAX};
-use crate::core::time::{Duration, Instant};
-use crate::core::wire::FrameBuf;
-use crate::core::witness::power::SwitchRequest;
-use crate::fence::{self, Fences, Own};
-use crate::flight::Recorded;
-use crate::link::{Port, Ports};
-use crate::platform::clock;
-use crate::platform::mailbox::Mailbox;
-use crate::platform::signal::{self, Signals};
-use crate::quality::Recorder;
-use crate::reference::{Finding, Guards, Inquest};
-use crate::resource::{JobResult, Resources};
-use crate::runtime::{Memory, Vouch};
-use crate::tell::notify::Notify;
-use crate::tell::{Notice, NoticeSender};
+
+use latido_core::MEMORY_MAX;
+use latido_core::id::{GroupSet, JobId, LinkSet, NodeId};
+use latido_core::io::{Command, Fenced, Input, Output, Watchdog};
+use latido_core::limits::{FRAME_MAX, LINKS_MAX, VOTERS_MAX};
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::FrameBuf;
+use latido_core::witness::power::SwitchRequest;
+use latido_node::fence::{self, Fences, Own};
+use latido_node::link::{Port, Ports};
+use latido_node::link_stats::Recorder;
+use latido_node::logging::notify::Notify;
+use latido_node::logging::{Notice, NoticeSender};
+use latido_node::reachability::{Finding, Guards, Inquest};
+use latido_node::resource::{JobResult, Resources};
+use latido_node::run_dir::{Memory, Vouch};
+use latido_platform::clock;
+use latido_platform::mailbox::Mailbox;
+use latido_platform::signal::{self, Signals};
+use latido_recorder::Recorded;
 use rustix::event::epoll::{Event, EventData, EventFlags};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::time::{TimerfdClockId, TimerfdFlags, timerfd_create};
@@ -128,7 +128,7 @@ pub(super) struct Engine {
     /// A fence that nothing here can carry out.
     unarmed: Option<(NodeId, JobId)>,
     /// Copies for a switchover that found their queue full.
-    unqueued: [Option<JobId>; core::limits::GROUPS_MAX],
+    unqueued: [Option<JobId>; latido_core::limits::GROUPS_MAX],
     /// What a witness is asked.
     asked: Option<SwitchRequest>,
     /// The note of the longest leases that is being written.
@@ -159,7 +159,7 @@ impl Engine {
             armed: Instant::NEVER,
             next_pet: now,
             unarmed: None,
-            unqueued: [None; core::limits::GROUPS_MAX],
+            unqueued: [None; latido_core::limits::GROUPS_MAX],
             asked: None,
             noting: None,
             forgotten: false,
@@ -487,7 +487,12 @@ impl Engine {
                 Output::Event(event) => {
                     self.note_return(event);
                     self.note_death(event);
-                    if let core::io::Event::HeldBack(group, _, core::io::Doubt::Answers) = event {
+                    if let latido_core::io::Event::HeldBack(
+                        group,
+                        _,
+                        latido_core::io::Doubt::Answers,
+                    ) = event
+                    {
                         self.parts.guards.held_back(group);
                     }
                     self.parts.tongue.tell(self.now, Notice::Core(event));
@@ -507,8 +512,8 @@ impl Engine {
 
     /// A way to another node is back: behind it may be clients who still send to whoever owned the
     /// address before it was cut. What is not owned here is not announced.
-    fn note_return(&self, event: core::io::Event) {
-        use core::io::{Event, LinkState};
+    fn note_return(&self, event: latido_core::io::Event) {
+        use latido_core::io::{Event, LinkState};
         match event {
             Event::NodeAlive(node) => {
                 self.parts.resources.set_heard(true);
@@ -584,7 +589,7 @@ impl Engine {
             && self.now >= self.next_pet
             && !self.parts.watchdog.is_manager()
         {
-            self.next_pet = self.now + crate::config::span(interval).ratio(1, 2);
+            self.next_pet = self.now + latido_config::span(interval).ratio(1, 2);
             self.parts.notify.watchdog();
         }
     }

@@ -1,15 +1,15 @@
 //! The list of voters in force, noted on disk: two lists that differ by more than one voter could
 //! both have a majority, so a list is used only after every node has shown it, and the next one may
 //! differ by one voter.
-use crate::config::{Config, Outlives, Rule, replace_file};
 use crate::control::Defects;
-use crate::platform::thread;
-use crate::tell::{Level, Teller};
+use latido_api::Level;
+use latido_config::{Config, Outlives, Rule, replace_file};
+use latido_node::logging::Teller;
+use latido_platform::thread;
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{SyncSender, sync_channel};
+use std::{fs, io};
 
 /// Writing a file needs little, and all of it is locked into memory.
 const STACK: usize = 128 << 10;
@@ -131,8 +131,8 @@ mod tests {
     fn what_cannot_be_noted_is_a_problem_until_it_can() {
         let dir = std::env::temp_dir().join(format!("latido-defects-{}", std::process::id()));
         fs::write(&dir, "in the way").expect("a file");
-        let settings = crate::tell::Settings::new(crate::config::Log::default());
-        let (teller, _) = crate::tell::start(settings, Default::default()).expect("a log");
+        let settings = latido_node::logging::Settings::new(latido_config::Log::default());
+        let (teller, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
         let defects = Defects::default();
         let list = list_of(&dir, &["a", "b"]);
         let orders = list.clone().notary(teller, defects.clone()).expect("a thread");

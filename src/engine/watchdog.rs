@@ -1,21 +1,24 @@
 //! What resets this machine when the engine no longer vouches for it: chosen at the start, in the
 //! order of trust, and petted from the loop itself when the core permits it.
-use crate::config::{self, Config, format_duration};
-use crate::core::id::GroupSet;
-use crate::core::time::{Duration, Instant};
-use crate::platform::clock;
-use crate::platform::gpio::{self, Output, Pin};
-use crate::platform::watchdog::{Applies, Armed, Fact, Info, Measured, Wanted, WatchdogStatus};
-use crate::platform::watchdog::{holder, kept_by_init, known, measured, open, software, stop};
-use crate::tell::notify::Notify;
-use crate::tell::{Level, Teller};
+use latido_api::Level;
+use latido_config::{Config, format_duration};
+use latido_core::id::GroupSet;
+use latido_core::time::{Duration, Instant};
+use latido_node::logging::Teller;
+use latido_node::logging::notify::Notify;
+use latido_platform::clock;
+use latido_platform::gpio::{self, Output, Pin};
+use latido_platform::watchdog::{
+    Applies, Armed, Fact, Info, Measured, Wanted, WatchdogStatus, holder, kept_by_init, known,
+    measured, open, software, stop,
+};
 use std::path::{Path, PathBuf};
 
 /// Noted in the runtime directory while a device runs: the next engine of this boot must go on
 /// petting it, or stop it.
 const NOTE: &str = "watchdog";
 /// Set by the drop-in of `latido watchdog setup --manager`, beside `FailureAction=`.
-pub(crate) const MANAGER_REBOOTS: &str = "LATIDO_FAILURE_ACTION";
+pub const MANAGER_REBOOTS: &str = "LATIDO_FAILURE_ACTION";
 
 /// What resets this machine when it is not petted in time.
 enum Resetter {
@@ -75,9 +78,9 @@ impl WatchdogKeeper {
             teller.say(level, text);
         }
         let board = WatchdogStatus::default();
-        let every = crate::config::span(fact.bound.unwrap_or_default()).ratio(1, 16);
+        let every = latido_config::span(fact.bound.unwrap_or_default()).ratio(1, 16);
         board.choose(fact);
-        let majority = config.rule == config::Rule::Majority;
+        let majority = config.rule == latido_config::Rule::Majority;
         WatchdogKeeper {
             resetter,
             board,
@@ -163,7 +166,7 @@ impl WatchdogKeeper {
     }
 }
 
-fn wanted(watchdog: &config::Watchdog) -> Wanted {
+fn wanted(watchdog: &latido_config::Watchdog) -> Wanted {
     Wanted {
         device: watchdog.device.clone(),
         timeout: watchdog.timeout,
@@ -204,7 +207,7 @@ fn take(wanted: &Wanted, (runtime, state): (&Path, &Path)) -> Result<Armed, Stri
 
 /// In the order of trust: the device, the service manager, the kernel's timer, our own reboot.
 fn find(
-    watchdog: &config::Watchdog,
+    watchdog: &latido_config::Watchdog,
     interval: std::time::Duration,
     (runtime, state): (&Path, &Path),
 ) -> (Resetter, Fact) {
@@ -260,7 +263,7 @@ fn find(
 }
 
 /// A chip on a pin: it cannot be asked anything.
-fn take_chip(pin: &str, watchdog: &config::Watchdog) -> Result<(Resetter, Info), String> {
+fn take_chip(pin: &str, watchdog: &latido_config::Watchdog) -> Result<(Resetter, Info), String> {
     let take = |text: &str| {
         let pin = Pin::parse(text).ok_or_else(|| format!("`{text}` is no pin"))?;
         gpio::output(&pin).map_err(|error| error.to_string())

@@ -1,10 +1,10 @@
 //! Gathers what the companion `monitor` works by. It reads mon's own files by itself: whatever is
 //! wrong with them keeps no node from starting.
 use super::carried::in_force;
-use crate::config::{Source, monitor_key};
-use crate::control::Answer;
-use crate::control::watched::{self, MonitorSettings};
-use crate::runtime::RuntimeDir;
+use latido_api::Answer;
+use latido_api::watched::{self, MonitorSettings};
+use latido_config::{Source, monitor_key};
+use latido_node::run_dir::RuntimeDir;
 use std::path::PathBuf;
 
 /// What the control socket's thread asks when that companion does.

@@ -1,12 +1,12 @@
 //! The ways out of this node: what the companion `uplink` works by, which one somebody wants, and
 //! what is left of them when the daemon ends.
 use super::carried::in_force;
-use crate::config::{Config, Outlives, Source, Uplink, replace_file};
-use crate::control::{Answer, UplinkSettings};
-use crate::platform::netlink::Socket;
-use crate::platform::process::{Child, Group};
-use crate::platform::ways;
-use crate::runtime::RuntimeDir;
+use latido_api::{Answer, UplinkSettings};
+use latido_config::{Config, Outlives, Source, Uplink, replace_file};
+use latido_node::run_dir::RuntimeDir;
+use latido_platform::netlink::Socket;
+use latido_platform::process::{Child, Group};
+use latido_platform::ways;
 use log::{info, warn};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -93,7 +93,7 @@ impl WaysOut {
 }
 
 /// Removes the rules and routes that a daemon has left which was killed. False: there were none.
-pub(crate) fn remove_left(runtime: &Path) -> bool {
+pub fn remove_left(runtime: &Path) -> bool {
     let note = runtime.join(NOTE);
     let removed =
         note.exists() && Socket::open().is_ok_and(|mut it| ways::remove(&mut it).unwrap_or(false));

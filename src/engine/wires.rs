@@ -2,12 +2,13 @@
 //!
 //! A wire carries no frame, so it grants nothing and proves nothing: it says that a loop turns.
 use super::senses::Sense;
-use crate::config::{self, Config};
-use crate::core::id::NodeId;
-use crate::platform::gpio::{self, Input, Output, Pin, Rest};
-use crate::platform::mailbox::Sender;
-use crate::platform::thread;
-use crate::tell::{Level, Teller};
+use latido_api::Level;
+use latido_config::Config;
+use latido_core::id::NodeId;
+use latido_node::logging::Teller;
+use latido_platform::gpio::{self, Input, Output, Pin, Rest};
+use latido_platform::mailbox::Sender;
+use latido_platform::thread;
 use std::time::{Duration, Instant};
 
 const STACK: usize = 64 << 10;
@@ -113,7 +114,7 @@ pub(super) fn start(
 /// Both ends at this node.
 type Ends = (Box<dyn Output>, Box<dyn Input>);
 
-fn take(wire: &config::Wire) -> Result<Ends, String> {
+fn take(wire: &latido_config::Wire) -> Result<Ends, String> {
     let parse = |text: &str| Pin::parse(text).ok_or_else(|| format!("`{text}` is no pin"));
     let drives = gpio::output(&parse(&wire.drive)?).map_err(|error| error.to_string())?;
     let watches = gpio::input(&parse(&wire.watch)?, Rest::Inactive);
@@ -123,7 +124,7 @@ fn take(wire: &config::Wire) -> Result<Ends, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::gpio::simulated::SimulatedPin;
+    use latido_platform::gpio::simulated::SimulatedPin;
 
     #[test]
     fn a_wire_beats_while_the_other_loop_turns() {

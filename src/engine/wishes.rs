@@ -1,11 +1,12 @@
 //! What people have said that must outlive a reboot, noted on disk: that this node is in standby,
 //! and which groups are to stay stopped. Not a standby that this machine has given itself because
 //! it was not fit: nobody would end that.
-use crate::config::{Config, Outlives, replace_file};
 use crate::control::Defects;
-use crate::core::Wishes;
-use crate::platform::thread;
-use crate::tell::{Level, Teller};
+use latido_api::Level;
+use latido_config::{Config, Outlives, replace_file};
+use latido_core::Wishes;
+use latido_node::logging::Teller;
+use latido_platform::thread;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{SyncSender, sync_channel};
@@ -125,8 +126,8 @@ mod tests {
         let dir = std::env::temp_dir().join(format!("latido-wishes-{}", std::process::id()));
         std::fs::create_dir_all(&dir).expect("directory");
         let note = WishNote { path: dir.join("wishes-c-a"), unfit: dir.join("unfit") };
-        let settings = crate::tell::Settings::new(crate::config::Log::default());
-        let (teller, _) = crate::tell::start(settings, Default::default()).expect("a log");
+        let settings = latido_node::logging::Settings::new(latido_config::Log::default());
+        let (teller, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
         let mut standby = Wishes::default();
         standby.standby = true;
         note.write(&standby).expect("written");

@@ -9,7 +9,7 @@ use super::node::ETC;
 use super::pair::{Files, Link, Pair};
 use super::plan::{CLIENT, CROSSOVER, Cable, LAN, Machine, Network, Plan, Port, Switch};
 use super::{Lab, Node};
-use crate::config::{self, Config, Diagnostic, Failback, Kind, Medium, Source};
+use latido_config::{Config, Diagnostic, Failback, Kind, Medium, Source};
 use std::fmt::Write as _;
 use std::fs;
 use std::io::Write as _;
@@ -296,7 +296,7 @@ fn read(dirs: &[PathBuf]) -> Result<[[String; 3]; 2]> {
 /// What the daemon's own reader makes of a directory. Who may read its keys does not matter: those
 /// of the copy are private.
 fn understand(dir: &Path) -> Result<Config> {
-    let loaded = config::load_without_keys(&Source::Heartbeat(dir.to_owned()));
+    let loaded = latido_config::load_without_keys(&Source::Heartbeat(dir.to_owned()));
     loaded.config.ok_or_else(|| {
         let found = loaded.diagnostics.into_iter().find(Diagnostic::is_error);
         Error::new(found.map_or_else(|| dir.display().to_string(), |found| found.to_string()))
@@ -603,7 +603,7 @@ client: eth0 192.168.2.3/24
     #[test]
     fn the_samples_are_built_as_they_are_written() {
         for (name, expected) in SAMPLES {
-            let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(name);
+            let dir = latido_testing::repository("tests/fixtures").join(name);
             let copy = Copy::of(&dir, false).expect("a pair");
             let paths: Vec<String> = copy.paths().into_iter().map(|(_, name, _)| name).collect();
             let plan = copy.plan(Path::new("latido"), Switch::Bridge);

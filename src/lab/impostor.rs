@@ -3,10 +3,10 @@
 //! Linux answers no probe (RFC 5227, sender 0.0.0.0) in another machine's place; others do.
 use super::error::{Doing, Result};
 use super::namespace::Namespace;
-use crate::platform::neighbour::ETHERTYPE_ARP;
-use crate::platform::packet::Socket;
-use crate::platform::process::wait_readable;
-use crate::platform::{local, netlink};
+use latido_platform::neighbour::ETHERTYPE_ARP;
+use latido_platform::packet::Socket;
+use latido_platform::process::wait_readable;
+use latido_platform::{local, netlink};
 use std::net::IpAddr;
 use std::os::fd::AsFd;
 use std::sync::Arc;

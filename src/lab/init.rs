@@ -3,7 +3,7 @@
 //! It talks to the laboratory over the packet socket that is its standard input, in JSON. When the
 //! laboratory goes away, by whatever way, it ends, and the kernel ends every process of the node.
 use super::error::{Doing, Error, Result};
-use crate::platform::namespace;
+use latido_platform::namespace;
 use rustix::mount::{MountFlags, MountPropagationFlags};
 use rustix::net::{RecvFlags, SendFlags};
 use rustix::process::{Signal, WaitId, WaitIdOptions, WaitOptions};
@@ -188,7 +188,7 @@ fn set_up(machine: &NodeSetup) -> Result<Vec<String>> {
     if let Err(why) = rustix::mount::mount("proc", "/proc", "proc", proc_flags, None) {
         warnings.push(format!("/proc shows the host's process numbers ({why})"));
     }
-    let boot_id = Path::new(crate::platform::clock::BOOT_ID);
+    let boot_id = Path::new(latido_platform::clock::BOOT_ID);
     if let Err(why) = rustix::mount::mount_bind(&machine.boot_id, boot_id) {
         warnings.push(format!("a reboot keeps the boot id ({why})"));
     }

@@ -1,6 +1,6 @@
 //! A network namespace with a thread that lives in it.
 use super::error::{Doing, Error, Result};
-use crate::platform;
+
 use std::fs::File;
 use std::os::fd::{AsFd, BorrowedFd};
 use std::sync::mpsc::{Sender, channel};
@@ -28,7 +28,7 @@ impl Namespace {
         let thread = std::thread::Builder::new()
             .name(name.to_owned())
             .spawn(move || {
-                let file = platform::namespace::new_network()
+                let file = latido_platform::namespace::new_network()
                     .and_then(|()| File::open("/proc/thread-self/ns/net"));
                 let failed = file.is_err();
                 if report.send(file).is_err() || failed {

@@ -6,7 +6,7 @@ use super::namespace::Namespace;
 use super::network::{Network, Plug, set_up_loopback};
 use super::ownership::{Ownership, Watch};
 use super::process::{self, Process};
-use crate::platform;
+
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
 use rustix::process::{Pid, Signal};
 use std::collections::BTreeMap;
@@ -382,7 +382,7 @@ impl Boot {
         // The child is killed when the thread that started it ends: the namespace's, not ours.
         let child = namespace
             .run(move || {
-                platform::namespace::new_pids_for_children()?;
+                latido_platform::namespace::new_pids_for_children()?;
                 command.spawn()
             })
             .doing(format!("{} ({})", doing(), program.display()))?;

@@ -15,10 +15,6 @@ use std::thread::JoinHandle;
 /// What an outlet answers: a word, or why not.
 pub type OutletAnswer = std::result::Result<String, String>;
 
-/// The earlier name of [`OutletAnswer`].
-#[deprecated(note = "use `OutletAnswer`")]
-pub type Answer = OutletAnswer;
-
 /// The strip. Dropping it ends its thread; whoever asks then gets no answer.
 #[derive(Debug)]
 pub struct Outlets {

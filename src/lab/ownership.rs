@@ -1,7 +1,7 @@
 //! Which node had which address when, as the kernels told it.
 use super::error::{Doing, Result};
 use super::namespace::Namespace;
-use crate::platform::netlink::{Change, Monitor};
+use latido_platform::netlink::{Change, Monitor};
 use rustix::event::{EventfdFlags, PollFd, PollFlags};
 use std::net::IpAddr;
 use std::os::fd::OwnedFd;

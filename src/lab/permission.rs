@@ -1,6 +1,6 @@
 //! May this process make namespaces? As root directly, else inside a user namespace of its own.
 use super::error::{Error, Result};
-use crate::platform::namespace;
+use latido_platform::namespace;
 use std::fs;
 use std::io::{Write, stderr};
 use std::os::unix::process::CommandExt;

@@ -33,10 +33,6 @@ pub struct AnsweredRequest {
     pub server: String,
 }
 
-/// The earlier name of [`AnsweredRequest`].
-#[deprecated(note = "use `AnsweredRequest`")]
-pub type Answer = AnsweredRequest;
-
 /// What a client missed in some period.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Missed {

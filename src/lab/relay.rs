@@ -3,7 +3,7 @@
 //! It learns addresses as a switch does. A frame takes some tens of microseconds longer through it
 //! than through the kernel's bridge.
 use super::error::{Doing, Result};
-use crate::platform::tap::{OFFLOAD_HEADER, TAP_FRAME_MAX, Tap};
+use latido_platform::tap::{OFFLOAD_HEADER, TAP_FRAME_MAX, Tap};
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use rustix::event::{EventfdFlags, Timespec};
 use std::collections::{BTreeMap, BinaryHeap};

@@ -2,8 +2,8 @@
 use super::error::{Doing, Error, Result};
 use super::network::{Hub, Network};
 use super::plan;
-use crate::platform::bpf::{Direction, Map, Program, SharedWords};
-use crate::platform::netlink::LinkKind;
+use latido_platform::bpf::{Direction, Map, Program, SharedWords};
+use latido_platform::netlink::LinkKind;
 use std::collections::BTreeMap;
 use std::os::fd::{AsFd, AsRawFd};
 use std::sync::{Mutex, PoisonError};
@@ -21,10 +21,6 @@ pub enum SwitchCable {
     /// Between two switches; its name.
     Trunk(String),
 }
-
-/// The earlier name of [`SwitchCable`].
-#[deprecated(note = "use `SwitchCable`")]
-pub type Wire = SwitchCable;
 
 /// One of a cable's two directions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

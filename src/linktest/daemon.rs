@@ -1,8 +1,8 @@
 //! Asks the running daemon about a link that it uses itself: a test of its own would take bytes
 //! away from it.
 use super::{Fault, Verdict};
-use crate::control::report::{LinkReport, NodeReport, Report};
-use crate::core::io::LinkState;
+use latido_api::report::{LinkReport, NodeReport, Report};
+use latido_core::io::LinkState;
 
 /// The verdict on a link of this daemon's; `None`: it has no such link. `means` says whether a
 /// link's name is that of the one that is tested.

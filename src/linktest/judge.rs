@@ -2,10 +2,10 @@
 use super::Plan;
 use super::holder::{Holder, Lines};
 use super::probe::Findings;
-use crate::config::Medium;
-use crate::core::time::Duration;
-use crate::link::OpenError;
-use crate::tell::span;
+use latido_api::span;
+use latido_config::Medium;
+use latido_core::time::Duration;
+use latido_node::link::OpenError;
 use serde::Serialize;
 
 /// What is wrong, for programs; their names do not change.
@@ -92,7 +92,7 @@ impl Scene {
         let name = |index: usize| {
             let witness = || {
                 let number = |place: &usize| {
-                    crate::core::Config::witness(*place).map(|node| node.index()) == Some(index)
+                    latido_core::Config::witness(*place).map(|node| node.index()) == Some(index)
                 };
                 let config = config?;
                 config.witnesses.get((0..config.witnesses.len()).find(number)?)
@@ -103,7 +103,7 @@ impl Scene {
         Scene {
             link: plan.link.name.clone(),
             medium: plan.link.medium.clone(),
-            nodes: (0..crate::core::limits::VOTERS_MAX).map(name).collect(),
+            nodes: (0..latido_core::limits::VOTERS_MAX).map(name).collect(),
             cluster: config.map(|config| config.cluster.clone()),
             baud,
             lines: None,
@@ -291,7 +291,7 @@ fn strange(scene: &Scene, found: &Findings) -> Verdict {
     }
     match found.other_cluster {
         Some((tag, true)) => {
-            let theirs = crate::config::other_spelling(cluster, tag)
+            let theirs = latido_config::other_spelling(cluster, tag)
                 .map_or(format!("by another name (hash {tag:08x})"), |name| format!("\"{name}\""));
             let text = format!(
                 "the peer has the right key, but calls its cluster {theirs}, not \"{cluster}\""

@@ -19,11 +19,11 @@ mod probe;
 pub use daemon::asked;
 pub use judge::{Fault, Verdict};
 
-use crate::config::{Config, Link, Medium, link_of};
-use crate::core::wire::VERSION;
-use crate::link::Port;
-use crate::platform::filter::HeaderFilter;
 use judge::Scene;
+use latido_config::{Config, Link, Medium, link_of};
+use latido_core::wire::VERSION;
+use latido_node::link::Port;
+use latido_platform::filter::HeaderFilter;
 use probe::{Findings, Probe};
 use std::path::Path;
 use std::time::Duration;

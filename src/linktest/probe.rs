@@ -1,13 +1,13 @@
 //! Frames out, frames in, and what came.
 use super::Plan;
-use crate::config::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY};
-use crate::core::id::{Incarnation, LinkId, LinkSet, NodeId};
-use crate::core::limits::{FRAME_MAX, VOTERS_MAX};
-use crate::core::seal::{Keys, VerifyError};
-use crate::core::wire::{Body, DecodeError, FrameBuf, Header, Heard, NodeFlags};
-use crate::link::{Port, Received, Sent};
-use crate::platform::clock;
-use crate::runtime::draw_incarnation;
+use latido_config::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY};
+use latido_core::id::{Incarnation, LinkId, LinkSet, NodeId};
+use latido_core::limits::{FRAME_MAX, VOTERS_MAX};
+use latido_core::seal::{Keys, VerifyError};
+use latido_core::wire::{Body, DecodeError, FrameBuf, Header, Heard, NodeFlags};
+use latido_node::link::{Port, Received, Sent};
+use latido_node::run_dir::draw_incarnation;
+use latido_platform::clock;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::time::{Duration, Instant};
 

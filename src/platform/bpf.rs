@@ -474,7 +474,6 @@ impl Program {
     /// # Errors
     /// bpf(2)'s.
     #[allow(unsafe_code)]
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub fn run(&self, frame: &[u8], repeat: u32) -> io::Result<(i32, u32)> {
         // prog_fd, retval, data_size_in, data_size_out, data_in, data_out, repeat, duration
         let mut attributes = Attributes::new()

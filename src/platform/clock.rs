@@ -1,5 +1,5 @@
 //! The clock of everything: `CLOCK_BOOTTIME`, so that a machine's sleep counts as time.
-use crate::core::time::Instant;
+use latido_core::time::Instant;
 use rustix::time::{ClockId, clock_gettime};
 
 /// Now, in microseconds since the machine's start. Never goes back; it is not set by anybody.

@@ -6,7 +6,7 @@
 //! each such socket. Then an engine ends at once, and the supervisor closes the sockets while the
 //! next engine is at work already. It does nothing else with them.
 use super::sched;
-use crate::platform::thread;
+use crate::thread;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, IntoRawFd, OwnedFd, RawFd};
 use rustix::io::{Errno, IoSlice, IoSliceMut};
 use rustix::net::{

@@ -274,7 +274,7 @@ fn state_of(pid: i32) -> Option<(char, i32)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::process::{Launch, spawn_as};
+    use crate::process::{Launch, spawn_as};
     use std::process::Command;
     use std::time::{Duration, Instant};
 

@@ -4,8 +4,8 @@
 //! every junk datagram would wake the engine. Classic BPF (`SO_ATTACH_FILTER`, socket(7); the
 //! kernel's `networking/filter.rst`) runs before a datagram is charged to the buffer. It is a
 //! sieve, not a proof: who sent a frame is known only when its seal is opened.
-use crate::core::limits::FRAME_MAX;
-use crate::core::wire;
+use latido_core::limits::FRAME_MAX;
+use latido_core::wire;
 use rustix::fd::{AsFd, AsRawFd};
 use rustix::io;
 use socket2::SockFilter;
@@ -290,7 +290,7 @@ fn last_error() -> io::Errno {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::core::id::{Incarnation, NodeId};
+    use latido_core::id::{Incarnation, NodeId};
 
     #[test]
     fn the_filter_looks_where_a_header_has_its_version_and_its_tag() {

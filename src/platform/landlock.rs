@@ -36,7 +36,7 @@ struct Beneath {
 /// # Errors
 /// [`io::ErrorKind::Unsupported`]: the kernel does not have it, or it is switched off.
 #[allow(unsafe_code)]
-pub(crate) fn read_only(paths: &[&Path]) -> io::Result<()> {
+pub fn read_only(paths: &[&Path]) -> io::Result<()> {
     let none = std::ptr::null::<Ruleset>();
     // SAFETY: with this flag the kernel reads nothing, and returns a number.
     let version =

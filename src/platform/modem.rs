@@ -3,9 +3,8 @@
 //! On a null-modem cable our DTR is the peer's DSR and DCD, and our RTS its CTS. A port that is
 //! closed, a machine without power and a cable that is pulled drop them at once.
 use rustix::fd::{AsRawFd, BorrowedFd};
-use std::fs;
-use std::io;
 use std::path::PathBuf;
+use std::{fs, io};
 
 /// Lines that tell of the peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -154,7 +153,7 @@ pub fn kernel_rs485(port: BorrowedFd<'_>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::tty;
+    use crate::tty;
 
     #[test]
     fn names_of_lines() {

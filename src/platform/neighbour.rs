@@ -103,7 +103,7 @@ fn solicitation(buffer: &mut [u8; FRAME_MAX], mac: EthernetAddress, address: Ipv
 
 /// A message of the neighbour discovery (RFC 4861) as an Ethernet frame, from one pair of addresses
 /// to another. The buffer has room for it.
-pub(crate) fn discovery<'a>(
+pub fn discovery<'a>(
     buffer: &'a mut [u8],
     (source_mac, source): (EthernetAddress, Ipv6Address),
     (target_mac, target): (EthernetAddress, Ipv6Address),

@@ -15,7 +15,7 @@ unsafe extern "C" {
 
 /// Whether crypt(3) makes this hash of this password.
 #[allow(unsafe_code)]
-pub(crate) fn fits(password: &str, hash: &str) -> bool {
+pub fn fits(password: &str, hash: &str) -> bool {
     /// The function has one buffer for all its results.
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let (Ok(word), Ok(setting)) = (CString::new(password), CString::new(hash)) else {
@@ -36,7 +36,7 @@ pub(crate) fn fits(password: &str, hash: &str) -> bool {
 }
 
 /// Compares two secrets in a time that does not tell where they differ.
-pub(crate) fn is_same(one: &str, other: &str) -> bool {
+pub fn is_same(one: &str, other: &str) -> bool {
     let differences = one.bytes().zip(other.bytes()).fold(0, |all, (a, b)| all | (a ^ b));
     std::hint::black_box(differences) == 0 && one.len() == other.len()
 }

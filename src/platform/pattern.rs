@@ -2,12 +2,12 @@
 use std::ffi::CString;
 
 /// A regular expression that was compiled.
-pub(crate) struct Pattern(Box<libc::regex_t>);
+pub struct Pattern(Box<libc::regex_t>);
 
 #[allow(unsafe_code)]
 impl Pattern {
     /// `None`: it is none. `(?i)` at its beginning is the same as `any_case`.
-    pub(crate) fn new(text: &str, any_case: bool) -> Option<Pattern> {
+    pub fn new(text: &str, any_case: bool) -> Option<Pattern> {
         let marked = text.strip_prefix("(?i)");
         let text = CString::new(from_perl(marked.unwrap_or(text))).ok()?;
         let case = if any_case || marked.is_some() { libc::REG_ICASE } else { 0 };
@@ -20,7 +20,7 @@ impl Pattern {
     }
 
     /// Whether it is found anywhere in a text.
-    pub(crate) fn is_in(&self, text: &str) -> bool {
+    pub fn is_in(&self, text: &str) -> bool {
         let Ok(text) = CString::new(text.replace('\0', "")) else { return false };
         // SAFETY: it was compiled, the text ends with a zero byte, and no places are asked for.
         unsafe { libc::regexec(&*self.0, text.as_ptr(), 0, std::ptr::null_mut(), 0) == 0 }

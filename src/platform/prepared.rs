@@ -3,9 +3,8 @@ use super::private;
 use super::process::End;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, kill_process_group, waitpid};
 use std::ffi::{CString, c_char};
-use std::io;
 use std::os::unix::ffi::OsStringExt;
-use std::ptr;
+use std::{io, ptr};
 
 /// A program with its arguments and environment, ready to be run.
 pub struct Prepared {

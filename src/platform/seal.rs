@@ -7,10 +7,10 @@ const NONCE: usize = 24;
 const TAG: usize = 16;
 
 /// Keys by their numbers; the first one seals.
-pub(crate) type Keys = [(u8, [u8; 32])];
+pub type Keys = [(u8, [u8; 32])];
 
 /// So many random bytes.
-pub(crate) fn random<const N: usize>() -> [u8; N] {
+pub fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     let mut filled = 0;
     while filled < N {
@@ -22,7 +22,7 @@ pub(crate) fn random<const N: usize>() -> [u8; N] {
 
 /// Seals `text`, which is meant for `purpose` and means nothing for another: the key's number, a
 /// nonce, the sealed text.
-pub(crate) fn seal(keys: &Keys, purpose: &[u8], text: &[u8]) -> Vec<u8> {
+pub fn seal(keys: &Keys, purpose: &[u8], text: &[u8]) -> Vec<u8> {
     let Some((number, key)) = keys.first() else { return Vec::new() };
     let nonce: [u8; NONCE] = random();
     let mut body = text.to_vec();
@@ -35,7 +35,7 @@ pub(crate) fn seal(keys: &Keys, purpose: &[u8], text: &[u8]) -> Vec<u8> {
 }
 
 /// Opens what somebody of this cluster has sealed for this purpose; `None`: nobody has.
-pub(crate) fn open(keys: &Keys, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+pub fn open(keys: &Keys, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
     let (number, rest) = sealed.split_first()?;
     let (nonce, rest) = rest.split_first_chunk::<NONCE>()?;
     let (tag, body) = rest.split_first_chunk::<TAG>()?;
@@ -50,12 +50,12 @@ pub(crate) fn open(keys: &Keys, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>
 }
 
 /// As letters, for a cookie or a line.
-pub(crate) fn to_hex(bytes: &[u8]) -> String {
+pub fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Back from letters; `None`: they are none of ours.
-pub(crate) fn from_hex(text: &str) -> Option<Vec<u8>> {
+pub fn from_hex(text: &str) -> Option<Vec<u8>> {
     let pairs = text.as_bytes().chunks(2);
     let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
     text.len().is_multiple_of(2).then(|| pairs.map(byte).collect())?

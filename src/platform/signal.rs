@@ -43,7 +43,6 @@ impl Signals {
     }
 
     /// Signals that come from the returned pipe instead of the kernel: each byte is a number.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub fn from_pipe() -> io::Result<(Signals, OwnedFd)> {
         let (reader, writer) = pipe_with(PipeFlags::CLOEXEC | PipeFlags::NONBLOCK)?;
         Ok((Signals { reader }, writer))

@@ -190,7 +190,7 @@ fn text(error: super::netlink::Error) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::namespace::new_network;
+    use crate::namespace::new_network;
 
     const ONE: [u8; 6] = [2, 0, 1, 1, 1, 1];
     const OTHER: [u8; 6] = [2, 0, 2, 2, 2, 2];

@@ -19,15 +19,9 @@ pub use measured::{APART, Marks, Measured, measured};
 
 use habits::Habit;
 use rustix::fd::AsFd as _;
-use std::fmt;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-
-/// The earlier name of [`WatchdogStatus`].
-#[deprecated(note = "use `WatchdogStatus`")]
-#[cfg_attr(program_only, expect(dead_code, reason = "a released name"))]
-pub type Board = WatchdogStatus;
+use std::{fmt, io};
 
 /// What `WDIOC_GETSUPPORT` tells in `options`.
 const SETTIMEOUT: u32 = 0x0080;

@@ -1,10 +1,10 @@
 //! The invariants, looked at after every event.
 use super::machine::{Machine, Runs};
 use super::world::{Violation, World};
-use crate::core::Rule;
-use crate::core::id::{NodeId, Term};
-use crate::core::io::{Event, Phase, StopReason};
-use crate::core::wire::Header;
+use latido_core::Rule;
+use latido_core::id::{NodeId, Term};
+use latido_core::io::{Event, Phase, StopReason};
+use latido_core::wire::Header;
 use std::collections::BTreeMap;
 
 /// What was seen so far.

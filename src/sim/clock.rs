@@ -1,5 +1,5 @@
 //! Each machine's own clock: it starts anew at each boot and runs up to 1 % fast or slow.
-use crate::core::time::Instant;
+use latido_core::time::Instant;
 
 const PPM: u128 = 1_000_000;
 

@@ -5,10 +5,10 @@ use super::machine::{Pending, Runs};
 use super::setup::Setup;
 use super::trace::Line;
 use super::world::{Happening, World};
-use crate::core::Bar;
-use crate::core::id::{JobId, NodeId};
-use crate::core::io::Phase;
-use crate::core::replica::{Integrity, Replica};
+use latido_core::Bar;
+use latido_core::id::{JobId, NodeId};
+use latido_core::io::Phase;
+use latido_core::replica::{Integrity, Replica};
 
 /// A set of writes, one bit each.
 pub(super) type Writes = u128;
@@ -194,7 +194,7 @@ impl World {
         disk.record.follows = disk.level_at.is_some_and(|at| self.now - at < lag);
         self.notice(node);
         let me = NodeId::new(node).expect("nodes are few");
-        let better = |copy: Option<crate::core::CopyStatus>| match copy?.bar? {
+        let better = |copy: Option<latido_core::CopyStatus>| match copy?.bar? {
             Bar::Better(node) => Some(node),
             Bar::NotWhole | Bar::Unsure => None,
         };

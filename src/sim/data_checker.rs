@@ -4,10 +4,10 @@
 //! It is judged by which writes are on which disk, not by the generations that the core compares.
 use super::data::Writes;
 use super::world::{Violation, World};
-use crate::core::generation::Relation;
-use crate::core::io::{Command, Event, Phase, StopReason};
-use crate::core::limits::VOTERS_MAX;
-use crate::core::replica::{Integrity, Replica};
+use latido_core::generation::Relation;
+use latido_core::io::{Command, Event, Phase, StopReason};
+use latido_core::limits::VOTERS_MAX;
+use latido_core::replica::{Integrity, Replica};
 
 /// A node remembers `--force` for so many microseconds.
 const FORCED: u64 = 10_000_000;

@@ -6,9 +6,9 @@ use super::random::Random;
 use super::setup::Setup;
 use super::swarm::{self, Summary, run_with};
 use super::world::{Violation, World};
-use crate::core::Rule;
-use crate::core::id::GroupSet;
-use crate::core::io::Command;
+use latido_core::Rule;
+use latido_core::id::GroupSet;
+use latido_core::io::Command;
 
 const ROUNDS: usize = 3;
 

@@ -5,11 +5,11 @@ use super::machine::{ADDRESS_LIFETIME, Engine, Pending, Runs, Service, Work};
 use super::setup::Setup;
 use super::trace::Line;
 use super::world::{Happening, Violation, World};
-use crate::core::id::{GroupId, Incarnation, JobId, LinkId, LinkSet};
-use crate::core::io::{Input, Output, Phase};
-use crate::core::limits::{FRAME_MAX, LINKS_MAX};
-use crate::core::time::Instant;
-use crate::core::{Cluster, Identity, MEMORY_MAX, Rule};
+use latido_core::id::{GroupId, Incarnation, JobId, LinkId, LinkSet};
+use latido_core::io::{Input, Output, Phase};
+use latido_core::limits::{FRAME_MAX, LINKS_MAX};
+use latido_core::time::Instant;
+use latido_core::{Cluster, Identity, MEMORY_MAX, Rule};
 use std::collections::VecDeque;
 use std::rc::Rc;
 

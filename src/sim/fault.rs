@@ -6,10 +6,10 @@ use super::power::Device;
 use super::trace::Line;
 use super::worker::Recovery;
 use super::world::{Happening, World};
-use crate::core::Rule;
-use crate::core::id::{LinkId, NodeId};
-use crate::core::io::Command;
-use crate::core::time::Instant;
+use latido_core::Rule;
+use latido_core::id::{LinkId, NodeId};
+use latido_core::io::Command;
+use latido_core::time::Instant;
 
 /// One thing done to the cluster. Times in µs, chances in parts per million.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -214,7 +214,7 @@ impl World {
         machine.memory = None;
         machine.bites_at = None;
         machine.disk = true;
-        machine.held_until = [Instant::default(); crate::core::limits::GROUPS_MAX];
+        machine.held_until = [Instant::default(); latido_core::limits::GROUPS_MAX];
         for service in &mut machine.services {
             service.runs = Runs::Nothing;
             service.stuck = false;

@@ -1,9 +1,9 @@
 //! Two nodes with two files: what the second one's says otherwise.
 use super::setup::Setup;
-use crate::core::outline::{GroupOutline, Parts};
-use crate::core::time::Duration;
-use crate::core::wire::NameHash;
-use crate::core::{Config, GroupSettings, Outline, Rule, Settings};
+use latido_core::outline::{GroupOutline, Parts};
+use latido_core::time::Duration;
+use latido_core::wire::NameHash;
+use latido_core::{Config, GroupSettings, Outline, Rule, Settings};
 
 /// How the file of node 1 differs from the others'.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

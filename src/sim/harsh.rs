@@ -11,9 +11,9 @@ use super::random::Random;
 use super::setup::Setup;
 use super::swarm::{self, Summary};
 use super::world::{Violation, World};
-use crate::core::id::{GroupSet, NodeId};
-use crate::core::io::Command;
-use crate::core::{Rule, StopFailure};
+use latido_core::id::{GroupSet, NodeId};
+use latido_core::io::Command;
+use latido_core::{Rule, StopFailure};
 
 /// Kinds of steps.
 const KINDS: usize = 18;

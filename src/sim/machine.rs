@@ -1,12 +1,12 @@
 //! One machine: its clock, the engine's process, the kernel's addresses, the scripts.
 use super::clock::Clock;
 use super::worker::Recovery;
-use crate::core::id::{GroupId, JobId, LinkId, NodeId};
-use crate::core::io::{Command, Event, Fenced, Outcome, Reply};
-use crate::core::limits::GROUPS_MAX;
-use crate::core::replica::Replica;
-use crate::core::time::{Duration, Instant};
-use crate::core::{Cluster, Config};
+use latido_core::id::{GroupId, JobId, LinkId, NodeId};
+use latido_core::io::{Command, Event, Fenced, Outcome, Reply};
+use latido_core::limits::GROUPS_MAX;
+use latido_core::replica::Replica;
+use latido_core::time::{Duration, Instant};
+use latido_core::{Cluster, Config};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -158,7 +158,7 @@ impl Service {
 pub(super) struct Engine {
     pub(super) cluster: Cluster,
     pub(super) queue: VecDeque<Pending>,
-    pub(super) queued_frames: [usize; crate::core::limits::LINKS_MAX],
+    pub(super) queued_frames: [usize; latido_core::limits::LINKS_MAX],
     /// Due wake: true time and ticket; an older ticket is void.
     pub(super) wake: Option<(u64, u64)>,
 }

@@ -3,9 +3,9 @@ use super::fault::Fault;
 use super::machine::Pending;
 use super::trace::Line;
 use super::world::{Happening, World};
-use crate::core::id::{JobId, NodeId};
-use crate::core::io::{Fenced, Watchdog};
-use crate::core::time::Duration;
+use latido_core::id::{JobId, NodeId};
+use latido_core::io::{Fenced, Watchdog};
+use latido_core::time::Duration;
 
 /// The device that switches one machine. It may be slow, late or broken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,9 +4,9 @@ use super::setup::Setup;
 use super::trace::Line;
 use super::worker::Recovery;
 use super::world::{Happening, World};
-use crate::core::Rule;
-use crate::core::id::{GroupId, JobId};
-use crate::core::io::Outcome;
+use latido_core::Rule;
+use latido_core::id::{GroupId, JobId};
+use latido_core::io::Outcome;
 
 impl World {
     pub(super) fn order(&mut self, node: usize, group: GroupId, job: JobId, work: Work) {

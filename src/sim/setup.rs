@@ -1,10 +1,10 @@
 //! What a simulated cluster is made of.
 use super::files::Files;
-use crate::core::id::{GroupId, GroupSet, NodeId, NodeSet};
-use crate::core::seal::Keys;
-use crate::core::time::Duration;
-use crate::core::wire::NameHash;
-use crate::core::{Config, GroupSettings, Rule, Settings, StopFailure};
+use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};
+use latido_core::seal::Keys;
+use latido_core::time::Duration;
+use latido_core::wire::NameHash;
+use latido_core::{Config, GroupSettings, Rule, Settings, StopFailure};
 
 /// The cluster's tag.
 pub(super) const TAG: u32 = 0x5151;

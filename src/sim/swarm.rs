@@ -8,9 +8,9 @@ use super::network::Wire;
 use super::random::Random;
 use super::setup::Setup;
 use super::world::{Violation, World};
-use crate::core::id::GroupSet;
-use crate::core::io::Command;
-use crate::core::{Rule, StopFailure};
+use latido_core::id::GroupSet;
+use latido_core::io::Command;
+use latido_core::{Rule, StopFailure};
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

@@ -1,7 +1,7 @@
 //! The last things that happened, written out only when something went wrong.
 use super::fault::Fault;
-use crate::core::id::LinkSet;
-use crate::core::io::{Command, Event, Fenced, Outcome, Reply};
+use latido_core::id::LinkSet;
+use latido_core::io::{Command, Event, Fenced, Outcome, Reply};
 use std::collections::VecDeque;
 use std::fmt;
 
@@ -22,7 +22,7 @@ pub(super) enum Line {
     Reply(Reply),
     Ordered(&'static str, usize),
     Told(Event),
-    Noted(crate::core::witness::Event),
+    Noted(latido_core::witness::Event),
     Files(&'static str, u128),
     Note(&'static str),
 }

@@ -2,11 +2,11 @@
 use super::machine::SOCKET_BUFFER;
 use super::trace::Line;
 use super::world::{Happening, World};
-use crate::core::id::{Incarnation, LinkId};
-use crate::core::limits::FRAME_MAX;
-use crate::core::time::Instant;
-use crate::core::wire::NameHash;
-use crate::core::witness::{Input, Key, Output, Witness};
+use latido_core::id::{Incarnation, LinkId};
+use latido_core::limits::FRAME_MAX;
+use latido_core::time::Instant;
+use latido_core::wire::NameHash;
+use latido_core::witness::{Input, Key, Output, Witness};
 use std::collections::VecDeque;
 use std::rc::Rc;
 

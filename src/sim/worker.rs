@@ -5,9 +5,9 @@ use super::fault::Fault;
 use super::machine::{Fate, Pending, Runs, Work};
 use super::setup::Setup;
 use super::world::{Happening, World};
-use crate::core::Rule;
-use crate::core::id::JobId;
-use crate::core::time::Duration;
+use latido_core::Rule;
+use latido_core::id::JobId;
+use latido_core::time::Duration;
 
 /// What has failed more often in a row is the core's business, too.
 const RESTARTS: u32 = 3;

@@ -10,10 +10,10 @@ use super::power::Device;
 use super::random::Random;
 use super::setup::Setup;
 use super::trace::Trace;
-use crate::core::id::{JobId, LinkId, NodeId};
-use crate::core::io::{Command, Event, Fenced, Reply, Status};
-use crate::core::limits::GROUPS_MAX;
-use crate::core::time::Instant;
+use latido_core::id::{JobId, LinkId, NodeId};
+use latido_core::io::{Command, Event, Fenced, Reply, Status};
+use latido_core::limits::GROUPS_MAX;
+use latido_core::time::Instant;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 use std::fmt;
@@ -407,7 +407,7 @@ impl World {
     }
 
     /// Gives a node other settings; they count from its next start.
-    pub fn reconfigure(&mut self, node: usize, config: crate::core::Config) {
+    pub fn reconfigure(&mut self, node: usize, config: latido_core::Config) {
         self.machines[node].config = config;
     }
 

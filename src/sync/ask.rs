@@ -4,9 +4,9 @@ use super::differences::Difference;
 use super::lines::{Ended, Halt, Line, read_lines};
 use super::ssh;
 use super::words::{Held, Name};
-use crate::config::SYNC_DOOR;
-use crate::control::SyncSettings;
-use crate::control::report::Report;
+use latido_api::SyncSettings;
+use latido_api::report::Report;
+use latido_config::SYNC_DOOR;
 use serde::{Deserialize, Serialize};
 use std::io::{BufRead, BufReader, Seek, Write};
 use std::os::unix::net::UnixStream;
@@ -88,9 +88,10 @@ pub(super) struct Saved {
 /// What is done with a file of the owner's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Step {
+pub enum Step {
     /// The other node's version takes its place.
     Restore,
+    /// The deletion that waits is carried out.
     Delete,
     /// Both have changed it: it stays, and so does the conflict copy.
     Both,

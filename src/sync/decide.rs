@@ -6,10 +6,10 @@ use super::kept::{place_in, walk};
 use super::recover::KeptFile;
 use super::ssh;
 use super::words::Held;
-use crate::control::SyncSettings;
-use crate::control::report::{GroupReport, Report};
-use crate::core::generation::Relation;
-use crate::core::replica::Integrity;
+use latido_api::SyncSettings;
+use latido_api::report::{GroupReport, Report};
+use latido_core::generation::Relation;
+use latido_core::replica::Integrity;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -18,41 +18,46 @@ const LOOK: Duration = Duration::from_millis(200);
 const SAVING: Duration = Duration::from_secs(3600);
 
 /// One group's files in the whole cluster.
-pub(crate) struct Files<'a> {
-    pub(crate) settings: &'a SyncSettings,
-    pub(crate) report: &'a Report,
-    pub(crate) group: &'a GroupReport,
+pub struct Files<'a> {
+    /// The `[[sync]]` tables of this node.
+    pub settings: &'a SyncSettings,
+    /// The status of the cluster.
+    pub report: &'a Report,
+    /// The group in that status.
+    pub group: &'a GroupReport,
 }
 
 /// What a node has that needs a decision.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Conflicts {
-    pub(crate) node: String,
+pub struct Conflicts {
+    /// The node that has not got the file yet.
+    pub node: String,
     /// Its conflict copies, reviewed ones too.
-    pub(crate) saved: Vec<KeptFile>,
+    pub saved: Vec<KeptFile>,
     /// Files that it had deleted, and that are back.
-    pub(crate) undeleted: Vec<PathBuf>,
+    pub undeleted: Vec<PathBuf>,
     /// So many files it does not overwrite or delete yet, and the first of them.
-    pub(crate) held: u64,
-    pub(crate) held_names: Vec<PathBuf>,
+    pub held: u64,
+    /// Some of the files whose deletion waits.
+    pub held_names: Vec<PathBuf>,
 }
 
 impl Conflicts {
     /// So many files nobody has reviewed.
-    pub(crate) fn unreviewed(&self) -> usize {
+    pub fn unreviewed(&self) -> usize {
         self.saved.iter().filter(|file| !file.reviewed).count() + self.undeleted.len()
     }
 }
 
 /// A file that a node lacks.
 #[derive(Clone, Debug, serde::Serialize)]
-pub(crate) struct Pending {
+pub struct Pending {
     pub(crate) group: String,
-    pub(crate) node: String,
-    pub(crate) path: String,
-    pub(crate) bytes: u64,
+    pub node: String,
+    pub path: String,
+    pub bytes: u64,
     /// Seconds since it was changed.
-    pub(crate) age_s: u64,
+    pub age_s: u64,
 }
 
 /// Hears what is done with a file.
@@ -65,7 +70,7 @@ impl Files<'_> {
     }
 
     /// The nodes that may own the group and can be asked.
-    pub(crate) fn nodes(&self) -> Vec<&str> {
+    pub fn nodes(&self) -> Vec<&str> {
         let heard = self.report.nodes.iter().filter(|node| node.me || node.is_heard());
         let names = heard.map(|node| node.name.as_str());
         let known = |name: &&str| *name == self.settings.node || ssh::is_known(self.settings, name);
@@ -76,7 +81,7 @@ impl Files<'_> {
     }
 
     /// How many files this node has in the group's directories, and their bytes.
-    pub(crate) fn count_here(&self) -> (u64, u64) {
+    pub fn count_here(&self) -> (u64, u64) {
         let syncs = self.settings.syncs.iter().filter(|sync| sync.group == self.group.name);
         let mut sum = (0, 0);
         for root in syncs.flat_map(|sync| &sync.paths) {
@@ -95,7 +100,7 @@ impl Files<'_> {
     }
 
     /// What a node has that needs a decision.
-    pub(crate) fn conflicts(&self, node: &str) -> Result<Conflicts, String> {
+    pub fn conflicts(&self, node: &str) -> Result<Conflicts, String> {
         let mut found = Conflicts { node: node.to_owned(), ..Conflicts::default() };
         self.ask(node, What::Conflicts, &mut |answer| match answer {
             Answer::Saved(Saved { path, batch, at, bytes, why, reviewed, undo: false }) => {
@@ -126,7 +131,7 @@ impl Files<'_> {
     }
 
     /// What the other nodes lack.
-    pub(crate) fn pending(&self, each: &mut dyn FnMut(Pending)) -> Result<(), String> {
+    pub fn pending(&self, each: &mut dyn FnMut(Pending)) -> Result<(), String> {
         let owner = self.group.owner.as_deref().unwrap_or(&self.report.node);
         self.ask(owner, What::Pending, &mut |answer| {
             if let Answer::Pending { node, path, bytes, seconds } = answer {
@@ -139,7 +144,7 @@ impl Files<'_> {
 
     /// Whether the files that `node` has in place, and not its conflict copies, are what a person
     /// means who keeps that node, and they do not simply count already.
-    pub(crate) fn must_choose(&self, conflicts: &Conflicts) -> bool {
+    pub fn must_choose(&self, conflicts: &Conflicts) -> bool {
         let Some(copy) = self.group.copy_on(&conflicts.node) else { return false };
         match self.group.owner.as_deref() {
             None => true,
@@ -148,7 +153,7 @@ impl Files<'_> {
             }
             Some(owner) => {
                 // Beside this node's copy, which is mostly one of the two.
-                let own = |it: &crate::control::CopyReport| {
+                let own = |it: &latido_api::CopyReport| {
                     it.relation == Relation::Diverged || it.relation == Relation::Unrelated
                 };
                 let apart = own(copy) || self.group.copy_on(owner).is_some_and(own);
@@ -159,13 +164,13 @@ impl Files<'_> {
     }
 
     /// The files that `node` has in place are the ones that count: the group goes there.
-    pub(crate) fn choose(&self, node: &str) -> Result<(), String> {
+    pub fn choose(&self, node: &str) -> Result<(), String> {
         let decisions = self.group.copies.iter().map(|copy| copy.decisions).max().unwrap_or(0);
         self.ask(node, What::Choose(decisions), &mut |_| {})
     }
 
     /// Has a node save the files that it has held back, and become like the owner.
-    pub(crate) fn confirm(&self, node: &str) -> Result<(), String> {
+    pub fn confirm(&self, node: &str) -> Result<(), String> {
         self.ask(node, What::Confirm, &mut |_| {})?;
         let end = Instant::now() + SAVING;
         loop {
@@ -191,23 +196,12 @@ impl Files<'_> {
     }
 
     /// Brings back all that `from` has lost, or what only it had changed (`merge`).
-    pub(crate) fn undo(
-        &self,
-        from: &str,
-        merge: bool,
-        dry: bool,
-        steps: Steps<'_>,
-    ) -> Result<(), String> {
+    pub fn undo(&self, from: &str, merge: bool, dry: bool, steps: Steps<'_>) -> Result<(), String> {
         self.restore(from, if merge { Which::Merge } else { Which::All }, dry, steps)
     }
 
     /// Brings back the conflict copies that `from` has at or below a path.
-    pub(crate) fn restore_below(
-        &self,
-        from: &str,
-        path: &Path,
-        steps: Steps<'_>,
-    ) -> Result<(), String> {
+    pub fn restore_below(&self, from: &str, path: &Path, steps: Steps<'_>) -> Result<(), String> {
         self.restore(from, Which::Below(path.into()), false, steps)
     }
 
@@ -224,7 +218,7 @@ impl Files<'_> {
     }
 
     /// A person has reviewed a node's conflict copies.
-    pub(crate) fn review(&self, node: &str) -> Result<(), String> {
+    pub fn review(&self, node: &str) -> Result<(), String> {
         self.ask(node, What::Review, &mut |_| {})
     }
 }

@@ -5,7 +5,7 @@
 //! changed lie beside it, in batches like conflict copies. Both go when a person has decided.
 use super::kept::Shelf;
 use super::words::Name;
-use crate::config::FileSync;
+use latido_config::FileSync;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};

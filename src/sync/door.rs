@@ -3,7 +3,7 @@
 use super::ask::Answer;
 use super::groups::Groups;
 use super::words::{Hello, LINE_MAX, Name, Welcome};
-use crate::platform::thread;
+use latido_platform::thread;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::{UnixListener, UnixStream};

@@ -13,9 +13,9 @@
 //! Nothing of the machine's own ssh is read or changed: neither /etc/ssh nor ~/.ssh.
 use super::words::Name;
 use super::{known, programs};
-use crate::config::{NewFile, Outlives, SYNC_PORT, directory};
-use crate::control::SyncSettings;
-use crate::platform::thread::lock;
+use latido_api::SyncSettings;
+use latido_config::{NewFile, Outlives, SYNC_PORT, directory};
+use latido_platform::thread::lock;
 use std::fs;
 use std::io::ErrorKind;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};

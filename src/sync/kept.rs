@@ -5,8 +5,8 @@
 //! directory a [`Note`] says where it comes from.
 use super::duplicate::{dress, duplicate, flush_disk};
 use super::known::version;
-use crate::config::{FileSync, Outlives, replace_file};
-use crate::platform::calendar::{Calendar, is_set};
+use latido_config::{FileSync, Outlives, replace_file};
+use latido_platform::calendar::{Calendar, is_set};
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::io::{self, BufRead};

@@ -2,8 +2,8 @@
 //!
 //! What it has had may be overwritten or deleted here: nobody loses anything. A version is a hash
 //! of 64 bits, so 100,000 files take less than a mebibyte, on the disk as in the memory.
-use crate::config::{FileSync, Outlives, replace_file};
-use crate::platform::thread::lock;
+use latido_config::{FileSync, Outlives, replace_file};
+use latido_platform::thread::lock;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata, OpenOptions};

@@ -1,6 +1,6 @@
 //! Runs a program and reads what it says, line by line, until it ends or nobody wants it any more.
 use super::words::LINE_MAX;
-use crate::platform::process::{End, Launch, Wake, spawn_as, spawn_connected, wait_readable};
+use latido_platform::process::{End, Launch, Wake, spawn_as, spawn_connected, wait_readable};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::io;
 use std::process::Command;

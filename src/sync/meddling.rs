@@ -6,10 +6,10 @@
 //! owner's. In doubt they are not: that only makes copies too many.
 use super::lines::Halt;
 use super::pattern::Patterns;
-use crate::config::FileSync;
-use crate::platform::changes::{Change, Changes, What};
-use crate::platform::process::Wake;
-use crate::platform::thread::lock;
+use latido_config::FileSync;
+use latido_platform::changes::{Change, Changes, What};
+use latido_platform::process::Wake;
+use latido_platform::thread::lock;
 use rustix::fd::AsFd;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -265,14 +265,14 @@ fn directory(path: &Path) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::changes::scene::{Ground, on_own_disk};
+    use latido_testing::{TempDir, on_own_disk};
     use std::fs;
 
     #[test]
     fn a_directory_is_missed_that_is_moved_away_while_a_file_arrives_in_it() {
         for is_moved in [false, true] {
             on_own_disk(|| {
-                let ground = Ground::new();
+                let ground = TempDir::new();
                 let (roots, site) = (vec![ground.path("www")], ground.path("www/site"));
                 fs::create_dir_all(&site).expect("made");
                 let changes = Changes::watch(&roots).ok();

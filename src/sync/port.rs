@@ -3,10 +3,10 @@
 //!
 //! So it does not matter how the machine's own sshd is set up, or whether it runs at all.
 use super::{identity, programs, setup};
-use crate::config::SYNC_PORT;
-use crate::control::{Client, SyncSettings};
-use crate::platform::process::{Launch, spawn_serving, wait_readable};
-use crate::platform::thread::{self, lock};
+use latido_api::{Client, SyncSettings};
+use latido_config::SYNC_PORT;
+use latido_platform::process::{Launch, spawn_serving, wait_readable};
+use latido_platform::thread::{self, lock};
 use rustix::fs::OFlags;
 use rustix::net::sockopt::set_tcp_user_timeout;
 use socket2::{Domain, Protocol, Socket, Type};

@@ -43,7 +43,7 @@ pub(super) fn find(name: &str) -> Option<PathBuf> {
 }
 
 /// Which of them are missing here, each with the cure.
-pub(crate) fn missing() -> Vec<String> {
+pub fn missing() -> Vec<String> {
     let manager = MANAGERS.iter().find(|(program, ..)| find(program).is_some());
     let needed = NEEDED.iter().filter(|(name, _)| find(name).is_none());
     needed

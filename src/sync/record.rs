@@ -1,10 +1,10 @@
 //! The generation record of one group, as the companion changes it: the engine hears of each change
 //! before anybody else does.
 use super::outbox::is_full;
-use crate::config::FileSync;
-use crate::control::{Client, Order, Request};
-use crate::core::replica::Replica;
-use crate::replica::{Record, RecordFile};
+use latido_api::replica::{Record, RecordFile};
+use latido_api::{Client, Order, Request};
+use latido_config::FileSync;
+use latido_core::replica::Replica;
 use std::path::{Path, PathBuf};
 
 /// Changes the record.

@@ -7,33 +7,33 @@ use super::kept::{
 };
 use serde::Serialize;
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use std::{fs, io};
 
 /// A conflict copy.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub(crate) struct KeptFile {
+pub struct KeptFile {
     /// Where it was.
     #[serde(serialize_with = "readable")]
-    pub(crate) path: PathBuf,
+    pub path: PathBuf,
     /// The group that it belongs to.
-    pub(crate) group: String,
+    pub group: String,
     /// When it was saved, in seconds since 1970.
-    pub(crate) at: f64,
-    pub(crate) bytes: u64,
+    pub at: f64,
+    /// Its size.
+    pub bytes: u64,
     /// Why.
-    pub(crate) why: String,
+    pub why: String,
     /// Where it is now.
     #[serde(serialize_with = "readable")]
-    pub(crate) place: PathBuf,
+    pub place: PathBuf,
     /// A person has reviewed it: it expires.
-    pub(crate) reviewed: bool,
+    pub reviewed: bool,
     /// The node that has it, in a list of several nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) node: Option<String>,
+    pub node: Option<String>,
     #[serde(skip)]
     pub(super) batch: PathBuf,
 }
@@ -56,7 +56,7 @@ fn shelves(state_dir: &Path) -> Vec<PathBuf> {
 
 /// Shows each file that was saved on this machine, the oldest first. `path` is where it was or
 /// where it is now, or a directory above it.
-pub(crate) fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(KeptFile)) {
+pub fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(KeptFile)) {
     let shelves = shelves(state_dir).into_iter();
     let mut all: Vec<(PathBuf, PathBuf, Note)> = shelves
         .flat_map(|shelf| {
@@ -100,7 +100,7 @@ fn settle(files: &[KeptFile]) -> io::Result<()> {
 ///
 /// # Errors
 /// Something could not be removed.
-pub(crate) fn remove_kept(state_dir: &Path, path: Option<&Path>) -> io::Result<(u64, u64)> {
+pub fn remove_kept(state_dir: &Path, path: Option<&Path>) -> io::Result<(u64, u64)> {
     let files = all_kept(state_dir, path);
     files.iter().for_each(|file| remove_with_parents(&file.batch, &file.place));
     settle(&files)?;
@@ -117,7 +117,7 @@ pub(crate) fn remove_kept(state_dir: &Path, path: Option<&Path>) -> io::Result<(
 ///
 /// # Errors
 /// That could not be written down.
-pub(crate) fn review_kept(state_dir: &Path) -> io::Result<u64> {
+pub fn review_kept(state_dir: &Path) -> io::Result<u64> {
     let mut files = 0;
     for (batch, note) in shelves(state_dir).iter().flat_map(|shelf| batches(shelf)) {
         files += if note.reviewed.is_none() { note.files } else { 0 };
@@ -137,7 +137,7 @@ fn forget_differences(state_dir: &Path) {
 }
 
 /// The last version of each file that was saved of this path.
-pub(crate) fn last_kept(state_dir: &Path, path: &Path) -> Vec<KeptFile> {
+pub fn last_kept(state_dir: &Path, path: &Path) -> Vec<KeptFile> {
     let mut seen = BTreeSet::new();
     let mut files = all_kept(state_dir, Some(path));
     files.reverse();
@@ -149,7 +149,7 @@ pub(crate) fn last_kept(state_dir: &Path, path: &Path) -> Vec<KeptFile> {
 ///
 /// # Errors
 /// What is in the way, by its path. Those before it are back.
-pub(crate) fn restore_kept(files: &[KeptFile]) -> Result<(), (PathBuf, io::Error)> {
+pub fn restore_kept(files: &[KeptFile]) -> Result<(), (PathBuf, io::Error)> {
     let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
     let done = batches.into_iter().try_for_each(|batch| {
         let files: Vec<&KeptFile> = files.iter().filter(|file| file.batch == *batch).collect();

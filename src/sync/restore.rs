@@ -10,15 +10,14 @@ use super::recover::{put_back, refuse_links};
 use super::rsync::{Fault, Lane, Rsync};
 use super::ssh;
 use super::words::Name;
-use crate::config::FileSync;
-use crate::control::SyncSettings;
-use crate::control::report::Report;
+use latido_api::SyncSettings;
+use latido_api::report::Report;
+use latido_config::FileSync;
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Mutex;
+use std::{fs, io};
 
 /// Files of another node pass through the state directory: so many at once, or so many bytes.
 const AT_ONCE: (usize, u64) = (1000, 64 << 20);

@@ -5,8 +5,8 @@
 use super::complaints::Complaints;
 use super::lines::{Ended, Halt, Line, read_lines};
 use super::words::{Amount, BIG};
-use crate::config::FileSync;
-use crate::platform::thread::lock;
+use latido_config::FileSync;
+use latido_platform::thread::lock;
 use rustix::fd::OwnedFd;
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -14,11 +14,11 @@
 use super::identity::{self, PublicKey};
 use super::programs;
 use super::ssh::{Unreached, addresses, connect};
-use crate::config::{Outlives, format_duration};
-use crate::control::report::Report;
-use crate::control::{Client, ClientError, SyncSettings};
-use crate::platform::clock;
-use crate::platform::seal::{from_hex, open, random, seal, to_hex};
+use latido_api::report::Report;
+use latido_api::{Client, ClientError, SyncSettings};
+use latido_config::{Outlives, format_duration};
+use latido_platform::clock;
+use latido_platform::seal::{from_hex, open, random, seal, to_hex};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -131,7 +131,7 @@ fn judge(ask: &Ask, settings: &SyncSettings) -> (Reply, bool) {
 ///
 /// # Errors
 /// What stands in the way, with the cure.
-pub(crate) fn set_up(
+pub fn set_up(
     client: &mut Client,
     wait: Duration,
     say: &mut dyn FnMut(&str),
@@ -320,7 +320,7 @@ fn read_line(mut stream: &TcpStream, end: Instant) -> io::Result<String> {
 mod tests {
     use super::super::known::{Known, place_of};
     use super::*;
-    use crate::config::FileSync;
+    use latido_config::FileSync;
     use std::net::TcpListener;
     use std::path::{Path, PathBuf};
 

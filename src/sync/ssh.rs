@@ -1,8 +1,8 @@
 //! How another node is reached: its addresses, and the ssh command that connects to it.
 use super::identity;
-use crate::config::SYNC_PORT;
-use crate::control::SyncSettings;
-use crate::control::report::Report;
+use latido_api::SyncSettings;
+use latido_api::report::Report;
+use latido_config::SYNC_PORT;
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::os::unix::net::UnixStream;

@@ -2,10 +2,9 @@
 use super::meddling::Meddled;
 use super::rsync::Fault;
 use super::words::{Amount, ENTRIES_MAX, News, Report};
-use crate::control::SyncPeerReport;
-use crate::core::replica::Replica;
-use crate::core::time::Duration as Span;
-use crate::tell::span;
+use latido_api::{SyncPeerReport, span};
+use latido_core::replica::Replica;
+use latido_core::time::Duration as Span;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 

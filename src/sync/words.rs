@@ -6,9 +6,9 @@
 //!
 //! Nodes of two successive releases speak it with each other: fields are only added, and those that
 //! a node does not know are left out.
-use crate::core::generation::Generation;
-use crate::core::replica::Replica;
-use crate::replica::Log;
+use latido_api::replica::Log;
+use latido_core::generation::Generation;
+use latido_core::replica::Replica;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::ffi::OsStr;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};

@@ -3,8 +3,8 @@
 //! A way counts as up or down after some answers in a row. Whoever has left a way that failed goes
 //! back to it only after it has worked for a while, and for longer each time that it fails again
 //! soon after that.
-use crate::config::Uplink;
-use crate::control::UplinkState;
+use latido_api::UplinkState;
+use latido_config::Uplink;
 use std::time::{Duration, Instant};
 
 /// A way that fails again and again is left alone for so many times as long, at most.

@@ -1,7 +1,7 @@
 //! Where a way out begins: its interface, its router, and the network between them, as this machine
 //! has them just now.
-use crate::config::Uplink;
-use crate::platform::netlink::{Address, Link, Result, Scope, Socket, TableRoute};
+use latido_config::Uplink;
+use latido_platform::netlink::{Address, Link, Result, Scope, Socket, TableRoute};
 use std::net::{IpAddr, Ipv4Addr};
 
 /// The beginning of a way out.

@@ -1,10 +1,10 @@
 //! Asks what is beyond a way out, by that way.
 use super::place::{Place, contains};
-use crate::config::Uplink;
-use crate::platform::packet::Socket;
-use crate::platform::process::wait_readable;
-use crate::platform::{neighbour, thread};
-use crate::probe::{self, Answer, Limit, Trouble, Way};
+use latido_checks::{Answer, Limit, Trouble, Way};
+use latido_config::Uplink;
+use latido_platform::packet::Socket;
+use latido_platform::process::wait_readable;
+use latido_platform::{neighbour, thread};
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::AsFd;
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -50,7 +50,7 @@ impl Question {
         let Uplink { targets, dns, dns_name, http, timeout, .. } = &self.uplink;
         let name = dns_name.clone();
         let named = (!dns.is_empty()).then(|| {
-            let ask = move |server, limit| probe::ask_names(server, &name, limit);
+            let ask = move |server, limit| latido_checks::ask_names(server, &name, limit);
             first(&self.sorted(dns), *timeout, way, ask)
         });
         // A name server beyond the router shows a line that lets no echo request through. But some
@@ -65,7 +65,7 @@ impl Question {
                 let why = "all its `targets` stand on this side of the router: name others";
                 return Finding::NotAsked(why.to_owned());
             }
-            false => Some(first(&others, *timeout, way, probe::ask_echo)),
+            false => Some(first(&others, *timeout, way, latido_checks::ask_echo)),
         };
         let names = match (&named, &reached) {
             (_, Some(Err(Trouble::Bad(_)))) if beyond && self.echoes => {
@@ -86,7 +86,7 @@ impl Question {
         };
         if let Some(page) = http {
             let limit = Limit::within(*timeout).by(Way { names, ..way });
-            match probe::ask_page(page, self.uplink.http_contains.as_deref(), limit) {
+            match latido_checks::ask_page(page, self.uplink.http_contains.as_deref(), limit) {
                 Ok(_) => {}
                 Err(Trouble::Bad(why)) => return Finding::Bad(format!("{page}: {why}")),
                 Err(Trouble::NotAsked(why)) => return Finding::NotAsked(format!("{page}: {why}")),
@@ -115,7 +115,7 @@ impl Question {
         };
         let answers = match self.place.mac {
             Some(mac) => is_there(self.place.index, mac, router),
-            None => probe::ask_echo(router, Limit::within(ROUTER).by(way)).is_ok(),
+            None => latido_checks::ask_echo(router, Limit::within(ROUTER).by(way)).is_ok(),
         };
         Finding::Bad(match answers {
             true => "its router answers, nothing beyond does".to_owned(),

@@ -1,7 +1,7 @@
 //! What people want to know at night: which way is used, since when, and why not the best one.
 use super::round::{Line, Round};
-use crate::config::format_duration;
-use crate::control::{UplinkReport, UplinkState, UplinksReport};
+use latido_api::{UplinkReport, UplinkState, UplinksReport};
+use latido_config::format_duration;
 use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 

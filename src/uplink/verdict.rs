@@ -4,7 +4,7 @@
 //! questions. If they said so at once, a group would go to the node that is slower to notice, and
 //! again when the line is back. So a node that runs such a group is the last to call itself bad,
 //! and one that runs none is the last to call itself good.
-use crate::config::Uplink;
+use latido_config::Uplink;
 use std::time::{Duration, Instant};
 
 /// What this node says of itself.

@@ -1,6 +1,6 @@
 //! What `latido.toml` says of addresses beyond where they are.
 use super::*;
-use latido::config::{Address, Kind};
+use latido_config::{Address, Kind};
 use std::net::IpAddr;
 
 const ADDRESS: &str = "{ address = \"192.168.0.20/24\", interface = \"eth0\" }";

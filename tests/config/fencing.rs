@@ -1,6 +1,6 @@
 //! Fencing, as `latido.toml` and Heartbeat's `ha.cf` write it.
 use super::*;
-use latido::config::{DeviceKind, Method, Parameters};
+use latido_config::{DeviceKind, Method, Parameters};
 
 const DEVICES: &str = "
 [[fence]]
@@ -31,7 +31,7 @@ fn devices_are_read_checked_compared_and_written() {
     assert_eq!(said(&loaded), "");
     assert_eq!((config.rule, config.stop_failure), (Rule::Fencing, StopFailure::Fence));
     let [pi, debian] = [1, 0]
-        .map(|node| config.devices_of(node).map(latido::config::Device::name).collect::<Vec<_>>());
+        .map(|node| config.devices_of(node).map(latido_config::Device::name).collect::<Vec<_>>());
     assert_eq!(pi, ["/usr/local/sbin/plug", "fence_ipmilan 10.0.0.5 7"]);
     assert_eq!(debian, ["fence_ipmilan 10.0.0.5 7"]);
     // 2 x 4 s + 3 s, two intervals and dead.

@@ -1,7 +1,7 @@
 //! The clusters of `tests/fixtures`, as their builders documented them.
 use super::*;
 
-fn address(config: &Config) -> &latido::config::Address {
+fn address(config: &Config) -> &latido_config::Address {
     match &config.groups[0].resources[0].kind {
         Kind::Address(address) => address,
         other => panic!("no address: {other:?}"),
@@ -67,7 +67,7 @@ fn web_mail_dns() {
     assert_eq!(config.timing.interval, Duration::from_secs(1), "Heartbeat's default");
     assert_eq!(config.timing.warn, Duration::from_secs(5), "half of deadtime");
     assert_eq!(config.timing.initial_dead, Duration::from_secs(20), "twice deadtime");
-    let line = latido::config::Line::default();
+    let line = latido_config::Line::default();
     let serial = Medium::Serial { device: PathBuf::from("/dev/ttyS0"), baud: 19_200, line };
     assert_eq!(config.links[0].medium, serial);
     assert_eq!(config.links[1].name, "eth1 broadcast");
@@ -131,9 +131,9 @@ fn web_two_routers() {
     assert!(found.cure.contains(ways), "{found}");
     // What is advised can be written so.
     let dir = Dir::fixture("web-two-routers");
-    let keys = dir.write("keys", latido::config::key_file(&config.keys));
-    let text = format!("{ways}\n{}", latido::config::migrate_with_keys(config, &keys));
-    let again = latido::config::load(&Source::Latido(dir.write("new.toml", text)));
+    let keys = dir.write("keys", latido_config::key_file(&config.keys));
+    let text = format!("{ways}\n{}", latido_config::migrate_with_keys(config, &keys));
+    let again = latido_config::load(&Source::Latido(dir.write("new.toml", text)));
     assert_eq!(good(&again).uplinks.len(), 2);
 }
 

@@ -1,6 +1,6 @@
 //! Relays, watchdog chips, the panel, health.
 use super::*;
-use latido::config::{DeviceKind, Health, Method, Panel, Relay};
+use latido_config::{DeviceKind, Health, Method, Panel, Relay};
 
 const RELAY: &str = "
 [[fence]]

@@ -155,7 +155,7 @@ fn links() {
     let peers = ["10.0.0.1", "10.0.0.2", "fe80::2"].map(str::to_string).to_vec();
     let unicast = Medium::Unicast { interface: "eth1".into(), port: 700, peers };
     assert_eq!(good(&loaded).links[5].medium, unicast);
-    let line = latido::config::Line::default();
+    let line = latido_config::Line::default();
     let serial = Medium::Serial { device: "/dev/ttyUSB0".into(), baud: 9_600, line };
     assert_eq!(good(&loaded).links[6].medium, serial);
     let many = with("bcast a1 a2 a3 a4 a5 a6 a7");
@@ -493,7 +493,7 @@ fn programs_variables_and_the_log_format_are_taken_over() {
     let loaded = with(lines);
     assert_eq!(said(&loaded), "");
     let config = good(&loaded);
-    let program = |user: Option<&str>, words: &[&str]| latido::config::Program {
+    let program = |user: Option<&str>, words: &[&str]| latido_config::Program {
         command: words.iter().map(|word| (*word).to_owned()).collect(),
         user: user.map(str::to_owned),
         failfast: false,
@@ -543,7 +543,7 @@ fn every_directive_is_documented() {
 
 #[test]
 fn a_speed_too_low_is_the_one_the_daemon_reckons_with() {
-    let line = latido::config::Line::default;
+    let line = latido_config::Line::default;
     let serial = |baud| Medium::Serial { device: "/dev/ttyS0".into(), baud, line: line() };
     let interval = Duration::from_millis(100);
     assert_eq!(serial(115_200).every(interval), 1);

@@ -9,7 +9,6 @@ mod fencing;
 mod fixtures;
 mod hardware;
 mod heartbeat;
-mod names;
 mod properties;
 mod references;
 mod relays;
@@ -23,7 +22,7 @@ mod witness;
 mod written;
 
 use latido::cli::{check, keygen, migrate};
-use latido::config::{
+use latido_config::{
     Config, Diagnostic, Failback, Kind, Loaded, Medium, Rule, Severity, Source, StopFailure,
     UNAUTHENTICATED_KEY, derive, differences, key_file, load, migrate as to_toml,
     migrate_with_keys,

@@ -1,7 +1,7 @@
 //! Fence devices under `majority`, among them the relays of a witness.
 use super::*;
-use latido::config::lease::Silencer;
-use latido::config::{Device, DeviceKind, Method};
+use latido_config::lease::Silencer;
+use latido_config::{Device, DeviceKind, Method};
 
 const WITNESS: &str = "\n[[witness]]\nname = \"pico\"\n";
 

@@ -1,7 +1,7 @@
 //! `[watchdog]`, and Heartbeat's `watchdog`.
 use super::*;
-use latido::config::Watchdog;
-use latido::config::lease::Silencer;
+use latido_config::Watchdog;
+use latido_config::lease::Silencer;
 
 fn watched(table: &str) -> (Dir, Loaded) {
     Dir::toml(&format!("{TOML}\n[watchdog]\n{table}"))

@@ -1,6 +1,5 @@
 //! The readers of configuration files.
-use super::bodies;
-use super::kept;
+use super::{bodies, kept};
 use proptest::prelude::*;
 use std::fs;
 use std::path::Path;

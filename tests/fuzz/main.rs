@@ -2,7 +2,6 @@
 //!
 //! `fuzz/run` lets libFuzzer look for more; what it finds goes to `fuzz/corpus`.
 mod bodies;
-#[cfg(feature = "std")]
 mod files;
 
 use proptest::prelude::*;

@@ -1,15 +1,15 @@
 //! One machine: its clock, the engine's process, the kernel's gate, the scripts. The contract of
 //! the engine with the core, as `src/sim` has it, made to be copied and compared.
 use crate::setup::{QUICK, Setup};
-use latido::core::id::{Incarnation, JobId, LinkId, NodeId, Term};
-use latido::core::io::{Command, Event, Fenced, Input, Outcome, Output};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX};
-use latido::core::time::Instant;
-use latido::core::wire::{Body, Header};
-use latido::core::witness::{self, Witness};
-use latido::core::{Cluster, Config, Identity, MEMORY_MAX, Rule, identify_body};
-use latido::sim::clock::Clock;
-use latido::sim::machine::Runs;
+use latido_core::id::{Incarnation, JobId, LinkId, NodeId, Term};
+use latido_core::io::{Command, Event, Fenced, Input, Outcome, Output};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
+use latido_core::time::Instant;
+use latido_core::wire::{Body, Header};
+use latido_core::witness::{self, Witness};
+use latido_core::{Cluster, Config, Identity, MEMORY_MAX, Rule, identify_body};
+use latido_sim::clock::Clock;
+use latido_sim::machine::Runs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 

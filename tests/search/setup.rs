@@ -1,10 +1,10 @@
 //! What is searched: a cluster, how long, and how much may go wrong. Times in µs.
-use latido::core::id::{GroupId, GroupSet, Incarnation, NodeId, NodeSet};
-use latido::core::seal::Keys;
-use latido::core::time::{Duration, Instant};
-use latido::core::wire::NameHash;
-use latido::core::witness::{Key, Witness};
-use latido::core::{Config, GroupSettings, Rule, Settings, StopFailure};
+use latido_core::id::{GroupId, GroupSet, Incarnation, NodeId, NodeSet};
+use latido_core::seal::Keys;
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::NameHash;
+use latido_core::witness::{Key, Witness};
+use latido_core::{Config, GroupSettings, Rule, Settings, StopFailure};
 
 /// Between two heartbeats.
 pub(crate) const INTERVAL: u64 = 1_000_000;

@@ -3,7 +3,7 @@
 //! here need more faults than a search bears, or voters.
 use crate::model::{Search, search};
 use crate::setup::{Faults, Setup};
-use latido::core::mutation::{Mutation, choose};
+use latido_core::mutation::{Mutation, choose};
 
 const CUT: Faults = Faults { all: 1, cables: 1, ..Faults::NONE };
 

@@ -1,9 +1,9 @@
 //! The machines, the cables, true time; and every choice that chance has.
 use crate::machine::{Frame, Machine, Shot, Turn};
 use crate::setup::{Begin, Faults, INTERVAL, PROMPT, QUICK, SLOW, Setup};
-use latido::core::Rule;
-use latido::core::id::{GroupSet, NodeId};
-use latido::core::io::{Command, Fenced, Phase};
+use latido_core::Rule;
+use latido_core::id::{GroupSet, NodeId};
+use latido_core::io::{Command, Fenced, Phase};
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -714,7 +714,7 @@ impl fmt::Debug for World {
 }
 
 /// What a frame says, in a few words.
-struct Said<'a>(Option<&'a (latido::core::wire::Header, latido::core::wire::Body)>);
+struct Said<'a>(Option<&'a (latido_core::wire::Header, latido_core::wire::Body)>);
 
 impl fmt::Display for Said<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

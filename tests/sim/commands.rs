@@ -1,9 +1,9 @@
 //! What operators ask for, and what they are refused.
 use crate::scene::*;
-use latido::core::Settings;
-use latido::core::io::{Command, Event, NodeState, Refusal};
-use latido::sim::machine::Fate;
-use latido::sim::{Fault, Files, Setup, World};
+use latido_core::Settings;
+use latido_core::io::{Command, Event, NodeState, Refusal};
+use latido_sim::machine::Fate;
+use latido_sim::{Fault, Files, Setup, World};
 
 #[test]
 fn standby_hands_over_and_takes_only_when_alone() {
@@ -103,10 +103,10 @@ fn refusals_change_nothing() {
 }
 
 /// The same groups by a file that says something else otherwise.
-fn changed(world: &World, node: usize) -> latido::core::Config {
+fn changed(world: &World, node: usize) -> latido_core::Config {
     let config = world.setup.config(node);
     let settings = Settings { digest: 8, ..Settings::clone(&config) };
-    latido::core::Config::new(settings).unwrap().with_outline(config.outline().clone())
+    latido_core::Config::new(settings).unwrap().with_outline(config.outline().clone())
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn a_group_that_the_other_node_does_not_know_stays() {
     assert_eq!(world.serving(1), [1], "what both know is the same group");
     let rival = |event: &Event| matches!(event, Event::Rival(..));
     assert_eq!(told(&world, 0, SECOND, rival), None);
-    let group = latido::core::id::GroupId::new(0).unwrap();
+    let group = latido_core::id::GroupId::new(0).unwrap();
     let refused = ask(&mut world, 0, Command::HandOver(groups(&[0])));
     assert_eq!(refused, Err(Refusal::NobodyToTake(group)));
     assert_eq!(ask(&mut world, 0, Command::Takeover(groups(&[1]))), Ok(()));

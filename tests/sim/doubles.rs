@@ -1,9 +1,9 @@
 //! Copied machines, and machines whose clock stands still: what holds although an assumption does
 //! not.
 use crate::scene::*;
-use latido::core::Rule;
-use latido::core::io::{Event, StopReason};
-use latido::sim::{Fault, Setup, World};
+use latido_core::Rule;
+use latido_core::io::{Event, StopReason};
+use latido_sim::{Fault, Setup, World};
 
 fn three() -> Setup {
     Setup { nodes: 3, clones: 1, rule: Rule::Majority, drift: vec![0; 4], ..Setup::default() }

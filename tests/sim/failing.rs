@@ -1,9 +1,9 @@
 //! Services that fail while they run, bad conditions, people at work on a machine (rule 15).
 use crate::scene::*;
-use latido::core::Rule;
-use latido::core::io::{Command, Event, StopReason};
-use latido::sim::machine::Fate;
-use latido::sim::{Fault, Setup, World};
+use latido_core::Rule;
+use latido_core::io::{Command, Event, StopReason};
+use latido_sim::machine::Fate;
+use latido_sim::{Fault, Setup, World};
 
 const REST: u64 = 10 * SECOND;
 

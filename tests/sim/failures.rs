@@ -1,8 +1,8 @@
 //! Power cuts, crashes, pauses, scripts that fail.
 use crate::scene::*;
-use latido::core::io::{Event, Phase, Reason, StopReason};
-use latido::sim::machine::{Fate, Runs};
-use latido::sim::{Fault, Setup};
+use latido_core::io::{Event, Phase, Reason, StopReason};
+use latido_sim::machine::{Fate, Runs};
+use latido_sim::{Fault, Setup};
 
 #[test]
 fn power_cut_is_taken_over_at_dead() {
@@ -162,7 +162,7 @@ fn failed_start_goes_to_the_peer() {
         assert_eq!(failed.is_some(), told(&world, 1, SECOND, starting).is_some());
     }
     // The preferred node fails: the other has it, and there it stays.
-    let mut world = latido::sim::World::new(Setup { failback: true, ..Setup::default() });
+    let mut world = latido_sim::World::new(Setup { failback: true, ..Setup::default() });
     world.service(0, 0).start = Fate::Fails;
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));
@@ -173,7 +173,7 @@ fn failed_start_goes_to_the_peer() {
 
 #[test]
 fn a_group_that_nobody_can_start_is_told_and_tried_again_later() {
-    let mut world = latido::sim::World::new(Setup::default());
+    let mut world = latido_sim::World::new(Setup::default());
     world.service(0, 0).start = Fate::Fails;
     world.service(1, 0).start = Fate::Hangs;
     world.apply(Fault::PowerOn(0));
@@ -194,7 +194,7 @@ fn a_group_that_nobody_can_start_is_told_and_tried_again_later() {
 #[test]
 fn the_last_node_that_is_left_tries_again() {
     for initially in [Fate::Fails, Fate::Hangs] {
-        let mut world = latido::sim::World::new(Setup { failback: true, ..Setup::default() });
+        let mut world = latido_sim::World::new(Setup { failback: true, ..Setup::default() });
         world.service(0, 0).start = initially;
         world.apply(Fault::PowerOn(0));
         world.apply(Fault::PowerOn(1));
@@ -281,7 +281,7 @@ fn failed_stop_blocks_or_releases() {
     assert_eq!(world.serving(0), [1]);
 
     let mut world =
-        pair(Setup { stop_failure: latido::core::StopFailure::Release, ..Setup::default() });
+        pair(Setup { stop_failure: latido_core::StopFailure::Release, ..Setup::default() });
     world.service(0, 0).stop = Fate::Fails;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, SECOND);

@@ -1,9 +1,9 @@
 //! Under the rule fencing: what was off comes back in peace.
 use crate::scene::{MS, SECOND, ask, cut, groups, node, pair, run, told};
-use latido::core::io::{Command, Event, Proof};
-use latido::core::{Rule, StopFailure};
-use latido::sim::machine::Fate;
-use latido::sim::{Device, Fault, Setup, World};
+use latido_core::io::{Command, Event, Proof};
+use latido_core::{Rule, StopFailure};
+use latido_sim::machine::Fate;
+use latido_sim::{Device, Fault, Setup, World};
 
 /// Two nodes whose devices leave the power off for 20 ms, much shorter than `dead`.
 fn fencing() -> World {

@@ -1,7 +1,7 @@
 //! Two nodes that hear each other always serve, whatever their files disagree on.
 use crate::scene::{MS, SECOND, pair, run, told};
-use latido::core::io::Event;
-use latido::sim::{Fault, Files, Setup, World};
+use latido_core::io::Event;
+use latido_sim::{Fault, Files, Setup, World};
 
 /// Each kind of difference alone, and some together.
 fn kinds() -> Vec<Files> {
@@ -125,11 +125,11 @@ fn heartbeats_become_slower_and_faster_in_any_order() {
                 for node in [first, 1 - first] {
                     let (before, after) = (before.config(node), after.config(node));
                     // Other times make another digest.
-                    let settings = latido::core::Settings {
+                    let settings = latido_core::Settings {
                         digest: 99,
-                        ..latido::core::Settings::clone(&after)
+                        ..latido_core::Settings::clone(&after)
                     };
-                    let config = latido::core::Config::new(settings).unwrap();
+                    let config = latido_core::Config::new(settings).unwrap();
                     world.reconfigure(node, config.with_outline(before.outline().clone()));
                     world.apply(Fault::Kill(node));
                     run(&mut world, 5 * MS);

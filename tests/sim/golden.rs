@@ -2,17 +2,17 @@
 //!
 //! Nodes of two successive releases form a pair, and an engine reads what its predecessor wrote. So
 //! these bytes do not change by accident.
-use latido::core::id::{GroupId, Incarnation, LinkId, LinkSet, NodeId, Term};
-use latido::core::io::{Input, Outcome, Output, Phase};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX};
-use latido::core::outline::{File, GroupOutline, Parts, Piece, Tail};
-use latido::core::seal::Keys;
-use latido::core::time::Instant;
-use latido::core::wire::{
+use latido_core::id::{GroupId, Incarnation, LinkId, LinkSet, NodeId, Term};
+use latido_core::io::{Input, Outcome, Output, Phase};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
+use latido_core::outline::{File, GroupOutline, Parts, Piece, Tail};
+use latido_core::seal::Keys;
+use latido_core::time::Instant;
+use latido_core::wire::{
     BODY_MAX, Body, ClaimPart, GrantPart, GroupFlags, GroupPart, Header, Heard, NameHash, NodeFlags,
 };
-use latido::core::{Cluster, Identity, MEMORY_MAX};
-use latido::sim::Setup;
+use latido_core::{Cluster, Identity, MEMORY_MAX};
+use latido_sim::Setup;
 
 /// Bytes as they are written here.
 fn hex(bytes: &[u8]) -> String {

@@ -1,12 +1,12 @@
 //! The modem lines of a serial link drop.
 use crate::scene::{MS, SECOND, cut, node, pair, run, starting, told, when};
-use latido::core::id::{Incarnation, LinkId};
-use latido::core::io::{Event, Input, LinkState, Output};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX};
-use latido::core::time::Instant;
-use latido::core::{Cluster, Identity, Rule};
-use latido::sim::network::Wire;
-use latido::sim::{Fault, Setup, World};
+use latido_core::id::{Incarnation, LinkId};
+use latido_core::io::{Event, Input, LinkState, Output};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
+use latido_core::time::Instant;
+use latido_core::{Cluster, Identity, Rule};
+use latido_sim::network::Wire;
+use latido_sim::{Fault, Setup, World};
 
 fn link(index: usize) -> LinkId {
     LinkId::new(index).expect("a link of the table")

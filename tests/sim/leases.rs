@@ -1,7 +1,7 @@
 //! A lease that was shortened, and voters that forgot to whom they granted by the longer one.
 use crate::scene::*;
-use latido::core::Rule;
-use latido::sim::{Fault, Setup, World};
+use latido_core::Rule;
+use latido_sim::{Fault, Setup, World};
 
 /// All machines on, by the configuration with the longer lease (version 1); node 0 owns group 0.
 fn started(nodes: usize, witnesses: usize, stretch: u64) -> World {

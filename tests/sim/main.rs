@@ -23,7 +23,7 @@ mod step;
 mod strangers;
 mod surprises;
 mod swarm;
-#[cfg(feature = "_mutate")]
+#[cfg(feature = "mutate")]
 mod teeth;
 mod wires;
 mod witnesses;

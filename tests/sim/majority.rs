@@ -1,9 +1,9 @@
 //! Rule `majority`: three nodes and more, never two owners.
 use crate::scene::*;
-use latido::core::Rule;
-use latido::core::io::{Command, Event, Reason, StopReason};
-use latido::sim::machine::Runs;
-use latido::sim::{Fault, Setup, World};
+use latido_core::Rule;
+use latido_core::io::{Command, Event, Reason, StopReason};
+use latido_sim::machine::Runs;
+use latido_sim::{Fault, Setup, World};
 
 fn three() -> Setup {
     Setup { nodes: 3, rule: Rule::Majority, drift: vec![0; 3], ..Setup::default() }
@@ -79,13 +79,13 @@ fn a_new_group_waits_for_no_forgotten_vote() {
     let mut world = World::new(Setup { groups: 2, blackout, ..three() });
     let with: Vec<_> = (0..3).map(|node| world.setup.config(node)).collect();
     let without = with.iter().map(|config| {
-        let mut settings = latido::core::Settings::clone(config);
+        let mut settings = latido_core::Settings::clone(config);
         settings.groups.pop();
         settings.digest += 1;
-        latido::core::Config::new(settings).unwrap()
+        latido_core::Config::new(settings).unwrap()
     });
     let without: Vec<_> = without.collect();
-    let reload = |world: &mut World, configs: &[latido::core::Config]| {
+    let reload = |world: &mut World, configs: &[latido_core::Config]| {
         for (node, config) in configs.iter().enumerate() {
             world.reconfigure(node, config.clone());
             world.apply(Fault::Kill(node));

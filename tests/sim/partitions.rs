@@ -1,9 +1,9 @@
 //! Cables: one of several, one direction, all of them, and together again.
 use crate::scene::*;
-use latido::core::io::{Event, LinkState, NodeState, StopReason};
-use latido::core::{Config, Settings};
-use latido::sim::machine::Runs;
-use latido::sim::{Fault, Setup, World};
+use latido_core::io::{Event, LinkState, NodeState, StopReason};
+use latido_core::{Config, Settings};
+use latido_sim::machine::Runs;
+use latido_sim::{Fault, Setup, World};
 
 #[test]
 fn one_link_of_several_is_an_event_and_no_takeover() {

@@ -1,9 +1,9 @@
 //! Rule `fencing`, and watchdogs: a group moves when it is certain that its owner is off.
 use crate::scene::*;
-use latido::core::io::{Command, Event, Phase, Proof};
-use latido::core::{Rule, StopFailure};
-use latido::sim::machine::{Fate, Runs};
-use latido::sim::{Device, Fault, Setup, World};
+use latido_core::io::{Command, Event, Phase, Proof};
+use latido_core::{Rule, StopFailure};
+use latido_sim::machine::{Fate, Runs};
+use latido_sim::{Device, Fault, Setup, World};
 
 fn fenced() -> Setup {
     Setup { rule: Rule::Fencing, fence_delay: 200 * MS, ..Setup::default() }

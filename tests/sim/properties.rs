@@ -1,18 +1,18 @@
 //! Arbitrary inputs, authentic frames with arbitrary contents included: no panic, no endless loop.
-use latido::core::id::{
+use latido_core::id::{
     GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term,
 };
-use latido::core::io::{Command, Event, Fenced, Input, Outcome, Output, Phase};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX};
-use latido::core::seal::Keys;
-use latido::core::time::{Duration, Instant};
-use latido::core::wire::{
+use latido_core::io::{Command, Event, Fenced, Input, Outcome, Output, Phase};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX};
+use latido_core::seal::Keys;
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::{
     Body, ClaimPart, GrantPart, GroupFlags, GroupPart, Header, Heard, NameHash,
 };
-use latido::core::{
+use latido_core::{
     Cluster, Config, GroupSettings, Identity, MEMORY_MAX, Rule, Settings, StopFailure,
 };
-use latido::sim::random::Random;
+use latido_sim::random::Random;
 use proptest::prelude::*;
 
 const START: u64 = 1_000_000;

@@ -1,9 +1,9 @@
 //! Under `majority`, with fence devices: what hangs is off before its group starts elsewhere.
 use crate::scene::*;
-use latido::core::Rule;
-use latido::core::io::{Command, Event, Proof};
-use latido::sim::machine::Runs;
-use latido::sim::{Device, Fault, Setup, World};
+use latido_core::Rule;
+use latido_core::io::{Command, Event, Proof};
+use latido_sim::machine::Runs;
+use latido_sim::{Device, Fault, Setup, World};
 
 /// Two nodes that can switch each other off, and a witness; node 0 owns group 0.
 fn started(seed: u64) -> World {

@@ -1,16 +1,16 @@
 //! Bytes as the released version wrote them: its frames are understood, its nodes understand ours,
 //! and an engine goes on with what the one before it remembered.
-use latido::core::id::{GroupId, Incarnation, LinkSet, NodeId, Term};
-use latido::core::io::{Event, Input, Outcome, Output, Phase};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX};
-use latido::core::outline::Tail;
-use latido::core::seal::Keys;
-use latido::core::time::Instant;
-use latido::core::wire::{
+use latido_core::id::{GroupId, Incarnation, LinkSet, NodeId, Term};
+use latido_core::io::{Event, Input, Outcome, Output, Phase};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
+use latido_core::outline::Tail;
+use latido_core::seal::Keys;
+use latido_core::time::Instant;
+use latido_core::wire::{
     Body, ClaimPart, GrantPart, GroupFlags, GroupPart, Header, Heard, NameHash, NodeFlags,
 };
-use latido::core::{Cluster, Identity};
-use latido::sim::Setup;
+use latido_core::{Cluster, Identity};
+use latido_sim::Setup;
 
 const BODY: &str = "810409efbeadde0403020101090000000000000002dc0b0001018877665544332211c096b102d2090302\
                     0700000003020164e28e030300640800000001000000006302000101ac02";

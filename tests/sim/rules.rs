@@ -1,7 +1,7 @@
 //! One node still has the file of the former pair: another rule, and another list of voters.
 use crate::scene::{MS, SECOND, cut, run};
-use latido::core::{Config, Rule, Settings};
-use latido::sim::{Fault, Setup, World};
+use latido_core::{Config, Rule, Settings};
+use latido_sim::{Fault, Setup, World};
 
 fn three() -> Setup {
     Setup { nodes: 3, rule: Rule::Majority, drift: vec![0; 3], ..Setup::default() }

@@ -1,7 +1,7 @@
 //! What the scenarios share: a running pair, and questions to it. Times in µs.
-use latido::core::id::{GroupSet, NodeId, Term};
-use latido::core::io::{Command, Event, Reason, Reply, StopReason};
-use latido::sim::{Fault, Setup, World};
+use latido_core::id::{GroupSet, NodeId, Term};
+use latido_core::io::{Command, Event, Reason, Reply, StopReason};
+use latido_sim::{Fault, Setup, World};
 
 pub(crate) const MS: u64 = 1_000;
 pub(crate) const SECOND: u64 = 1_000_000;

@@ -1,10 +1,10 @@
 //! What simulated time costs: printed, not asserted.
 //!
-//! `cargo test --profile sim --no-default-features --features _sim --test sim speed -- --nocapture
+//! `cargo test --profile sim -p latido-sim speed -- --nocapture
 //! --ignored`
 use crate::scene::*;
-use latido::core::Rule;
-use latido::sim::{Setup, World, swarm};
+use latido_core::Rule;
+use latido_sim::{Setup, World, swarm};
 
 /// CPU time of this thread, in µs.
 fn cpu() -> u64 {
@@ -16,7 +16,7 @@ fn cpu() -> u64 {
 fn quiet(name: &str, setup: Setup, hours: u64) {
     let mut world = World::new(setup);
     for node in 0..world.setup.nodes {
-        world.apply(latido::sim::Fault::PowerOn(node));
+        world.apply(latido_sim::Fault::PowerOn(node));
     }
     run(&mut world, 60 * SECOND);
     let (from, handled) = (cpu(), world.handled);
@@ -49,7 +49,7 @@ fn speed() {
     let three = Setup { nodes: 3, rule: Rule::Majority, drift: vec![0; 3], ..slow };
     quiet("quiet three under majority, interval 1 s, dead 10 s, one link", three, 50);
     for (name, play) in [
-        ("stormy pairs", swarm::run as fn(u64) -> Result<swarm::Summary, latido::sim::Violation>),
+        ("stormy pairs", swarm::run as fn(u64) -> Result<swarm::Summary, latido_sim::Violation>),
         ("stormy majorities", swarm::run_majority),
     ] {
         let from = cpu();

@@ -1,7 +1,7 @@
 //! Starting, leaving, coming back.
 use crate::scene::*;
-use latido::core::io::{Command, Event, NodeState, Reason, StopReason};
-use latido::sim::{Fault, Setup, World};
+use latido_core::io::{Command, Event, NodeState, Reason, StopReason};
+use latido_sim::{Fault, Setup, World};
 
 #[test]
 fn simultaneous_start_gives_each_group_to_its_preferred_node_once() {

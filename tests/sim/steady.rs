@@ -1,7 +1,7 @@
 //! Nothing happens when nothing should: loss, hours, the size of frames.
 use crate::scene::*;
-use latido::sim::network::Wire;
-use latido::sim::{Fault, Setup};
+use latido_sim::network::Wire;
+use latido_sim::{Fault, Setup};
 
 fn lossy(seed: u64, span: u64) {
     let interval = 100 * MS;

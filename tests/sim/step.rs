@@ -1,7 +1,7 @@
 //! Nodes fall into step: a heartbeat that comes takes the node's own one with it.
 use crate::scene::*;
-use latido::core::Rule;
-use latido::sim::{Fault, Setup, World};
+use latido_core::Rule;
+use latido_sim::{Fault, Setup, World};
 
 /// When `node` sent since `since`.
 fn sent(world: &World, node: usize, since: u64) -> Vec<u64> {

@@ -1,8 +1,8 @@
 //! Recordings, forgeries, floods, clones.
 use crate::scene::*;
-use latido::core::io::{Event, NodeState};
-use latido::sim::random::Random;
-use latido::sim::{Fault, Setup, World};
+use latido_core::io::{Event, NodeState};
+use latido_sim::random::Random;
+use latido_sim::{Fault, Setup, World};
 use std::rc::Rc;
 
 /// All frames of node 0 in ten seconds of a running pair.

@@ -1,10 +1,10 @@
 //! What healthy nodes did to each other until a review asked: they shot, took what they could not
 //! serve, and gave it to who could not take it.
 use crate::scene::{MS, SECOND, ask, cut, groups, node, run, told, when};
-use latido::core::io::{Command, Event, Refusal};
-use latido::core::{Rule, StopFailure};
-use latido::sim::machine::Fate;
-use latido::sim::{Device, Fault, Setup, World};
+use latido_core::io::{Command, Event, Refusal};
+use latido_core::{Rule, StopFailure};
+use latido_sim::machine::Fate;
+use latido_sim::{Device, Fault, Setup, World};
 
 /// All machines on, and whoever votes may.
 fn started(setup: Setup) -> World {

@@ -1,7 +1,7 @@
 //! Random faults from fresh seeds; every seed that ever failed stays here.
 //!
 //! `LATIDO_SIM_SEED=…` replays one seed, `LATIDO_SIM_SECONDS=…` runs for so long instead of 30 s.
-use latido::sim::{Fingerprint, Setup, Violation, data_swarm, harsh, swarm};
+use latido_sim::{Fingerprint, Setup, Violation, data_swarm, harsh, swarm};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// Seeds that once failed, and why. What a seed draws changes with the swarm: scenarios keep, too,
@@ -150,7 +150,7 @@ fn play_data(seed: u64) -> swarm::Summary {
 fn fail(violation: &Violation, seed: u64, test: &str, setup: &Setup) -> ! {
     panic!(
         "{violation}\nseed {seed}: {setup:?}\nreplay: LATIDO_SIM_SEED={seed} cargo test \
-         --no-default-features --features _sim --test sim {test} -- --nocapture"
+         -p latido-sim {test} -- --nocapture"
     )
 }
 

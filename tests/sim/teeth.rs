@@ -1,13 +1,13 @@
 //! The simulator catches every deliberate mistake of the core within a bounded number of seeds.
 //!
-//! `cargo test --profile sim --no-default-features --features _mutate --test sim teeth`: a command
+//! `cargo test --profile sim -p latido-sim --features mutate teeth`: a command
 //! of its own, because a mistake is made by the whole process. `-- --nocapture` shows the seeds.
 //! `LATIDO_SIM_SEED=…` begins elsewhere, to see how much was luck; `LATIDO_SIM_SEEDS=…` plays so
 //! many seeds for each mistake without stopping, and counts; `LATIDO_SIM_MUTATION=…` plays one.
-use latido::core::Rule;
-use latido::core::mutation::{Mutation, choose};
-use latido::sim::machine::Fate;
-use latido::sim::{Fault, Setup, Violation, World, data_swarm, harsh, swarm};
+use latido_core::Rule;
+use latido_core::mutation::{Mutation, choose};
+use latido_sim::machine::Fate;
+use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, swarm};
 use std::process::Command;
 use std::sync::Mutex;
 

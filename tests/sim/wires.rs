@@ -1,7 +1,7 @@
 //! A heartbeat wire: it delays a takeover, and proves nothing.
 use crate::scene::*;
-use latido::core::io::{Command, Doubt, Event};
-use latido::sim::{Fault, Setup, World};
+use latido_core::io::{Command, Doubt, Event};
+use latido_sim::{Fault, Setup, World};
 
 /// Every link is cut both ways; the wire beats every 50 ms for `beating`.
 fn severed(beating: u64) -> (World, u64) {

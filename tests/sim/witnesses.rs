@@ -1,8 +1,8 @@
 //! Two nodes and a third voter that owns nothing.
 use crate::scene::*;
-use latido::core::Rule;
-use latido::core::io::{Event, StopReason};
-use latido::sim::{Fault, Setup, World};
+use latido_core::Rule;
+use latido_core::io::{Event, StopReason};
+use latido_sim::{Fault, Setup, World};
 
 /// The witness of a pair.
 const WITNESS: usize = 2;

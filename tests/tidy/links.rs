@@ -53,7 +53,7 @@ fn broken(folder: &Path, page: &str, link: &str) -> Option<String> {
 
 #[test]
 fn links_lead_somewhere() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = latido_testing::repository("");
     let mut complaints = Vec::new();
     let mut pages = 0;
     for folder in FOLDERS.map(|folder| root.join(folder)) {

@@ -2,13 +2,16 @@
 //!
 //! Each complaint is `file:line: what, and what to do`. The rules are tested below on small
 //! samples, good and bad.
+mod layers;
 mod links;
 mod protocol;
 mod samples;
 mod source;
+mod wall_clock;
 
-use source::{Source, before, body, is_word, rest, test_files, words};
-use std::collections::{BTreeMap, BTreeSet};
+use latido_testing::repository;
+use source::{Source, before, body, rest, test_files, words};
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,21 +23,8 @@ const FILE_LINES_MAX: usize = 600;
 /// Lines of a function, from `fn` to its closing brace.
 const FUNCTION_LINES_MAX: usize = 80;
 
-/// The modules of `src`, from the top down: each uses only itself and what stands in a later row.
-/// `src/lib.rs` and CONTRIBUTING.md show the same order.
-const LAYERS: [&[&str]; 9] = [
-    &["cli"],
-    &["engine", "witness", "watch", "monitor", "desk", "sync", "uplink", "linktest", "lab"],
-    &["control"],
-    &["supervisor", "quality", "board", "probe"],
-    &["runtime"],
-    &["tell"],
-    &["link", "resource", "replica", "reference", "fence", "flight", "history"],
-    &["platform", "config", "sim"],
-    &["core"],
-];
 /// Where `unsafe` may stand.
-const UNSAFE_ALLOWED: [&str; 2] = ["src/platform/", "src/lab/"];
+const UNSAFE_ALLOWED: [&str; 3] = ["src/platform/", "src/lab/", "src/testing/"];
 /// Modules that say nothing about what is in them.
 const EMPTY_NAMES: [&str; 5] = ["util", "utils", "common", "helper", "helpers"];
 
@@ -49,9 +39,7 @@ fn check(source: &Source) -> Complaints {
         check_lines(source, &mut complaints);
         check_functions(source, &mut complaints);
         check_leftovers(source, &mut complaints);
-        check_layers(source, &mut complaints);
         check_unsafe(source, &mut complaints);
-        check_waiting(source, &mut complaints);
     }
     if source.layer() == Some("core") {
         check_core(source, &mut complaints);
@@ -134,99 +122,6 @@ fn check_names(source: &Source, complaints: &mut Complaints) {
     }
 }
 
-/// The layers that a file uses: every `crate::name`, also in braces and through `super::`.
-fn uses(source: &Source) -> Vec<(usize, String)> {
-    let words = words(&source.code);
-    let mut found = Vec::new();
-    let mut supers = 0;
-    for (index, (at, word)) in words.iter().enumerate() {
-        let end = at + word.chars().count();
-        let to = rest(&source.code, end, 3);
-        supers = if word == "super" && to.starts_with("::") { supers + 1 } else { 0 };
-        let is_root = match word.as_str() {
-            "crate" => to.starts_with("::"),
-            // Within a test module `super` is the file itself.
-            "super" => supers == source.depth() && !source.is_test(*at),
-            _ => false,
-        };
-        if !is_root {
-            continue;
-        }
-        if to == "::{" {
-            found.extend(braces(&source.code, end));
-        } else if let Some(next) = words.get(index + 1) {
-            found.push(next.clone());
-        }
-    }
-    found
-}
-
-/// The first names of each item within the braces after `position`.
-fn braces(code: &[char], position: usize) -> Vec<(usize, String)> {
-    let Some((open, close)) = body(code, position) else { return Vec::new() };
-    let mut found = Vec::new();
-    let (mut depth, mut first) = (0, true);
-    let mut names: BTreeMap<usize, String> = words(&code[open..close]).into_iter().collect();
-    for (at, character) in code.iter().enumerate().take(close).skip(open + 1) {
-        match *character {
-            '{' => depth += 1,
-            '}' => depth -= 1,
-            ',' if depth == 0 => first = true,
-            c if first && is_word(c) => {
-                first = false;
-                found.extend(names.remove(&(at - open)).map(|name| (at, name)));
-            }
-            _ => {}
-        }
-    }
-    found
-}
-
-/// The row of a module in `LAYERS`.
-fn row(module: &str) -> Option<usize> {
-    LAYERS.iter().position(|row| row.contains(&module))
-}
-
-fn check_layers(source: &Source, complaints: &mut Complaints) {
-    let Some(layer) = source.layer() else { return };
-    let Some(own) = row(layer) else { return };
-    let below = LAYERS[own + 1..].concat();
-    for (at, used) in uses(source) {
-        // A name that is no module is a re-export in lib.rs: nobody may lean on it.
-        if used != layer && !below.contains(&used.as_str()) {
-            let may = match below.as_slice() {
-                [] => "it may use nothing but itself".to_owned(),
-                below => format!("it may use {}; what both need belongs there", below.join(", ")),
-            };
-            source.complain(complaints, at, &format!("`{layer}` uses `{used}`: {may}"));
-        }
-    }
-}
-
-/// A module without a place among the layers could use everything.
-fn check_place(source: &Source) -> Option<String> {
-    let layer = source.layer().filter(|layer| row(layer).is_none())?;
-    let what = "has no place in LAYERS: put it above all that it uses, there and in src/lib.rs";
-    Some(format!("{}:1: `{layer}` {what}", source.path))
-}
-
-/// The layers as a text shows them: `cli → {engine, witness} → control`.
-fn layers_shown() -> String {
-    let row = |row: &&[&str]| match row {
-        [one] => (*one).to_owned(),
-        several => format!("{{{}}}", several.join(", ")),
-    };
-    LAYERS.iter().map(row).collect::<Vec<_>>().join(" → ")
-}
-
-/// A text that describes the layers shows them as they are checked.
-fn check_layers_shown(path: &str, text: &str) -> Option<String> {
-    let words = text.split_whitespace().filter(|word| *word != "//!");
-    let shown = layers_shown();
-    (!words.collect::<Vec<_>>().join(" ").contains(&shown))
-        .then(|| format!("{path}:1: does not show the layers as they are: `{shown}`"))
-}
-
 fn check_unsafe(source: &Source, complaints: &mut Complaints) {
     let comments = Source::lines(&source.comments);
     let code = Source::lines(&source.code);
@@ -247,14 +142,6 @@ fn check_unsafe(source: &Source, complaints: &mut Complaints) {
 }
 
 /// Whether a SAFETY comment is on `line` or right above the statement that it belongs to.
-/// The engine is one thread that knows what it waits for.
-fn check_waiting(source: &Source, complaints: &mut Complaints) {
-    let elsewhere = !source.path.starts_with("src/desk/");
-    for (at, _) in words(&source.code).iter().filter(|(_, word)| elsewhere && word == "tokio") {
-        source.complain(complaints, *at, "tokio outside src/desk/");
-    }
-}
-
 fn is_justified(line: usize, code: &[String], comments: &[String]) -> bool {
     let says =
         |line: usize| comments[line].contains("SAFETY:") || comments[line].contains("# Safety");
@@ -283,7 +170,7 @@ fn check_core(source: &Source, complaints: &mut Complaints) {
         let to = rest(code, at + word.chars().count(), 2);
         let next = words.get(index + 1).map_or("", |next| next.1.as_str());
         let what = match word.as_str() {
-            "std" | "alloc" if to == "::" => "not there without an operating system: use ::core",
+            "std" | "alloc" if to == "::" => "not there without an operating system: use `core`",
             "crate" if matches!(next, "std" | "alloc") && before(code, *at) == Some('n') => {
                 "not there without an operating system"
             }
@@ -416,16 +303,12 @@ fn read_sources(root: &Path) -> Vec<Source> {
 
 #[test]
 fn the_sources_are_tidy() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = &repository("");
     let sources = read_sources(root);
     assert!(sources.iter().any(|source| source.path == "src/lib.rs"), "no sources in {root:?}");
     assert!(sources.iter().any(|source| source.layer() == Some("core")), "no core in {root:?}");
     let mut complaints: Complaints = sources.iter().flat_map(check).collect();
-    complaints.extend(sources.iter().filter_map(check_place));
     let readme = |name: &str| fs::read_to_string(root.join(name)).ok();
-    for path in ["src/lib.rs", "CONTRIBUTING.md"] {
-        complaints.extend(check_layers_shown(path, &readme(path).unwrap_or_default()));
-    }
     complaints
         .extend(check_readmes(readme("README.md").as_deref(), readme("README.es.md").as_deref()));
     complaints.extend(protocol::check(&sources, readme("docs/protocol.md").as_deref()));

@@ -2,12 +2,12 @@
 //! mistake is named at its rule, and the example's bytes are those that the core writes.
 use super::Complaints;
 use crate::source::{Source, body, rest, words};
-use latido::core::framing::{Deframer, ENCODED_MAX, encode};
-use latido::core::id::{Incarnation, LinkSet, NodeId, Term};
-use latido::core::io::Phase;
-use latido::core::limits::FRAME_MAX;
-use latido::core::seal::Keys;
-use latido::core::wire::{
+use latido_core::framing::{Deframer, ENCODED_MAX, encode};
+use latido_core::id::{Incarnation, LinkSet, NodeId, Term};
+use latido_core::io::Phase;
+use latido_core::limits::FRAME_MAX;
+use latido_core::seal::Keys;
+use latido_core::wire::{
     Body, ClaimPart, GrantPart, GroupFlags, GroupPart, HEADER_LEN, Header, Heard, NameHash,
     NodeFlags, SEAL_LEN,
 };
@@ -273,7 +273,7 @@ fn the_page_shows_a_frame_as_the_core_writes_it() {
         });
         lines.collect::<String>()
     };
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/protocol.md"));
+    let page = std::fs::read_to_string(latido_testing::repository(PAGE));
     let page = page.expect(PAGE);
     let parts = [table.text, hex(frame), hex(&line[..length])];
     let missing: Vec<String> = parts.into_iter().filter(|part| !page.contains(part)).collect();

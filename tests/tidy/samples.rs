@@ -1,5 +1,5 @@
 //! Each rule on small samples: what it must find, and what it must let pass.
-use super::{check, check_layers_shown, check_place, check_readmes};
+use super::{check, check_readmes};
 use crate::source::{Source, test_files};
 
 /// Asserts what is found in a sample: the lines, and a part of each complaint.
@@ -91,7 +91,7 @@ fn nothing_is_left_over() {
 
 #[test]
 fn modules_have_names_that_say_something() {
-    assert_found("src/link/util.rs", "", &[(1, "`util`")]);
+    assert_found("src/node/link/util.rs", "", &[(1, "`util`")]);
     assert_found("src/helpers/mod.rs", "", &[(1, "`helpers`")]);
     assert_found("src/a.rs", "\npub mod common;", &[(2, "`common`")]);
     assert_found("src/a.rs", "mod util { }", &[(1, "`util`")]);
@@ -99,78 +99,25 @@ fn modules_have_names_that_say_something() {
 }
 
 #[test]
-fn arrows_between_layers_never_point_up() {
-    let wrong = [
-        ("src/core/a.rs", "use crate::platform::clock;"),
-        ("src/core/a.rs", "use super::super::config;"),
-        ("src/platform/mod.rs", "use crate::config::Config;"),
-        ("src/platform/mod.rs", "use super::link;"),
-        ("src/link/udp.rs", "use crate::resource::Job;"),
-        ("src/link/udp.rs", "use crate::engine;"),
-        ("src/resource/mod.rs", "fn f() { crate :: link::open() }"),
-        ("src/config/raw.rs", "use crate::{core::id::{NodeId, link}, platform::clock};"),
-        ("src/engine.rs", "use crate::cli::Arguments;"),
-        ("src/engine.rs", "use crate::lab;"),
-        ("src/lab/mod.rs", "use crate::cli;"),
-        ("src/control/mod.rs", "use crate::engine::Options;"),
-        ("src/tell/text.rs", "use crate::control::words;"),
-        ("src/runtime.rs", "use crate::supervisor;"),
-        ("src/witness/mod.rs", "use crate::engine;"),
-        ("src/sim/mod.rs", "use crate::platform::clock;"),
-    ];
-    for (path, text) in wrong {
-        assert_found(path, text, &[(1, "uses")]);
-    }
-    let right = [
-        ("src/core/a.rs", "use crate::core::id; use super::time; // crate::platform"),
-        ("src/platform/netlink.rs", "use crate::core::time; use super::clock;"),
-        ("src/link/udp.rs", "use crate::{config, core::{id, platform::x}, platform::socket};"),
-        ("src/resource/address/mod.rs", "use crate::config; use super::super::resource;"),
-        ("src/engine/mod.rs", "use crate::{config, core, link, platform, resource, control};"),
-        ("src/cli/demo.rs", "use crate::lab; use super::Arguments;"),
-        ("src/main.rs", "fn main() { crate::cli::main() }"),
-    ];
-    for (path, text) in right {
-        assert_found(path, text, &[]);
-    }
-}
-
-#[test]
-fn every_module_has_its_place_and_the_texts_show_it() {
-    let place = |path: &str| check_place(&Source::new(path, ""));
-    assert!(place("src/novelty/a.rs").is_some_and(|it| it.contains("`novelty` has no place")));
-    assert!(place("src/engine/mod.rs").or(place("src/lib.rs")).or(place("tests/a.rs")).is_none());
-    let shown = super::layers_shown();
-    assert!(shown.starts_with("cli → {engine, witness, ") && shown.ends_with(" → core"), "{shown}");
-    let broken = format!("//! `{}`.", shown.replace("→ control", "→\n//! control"));
-    assert_eq!(check_layers_shown("src/lib.rs", &broken), None);
-    let other = check_layers_shown("CONTRIBUTING.md", "`cli → control → engine → core`");
-    assert!(other.is_some_and(|complaint| complaint.contains(&shown)));
-}
-
-#[test]
-fn only_the_desk_has_a_runtime() {
-    let code = "use tokio::time::sleep;";
-    assert_found("src/engine/turn.rs", code, &[(1, "tokio outside")]);
-    assert_found("src/desk/server.rs", code, &[]);
-}
-
-#[test]
 fn unsafe_is_rare_and_explained() {
     let block = "fn f() {\n    unsafe { g() }\n}";
     let safety = "// SAFETY: g wants nothing.";
     let explained = format!("fn f() {{\n    {safety}\n    unsafe {{ g() }}\n}}");
-    assert_found("src/link/udp.rs", &explained, &[(3, "unsafe outside")]);
+    assert_found("src/node/link/udp.rs", &explained, &[(3, "unsafe outside")]);
     assert_found("src/core/a.rs", &explained, &[(3, "unsafe outside")]);
     assert_found("src/platform/sys.rs", &explained, &[]);
     assert_found("src/platform/sys.rs", block, &[(2, "SAFETY")]);
     let far = format!("{safety}\nfn e() {{}}\n{block}");
-    assert_found("src/lab/mod.rs", &far, &[(4, "SAFETY")]);
+    assert_found("src/lab/lib.rs", &far, &[(4, "SAFETY")]);
     let statement = format!("fn f() {{\n    {safety}\n    let a =\n        unsafe {{ g() }};\n}}");
-    assert_found("src/lab/mod.rs", &statement, &[]);
+    assert_found("src/lab/lib.rs", &statement, &[]);
     let function = "/// # Safety\n/// Once only.\n#[allow(unsafe_code)]\npub unsafe fn f() {}";
     assert_found("src/platform/sys.rs", function, &[]);
-    assert_found("src/link/a.rs", "#![deny(unsafe_code)] type F = unsafe extern \"C\" fn();", &[]);
+    assert_found(
+        "src/node/link/a.rs",
+        "#![deny(unsafe_code)] type F = unsafe extern \"C\" fn();",
+        &[],
+    );
 }
 
 #[test]
@@ -180,7 +127,7 @@ fn a_test_that_needs_root_does_not_pass_without() {
     let ok = "fn t() -> Result<()> { if geteuid().as_raw() != 0 { return Ok(()); } f() }";
     assert_found("tests/pair.rs", ok, &[(1, "tested nothing")]);
     let within = format!("#[cfg(test)]\nmod tests {{\n{silent}\n}}");
-    assert_found("src/lab/mod.rs", &within, &[(6, "tested nothing")]);
+    assert_found("src/lab/lib.rs", &within, &[(6, "tested nothing")]);
     let good = [
         "fn t() { assert!(is_root(), \"run me as root\"); g(); }",
         "fn t() { if !is_root() { panic!(\"run me as root\") } }",
@@ -190,7 +137,7 @@ fn a_test_that_needs_root_does_not_pass_without() {
     for text in good {
         assert_found("tests/pair.rs", text, &[]);
     }
-    assert_found("src/lab/mod.rs", &silent.replace("#[test]", ""), &[]);
+    assert_found("src/lab/lib.rs", &silent.replace("#[test]", ""), &[]);
 }
 
 #[test]

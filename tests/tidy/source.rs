@@ -49,12 +49,6 @@ impl Source {
         let name = inside.split('/').next()?.trim_end_matches(".rs");
         (name != "lib" && name != "main").then_some(name)
     }
-
-    /// How many modules deep the file is: `src/link/mod.rs` 1, `src/link/udp.rs` 2.
-    pub(crate) fn depth(&self) -> usize {
-        let inside = self.path.trim_start_matches("src/").trim_end_matches(".rs");
-        inside.trim_end_matches("/mod").split('/').count()
-    }
 }
 
 /// Splits a text into code and comments; string and character literals are in neither.

@@ -1,8 +1,8 @@
 //! The chip: clocks, lines, pins, watchdog. Ten of its blocks, by the addresses of its data sheet.
 use crate::{stack, store};
-use latido::core::time::Instant;
-use latido::core::witness::health::Cause;
-use latido::core::witness::power::RELAYS;
+use latido_core::time::Instant;
+use latido_core::witness::health::Cause;
+use latido_core::witness::power::RELAYS;
 use witness::{Board, Flash, LINES, NOISE_LEN};
 
 const RESETS: usize = 0x4000_C000;

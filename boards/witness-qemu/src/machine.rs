@@ -2,9 +2,9 @@
 use crate::host::{File, command_line};
 use crate::stack;
 use core::mem::MaybeUninit;
-use latido::core::time::Instant;
-use latido::core::witness::health::Cause;
-use latido::core::witness::power::RELAYS;
+use latido_core::time::Instant;
+use latido_core::witness::health::Cause;
+use latido_core::witness::power::RELAYS;
 use witness::{Board, Flash, LINES, NOISE_LEN, SECTOR_LEN};
 
 pub(crate) const UART0: usize = 0x4000_4000;

@@ -6,10 +6,10 @@
 use crate::{Board, NOISE_LEN};
 use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, XNonce};
-use latido::core::framing::{Deframer, ENCODED_MAX};
-use latido::core::id::Incarnation;
-use latido::core::provision::{self, Settings};
-use latido::core::time::Duration;
+use latido_core::framing::{Deframer, ENCODED_MAX};
+use latido_core::id::Incarnation;
+use latido_core::provision::{self, Settings};
+use latido_core::time::Duration;
 
 /// Bytes that are erased together.
 pub const SECTOR_LEN: usize = 4096;

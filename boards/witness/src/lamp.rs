@@ -1,7 +1,7 @@
 //! The one lamp, and what its codes mean: docs/witness-board.md has the table.
-use latido::core::id::NodeSet;
-use latido::core::time::Instant;
-use latido::core::witness::Event;
+use latido_core::id::NodeSet;
+use latido_core::time::Instant;
+use latido_core::witness::Event;
 
 /// A lamp that blinks a number in every period.
 pub(crate) struct Lamp {

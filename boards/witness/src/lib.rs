@@ -1,4 +1,4 @@
-//! What every witness board does, whatever the board: a loop around `latido::core::witness` that
+//! What every witness board does, whatever the board: a loop around `latido_core::witness` that
 //! takes bytes from serial lines, answers on them, keeps its settings in flash and never stops.
 //!
 //! One loop, no interrupt handler, no heap, no recursion, no panic: a board's watchdog is petted
@@ -15,14 +15,14 @@ use defmt::{info, warn};
 pub use flash::{Flash, SECTOR_LEN, SECTORS};
 use heapless::Vec;
 use lamp::Lamp;
-use latido::core::framing::Deframer;
-use latido::core::id::{Incarnation, LinkId};
-use latido::core::provision::{self, BOARD_MAX, BoardAnswer, Identity, Known};
-use latido::core::time::{Duration, Instant};
-use latido::core::wire::NameHash;
-use latido::core::witness::health::{Cause, Health, Version};
-use latido::core::witness::power::RELAYS;
-use latido::core::witness::{Input, Key, Output, Witness};
+use latido_core::framing::Deframer;
+use latido_core::id::{Incarnation, LinkId};
+use latido_core::provision::{self, BOARD_MAX, BoardAnswer, Identity, Known};
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::NameHash;
+use latido_core::witness::health::{Cause, Health, Version};
+use latido_core::witness::power::RELAYS;
+use latido_core::witness::{Input, Key, Output, Witness};
 use local::Question;
 use output::Outgoing;
 

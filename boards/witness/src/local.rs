@@ -1,6 +1,6 @@
 //! What is said on the cable, with little memory: settings are kept as the bytes that came, and
 //! decoded only to see that they can be.
-use latido::core::provision::{self, BoardRequest, MARK};
+use latido_core::provision::{self, BoardRequest, MARK};
 
 /// A request without what comes with it.
 #[derive(Clone, Copy)]

@@ -3,10 +3,10 @@
 //! There is one buffer. The next frame is made when the last one is out: a witness's frames say
 //! what is so now, so a line that is slower than the nodes talk gets fewer, and none that is old.
 use crate::{Board, LINES};
-use latido::core::framing::{ENCODED_MAX, FRAME_AT, encode_in_place};
-use latido::core::limits::FRAME_MAX;
-use latido::core::time::{Duration, Instant};
-use latido::core::wire::FrameBuf;
+use latido_core::framing::{ENCODED_MAX, FRAME_AT, encode_in_place};
+use latido_core::limits::FRAME_MAX;
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::FrameBuf;
 
 /// A line that takes no byte for so long has nobody at its end: the rest is dropped.
 const STUCK: Duration = Duration::from_millis(50);

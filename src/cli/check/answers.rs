@@ -1,9 +1,9 @@
 //! Asks the LAN whether another machine has an address of the configuration already (RFC 5227).
 use super::here::Found;
 use super::interfaces::Here;
-use crate::config::{Address, Config, Kind, Medium};
-use crate::platform::neighbour::{self, ARP_SENDER_AT, ETHERTYPE_ARP};
-use crate::platform::{packet, process};
+use latido_config::{Address, Config, Kind, Medium};
+use latido_platform::neighbour::{self, ARP_SENDER_AT, ETHERTYPE_ARP};
+use latido_platform::{packet, process};
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::AsFd;
@@ -89,7 +89,7 @@ fn other_nodes(config: &Config) -> Vec<Ipv4Addr> {
             nodes.push(address);
         }
     }
-    nodes.truncate(2 * crate::core::limits::VOTERS_MAX);
+    nodes.truncate(2 * latido_core::limits::VOTERS_MAX);
     nodes
 }
 

@@ -1,8 +1,8 @@
 //! What this machine's network says of links that are called a cable from machine to machine.
 use super::here::Found;
 use super::interfaces::Here;
-use crate::config::Config;
-use crate::platform::netlink::Link;
+use latido_config::Config;
+use latido_platform::netlink::Link;
 use std::net::IpAddr;
 
 /// Interfaces that have the carrier of the one that they stand on.
@@ -81,7 +81,7 @@ fn watches_cables(bond: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::netlink::OperState;
+    use latido_platform::netlink::OperState;
 
     fn link(index: u32, name: &str, kind: Option<&str>, parent: Option<u32>) -> Link {
         Link {

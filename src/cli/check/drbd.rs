@@ -1,7 +1,7 @@
 //! Whether DRBD is configured to ask Latido before it writes without its peer.
 use super::here::Found;
-use crate::config::{Config, Kind};
-use crate::platform::process::printed_by;
+use latido_config::{Config, Kind};
+use latido_platform::process::printed_by;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;

@@ -1,5 +1,5 @@
 //! What `latido check` says about fencing.
-use crate::config::{Config, Device, DeviceKind, Method, Rule, StopFailure, format_duration};
+use latido_config::{Config, Device, DeviceKind, Method, Rule, StopFailure, format_duration};
 use std::fmt::Write as _;
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
 //! What `latido check` says about references and the probe.
-use crate::config::{Config, Rule, format_duration};
-use crate::platform::local;
+use latido_config::{Config, Rule, format_duration};
+use latido_platform::local;
 use std::fmt::Write as _;
 use std::net::IpAddr;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! What a configuration finds on this machine, where that is one of its nodes.
 use super::{answers, cable, drbd, interfaces, notify, ocf, page, programs, serial, sync, uplink};
-use crate::config::{Config, Diagnostic, Group, Kind, Severity, about};
-use crate::{fence, link, resource};
+use latido_config::{Config, Diagnostic, Group, Kind, Severity, about};
+use latido_node::{fence, link, resource};
 
 /// What was found out, and the word of the configuration that it is about.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,9 +1,9 @@
 //! What the network of this machine says of a configuration: interfaces that are not there, masks
 //! and addresses that do not fit.
 use super::here::Found;
-use crate::config::{Address, Config, Kind, Medium, suggest};
-use crate::control::own_links::takes_all;
-use crate::platform::netlink::{self, Ipv4Setting, Link, Socket};
+use latido_config::{Address, Config, Kind, Medium, suggest};
+use latido_engine::control::own_links::takes_all;
+use latido_platform::netlink::{self, Ipv4Setting, Link, Socket};
 use std::net::IpAddr;
 
 /// The index of `lo`.
@@ -192,7 +192,7 @@ fn meant(name: &str, config: &Config, here: &Here) -> String {
 }
 
 /// A link whose only peer is this machine: a `ucast` line that was copied with the file.
-fn own_peers(link: &crate::config::Link, here: &Here) -> Option<Found> {
+fn own_peers(link: &latido_config::Link, here: &Here) -> Option<Found> {
     let Medium::Unicast { peers, interface, .. } = &link.medium else { return None };
     let own = |peer: &String| {
         let peer: IpAddr = peer.parse().ok()?;
@@ -357,8 +357,7 @@ fn nowhere(address: IpAddr, here: &Here) -> Option<Found> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::netlink::Flags;
-    use crate::platform::netlink::{Lifetime, OperState, Scope};
+    use latido_platform::netlink::{Flags, Lifetime, OperState, Scope};
 
     /// A machine with 10.0.0.1/24 on `eth0`.
     fn here() -> Here {
@@ -402,7 +401,7 @@ mod tests {
         let name = format!("latido-here-{}-{reference}.toml", std::process::id());
         let file = std::env::temp_dir().join(name);
         std::fs::write(&file, text).expect("written");
-        let loaded = crate::config::load(&crate::config::Source::Latido(file.clone()));
+        let loaded = latido_config::load(&latido_config::Source::Latido(file.clone()));
         std::fs::remove_file(file).expect("removed");
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let found = look(&config, &here()).into_iter();

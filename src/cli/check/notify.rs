@@ -1,7 +1,7 @@
 //! What stands in the way of telling people something: programs, passwords and certificates that
 //! are missing on this machine, and secrets that everybody can read.
 use super::here::Found;
-use crate::config::{Config, Login, Mail, Way};
+use latido_config::{Config, Login, Mail, Way};
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;

@@ -1,9 +1,9 @@
 //! `latido check --now`: asks every check once, at the same time, from this process.
 use crate::cli::show;
-use crate::config::{Check, Loaded, Source, format_duration};
-use crate::platform::thread;
-use crate::platform::user::User;
-use crate::watch::{Answer, Trouble, ask};
+use latido_checks::companion::{Answer, Trouble, ask};
+use latido_config::{Check, Loaded, Source, format_duration};
+use latido_platform::thread;
+use latido_platform::user::User;
 use std::fmt::Write as _;
 use std::process::ExitCode;
 use std::sync::mpsc::channel;

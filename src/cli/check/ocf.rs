@@ -1,8 +1,8 @@
 //! What the OCF agents of this machine say of themselves, compared with what the configuration
 //! gives them: unknown and missing parameters, and time limits that are too short.
 use super::here::Found;
-use crate::config::{Config, Kind, Ocf, Resource, format_duration, suggest};
-use crate::resource;
+use latido_config::{Config, Kind, Ocf, Resource, format_duration, suggest};
+use latido_node::resource;
 use std::time::Duration;
 
 /// Parameters that `ocf-shellfuncs` reads for every agent, and what Pacemaker gives to `monitor`.

@@ -2,7 +2,7 @@
 //! machine, and secrets that everybody can read.
 use super::here::Found;
 use super::notify::{missing, secret_file};
-use crate::config::{Config, Tls};
+use latido_config::{Config, Tls};
 use std::fmt::Write as _;
 
 /// Warnings about `[page]`, and about all that the companion `desk` does if this program has none.
@@ -42,7 +42,7 @@ pub(super) fn summary(config: &Config) -> String {
         let _ = writeln!(text, "page      {}", places.join(", "));
     }
     #[cfg(feature = "desk")]
-    for way in crate::desk::way_labels(&config.desk.notify) {
+    for way in latido_web::way_labels(&config.desk.notify) {
         let _ = writeln!(text, "told by   {way}");
     }
     for ddns in &config.desk.ddns {

@@ -1,7 +1,7 @@
 //! Programs beside the daemon and hooks that cannot run on this machine.
 use super::here::Found;
-use crate::config::Config;
-use crate::platform::user::User;
+use latido_config::Config;
+use latido_platform::user::User;
 use std::path::Path;
 
 /// What is missing, each with the word of the configuration that names it.

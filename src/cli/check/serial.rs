@@ -1,8 +1,8 @@
 //! What `latido check` says of a serial line: speed, frames, turns.
 use super::here::Found;
-use crate::config::lease::whole_ms;
-use crate::config::line::bytes_us;
-use crate::config::{Config, Flow, Line, Link, Medium, format_duration};
+use latido_config::lease::whole_ms;
+use latido_config::line::bytes_us;
+use latido_config::{Config, Flow, Line, Link, Medium, format_duration};
 use std::path::Path;
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! What `latido check` says of the files that are the same on all nodes.
 use super::here::Found;
-use crate::config::{Config, FileSync};
-use crate::sync::missing_programs;
+use latido_config::{Config, FileSync};
+use latido_sync::missing_programs;
 
 /// The programs that copy them and are not on this machine, and `paths` that are no directories.
 pub(super) fn look(config: &Config) -> Vec<Found> {

@@ -1,7 +1,7 @@
 //! Takeovers that take long, with the resource that makes them so.
 use super::here::{Found, written};
-use crate::config::lease::Silencer;
-use crate::config::{Config, Rule, format_duration};
+use latido_config::lease::Silencer;
+use latido_config::{Config, Rule, format_duration};
 use std::time::Duration;
 
 /// Takeovers that take longer than clients want to wait.
@@ -53,7 +53,7 @@ mod tests {
                     resources = [{ service = \"ftp\" }]\n";
         let file = std::env::temp_dir().join(format!("latido-slow-{}.toml", std::process::id()));
         std::fs::write(&file, text).expect("written");
-        let loaded = crate::config::load(&crate::config::Source::Latido(file.clone()));
+        let loaded = latido_config::load(&latido_config::Source::Latido(file.clone()));
         std::fs::remove_file(file).expect("removed");
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let cures: Vec<String> = slow(&config).into_iter().map(|one| one.cure).collect();

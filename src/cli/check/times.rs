@@ -1,9 +1,9 @@
 //! What `latido check` says about leases, takeovers, and safety: the times, part by part.
 use super::plural;
-use crate::config::lease::{Account, Silencer};
-use crate::config::{Config, Group, Resource, Rule, format_duration};
-use crate::control::safety::{Basis, Gate, Judgement};
-use crate::platform::watchdog::expected;
+use latido_config::lease::{Account, Silencer};
+use latido_config::{Config, Group, Resource, Rule, format_duration};
+use latido_engine::control::safety::{Basis, Gate, Judgement};
+use latido_platform::watchdog::expected;
 use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -28,7 +28,7 @@ impl Tried {
         if !rustix::process::geteuid().is_root() {
             return Tried::Not("that takes root");
         }
-        match crate::platform::gate::try_out() {
+        match latido_platform::gate::try_out() {
             Ok(()) => Tried::Works,
             Err(why) => Tried::Missing(why.to_string()),
         }
@@ -66,7 +66,7 @@ fn counted<'a>(config: &'a Config, tried: &Tried) -> Cow<'a, Config> {
     };
     let bound = expected(&watchdog.device, watchdog.timeout);
     let mut counted = config.clone();
-    counted.watchdog = Some(crate::config::Watchdog { timeout: bound, ..watchdog.clone() });
+    counted.watchdog = Some(latido_config::Watchdog { timeout: bound, ..watchdog.clone() });
     Cow::Owned(counted)
 }
 
@@ -163,7 +163,7 @@ pub(super) fn json(config: &Config, group: &Group, tried: &Tried) -> serde_json:
         (lease, config.takeover(group, silencer))
     };
     let parts = |account: &Account| -> Vec<serde_json::Value> {
-        let part = |part: &crate::config::lease::Part| {
+        let part = |part: &latido_config::lease::Part| {
             serde_json::json!({
                 "name": part.name, "us": micros(part.span), "source": part.source,
             })
@@ -192,7 +192,7 @@ pub(super) fn json(config: &Config, group: &Group, tried: &Tried) -> serde_json:
 pub(super) fn json_quorum(config: &Config, tried: &Tried) -> serde_json::Value {
     let judged = judge(config, tried);
     serde_json::json!({
-        "rule": crate::config::rule_name(config.rule),
+        "rule": latido_config::rule_name(config.rule),
         "safe": judged.safe,
         "why": judged.why,
         "warnings": judged.warnings,

@@ -1,8 +1,8 @@
 //! What `latido check` says of the ways out to the Internet.
 use super::here::Found;
 use super::interfaces::Here;
-use crate::config::{Config, Uplink};
-use crate::platform::netlink::{Socket, TableRoute};
+use latido_config::{Config, Uplink};
+use latido_platform::netlink::{Socket, TableRoute};
 use std::net::IpAddr;
 
 /// Where the ways of this node do not begin on this machine as it is now. `node`: its index.
@@ -47,7 +47,7 @@ fn missing(way: &Uplink, here: &Here, routes: &[TableRoute]) -> Option<Found> {
 
 /// A line for all of them, best first; nothing without any.
 pub(super) fn summary(config: &Config) -> String {
-    let way = |way: &crate::config::Uplink| {
+    let way = |way: &latido_config::Uplink| {
         let on = match way.nodes.is_empty() {
             true => String::new(),
             false => format!(" on {}", way.nodes.join(" and ")),

@@ -1,6 +1,6 @@
 //! What `latido check` says about the watchdog.
-use crate::config::{Config, format_duration};
-use crate::platform::watchdog::{holder, known};
+use latido_config::{Config, format_duration};
+use latido_platform::watchdog::{holder, known};
 use std::path::Path;
 
 /// What is configured, and what is found. `elsewhere`: the configuration may be another machine's.

@@ -1,6 +1,6 @@
 //! `latido check --config witness.toml`: what a witness is told.
 use super::plural;
-use crate::config::{Diagnostic, WitnessConfig, colours};
+use latido_config::{Diagnostic, WitnessConfig, colours};
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -18,7 +18,7 @@ pub(super) fn run(path: &Path, json: bool) -> ExitCode {
         && !diagnostics.iter().any(Diagnostic::is_error)
     {
         let (message, cure) = why.split_once(": ").unwrap_or((why, "see docs/witness.md"));
-        let whole = Diagnostic::whole(crate::config::Severity::Error, path, message, cure);
+        let whole = Diagnostic::whole(latido_config::Severity::Error, path, message, cure);
         diagnostics.insert(0, whole);
     }
     let text = if json {

@@ -1,10 +1,11 @@
 //! The faults that `latido demo` can bring about.
-use crate::lab::error::{Error, Result};
-use crate::lab::node::Node;
-use crate::lab::pair::{Expect, Link, Pair, Step};
-use crate::lab::relay::Fate;
-use crate::lab::{CROSSOVER, LAN, Switch, cable::End, wait};
 use clap::ValueEnum;
+use latido_lab::cable::End;
+use latido_lab::error::{Error, Result};
+use latido_lab::node::Node;
+use latido_lab::pair::{Expect, Link, Pair, Step};
+use latido_lab::relay::Fate;
+use latido_lab::{CROSSOVER, LAN, Switch, wait};
 use rustix::process::Signal;
 use std::time::Duration;
 

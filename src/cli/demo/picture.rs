@@ -1,5 +1,5 @@
 //! The two machines and the paths between them, drawn and in words.
-use crate::lab::pair::Link;
+use latido_lab::pair::Link;
 use std::fmt::Write as _;
 
 /// A path between the nodes.

@@ -1,6 +1,6 @@
 //! What the demo prints at the end.
 use super::{Args, Run};
-use crate::lab::pair::Step;
+use latido_lab::pair::Step;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::time::Duration;

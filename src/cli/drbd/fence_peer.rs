@@ -1,6 +1,6 @@
 //! `latido drbd fence-peer`: DRBD's handler. It passes DRBD's question to the daemon, and ends with
 //! the code that the daemon names.
-use crate::resource::drbd::{HANDLER_SOCKET, UNFENCED};
+use latido_node::resource::drbd::{HANDLER_SOCKET, UNFENCED};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::Path;

@@ -2,9 +2,9 @@
 use super::silence::Listener;
 use super::{Danger, Drill, OUT_OF_ORDER, Outcome, status};
 use crate::cli::fence::switch_off;
-use crate::config::Kind;
-use crate::control::report::{GroupReport, Report};
-use crate::control::{Client, Order};
+use latido_api::report::{GroupReport, Report};
+use latido_api::{Client, Order};
+use latido_config::Kind;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 use std::io::Write as _;
 use std::net::IpAddr;
@@ -212,7 +212,7 @@ pub(super) fn wait_for_reset(drill: &Drill, bound: Duration) -> Outcome {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::control::report::TermReport;
+    use latido_api::report::TermReport;
 
     #[test]
     fn a_group_that_was_owned_anew_has_moved() {

@@ -1,9 +1,9 @@
 //! Steps that need somebody at the machines: cables, lamps, a button.
 use super::deeds::{moved, restore};
 use super::{Drill, Outcome};
-use crate::config::{Config, Kind, Medium};
-use crate::control::report::Report;
-use crate::core::io::{LinkState, NodeState};
+use latido_api::report::Report;
+use latido_config::{Config, Kind, Medium};
+use latido_core::io::{LinkState, NodeState};
 
 const HANDS: &str = "it needs somebody at the machines: --hands";
 

@@ -1,11 +1,11 @@
 //! Steps that look, and change nothing.
 use super::{Drill, Outcome};
-use crate::control::report::{NodeReport, Report};
-use crate::control::words::{SelfTest, WatchdogKind};
-use crate::core::io::{NodeState, Phase};
-use crate::core::time::Duration;
 use crate::linktest::asked;
-use crate::tell::span;
+use latido_api::report::{NodeReport, Report};
+use latido_api::span;
+use latido_api::words::{SelfTest, WatchdogKind};
+use latido_core::io::{NodeState, Phase};
+use latido_core::time::Duration;
 
 /// Why this is not a pair in which every node is there and every group runs.
 pub(super) fn disorder(report: &Report) -> Option<String> {
@@ -133,7 +133,7 @@ pub(super) fn fence(_: &Drill, report: &Report) -> Outcome {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::control::report::GroupReport;
+    use latido_api::report::GroupReport;
 
     fn pair() -> Report {
         let node = |name: &str, me| NodeReport {

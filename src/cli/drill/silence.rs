@@ -1,5 +1,5 @@
 //! For how long an address was silent, asked from this machine.
-use crate::reference::Echoes;
+use latido_platform::echoes::Echoes;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,11 +1,11 @@
 //! Which rule of docs/protocol.md decided, and what followed from what was known.
 use super::story::{Known, Story};
 use super::times::Times;
-use crate::core::Rule;
-use crate::core::id::{GroupId, NodeId};
-use crate::core::io::{Doubt, Event, Proof, Reason, StopReason};
-use crate::core::time::{Duration, Instant};
-use crate::tell::span;
+use latido_api::span;
+use latido_core::Rule;
+use latido_core::id::{GroupId, NodeId};
+use latido_core::io::{Doubt, Event, Proof, Reason, StopReason};
+use latido_core::time::{Duration, Instant};
 
 /// The rules that are cited, by their numbers and names.
 const RULES: [(u8, &str); 10] = [

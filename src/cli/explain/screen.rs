@@ -3,11 +3,12 @@ use super::rules;
 use super::story::{Heard, Known, Story};
 use super::times::Times;
 use crate::cli::status::wrapped;
-use crate::control::words::Worded as _;
-use crate::core::id::{LinkId, NodeId};
-use crate::core::time::Instant;
-use crate::flight::{Difference, Record};
-use crate::tell::{self, span};
+use latido_api::span;
+use latido_api::words::Worded as _;
+use latido_core::id::{LinkId, NodeId};
+use latido_core::time::Instant;
+use latido_node::logging;
+use latido_recorder::{Difference, Record};
 use serde::Serialize;
 use std::fmt::Write as _;
 
@@ -49,7 +50,7 @@ pub(super) fn screen(record: &Record, number: Option<u32>, story: &Story) -> Str
     for (at, event) in shown {
         let head = format!("  {}  ", times.clock(*at));
         let indent = " ".repeat(head.chars().count());
-        text.push_str(&wrapped(&head, &indent, &tell::event(*event, &story.names).text));
+        text.push_str(&wrapped(&head, &indent, &logging::event(*event, &story.names).text));
     }
     let hidden = story.events.len().saturating_sub(before - from + SHOWN.1);
     if hidden > 0 {
@@ -182,7 +183,7 @@ pub(super) fn json(record: &Record, number: Option<u32>, story: &Story) -> Strin
     };
     let reasons = head.reasons.iter().map(|reason| line(reason.at, None, reason.text.clone()));
     let events = story.events.iter().map(|(at, event)| {
-        let sentence = tell::event(*event, &story.names);
+        let sentence = logging::event(*event, &story.names);
         line(*at, Some(sentence.level.word()), sentence.text)
     });
     let mut heard = Vec::new();

@@ -1,11 +1,12 @@
 //! Each thing that came in, and each decision, as a line. What goes on all the time is summed up.
 use super::story::{Heard, Paths, Story};
 use super::times::Times;
-use crate::core::id::{GroupId, GroupSet, LinkId, NodeId};
-use crate::core::io::{Command, Input, Output, Watchdog};
-use crate::core::time::Instant;
-use crate::flight::{Record, Step, Unreadable, What};
-use crate::tell::{self, Names, span};
+use latido_api::{Names, span};
+use latido_core::id::{GroupId, GroupSet, LinkId, NodeId};
+use latido_core::io::{Command, Input, Output, Watchdog};
+use latido_core::time::Instant;
+use latido_node::logging;
+use latido_recorder::{Record, Step, Unreadable, What};
 use std::fmt::Write as _;
 
 /// Shows all steps; what they come to.
@@ -227,7 +228,7 @@ fn said(output: Output, names: &Names) -> String {
         Output::Announce { group: id } => format!("announce the addresses of {}", group(id)),
         Output::Reply { reply: Ok(()), .. } => "the command is carried out".into(),
         Output::Reply { reply: Err(refusal), .. } => format!("the command is refused: {refusal:?}"),
-        Output::Event(event) => tell::event(event, names).text,
+        Output::Event(event) => logging::event(event, names).text,
         Output::Restart | Output::Renew => "start anew under another incarnation".into(),
         Output::Exit => "end".into(),
     }

@@ -1,11 +1,11 @@
 //! What a replay shows: who was heard, what was decided, and what was known at that moment.
-use crate::core::Cluster;
-use crate::core::Settings;
-use crate::core::id::{GroupSet, LinkId, NodeId};
-use crate::core::io::{Event, Input, Output, Status};
-use crate::core::time::{Duration, Instant};
-use crate::flight::{Record, Replayed, Step, Unreadable, What};
-use crate::tell::{self, Names};
+use latido_api::Names;
+use latido_core::id::{GroupSet, LinkId, NodeId};
+use latido_core::io::{Event, Input, Output, Status};
+use latido_core::time::{Duration, Instant};
+use latido_core::{Cluster, Settings};
+use latido_node::logging;
+use latido_recorder::{Record, Replayed, Step, Unreadable, What};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The latest heartbeats that tell how often they came.
@@ -157,7 +157,7 @@ impl Story {
     fn is_reason(&self, record: &Record, at: Instant, event: Event) -> bool {
         let reason = record.head.reasons.get(self.about);
         reason.is_some_and(|reason| {
-            reason.at <= at && reason.text == tell::event(event, &self.names).text
+            reason.at <= at && reason.text == logging::event(event, &self.names).text
         })
     }
 }

@@ -1,7 +1,7 @@
 //! Clock times: a record counts from its machine's start.
-use crate::core::time::Instant;
-use crate::flight::Head;
-use crate::platform::calendar::Calendar;
+use latido_core::time::Instant;
+use latido_platform::calendar::Calendar;
+use latido_recorder::Head;
 use std::time::{Duration, SystemTime};
 
 /// The wall clock of the machine that wrote a record.

@@ -1,10 +1,10 @@
 //! `cl_status`: one fact about the cluster, for scripts.
 use super::{Reply, is_local, is_mine, runtime_dir};
-use crate::config::{self, Config, Source};
-use crate::control::report::{GroupReport, NodeReport, Report};
-use crate::control::{Client, ClientError};
-use crate::core::io::{LinkState, NodeState, Phase};
-use crate::tell::{heartbeat_line, link_word};
+use latido_api::report::{GroupReport, NodeReport, Report};
+use latido_api::{Client, ClientError};
+use latido_config::{Config, Source};
+use latido_core::io::{LinkState, NodeState, Phase};
+use latido_node::logging::{heartbeat_line, link_word};
 use std::time::{Duration, SystemTime};
 
 const USAGE: &str = "\
@@ -271,7 +271,7 @@ fn parameter(report: &Report, words: &Words<'_>) -> Reply {
         true => Source::Heartbeat(file.into()),
         false => Source::Latido(file.into()),
     };
-    let loaded = || config::load_without_keys(&source).config;
+    let loaded = || latido_config::load_without_keys(&source).config;
     match written.or_else(|| in_force(&loaded()?, name)) {
         Some(value) => {
             words.say(0, &value, &format!("Heartbeat parameter {name}'s value: {value}"))
@@ -326,7 +326,7 @@ fn time(span: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::control::report::{LinkReport, PeerLinkReport};
+    use latido_api::report::{LinkReport, PeerLinkReport};
 
     /// `alice` asks; `bob` is its peer. One group, which prefers alice.
     fn report(owner: &str, peer: &str) -> Report {

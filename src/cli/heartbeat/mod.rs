@@ -6,7 +6,7 @@ mod cl_status;
 mod moving;
 mod send_arp;
 
-use crate::control::report::{GroupReport, Report};
+use latido_api::report::{GroupReport, Report};
 use std::ffi::OsString;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -54,8 +54,8 @@ pub(super) fn command() -> Option<ExitCode> {
 }
 
 fn runtime_dir() -> PathBuf {
-    let named = std::env::var_os(crate::engine::RUNTIME_DIR).filter(|dir| !dir.is_empty());
-    named.map_or_else(|| crate::runtime::DEFAULT_DIR.into(), PathBuf::from)
+    let named = std::env::var_os(latido_engine::RUNTIME_DIR).filter(|dir| !dir.is_empty());
+    named.map_or_else(|| latido_node::run_dir::DEFAULT_DIR.into(), PathBuf::from)
 }
 
 /// Whether this node is the first that a group prefers: haresources names it in the group's line.

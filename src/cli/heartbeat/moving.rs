@@ -1,8 +1,8 @@
 //! `hb_standby` and `hb_takeover`: they ask, and do not wait for the outcome.
 use super::{Reply, is_local, is_mine, runtime_dir};
-use crate::control::report::{GroupReport, Report};
-use crate::control::{Client, ClientError, Order};
-use crate::platform::calendar::Calendar;
+use latido_api::report::{GroupReport, Report};
+use latido_api::{Client, ClientError, Order};
+use latido_platform::calendar::Calendar;
 use std::time::SystemTime;
 
 /// Which groups are meant, as this node sees them.
@@ -57,7 +57,8 @@ pub(super) fn standby(called: &str, args: &[String]) -> Reply {
         Ok(which) => which,
         Err(reply) => return reply,
     };
-    let date = Calendar::local(SystemTime::now()).map_or(String::new(), crate::tell::short_date);
+    let date =
+        Calendar::local(SystemTime::now()).map_or(String::new(), latido_node::logging::short_date);
     let begun = format!("{date}Going standby [{}].\n", which.word());
     let mine = |group: &GroupReport, report: &Report| is_mine(group, report);
     let mut reply = order(called, Order::Standby, which, mine);

@@ -1,7 +1,6 @@
 //! `send_arp`: announces an address, as scripts of old do after they have added one.
 use super::Reply;
-use crate::platform::netlink;
-use crate::platform::packet;
+use latido_platform::{netlink, packet};
 use rustix::process::{Pid, Signal, kill_process};
 use std::net::IpAddr;
 use std::path::Path;
@@ -101,7 +100,7 @@ fn send(request: &Request) -> std::io::Result<()> {
         if number > 0 {
             std::thread::sleep(request.interval);
         }
-        crate::resource::announce(&socket, link.index, mac, request.address, &mut kernel)?;
+        latido_node::resource::announce(&socket, link.index, mac, request.address, &mut kernel)?;
     }
     Ok(())
 }

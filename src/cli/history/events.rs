@@ -1,11 +1,10 @@
 //! `latido events`: what has happened, with causes and durations.
 use super::super::command::{Trouble, conclude};
 use super::{Found, Whose, now};
-use crate::config::parse_duration;
-use crate::control::Order;
-use crate::history::Record;
-use crate::platform::calendar::Calendar;
-use crate::tell::span;
+use latido_api::history::Record;
+use latido_api::{Order, span};
+use latido_config::parse_duration;
+use latido_platform::calendar::Calendar;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
@@ -120,7 +119,7 @@ pub(in crate::cli) fn moment(seconds: f64) -> String {
 
 /// What it has cost the clients.
 fn cost(record: &Record) -> String {
-    let ms = |ms: f64| span(crate::core::time::Duration::from_micros((ms * 1e3) as u64));
+    let ms = |ms: f64| span(latido_core::time::Duration::from_micros((ms * 1e3) as u64));
     match record.lost_ms.filter(|lost| *lost >= 0.1) {
         Some(lost) if record.event == "started" => format!(", after {}", ms(lost)),
         Some(lost) => format!(" (nobody served it for {})", ms(lost)),

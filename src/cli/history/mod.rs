@@ -4,18 +4,18 @@ mod paper;
 pub(super) mod report;
 
 use super::command::Trouble;
-use crate::control::Client;
-use crate::history::{self, Record};
+use latido_api::Client;
+use latido_api::history::{self, Record};
 use std::path::{Path, PathBuf};
 
 /// Whose history is meant.
 #[derive(clap::Args, Clone, Debug)]
 pub(super) struct Whose {
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::DEFAULT_DIR)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     runtime_dir: PathBuf,
     /// Where the daemon keeps its history, if it does not run.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::STATE_DIR)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
 }
 
@@ -36,7 +36,7 @@ impl Whose {
     pub(super) fn read(&self) -> Result<Found, Trouble> {
         let mut client = match Client::connect(&self.runtime_dir) {
             Ok(client) => Some(client),
-            Err(crate::control::ClientError::NotRunning(_)) => None,
+            Err(latido_api::ClientError::NotRunning(_)) => None,
             Err(error) => return Err(error.into()),
         };
         let places = match &mut client {

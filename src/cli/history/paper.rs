@@ -1,9 +1,9 @@
 //! A report as text, as a page, as a table and as JSON.
 use super::events::moment;
 use super::report::Served;
-use crate::core::time::Duration;
-use crate::history::{Outage, Span};
-use crate::tell::span;
+use latido_api::history::{Outage, Span};
+use latido_api::span;
+use latido_core::time::Duration;
 use std::fmt::Write;
 
 /// Seconds as people say them.
@@ -222,7 +222,7 @@ pub(super) fn json(title: &str, wanted: Span, groups: &[Served], services: &[Ser
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::{Availability, Objective};
+    use latido_api::history::{Availability, Objective};
 
     #[test]
     fn a_name_is_never_a_tag_or_a_formula() {

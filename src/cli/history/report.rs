@@ -1,9 +1,9 @@
 //! `latido report`: how much of a month each group was served, and each watched service well.
 use super::super::command::{Trouble, conclude};
 use super::{Whose, now, paper};
-use crate::control::Order;
-use crate::history::{Availability, Objective, Record, Span, availability};
-use crate::platform::calendar;
+use latido_api::Order;
+use latido_api::history::{Availability, Objective, Record, Span, availability};
+use latido_platform::calendar;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;
@@ -70,7 +70,7 @@ pub(in crate::cli) fn run(args: &Args) -> ExitCode {
 
 fn write(args: &Args) -> Result<String, Trouble> {
     let mut found = args.whose.read()?;
-    let status = found.client.as_mut().map(crate::control::Client::status).transpose()?;
+    let status = found.client.as_mut().map(latido_api::Client::status).transpose()?;
     let (title, span) = wanted(args, now());
     let mut objectives = BTreeMap::new();
     for group in status.iter().flat_map(|status| &status.groups) {
@@ -100,7 +100,7 @@ fn write(args: &Args) -> Result<String, Trouble> {
 /// The watched services of the node whose history is kept here.
 #[cfg(feature = "monitor")]
 fn services(history: &Path, span: Span) -> Vec<Served> {
-    let all = crate::monitor::downtimes(&crate::control::watched::place(history), span);
+    let all = latido_mon::downtimes(&latido_api::watched::place(history), span);
     all.into_iter().map(|(group, found)| Served { group, found, objective: None }).collect()
 }
 

@@ -1,9 +1,9 @@
 //! The devices on the screen of `latido status`.
 use super::wrapped;
-use crate::control::report::Report;
-use crate::control::words::SelfTest;
-use crate::core::time::Duration;
-use crate::tell::span;
+use latido_api::report::Report;
+use latido_api::span;
+use latido_api::words::SelfTest;
+use latido_core::time::Duration;
 
 /// A line for each device, and one for the latest fence of each node.
 pub(super) fn lines(report: &Report) -> String {
@@ -38,8 +38,8 @@ pub(super) fn lines(report: &Report) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::control::report::NodeReport;
-    use crate::control::{DeviceReport, FenceReport, LastReport};
+    use latido_api::report::NodeReport;
+    use latido_api::{DeviceReport, FenceReport, LastReport};
 
     #[test]
     fn devices_and_fences_have_a_line_each_and_nothing_has_none() {

@@ -1,6 +1,6 @@
 use super::*;
-use crate::control::RivalReport;
-use crate::control::report::{
+use latido_api::RivalReport;
+use latido_api::report::{
     EventReport, GateReport, LinkReport, PeerLinkReport, Quorum, ResourceReport, TermReport,
 };
 

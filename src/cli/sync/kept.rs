@@ -4,8 +4,8 @@ use super::resolve::step_line;
 use crate::cli::command::{Trouble, conclude_as};
 use crate::cli::history::events::moment;
 use crate::cli::show;
-use crate::control::ClientError;
-use crate::sync::{KeptFile, Step, each_kept, last_kept, remove_kept, restore_kept, review_kept};
+use latido_api::ClientError;
+use latido_sync::{KeptFile, Step, each_kept, last_kept, remove_kept, restore_kept, review_kept};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -49,7 +49,7 @@ pub(super) struct Args {
     #[arg(long)]
     remove_all: bool,
     /// Where the daemon keeps what outlives a reboot.
-    #[arg(long, value_name = "DIR", default_value = crate::runtime::STATE_DIR)]
+    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
 }
 

@@ -3,10 +3,10 @@ use super::Cluster;
 use super::kept::{count, size};
 use crate::cli::command::Trouble;
 use crate::cli::show;
-use crate::control::CopyReport;
-use crate::core::generation::Relation;
-use crate::core::replica::Integrity;
-use crate::sync::Files;
+use latido_api::CopyReport;
+use latido_core::generation::Relation;
+use latido_core::replica::Integrity;
+use latido_sync::Files;
 use std::io::IsTerminal;
 
 /// Shows what the first copy will do. Whether it replaces files on some node.

@@ -4,8 +4,8 @@ use super::kept::{count, plain};
 use super::preview::{confirm, is_terminal};
 use crate::cli::command::Trouble;
 use crate::cli::show;
-use crate::core::replica::Integrity;
-use crate::sync::{Conflicts, Files, Step};
+use latido_core::replica::Integrity;
+use latido_sync::{Conflicts, Files, Step};
 use std::collections::BTreeMap;
 use std::path::Path;
 

@@ -1,8 +1,8 @@
 //! `latido witness provision` and `identify`: a witness board on a cable.
-use crate::config::{self, Medium, WitnessConfig, name_hash, tag_of};
-use crate::core::provision::{BoardAnswer, BoardRequest, Identity, Known, Settings};
-use crate::core::wire::NameHash;
-use crate::link::Cable;
+use latido_config::{Medium, WitnessConfig, name_hash, tag_of};
+use latido_core::provision::{BoardAnswer, BoardRequest, Identity, Known, Settings};
+use latido_core::wire::NameHash;
+use latido_node::link::Cable;
 use std::fmt::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -55,7 +55,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
     let clusters = std::slice::from_ref(&args.cluster);
     let media = std::slice::from_ref(&args.device);
     let (config, diagnostics) = WitnessConfig::load(None, Some(&args.name), clusters, media);
-    config::print_all(&diagnostics);
+    latido_config::print_all(&diagnostics);
     finish(config.and_then(|config| provision(&config, &args.device, args.erase)))
 }
 

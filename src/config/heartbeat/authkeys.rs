@@ -29,11 +29,7 @@ struct Key {
 }
 
 /// Reads `authkeys`; `None` if there is no usable key, which is then reported.
-pub(in crate::config) fn read(
-    path: &Path,
-    cluster: &str,
-    report: &mut Diagnostics,
-) -> Option<Keys> {
+pub(crate) fn read(path: &Path, cluster: &str, report: &mut Diagnostics) -> Option<Keys> {
     let content = match files::read(path) {
         Ok(content) => content,
         Err(message) => {

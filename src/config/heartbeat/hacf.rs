@@ -1,8 +1,7 @@
 //! `ha.cf`: lines, words, and the directives that mean something here.
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::suggest::did_you_mean;
-use super::super::values;
-use super::super::{Failback, Log, Medium, Program};
+use super::super::{Failback, Log, Medium, Program, values};
 use super::references::References;
 use super::{Word, directives, media, stonith};
 use std::path::PathBuf;

@@ -2,8 +2,7 @@
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::raw::{RawGroup, RawResource};
 use super::super::suggest::{did_you_mean, suggest};
-use super::super::values;
-use super::super::{Address, Failback, Kind, Monitoring};
+use super::super::{Address, Failback, Kind, Monitoring, values};
 use super::Word;
 use super::hacf::HaCf;
 use super::kinds::{self, Scripts};

@@ -112,7 +112,7 @@ fn ucast(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Diagnostics) 
         Some(peers) if peers.iter().any(|peer| peer == target) => {
             report.warning(peer.at, format!("{target} is there twice"), "remove this line");
         }
-        Some(peers) if peers.len() >= 2 * crate::core::limits::VOTERS_MAX => {
+        Some(peers) if peers.len() >= 2 * latido_core::limits::VOTERS_MAX => {
             report.error(peer.at, "more peers than a cluster has nodes", "remove some");
         }
         Some(peers) => peers.push(target.to_string()),

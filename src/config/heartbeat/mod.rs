@@ -17,11 +17,10 @@ mod stonith;
 use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics, Located};
 use super::fence::{RawFencing, default_stop_failure};
-use super::files;
 use super::keys::unauthenticated;
 use super::raw::{Raw, RawTiming};
 use super::watchdog::RawWatchdog;
-use super::{KeyRing, Panel, Rule, Source, Watchdog};
+use super::{KeyRing, Panel, Rule, Source, Watchdog, files};
 use std::time::Duration;
 
 pub(super) use hacf::HaCf;

@@ -209,7 +209,7 @@ fn read_macs(table: &Table, report: &mut Diagnostics) -> Vec<Mac> {
             }
         }
     }
-    if macs.len() > 2 * crate::core::limits::VOTERS_MAX {
+    if macs.len() > 2 * latido_core::limits::VOTERS_MAX {
         report.error(table.at("peers"), "more peers than a cluster has nodes", "remove some");
     }
     macs
@@ -249,7 +249,7 @@ fn read_peers(table: &Table, report: &mut Diagnostics) -> Vec<String> {
         }
         names.push(peer.value);
     }
-    if names.len() > 2 * crate::core::limits::VOTERS_MAX {
+    if names.len() > 2 * latido_core::limits::VOTERS_MAX {
         report.error(table.at("peers"), "more peers than a cluster has nodes", "remove some");
     }
     names

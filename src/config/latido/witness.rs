@@ -1,9 +1,8 @@
 //! The file of `latido witness`: `name`, `[[cluster]]` with `name` and `keys`, and `[[link]]` as
 //! in a `latido.toml`.
-use super::super::Medium;
 use super::super::characters::Syntax;
 use super::super::diagnostic::Diagnostics;
-use super::super::files;
+use super::super::{Medium, files};
 use super::table::Table;
 use super::{link, syntax};
 use std::path::{Path, PathBuf};

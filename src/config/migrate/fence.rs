@@ -1,7 +1,9 @@
 //! Fencing as `latido.toml` writes it.
 use super::super::fence::{TAKES, TEST_EVERY};
-use super::super::{Config, Device, DeviceKind, Method, Options, Parameters, SelfFence};
-use super::super::{TIMEOUT, TRIES, format_duration};
+use super::super::{
+    Config, Device, DeviceKind, Method, Options, Parameters, SelfFence, TIMEOUT, TRIES,
+    format_duration,
+};
 use super::{quote, quote_path};
 
 /// The tables `[[fence]]` and `[self_fence]`.

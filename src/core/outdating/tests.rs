@@ -1,10 +1,10 @@
 use super::*;
-use crate::core::config::{Config, GroupSettings, Identity, Rule, Settings, StopFailure};
-use crate::core::id::{Incarnation, LinkId, NodeSet};
-use crate::core::io::{Command, Input, Outcome, Output};
-use crate::core::limits::FRAME_MAX;
-use crate::core::seal::Keys;
-use crate::core::time::{Duration, Instant};
+use crate::config::{Config, GroupSettings, Identity, Rule, Settings, StopFailure};
+use crate::id::{Incarnation, LinkId, NodeSet};
+use crate::io::{Command, Input, Outcome, Output};
+use crate::limits::FRAME_MAX;
+use crate::seal::Keys;
+use crate::time::{Duration, Instant};
 use proptest::prelude::*;
 
 const DISK: NameHash = NameHash(7);

@@ -1,9 +1,9 @@
 use super::*;
-use crate::core::config::{Config, Identity, Rule, Settings, StopFailure};
-use crate::core::id::{GroupSet, Incarnation, NodeSet};
-use crate::core::io::{Command, Event, Input, NodeState, Output, Refusal, Stranger};
-use crate::core::limits::{FRAME_MAX, GROUPS_MAX};
-use crate::core::wire::{Body, Header};
+use crate::config::{Config, Identity, Rule, Settings, StopFailure};
+use crate::id::{GroupSet, Incarnation, NodeSet};
+use crate::io::{Command, Event, Input, NodeState, Output, Refusal, Stranger};
+use crate::limits::{FRAME_MAX, GROUPS_MAX};
+use crate::wire::{Body, Header};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::prelude::v1::*;
@@ -160,14 +160,14 @@ fn a_test_of_a_link_is_answered_and_never_taken_for_the_node() {
     let frame_of = |sequence: u64, testing: bool| {
         let header =
             Header { key: 1, tag: 1, node: node(1), incarnation: Incarnation(4711), sequence };
-        let echo = crate::core::wire::Heard {
+        let echo = crate::wire::Heard {
             node: node(0),
             incarnation: us,
             sequence: pair[0].outbox.sent,
             age: 0,
             links: LinkSet(1),
         };
-        let flags = crate::core::wire::NodeFlags::default().with_testing(testing);
+        let flags = crate::wire::NodeFlags::default().with_testing(testing);
         let body = Body { flags, heard: [echo].into_iter().collect(), ..Body::default() };
         let mut frame = [0; FRAME_MAX];
         let len = keys(1, &[1]).seal(&header, &body, &mut frame).unwrap();

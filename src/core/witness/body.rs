@@ -1,10 +1,10 @@
 //! The body of a frame, read and written piece by piece: a whole one takes three kilobytes.
 //!
-//! The bytes are those of [`Body`](crate::core::wire::Body); a test compares the two.
-use crate::core::id::Incarnation;
-use crate::core::limits::{GROUPS_MAX, VOTERS_MAX};
-use crate::core::wire::{GrantPart, GroupPart, Heard, NameHash, NodeFlags};
-use ::core::marker::PhantomData;
+//! The bytes are those of [`Body`](crate::wire::Body); a test compares the two.
+use crate::id::Incarnation;
+use crate::limits::{GROUPS_MAX, VOTERS_MAX};
+use crate::wire::{GrantPart, GroupPart, Heard, NameHash, NodeFlags};
+use core::marker::PhantomData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -73,7 +73,7 @@ impl<'a, T: DeserializeOwned> List<'a, T> {
 
     pub(super) fn iter(self) -> impl Iterator<Item = T> + use<'a, T> {
         let mut rest = self.bytes;
-        ::core::iter::from_fn(move || {
+        core::iter::from_fn(move || {
             let (item, after) = take::<T>(rest)?;
             rest = after;
             Some(item)
@@ -118,9 +118,9 @@ impl<'a> Writer<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::core::id::{LinkSet, NodeId, Term};
-    use crate::core::io::Phase;
-    use crate::core::wire::{Body, ClaimPart};
+    use crate::id::{LinkSet, NodeId, Term};
+    use crate::io::Phase;
+    use crate::wire::{Body, ClaimPart};
     use proptest::prelude::*;
 
     fn any_body() -> impl Strategy<Value = Body> {

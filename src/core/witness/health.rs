@@ -2,7 +2,7 @@
 //!
 //! A body ends where its fields end, and whoever reads one asks for no more: what follows it is
 //! for those who know of it. So a node of an older version takes such a frame as any other.
-use ::core::fmt;
+use core::fmt;
 use serde::{Deserialize, Serialize};
 
 /// How a board does.
@@ -66,11 +66,6 @@ impl Cause {
     }
 }
 
-/// The earlier name of [`HealthAndRest`].
-#[cfg_attr(program_only, expect(dead_code, reason = "a released name"))]
-#[deprecated(note = "use `HealthAndRest`")]
-pub type Board<'a> = HealthAndRest<'a>;
-
 /// What a witness says of its board, and what follows that.
 pub type HealthAndRest<'a> = (Health, &'a [u8]);
 
@@ -92,7 +87,7 @@ impl Health {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::core::wire::{BODY_MAX, Body, NodeFlags};
+    use crate::wire::{BODY_MAX, Body, NodeFlags};
 
     #[test]
     fn it_stands_behind_a_body_that_is_read_without_it() {

@@ -1,11 +1,11 @@
 //! What the exhaustive search compares witnesses by; no part of the real thing.
 use super::Witness;
 use super::table::{Candidate, Grant, Group, Table, Voter};
-use ::core::hash::{Hash, Hasher};
+use core::hash::{Hash, Hasher};
 
 impl<const CLUSTERS: usize> Witness<CLUSTERS> {
     /// Feeds everything that what this witness does from now on depends on, as
-    /// [`Cluster::identify`](crate::core::Cluster::identify) does.
+    /// [`Cluster::identify`](crate::Cluster::identify) does.
     pub fn identify(&self, hasher: &mut impl Hasher) {
         let Witness {
             name,

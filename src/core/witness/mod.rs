@@ -42,7 +42,6 @@
 //! speaks on its own only when a vote that somebody waits for becomes free.
 mod body;
 pub mod health;
-#[cfg(any(test, feature = "_sim"))]
 mod identity;
 pub mod power;
 mod table;
@@ -258,7 +257,7 @@ impl Notes {
 
     fn pop(&mut self) -> Option<Note> {
         self.ring.pop_front().or_else(|| {
-            let lost = ::core::mem::take(&mut self.lost);
+            let lost = core::mem::take(&mut self.lost);
             (lost > 0).then_some(Note { tag: 0, event: Event::Lost(lost) })
         })
     }
@@ -344,7 +343,6 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
 
     /// As [`handle`](Self::handle) of a frame, which is opened where it stands: a microcontroller
     /// has no memory for a copy of it.
-    #[cfg_attr(program_only, expect(dead_code, reason = "the witness boards use it"))]
     pub fn handle_in_place(&mut self, now: Instant, link: LinkId, bytes: &mut [u8]) {
         self.now = self.now.max(now);
         self.turn();
@@ -375,7 +373,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
     /// The next thing to do, or `None`: wait for the next input.
     #[must_use]
     pub fn poll(&mut self, frame: &mut FrameBuf) -> Option<Output> {
-        if ::core::mem::take(&mut self.cloned) {
+        if core::mem::take(&mut self.cloned) {
             return Some(Output::Restart);
         }
         for place in 0..self.tables.len() {
@@ -391,7 +389,6 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
 
     /// What the frames from now on say of the board: nothing on Linux, whose machine has better
     /// ways to tell.
-    #[cfg_attr(program_only, expect(dead_code, reason = "the witness boards use it"))]
     pub fn set_health(&mut self, health: Option<Health>) {
         self.healthy = health.is_some();
         self.health = health.unwrap_or(Health::NONE);
@@ -401,7 +398,6 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
     /// nodes are to be without power: as it says until it is asked again. Only whoever calls this
     /// has relays, and only a witness of one cluster; it tells of them behind its
     /// [health](Self::set_health).
-    #[cfg_attr(program_only, expect(dead_code, reason = "the witness boards use it"))]
     pub fn switch(&mut self, lit: [bool; RELAYS]) -> [bool; RELAYS] {
         self.relays.see(lit);
         self.relays.dark(self.now)
@@ -414,7 +410,6 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
     }
 
     /// What was counted since the start.
-    #[cfg_attr(program_only, expect(dead_code, reason = "the witness boards use it"))]
     pub fn counters(&self) -> &Counters {
         &self.counters
     }

@@ -10,9 +10,9 @@
 //!
 //! Relay 1 is in the power line of the first node of the list (by the alphabet), relay 2 in that of
 //! the second.
-use crate::core::id::{Incarnation, NodeId};
-use crate::core::time::{Duration, Instant};
-use crate::core::wire::Header;
+use crate::id::{Incarnation, NodeId};
+use crate::time::{Duration, Instant};
+use crate::wire::Header;
 use serde::{Deserialize, Serialize};
 
 /// Relays that a witness may have.
@@ -25,11 +25,6 @@ pub const DARK: Duration = Duration::from_millis(5_000);
 pub const HOLD: Duration = Duration::from_millis(30_000);
 /// Where power is still seen so long after the relay was switched, it is not this node's.
 const PROOF: Duration = Duration::from_millis(4_000);
-
-/// The earlier name of [`SwitchRequest`].
-#[cfg_attr(program_only, expect(dead_code, reason = "a released name"))]
-#[deprecated(note = "use `SwitchRequest`")]
-pub type Request = SwitchRequest;
 
 /// What a node asks of a witness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -51,11 +46,6 @@ impl SwitchRequest {
         postcard::from_bytes(rest).ok()
     }
 }
-
-/// The earlier name of [`SwitchAnswer`].
-#[cfg_attr(program_only, expect(dead_code, reason = "a released name"))]
-#[deprecated(note = "use `SwitchAnswer`")]
-pub type Answer = SwitchAnswer;
 
 /// What a witness answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -1,13 +1,13 @@
 //! What a witness keeps of one cluster, and the rules by which it gives its vote.
 use super::body::Reader;
 use super::{Ciphers, Event, Note, Notes};
-use crate::core::config::Config;
-use crate::core::id::{Incarnation, NodeId, Term};
-use crate::core::io::Phase;
-use crate::core::limits::{GROUPS_MAX, VOTERS_MAX};
-use crate::core::mutation::{Mutation, on};
-use crate::core::time::{Duration, Instant};
-use crate::core::wire::{ClaimPart, GroupPart, Header, NameHash};
+use crate::config::Config;
+use crate::id::{Incarnation, NodeId, Term};
+use crate::io::Phase;
+use crate::limits::{GROUPS_MAX, VOTERS_MAX};
+use crate::mutation::{Mutation, on};
+use crate::time::{Duration, Instant};
+use crate::wire::{ClaimPart, GroupPart, Header, NameHash};
 use heapless::Vec;
 
 /// How old an echo may be in a frame that claims nothing, and the shortest blackout.
@@ -201,9 +201,8 @@ impl Table {
         if voter.as_deref().is_some_and(replaced) {
             return Taken::Replaced;
         }
-        let ours = |heard: &crate::core::wire::Heard| {
-            heard.node == me && heard.incarnation == judge.incarnation
-        };
+        let ours =
+            |heard: &crate::wire::Heard| heard.node == me && heard.incarnation == judge.incarnation;
         let echo = body.heard.iter().find(ours);
         let echo =
             echo.map(|echo| Echo { sequence: echo.sequence, age: Duration::from_micros(echo.age) });
@@ -446,7 +445,7 @@ impl Table {
         let kept = PATIENCE.max(self.longest);
         for voter in &mut self.voters {
             let there = !voter.left && now.since(voter.heard_at) <= kept;
-            if ::core::mem::replace(&mut voter.told, there) != there {
+            if core::mem::replace(&mut voter.told, there) != there {
                 let event = match (there, voter.left) {
                     (true, _) => Event::Alive(voter.node),
                     (false, true) => Event::Left(voter.node),
@@ -595,7 +594,7 @@ impl Voter {
     }
 
     fn replace(&mut self, incarnation: Incarnation) -> Incarnation {
-        let before = ::core::mem::replace(&mut self.incarnation, incarnation);
+        let before = core::mem::replace(&mut self.incarnation, incarnation);
         // The oldest goes.
         self.replaced.rotate_right(1);
         if let Some(place) = self.replaced.first_mut() {

@@ -1,16 +1,16 @@
 //! Two real nodes and a witness, wired directly; and a witness alone against anything.
 use super::power::{SwitchAnswer, SwitchRequest};
 use super::{Event, Input, Key, KeyError, Note, Output, Witness};
-use crate::core::config::{Config, GroupSettings, Identity, Rule, Settings, StopFailure};
-use crate::core::id::{GroupId, GroupSet, Incarnation, LinkId, LinkSet, NodeId, NodeSet, Term};
-use crate::core::io::{self, NodeState, Outcome, Phase};
-use crate::core::limits::FRAME_MAX;
-use crate::core::seal::Keys;
-use crate::core::time::{Duration, Instant};
-use crate::core::wire::{
+use crate::config::{Config, GroupSettings, Identity, Rule, Settings, StopFailure};
+use crate::id::{GroupId, GroupSet, Incarnation, LinkId, LinkSet, NodeId, NodeSet, Term};
+use crate::io::{self, NodeState, Outcome, Phase};
+use crate::limits::FRAME_MAX;
+use crate::seal::Keys;
+use crate::time::{Duration, Instant};
+use crate::wire::{
     Body, ClaimPart, FrameBuf, GroupPart, Header, Heard, NameHash, NodeFlags, SEAL_LEN,
 };
-use crate::core::{Cluster, MEMORY_MAX};
+use crate::{Cluster, MEMORY_MAX};
 use proptest::prelude::*;
 use std::vec::Vec;
 
@@ -154,7 +154,7 @@ impl Scene {
         let identity = Identity {
             incarnation: Incarnation(self.born),
             memory: memory.as_deref(),
-            held_until: [at(self.now + SECOND); crate::core::limits::GROUPS_MAX],
+            held_until: [at(self.now + SECOND); crate::limits::GROUPS_MAX],
             seed: self.born,
         };
         let mut cluster = Cluster::new(config(index), &identity, at(self.now));
@@ -511,7 +511,7 @@ impl Fake {
             witnesses: self.witnesses.iter().copied().collect(),
             heard: self.heard.into_iter().collect(),
             groups: [part].into_iter().collect(),
-            grants: [crate::core::wire::GrantPart::None].into_iter().collect(),
+            grants: [crate::wire::GrantPart::None].into_iter().collect(),
             ..Body::default()
         };
         self.seal(&body, now)

@@ -1,6 +1,6 @@
 //! What this node does with its disk when a peer requests that it be marked as outdated.
-use crate::core::outdating::{Answer, Request};
-use crate::resource::drbd::{self, Data, Peer};
+use latido_core::outdating::{Answer, Request};
+use latido_node::resource::drbd::{self, Data, Peer};
 
 /// What is known besides DRBD's state.
 #[derive(Clone, Copy, Debug, Default)]
@@ -73,7 +73,7 @@ fn by_metadata(printed: &str) -> Option<Answer> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::drbd::Picture;
+    use latido_node::resource::drbd::Picture;
 
     fn data(role: &str, disk: &str, connection: &str, peer_disk: &str) -> Data {
         let mut picture = Picture::default();

@@ -3,12 +3,12 @@
 //! DRBD 8.4 and 9 read the codes alike (`conn_try_outdate_peer` in drbd_nl.c). After 3, 4, 5 and 7
 //! DRBD records that the peer's data is old, promotes this node and resumes frozen I/O. After 6 it
 //! marks its own disk as outdated. After any other code it changes nothing.
-use crate::config::Rule;
-use crate::control::groups_with;
-use crate::control::report::Report;
-use crate::core::io::{NodeState, Phase, Proof};
-use crate::core::outdating::{Answer, Reply};
-use crate::resource::drbd::{Data, UNFENCED};
+use latido_api::groups_with;
+use latido_api::report::Report;
+use latido_config::Rule;
+use latido_core::io::{NodeState, Phase, Proof};
+use latido_core::outdating::{Answer, Reply};
+use latido_node::resource::drbd::{Data, UNFENCED};
 use std::time::{Duration, Instant};
 
 const INCONSISTENT: u8 = 3;
@@ -165,7 +165,7 @@ mod tests {
 
     /// The code after one more look at a peer in this state, while the group is `local` here.
     fn code(call: &mut Call, data: &Data, peer: &str, local: &str, lease: u64) -> Option<u8> {
-        use crate::control::report::{GroupReport, NodeReport};
+        use latido_api::report::{GroupReport, NodeReport};
         let (state, proof) = peer.split_once(' ').map_or((peer, None), |(is, by)| (is, Some(by)));
         let mut node = NodeReport { name: "pi".into(), ..NodeReport::default() };
         node.state = serde_json::from_value(json!(state)).expect("a state");

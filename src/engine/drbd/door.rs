@@ -2,8 +2,9 @@
 //!
 //! The handler sends one line, `RESOURCE SECONDS HOST`, where 0 seconds leave the limit to the
 //! daemon. It gets one line: DRBD's exit code, a space, and the reason.
-use crate::resource::drbd::HANDLER_SOCKET;
-use crate::tell::{Level, Teller};
+use latido_api::Level;
+use latido_node::logging::Teller;
+use latido_node::resource::drbd::HANDLER_SOCKET;
 use rustix::fd::{AsFd, BorrowedFd};
 use std::fs;
 use std::io::{self, BufRead, BufReader, Read, Write};

@@ -7,17 +7,17 @@ use super::super::senses::Sense;
 use super::answer::{self, Known};
 use super::call::{Call, UNREACHABLE, Verdict};
 use super::door::{Door, Visitor};
-use crate::config::{Config, Kind, Rule, name_hash};
-use crate::control::Client;
-use crate::core::Cluster;
-use crate::core::id::{GroupId, GroupSet, NodeId};
-use crate::core::outdating::{Answer, DISKS_MAX, Disks, Exchange, Request, Step};
-use crate::core::wire::NameHash;
-use crate::platform::mailbox::Sender;
-use crate::platform::process::{Wake, wait_readable};
-use crate::platform::thread::{self, lock};
-use crate::resource::drbd::{self, Data, Peer, Picture, UNFENCED};
-use crate::tell::{Level, Teller};
+use latido_api::{Client, Level};
+use latido_config::{Config, Kind, Rule, name_hash};
+use latido_core::Cluster;
+use latido_core::id::{GroupId, GroupSet, NodeId};
+use latido_core::outdating::{Answer, DISKS_MAX, Disks, Exchange, Request, Step};
+use latido_core::wire::NameHash;
+use latido_node::logging::Teller;
+use latido_node::resource::drbd::{self, Data, Peer, Picture, UNFENCED};
+use latido_platform::mailbox::Sender;
+use latido_platform::process::{Wake, wait_readable};
+use latido_platform::thread::{self, lock};
 use rustix::fd::AsFd;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -93,7 +93,7 @@ pub(super) fn start(
         rule: config.rule,
         patience: NOTICES + config.timing.dead,
         // cast: any of its bits
-        number: crate::runtime::draw_incarnation()?.0 as u32,
+        number: latido_node::run_dir::draw_incarnation()?.0 as u32,
         board: board.clone(),
         door: Door::new(runtime),
         runtime: runtime.to_owned(),

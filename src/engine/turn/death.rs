@@ -1,10 +1,10 @@
 //! What this engine saw when a peer fell silent.
 use super::Engine;
-use crate::core::id::{LinkId, LinkSet};
-use crate::core::io::{Doubt, Event};
-use crate::core::limits::LINKS_MAX;
-use crate::core::time::Duration;
-use crate::reference::Case;
+use latido_core::id::{LinkId, LinkSet};
+use latido_core::io::{Doubt, Event};
+use latido_core::limits::LINKS_MAX;
+use latido_core::time::Duration;
+use latido_node::reachability::Case;
 
 impl Engine {
     pub(super) fn note_noise(&mut self, link: LinkId) {

@@ -1,8 +1,8 @@
 //! The end of an engine that another one follows, with another configuration: until that one
 //! speaks, the peers hear nothing.
 use super::Engine;
-use crate::core::time::{Duration, Instant};
-use crate::engine::EXIT_AGAIN;
+use crate::EXIT_AGAIN;
+use latido_core::time::{Duration, Instant};
 
 /// So long at most it is waited for a heartbeat.
 const SOON: Duration = Duration::from_millis(100);
@@ -32,7 +32,7 @@ impl Leave {
 
 impl Engine {
     /// Ends what would go on without us.
-    pub(in crate::engine) fn cut_off(&self) {
+    pub(crate) fn cut_off(&self) {
         self.parts.resources.cut_off();
     }
 }

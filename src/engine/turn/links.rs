@@ -1,12 +1,12 @@
 //! What the loop does with its links: frames come and go, ports are opened and lost.
 use super::Engine;
 use crate::control::Trouble;
-use crate::core::id::{LinkId, LinkSet};
-use crate::core::io::Input;
-use crate::link::{Loss, Received};
-use crate::reference::Origin;
-use crate::runtime::Memory;
-use crate::tell::Notice;
+use latido_core::id::{LinkId, LinkSet};
+use latido_core::io::Input;
+use latido_node::link::{Loss, Received};
+use latido_node::logging::Notice;
+use latido_node::reachability::Origin;
+use latido_node::run_dir::Memory;
 
 /// Frames taken from one link before the others and the timers get their turn.
 const FRAMES_PER_TURN: usize = 64;

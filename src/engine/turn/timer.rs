@@ -1,7 +1,7 @@
 //! The loop's only timer.
 use super::Engine;
-use crate::core::time::Duration;
-use crate::tell::Notice;
+use latido_core::time::Duration;
+use latido_node::logging::Notice;
 use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_settime};
 
 impl Engine {

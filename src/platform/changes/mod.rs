@@ -10,8 +10,6 @@ mod fanotify;
 mod inotify;
 mod mounts;
 #[cfg(test)]
-pub(crate) mod scene;
-#[cfg(test)]
 mod tests;
 mod unwatched;
 

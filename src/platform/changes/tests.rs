@@ -1,12 +1,12 @@
 //! Both ways on real directories.
-use super::scene::{Ground, on_own_disk, with_own_mounts};
 use super::*;
+use latido_testing::{TempDir, on_own_disk, with_own_mounts};
 use std::fs;
 
 /// Does a test with each of the two ways. fanotify is left out only where the kernel refuses it.
-fn both(test: impl Fn(&Ground, &dyn Fn() -> Changes) + Sync) {
+fn both(test: impl Fn(&TempDir, &dyn Fn() -> Changes) + Sync) {
     let with = |means: Means| {
-        let ground = Ground::new();
+        let ground = TempDir::new();
         fs::create_dir(ground.path("www")).expect("created");
         let roots = [ground.path("www")];
         match Changes::by(means, &roots) {
@@ -321,7 +321,7 @@ fn directories_without_a_watch_are_looked_at() {
         assert!(output.status.success() && text.contains("1 passed"), "{text}{errors}");
         return;
     }
-    let ground = Ground::new();
+    let ground = TempDir::new();
     let www = ground.path("www");
     for number in 0..50 {
         fs::create_dir_all(www.join(format!("{number}/below"))).expect("created");

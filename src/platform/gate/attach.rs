@@ -7,11 +7,10 @@
 //!
 //! Ports of a bridge, bond or Open vSwitch are left alone: what is for this machine passes the
 //! master as well, and what a bridge only carries for others is not our business.
-use crate::platform::bpf::{self, Direction, Program};
-use crate::platform::netlink::{Filter, Hook, Link, Socket};
+use crate::bpf::{self, Direction, Program};
+use crate::netlink::{Filter, Hook, Link, Socket};
 use rustix::thread::CapabilitySet;
-use std::fmt;
-use std::io;
+use std::{fmt, io};
 
 /// Names of our filter in a `clsact` that was there, and in one that we added.
 const GUEST: &str = "latido";

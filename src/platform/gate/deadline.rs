@@ -10,7 +10,7 @@
 //! machine can tear. By itself it would come round after 78 hours and open the gate for a daemon
 //! that died long ago: the era, which changes every 18 minutes, ends that for good. It is stored
 //! first, and both the present and the next one count, so the two stores need not be one.
-use crate::core::time::Instant;
+use latido_core::time::Instant;
 
 /// A tick is 2¹⁶ ns.
 pub(super) const TICK_BITS: i32 = 16;

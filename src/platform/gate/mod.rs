@@ -28,18 +28,17 @@ use super::bpf::{Direction, Map, Program, SharedWords};
 use super::clock;
 use super::netlink::{self, Monitor, Socket};
 use super::process::{Wake, wait_readable};
-use crate::core::limits::GROUPS_MAX;
-use crate::core::time::Instant;
 use attach::{Attacher, Way};
+use latido_core::limits::GROUPS_MAX;
+use latido_core::time::Instant;
 use noted::Note;
-use std::fmt;
-use std::io;
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
+use std::{fmt, io};
 
 /// The least number of addresses that the table has room for.
 const ADDRESSES_MIN: usize = 256;
@@ -134,7 +133,6 @@ impl Gate {
     ///
     /// # Errors
     /// Why the kernel does not give it. Nothing is left in it then, not even a predecessor's.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub fn open(tag: Tag, groups: &[Vec<IpAddr>]) -> Result<Gate, Unavailable> {
         Gate::open_by(Way::of_this_kernel(), (tag, &Note::default()), groups)
     }
@@ -202,7 +200,7 @@ impl Gate {
         let wake = Wake::new().map_err(failed("make an event"))?;
         let quit = Arc::new(Quit { wanted: AtomicBool::new(false), wake });
         let cover = Cover::new(Arc::clone(&quit));
-        let thread = crate::platform::thread::start("gate", STACK, {
+        let thread = crate::thread::start("gate", STACK, {
             let (cover, ungated) = (cover.clone(), ungated.clone());
             let others = Arc::clone(&others);
             move || watch((attacher, monitor), spared, &cover, &ungated, &others)
@@ -306,7 +304,6 @@ pub fn try_out() -> Result<(), Unavailable> {
 ///
 /// # Errors
 /// The kernel's.
-#[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
 pub fn sweep(tag: Tag) -> io::Result<()> {
     sweep_noted(tag, &Note::default())
 }
@@ -329,7 +326,6 @@ fn sweep_noted(tag: Tag, note: &Note) -> io::Result<()> {
 ///
 /// # Errors
 /// The kernel's.
-#[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
 pub fn strangers(tag: Tag) -> io::Result<Vec<String>> {
     let found = attach::strangers(&mut Socket::open()?, tag)?;
     Ok(found.iter().map(|it| format!("{} ({})", it.interface, it.tag)).collect())

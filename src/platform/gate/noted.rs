@@ -4,7 +4,7 @@
 //! and hardening.conf takes that away. A daemon could then not find the gate that a killed daemon
 //! has left, and that gate would silence the addresses for good. So each daemon notes the numbers
 //! of its programs for the next one.
-use crate::platform::clock;
+use crate::clock;
 use std::io;
 use std::path::{Path, PathBuf};
 

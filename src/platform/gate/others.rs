@@ -6,8 +6,8 @@
 //! gone. Whether a daemon is gone is told by the kernel ([`presence`]), not by the gate's deadline:
 //! on a node that owns nothing the deadline is always over.
 use super::{AUDIT, GROUPS_MAP, Tag, attach, key};
-use crate::platform::netlink::Socket;
-use crate::platform::presence;
+use crate::netlink::Socket;
+use crate::presence;
 use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;

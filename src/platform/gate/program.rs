@@ -32,9 +32,9 @@
 //! is two words of 32 bits that overlap, so that no machine can tear it (`deadline`).
 use super::assembler::{Assembler, If, Label, Reg, Size};
 use super::deadline;
-use crate::core::limits::GROUPS_MAX;
-use crate::platform::bpf::Direction;
+use crate::bpf::Direction;
 use Reg::{Fp, R0, R1, R2, R3, R4, R6, R7, R8, R9};
+use latido_core::limits::GROUPS_MAX;
 use std::ffi::CStr;
 use std::ops::Range;
 use std::os::fd::BorrowedFd;

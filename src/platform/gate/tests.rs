@@ -1,7 +1,7 @@
 //! Against the real kernel: the program on frames made by hand, and the gate in namespaces of its
 //! own. As root.
 use super::*;
-use crate::platform::namespace::new_network;
+use crate::namespace::new_network;
 use rustix::fd::AsFd;
 
 mod frames;

@@ -5,11 +5,9 @@
 //! registers; elsewhere that line of the first chip. A `!` in front: active low.
 mod kernel;
 mod pi;
-#[cfg(any(test, feature = "_sim"))]
 pub mod simulated;
 
-use std::fmt;
-use std::io;
+use std::{fmt, io};
 
 /// A pin as it is written.
 #[derive(Clone, Debug, PartialEq, Eq)]

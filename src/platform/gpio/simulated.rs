@@ -1,9 +1,8 @@
 //! Pins that are wires in memory, for tests.
 use super::{Input, Output};
 use std::io;
-use std::sync::Arc;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 /// A wire: whoever drives it, and whoever reads it.
 #[derive(Clone, Debug, Default)]

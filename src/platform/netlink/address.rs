@@ -58,25 +58,19 @@ impl Flags {
     /// None.
     pub const NONE: Flags = Flags(0);
     /// IPv4: another address of the same network on the same interface is preferred.
-    #[cfg_attr(program_only, expect(dead_code, reason = "the list is whole"))]
     pub const SECONDARY: Flags = Flags(0x01);
     /// IPv6: usable at once, without duplicate address detection.
     pub const NODAD: Flags = Flags(0x02);
     /// IPv6: somebody else has it.
-    #[cfg_attr(program_only, expect(dead_code, reason = "the list is whole"))]
     pub const DADFAILED: Flags = Flags(0x08);
     /// Its preferred lifetime is over.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub const DEPRECATED: Flags = Flags(0x20);
     /// IPv6: not proven unique yet, and not usable.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub const TENTATIVE: Flags = Flags(0x40);
     /// It has no lifetime.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub const PERMANENT: Flags = Flags(0x80);
 
     /// Whether all of `other`'s are set.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub fn contains(self, other: Flags) -> bool {
         self.0 & other.0 == other.0
     }

@@ -111,7 +111,6 @@ pub enum LinkKind<'a> {
     /// A bridge.
     Bridge,
     /// An interface that swallows everything.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     Dummy,
     /// A cable with two ends.
     Veth {
@@ -133,7 +132,6 @@ pub enum Namespace<'a> {
     /// By an open `/proc/PID/ns/net` or bind mount of one.
     Fd(BorrowedFd<'a>),
     /// That of a process.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     Pid(u32),
 }
 
@@ -197,7 +195,6 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's; names have 1 to 15 bytes.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub fn rename(&mut self, index: u32, name: &str) -> Result<()> {
         let mut request = change(index);
         request.text(IFLA_IFNAME, name);
@@ -288,7 +285,6 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub fn move_to(&mut self, index: u32, namespace: Namespace<'_>) -> Result<()> {
         let mut request = change(index);
         put_namespace(&mut request, namespace);

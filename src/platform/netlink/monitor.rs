@@ -8,9 +8,8 @@ use super::{BUFFER, open_socket};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
 use rustix::net::{RecvFlags, SocketFlags};
-use std::fmt;
-use std::io;
 use std::net::IpAddr;
+use std::{fmt, io};
 
 /// `RTMGRP_LINK`.
 const LINKS: u32 = 0x1;

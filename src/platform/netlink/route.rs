@@ -130,7 +130,6 @@ impl Socket {
     ///
     /// # Errors
     /// As [`add_route`](Self::add_route).
-    #[cfg_attr(program_only, expect(dead_code, reason = "tests use it"))]
     pub fn add_default_route(&mut self, gateway: IpAddr, index: u32) -> Result<()> {
         let any: IpAddr = match gateway {
             IpAddr::V4(_) => std::net::Ipv4Addr::UNSPECIFIED.into(),

@@ -2,8 +2,10 @@
 //! given back to the kernel with a single thing changed.
 use super::address::ip;
 use super::codec::{NetlinkRequest, attributes, u16_at, u32_at};
-use super::route::{RTA_DST, RTA_GATEWAY, RTA_MULTIPATH, RTA_OIF, RTA_PREFSRC};
-use super::route::{RTM_GETROUTE, RTM_NEWROUTE, RTMSG, RTNEXTHOP, family};
+use super::route::{
+    RTA_DST, RTA_GATEWAY, RTA_MULTIPATH, RTA_OIF, RTA_PREFSRC, RTM_GETROUTE, RTM_NEWROUTE, RTMSG,
+    RTNEXTHOP, family,
+};
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, Result, Socket};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};

@@ -1,6 +1,6 @@
 //! Against the real kernel, each test in a network namespace of its own.
 use super::*;
-use crate::platform::namespace::new_network;
+use crate::namespace::new_network;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Instant;

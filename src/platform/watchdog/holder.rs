@@ -114,7 +114,7 @@ mod tests {
     #[test]
     fn whoever_has_a_device_open_is_named() {
         // Any character device that nobody else has open will do.
-        let (_ours, terminal) = crate::platform::watchdog::tests::terminal();
+        let (_ours, terminal) = crate::watchdog::tests::terminal();
         let _open = std::fs::File::open(&terminal).expect("opened");
         let found = holder(&terminal).expect("found");
         assert_eq!(found.pid, std::process::id());

@@ -137,7 +137,7 @@ pub(super) fn forget() {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::platform::watchdog::tests::terminal;
+    use crate::watchdog::tests::terminal;
     use rustix::fs::{Mode, OFlags};
 
     #[test]

@@ -1,7 +1,7 @@
 //! How long a watchdog took when it was tested: `latido watchdog test` writes marks until the
 //! machine is reset, and the last one that reached the disk tells.
 use super::Info;
-use crate::platform::clock;
+use crate::clock;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

@@ -8,8 +8,8 @@ use super::super::rsync::{Fault, OWN};
 use super::super::words::Amount;
 use super::Applier;
 use super::compare::Comparing;
-use crate::config::{Outlives, replace_file};
-use crate::platform::thread::{self, lock};
+use latido_config::{Outlives, replace_file};
+use latido_platform::thread::{self, lock};
 use std::fs;
 use std::path::Path;
 

@@ -7,7 +7,7 @@ use super::super::survey::{Found, Survey};
 use super::super::words::{Amount, Held};
 use super::save::Reason;
 use super::{Applier, prepare, some};
-use crate::platform::thread::lock;
+use latido_platform::thread::lock;
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;

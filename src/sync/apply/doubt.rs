@@ -1,9 +1,9 @@
 //! Whether the owner may have lost a file that it has had, rather than changed or deleted it.
 use super::super::rsync::{Change, Item};
 use super::super::words::{News, Welcome};
-use crate::core::generation::Relation;
-use crate::core::replica::Replica;
-use crate::replica::{Log, hash_of};
+use latido_api::replica::{Log, hash_of};
+use latido_core::generation::Relation;
+use latido_core::replica::Replica;
 use std::collections::BTreeSet;
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;

@@ -4,7 +4,7 @@ use super::super::kept::{Batch, Refusal};
 use super::super::known::version;
 use super::super::rsync::{Change, Fault, Item, Scope, item};
 use super::{Applier, here};
-use crate::platform::thread::lock;
+use latido_platform::thread::lock;
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
 use std::io::ErrorKind;

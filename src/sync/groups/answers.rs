@@ -5,9 +5,9 @@ use super::super::kept::{Shelf, batches, recount, remove_with_parents, review, r
 use super::super::restore::Restoring;
 use super::super::words::{Held, Name};
 use super::{Groups, Part, Work};
-use crate::control::Client;
-use crate::core::replica::Replica;
-use crate::replica::new_epoch;
+use latido_api::Client;
+use latido_api::replica::new_epoch;
+use latido_core::replica::Replica;
 use std::collections::BTreeSet;
 use std::path::{Component, Path};
 

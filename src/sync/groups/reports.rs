@@ -3,11 +3,11 @@ use super::super::differences::Differences;
 use super::super::kept::Shelf;
 use super::super::receive::Receiver;
 use super::{CONFLICT, Groups, Part, State, Work};
-use crate::config::format_duration;
-use crate::control::{CopyReport, SyncPeerReport, SyncReport, SyncRole};
-use crate::core::replica::{Integrity, Replica};
-use crate::platform::thread::lock;
-use crate::replica::Finding;
+use latido_api::replica::Finding;
+use latido_api::{CopyReport, SyncPeerReport, SyncReport, SyncRole};
+use latido_config::format_duration;
+use latido_core::replica::{Integrity, Replica};
+use latido_platform::thread::lock;
 
 impl Groups {
     /// Keeps the records up to date.

@@ -2,8 +2,8 @@
 //!
 //! Where a disk is not mounted its directory is empty, and all other nodes would remove their
 //! files.
-use crate::platform::changes::{disks_below, missing_mount, mount_of};
-use crate::platform::thread::lock;
+use latido_platform::changes::{disks_below, missing_mount, mount_of};
+use latido_platform::thread::lock;
 use rustix::fs::{StatVfsMountFlags, statvfs};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

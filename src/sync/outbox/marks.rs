@@ -3,7 +3,7 @@
 //! The generation counts batches of writes. It is raised, on disk, at the first change after a
 //! receiver was promised the present one: so the owner's record is ahead exactly while something is
 //! unsent, and a week without a receiver costs one write.
-use crate::core::replica::Replica;
+use latido_core::replica::Replica;
 use std::collections::VecDeque;
 
 /// So many promises are remembered. A receiver that is further behind gets none for a while.

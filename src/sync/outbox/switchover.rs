@@ -1,7 +1,7 @@
 //! Waits until receivers have the owner's files: before a switchover, and after the group's stop.
 use super::super::words::Amount;
 use super::{LOOK, Outbox, Peer, State};
-use crate::core::generation::Generation;
+use latido_core::generation::Generation;
 use std::time::{Duration, Instant};
 
 /// A node that lives has connected within this time, or cannot.

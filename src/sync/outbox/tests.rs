@@ -3,7 +3,7 @@ use super::super::known::{self, Known};
 use super::super::rsync::OWN;
 use super::super::words::{Entry, Hello, LINE_MAX, News, Report, Welcome};
 use super::*;
-use crate::platform::changes::scene::{self, on_own_disk};
+use latido_testing::on_own_disk;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
@@ -14,11 +14,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 const SOON: Duration = Duration::from_secs(20);
 
 /// Directories for a test: `www` is sent, `copy` is the receiver's.
-struct Ground(scene::Ground);
+struct Ground(latido_testing::TempDir);
 
 impl Ground {
     fn new() -> Ground {
-        let ground = Ground(scene::Ground::new());
+        let ground = Ground(latido_testing::TempDir::new());
         fs::create_dir(ground.path("www")).expect("created");
         fs::create_dir(ground.path("copy")).expect("created");
         ground
@@ -372,7 +372,7 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
 
 #[test]
 fn another_directory_in_the_same_place_is_compared_with_care() {
-    scene::with_own_mounts(|| {
+    latido_testing::with_own_mounts(|| {
         let ground = Ground::new();
         fs::create_dir(ground.www("photos")).expect("created");
         let outbox = ground.open_for(vec!["pi".into()], &[]);
@@ -428,7 +428,7 @@ fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
 
 #[test]
 fn a_disk_that_is_unmounted_further_down_has_no_files_removed() {
-    scene::with_own_mounts(|| {
+    latido_testing::with_own_mounts(|| {
         let ground = Ground::new();
         let disk = ground.www("photos");
         fs::create_dir(&disk).expect("created");

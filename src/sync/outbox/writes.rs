@@ -3,8 +3,8 @@
 use super::super::words::EXACT_MAX;
 use super::lacks::Changed;
 use super::{Outbox, rested};
-use crate::core::replica::Integrity;
-use crate::replica::{FileTime, Finding, Log, Record, Sample, new_epoch};
+use latido_api::replica::{FileTime, Finding, Log, Record, Sample, new_epoch};
+use latido_core::replica::Integrity;
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;

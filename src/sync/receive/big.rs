@@ -6,7 +6,7 @@ use super::super::rsync::{Fault, Lane};
 use super::super::standing::Standing;
 use super::super::words::{BIG, EXACT_MAX, Entry, News, Report};
 use super::{STACK, Shared};
-use crate::platform::thread::lock;
+use latido_platform::thread::lock;
 use rustix::fd::AsFd;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -7,7 +7,6 @@ mod rig;
 use super::super::rsync::OWN;
 use super::super::words::Entry;
 use super::*;
-use crate::platform::changes::scene;
 use rig::{Rig, TERM, snapshot, until};
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
@@ -85,7 +84,7 @@ fn everything_is_compared_first() {
 
 #[test]
 fn nothing_is_written_below_a_disk_that_is_not_mounted() {
-    scene::with_own_mounts(|| {
+    latido_testing::with_own_mounts(|| {
         let rig = Rig::new("unmounted");
         fs::write(rig.there.join("file"), "1").expect("written");
         let table = rig.there.with_file_name("fstab");
@@ -193,7 +192,7 @@ fn a_rename_follows_no_link_that_has_become_a_directory() {
 /// The system is on an SD card, say, and the files are on a USB disk.
 #[test]
 fn what_was_saved_on_another_disk_outlives_a_power_cut() {
-    scene::with_own_mounts(|| {
+    latido_testing::with_own_mounts(|| {
         let rig = Rig::new("power");
         let sh = |line: &str| {
             let done = Command::new("sh").args(["-ec", line]).current_dir(&rig.there).output();
@@ -325,7 +324,7 @@ fn what_is_left_out_does_not_keep_a_directory_from_becoming_a_link() {
 
 #[test]
 fn a_disk_in_a_directory_that_becomes_a_link_keeps_its_files() {
-    scene::with_own_mounts(|| {
+    latido_testing::with_own_mounts(|| {
         let rig = Rig::new("mounted");
         symlink("release-2", rig.there.join("current")).expect("linked");
         let disk = rig.here.join("current/own.tmp");

@@ -2,17 +2,17 @@
 //! to get far, frames of strangers, reports, commands, links, jumps of the clock, restarts.
 use super::bytes::Bytes;
 use super::copies;
-use latido::core::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, Term};
-use latido::core::io::{Command, Fenced, Input, Outcome, Output, Phase, Watchdog};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
-use latido::core::seal::Keys;
-use latido::core::time::{Duration, Instant};
-use latido::core::wire::{
+use latido_core::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, Term};
+use latido_core::io::{Command, Fenced, Input, Outcome, Output, Phase, Watchdog};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+use latido_core::seal::Keys;
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::{
     Body, ClaimPart, FrameBuf, GrantPart, GroupFlags, GroupPart, Header, Heard, NameHash, NodeFlags,
 };
-use latido::core::witness::power::SwitchRequest;
-use latido::core::{Cluster, Config, Identity, MEMORY_MAX, Rule, Settings, StopFailure};
-use latido::sim::Setup;
+use latido_core::witness::power::SwitchRequest;
+use latido_core::{Cluster, Config, Identity, MEMORY_MAX, Rule, Settings, StopFailure};
+use latido_sim::Setup;
 use std::io::Write;
 use std::ops::Deref;
 

@@ -1,13 +1,13 @@
 //! Inputs and frame sections about replicated files and disks, for `cluster.rs`.
 use super::bytes::Bytes;
 use super::cluster::{group, node};
-use latido::core::Config;
-use latido::core::generation::Generation;
-use latido::core::id::{GroupId, GroupSet, JobId};
-use latido::core::io::{Command, Input};
-use latido::core::outdating::{Answer, Request, Step};
-use latido::core::replica::{Integrity, Replica};
-use latido::core::wire::NameHash;
+use latido_core::Config;
+use latido_core::generation::Generation;
+use latido_core::id::{GroupId, GroupSet, JobId};
+use latido_core::io::{Command, Input};
+use latido_core::outdating::{Answer, Request, Step};
+use latido_core::replica::{Integrity, Replica};
+use latido_core::wire::NameHash;
 
 /// The marks of the two sections (docs/protocol.md).
 const REPLICAS: u8 = 0xd2;

@@ -1,6 +1,7 @@
 //! The readers of configuration files, fed with files: that is how the bytes come in.
-use latido::config::monitor;
-use latido::config::{Copier, Loaded, Source, differences, load, migrate_with_keys, read_copier};
+use latido_config::{
+    Copier, Loaded, Source, differences, load, migrate_with_keys, monitor, read_copier,
+};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fs;
@@ -59,7 +60,7 @@ pub(crate) fn lsyncd(data: &[u8]) {
 pub(crate) fn mon_cf(data: &[u8]) {
     with_scratch(|dir| {
         let (plan, mut found) = monitor::read_mon_cf(&dir.write("mon.cf", data));
-        assert_eq!(latido::config::plan_of(&plan.tables()).as_ref(), Ok(&plan));
+        assert_eq!(latido_config::plan_of(&plan.tables()).as_ref(), Ok(&plan));
         dir.write("auth.cf", data);
         let empty = monitor::read_mon_cf(&dir.write("mon.cf", b"")).0;
         found.extend(monitor::Auth::of(&empty).1);
@@ -81,7 +82,7 @@ fn copier(copier: Copier, data: &[u8]) {
         let Some(config) = loaded.config else {
             panic!("what was written is refused: {:?}\n{tables}", loaded.diagnostics);
         };
-        let named = |sync: &latido::config::FileSync| (sync.paths.clone(), sync.exclude.clone());
+        let named = |sync: &latido_config::FileSync| (sync.paths.clone(), sync.exclude.clone());
         let (read, written) = (config.syncs.iter().map(named), copied.syncs.iter().map(named));
         assert!(read.eq(written), "{tables}");
     });
@@ -91,14 +92,14 @@ fn copier(copier: Copier, data: &[u8]) {
 fn keeps_secret(file: &[u8], read: impl Fn(&[u8]) -> String) {
     let said = read(file);
     let words = file.split(u8::is_ascii_whitespace).filter(|word| word.len() >= SECRET_MIN);
-    // Secrets are shown as stars, underlined with carets: one that consists of these looks the same,
-    // and JSON puts a quote before them.
+    // Secrets are shown as stars, underlined with carets: one that consists of these looks the
+    // same, and JSON puts a quote before them.
     let is_mark = |byte: &u8| matches!(byte, b'*' | b'^' | b'"');
     let words = words.filter(|word| !word.iter().all(is_mark));
     let words = words.filter_map(|word| std::str::from_utf8(word).ok());
     for secret in words.filter(|word| said.contains(word)) {
-        // A long line is cut with dots, so `.****` is said of many a file. A word is told only if it
-        // is not said of a file that has another one in its place.
+        // A long line is cut with dots, so `.****` is said of many a file. A word is told only if
+        // it is not said of a file that has another one in its place.
         let letter = (b'g'..=b'z').find(|letter| !secret.as_bytes().contains(letter));
         let mut other = file.to_vec();
         while let Some(letter) = letter
@@ -141,11 +142,11 @@ fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
     assert_eq!(differences(config, config), [""; 0]);
     for me in 0..config.nodes.len() {
         // The core has its own opinion of what is right: it must not be the first to say no.
-        let core = latido::config::core_config(config, me);
+        let core = latido_config::core_config(config, me);
         assert!(core.is_ok(), "the core refuses: {:?}\n{config:?}", core.err());
     }
     let written = migrate_with_keys(config, Path::new("migrated.keys"));
-    dir.write("migrated.keys", latido::config::key_file(&config.keys).as_bytes());
+    dir.write("migrated.keys", latido_config::key_file(&config.keys).as_bytes());
     let again = load(&Source::Latido(dir.write("migrated.toml", written.as_bytes())));
     let Some(mut back) = again.config else {
         panic!("what was written is refused: {:?}\n{written}", again.diagnostics);

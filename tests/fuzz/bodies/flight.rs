@@ -1,14 +1,14 @@
 //! The flight recorder: any life of a node is replayed to the same decisions, and records that say
 //! anything at all are read or refused.
 use super::cluster::{Node, live};
-use latido::core::id::Incarnation;
-use latido::core::io::{Input, Output};
-use latido::core::limits::GROUPS_MAX;
-use latido::core::time::Instant;
-use latido::core::wire::FrameBuf;
-use latido::core::{Cluster, Identity};
-use latido::flight::{Head, Part, Record, Recorded};
-use latido::sim::Setup;
+use latido_core::id::Incarnation;
+use latido_core::io::{Input, Output};
+use latido_core::limits::GROUPS_MAX;
+use latido_core::time::Instant;
+use latido_core::wire::FrameBuf;
+use latido_core::{Cluster, Identity};
+use latido_recorder::{Head, Part, Record, Recorded};
+use latido_sim::Setup;
 use std::ops::Deref;
 
 /// Any bytes as a file, as the steps of a node, and as the choices in a life that is recorded.

@@ -1,8 +1,8 @@
 //! Decoding of frames: header, seal, body.
-use latido::core::id::GroupId;
-use latido::core::limits::FRAME_MAX;
-use latido::core::seal::Keys;
-use latido::core::wire::{BODY_MAX, Body, FRAME_MIN, HEADER_LEN, Header, NameHash, VERSION};
+use latido_core::id::GroupId;
+use latido_core::limits::FRAME_MAX;
+use latido_core::seal::Keys;
+use latido_core::wire::{BODY_MAX, Body, FRAME_MIN, HEADER_LEN, Header, NameHash, VERSION};
 
 /// Any bytes as a frame, and as the body of one.
 pub(crate) fn frame(data: &[u8]) {

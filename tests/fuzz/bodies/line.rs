@@ -1,7 +1,7 @@
 //! Frames on a serial line: the accumulator of bytes.
 use super::bytes::Bytes;
-use latido::core::framing::{Deframer, ENCODED_MAX, encode};
-use latido::core::limits::FRAME_MAX;
+use latido_core::framing::{Deframer, ENCODED_MAX, encode};
+use latido_core::limits::FRAME_MAX;
 
 /// Any bytes on a line, cut into any pieces, with a frame after them.
 pub(crate) fn line(data: &[u8]) {

@@ -4,7 +4,6 @@
 mod bytes;
 mod cluster;
 mod copies;
-#[cfg(feature = "std")]
 mod files;
 mod flight;
 mod frame;
@@ -12,7 +11,6 @@ mod line;
 mod witness;
 
 pub(crate) use cluster::cluster;
-#[cfg(feature = "std")]
 pub(crate) use files::{
     authkeys, ha_cf, haresources, incron, key_file, latido_toml, lsyncd, mon_cf,
 };

@@ -1,13 +1,13 @@
 //! A witness, fed with arbitrary frames of the nodes of two clusters, of strangers, and noise.
 use super::bytes::Bytes;
-use latido::core::id::{Incarnation, LinkId, LinkSet, NodeId, Term};
-use latido::core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
-use latido::core::seal::Keys;
-use latido::core::time::Instant;
-use latido::core::wire::{
+use latido_core::id::{Incarnation, LinkId, LinkSet, NodeId, Term};
+use latido_core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+use latido_core::seal::Keys;
+use latido_core::time::Instant;
+use latido_core::wire::{
     Body, ClaimPart, GrantPart, GroupPart, Header, Heard, NameHash, NodeFlags,
 };
-use latido::core::witness::{Input, Key, Output, Witness};
+use latido_core::witness::{Input, Key, Output, Witness};
 
 const STEPS_MAX: usize = 2_000;
 /// Every list of voters of both clusters answered, unproven ones too, and a full ring of events.
@@ -144,7 +144,7 @@ impl Play {
         for (place, grant) in body.grants.iter().enumerate() {
             assert!(
                 !matches!(grant, GrantPart::Heard { .. })
-                    || body.grant(latido::core::id::GroupId::new(place).expect("small")).is_some(),
+                    || body.grant(latido_core::id::GroupId::new(place).expect("small")).is_some(),
                 "a grant to nobody"
             );
         }

@@ -1,6 +1,6 @@
 //! Whom the relays obey.
 use super::*;
-use crate::core::witness::power::{DARK, HOLD, Outcome, SETTLE, SwitchAnswer, SwitchRequest};
+use crate::witness::power::{DARK, HOLD, Outcome, SETTLE, SwitchAnswer, SwitchRequest};
 
 /// Two nodes that know a witness with relays, long after its start.
 struct Site {
@@ -22,8 +22,8 @@ fn request(about: usize, number: u32) -> Option<SwitchRequest> {
     Some(SwitchRequest { witness: node(7), node: node(about), number, test: false })
 }
 
-fn health() -> crate::core::witness::health::Health {
-    crate::core::witness::health::Health::default()
+fn health() -> crate::witness::health::Health {
+    crate::witness::health::Health::default()
 }
 
 impl Site {

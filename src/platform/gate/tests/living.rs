@@ -1,7 +1,7 @@
 //! The gate on interfaces, with a neighbour who asks; by both ways of attaching.
 use super::*;
-use crate::platform::netlink::{Address, Flags, Hook, LinkKind, Namespace};
-use crate::platform::packet;
+use crate::netlink::{Address, Flags, Hook, LinkKind, Namespace};
+use crate::packet;
 use rustix::thread::{CapabilitySet, CapabilitySets, set_capabilities};
 use std::fs::File;
 use std::net::{SocketAddr, UdpSocket};
@@ -351,7 +351,7 @@ fn every_interface_is_gated_and_those_that_come_later() {
 }
 
 fn bpf_attached(index: u32, direction: Direction) -> Vec<u32> {
-    crate::platform::bpf::attached(index, direction).unwrap_or_default()
+    crate::bpf::attached(index, direction).unwrap_or_default()
 }
 
 /// Who has 192.0.2.20? Tell 192.0.2.1.

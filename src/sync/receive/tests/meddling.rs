@@ -2,7 +2,7 @@
 use super::super::super::words::Entry;
 use super::super::Receiver;
 use super::rig::{Rig, until};
-use crate::platform::changes::scene::on_own_disk;
+use latido_testing::on_own_disk;
 use std::fs;
 use std::os::unix::fs::symlink;
 

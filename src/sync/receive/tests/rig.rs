@@ -3,7 +3,7 @@ use super::super::super::record::Recorder;
 use super::super::super::scratch::Scratch;
 use super::super::super::words::{Entry, Hello, News, Report, Welcome};
 use super::super::{Link, Receiver};
-use crate::config::FileSync;
+use latido_config::FileSync;
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{BufRead, BufReader, Write};

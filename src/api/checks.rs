@@ -1,0 +1,48 @@
+//! What the companion `watch` asks, and what it tells.
+use latido_config::Check;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// A check, and the resource that it is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlacedCheck {
+    /// The group's name.
+    pub group: String,
+    /// The resource's name.
+    pub resource: String,
+    /// Their places and its own: how [`Finding`] names it.
+    pub place: Place,
+    /// What is asked, and how often.
+    pub check: Check,
+    /// So long after its start the resource may still be on its way to the first good answer.
+    #[serde(default)]
+    pub patience: Duration,
+    /// It is to be asked now: the resource runs here, and is not being started again.
+    #[serde(default)]
+    pub active: bool,
+    /// Another number after each start of the resource: what was asked before says nothing about
+    /// it.
+    #[serde(default)]
+    pub run: u64,
+}
+
+/// A check by its numbers: that of the group, of the resource in it, and its own.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Place(pub usize, pub usize, pub usize);
+
+/// What a check has come to.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finding {
+    /// Which.
+    pub place: Place,
+    /// Of which [run](PlacedCheck::run).
+    #[serde(default)]
+    pub run: u64,
+    /// The last answer, or why there was none.
+    pub text: String,
+    /// That answer was good.
+    #[serde(default)]
+    pub well: bool,
+    /// It has been bad so often that it counts as failed.
+    pub failed: bool,
+}

@@ -1,0 +1,415 @@
+//! The other end of the control socket, for the command line.
+use super::desk::DeskReport;
+use super::protocol::{Answer, Order, REPLY_MAX, Request, TOO_MANY};
+use super::report::Report;
+use super::{ChecksReport, EventsReport, MeasuredReport, SyncSettings, UplinkSettings};
+use std::fmt;
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// Longest wait for one reply. The daemon answers within two seconds, even if its engine hangs.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// How long to try again when there are too many clients.
+const CROWD_PATIENCE: Duration = Duration::from_secs(2);
+/// Between two such tries.
+const CROWD_PAUSE: Duration = Duration::from_millis(50);
+
+/// How long to wait for links whose state is too young to mean anything.
+const SETTLING_PATIENCE: Duration = Duration::from_secs(5);
+/// Between two looks at them.
+const SETTLING_PAUSE: Duration = Duration::from_millis(20);
+
+/// Longest wait for the end of a trial of a key. Where the other nodes have the key it takes one
+/// heartbeat; where one lacks it, 24 heartbeats (at least two seconds) and the dead time.
+const TRIAL: Duration = Duration::from_secs(120);
+/// Between two looks at a trial.
+const LOOK: Duration = Duration::from_millis(10);
+/// After so many heartbeats every node has told its present state, even if one was lost and one was
+/// sent before the change.
+pub const HEARD: u32 = 4;
+
+/// A connection to the daemon of one runtime directory.
+#[derive(Debug)]
+pub struct Client {
+    stream: BufReader<UnixStream>,
+    path: PathBuf,
+}
+
+/// Why the daemon could not be asked.
+#[derive(Debug)]
+pub enum ClientError {
+    /// No daemon runs there.
+    NotRunning(PathBuf),
+    /// The socket may not be opened: the caller is not root.
+    NotPermitted(PathBuf),
+    /// The daemon has ended, or does not answer.
+    Lost(PathBuf, io::Error),
+    /// The daemon said no.
+    Refused(Answer),
+}
+
+impl fmt::Display for ClientError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ClientError::NotRunning(path) => write!(
+                f,
+                "not running: nobody answers at {}; start it (`latido run`), or name its \
+                 --runtime-dir",
+                path.display()
+            ),
+            ClientError::NotPermitted(path) => {
+                write!(f, "{}: not permitted; ask as root (sudo)", path.display())
+            }
+            ClientError::Lost(path, error) => {
+                write!(f, "{}: the daemon does not answer: {error}; see its log", path.display())
+            }
+            ClientError::Refused(answer) => write!(
+                f,
+                "{}; {}",
+                answer.why.as_deref().unwrap_or("refused"),
+                answer.cure.as_deref().unwrap_or("see the daemon's log")
+            ),
+        }
+    }
+}
+
+impl std::error::Error for ClientError {}
+
+impl Client {
+    /// Connects to the daemon of this runtime directory.
+    ///
+    /// # Errors
+    /// [`ClientError::NotRunning`] or [`ClientError::NotPermitted`].
+    pub fn connect(runtime_dir: &Path) -> Result<Client, ClientError> {
+        let path = socket_path(runtime_dir);
+        let stream = BufReader::new(open(&path)?);
+        Ok(Client { stream, path })
+    }
+
+    /// Over a connection that another process has opened.
+    pub fn inherited(stream: UnixStream) -> Client {
+        Client { stream: BufReader::new(stream), path: PathBuf::from("the control socket") }
+    }
+
+    /// For a process that faces the network: the connection can do little more from now on than ask
+    /// for checks, and tell what they have come to.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn restricted(mut self) -> Result<OwnedFd, ClientError> {
+        self.give(&Request::of(Order::Restrict))?;
+        Ok(self.stream.into_inner().into())
+    }
+
+    /// The same for the companion `desk`: it can do what its page offers.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn restricted_to_desk(self) -> Result<OwnedFd, ClientError> {
+        self.restricted_to("desk")
+    }
+
+    /// What is asked for, unless the answer is a refusal.
+    fn report<T: serde::de::DeserializeOwned>(
+        &mut self,
+        request: &Request,
+    ) -> Result<T, ClientError> {
+        let line = self.ask(request)?;
+        let answer: Answer = self.read(&line)?;
+        if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
+    }
+
+    /// Events after this number, and whether there are more.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn events(&mut self, since: u64, follow: bool) -> Result<EventsReport, ClientError> {
+        let request = Request { since: Some(since), follow, ..Request::of(Order::Events) };
+        self.report(&request)
+    }
+
+    /// What the companion `desk` works by.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn desk(&mut self) -> Result<DeskReport, ClientError> {
+        self.report(&Request::of(Order::Desk))
+    }
+
+    /// For the companion of this name, `sync` or `uplink`: the connection can do what that needs.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn restricted_to(mut self, companion: &str) -> Result<OwnedFd, ClientError> {
+        let name = Some(companion.to_owned());
+        self.give(&Request { name, ..Request::of(Order::Restrict) })?;
+        Ok(self.stream.into_inner().into())
+    }
+
+    /// What the companion `sync` works by.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn sync_settings(&mut self) -> Result<SyncSettings, ClientError> {
+        self.report(&Request::of(Order::Sync))
+    }
+
+    /// What the companion `uplink` works by.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn uplink_settings(&mut self) -> Result<UplinkSettings, ClientError> {
+        self.report(&Request::of(Order::Uplink))
+    }
+
+    /// What the companion `monitor` works by.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn monitor_settings(&mut self) -> Result<super::watched::MonitorSettings, ClientError> {
+        self.report(&Request::of(Order::Monitor))
+    }
+
+    /// The next events of a connection that follows them; none now and then, while nothing happens.
+    ///
+    /// # Errors
+    /// [`ClientError::Lost`].
+    pub fn next_events(&mut self) -> Result<EventsReport, ClientError> {
+        // Something comes at least every ten seconds.
+        let patience = self.stream.get_ref().set_read_timeout(Some(3 * PATIENCE));
+        let mut line = String::new();
+        let read = patience.and_then(|()| self.stream.read_line(&mut line));
+        match read {
+            Ok(0) => Err(self.lost(io::ErrorKind::UnexpectedEof.into())),
+            Ok(_) => self.read(&line),
+            Err(error) => Err(self.lost(error)),
+        }
+    }
+
+    /// The checks, and which are to be asked now.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn checks(&mut self) -> Result<ChecksReport, ClientError> {
+        let line = self.ask(&Request::of(Order::Checks))?;
+        let answer: Answer = self.read(&line)?;
+        if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
+    }
+
+    /// Gives a command. The answer says that it has begun; the outcome is seen in the status.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn order(&mut self, order: Order, groups: &[String]) -> Result<Answer, ClientError> {
+        self.give(&Request { groups: groups.to_vec(), ..Request::of(order) })
+    }
+
+    /// Gives a command about a node. Only with `sure` it is carried out; without, the answer says
+    /// what it would do.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn order_node(
+        &mut self,
+        order: Order,
+        node: &str,
+        sure: bool,
+    ) -> Result<Answer, ClientError> {
+        self.give(&Request { node: Some(node.to_owned()), sure, ..Request::of(order) })
+    }
+
+    /// Has the configuration read again. `sure`: the caller has made sure that the other nodes
+    /// accept a change of the keys.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn reload(&mut self, sure: bool) -> Result<Answer, ClientError> {
+        self.reload_within(sure, PATIENCE)
+    }
+
+    /// The same, with a longer wait: what the new file no longer has may take `patience` to stop.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn reload_within(&mut self, sure: bool, patience: Duration) -> Result<Answer, ClientError> {
+        let wait = |client: &Client, patience: Duration| {
+            let set = client.stream.get_ref().set_read_timeout(Some(patience));
+            set.map_err(|error| client.lost(error))
+        };
+        // Zero would mean for ever.
+        wait(self, patience.max(Duration::from_millis(100)))?;
+        let answer = self.give(&Request { sure, ..Request::of(Order::Reload) })?;
+        wait(self, PATIENCE)?;
+        Ok(answer)
+    }
+
+    /// Has frames sealed with this key, to see which nodes accept it. The status shows the result.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn try_key(&mut self, key: u8) -> Result<Answer, ClientError> {
+        self.give(&Request { key: Some(key), ..Request::of(Order::TryKey) })
+    }
+
+    /// Who has opened a frame that was sealed with this key just now; `None`: the trial does not
+    /// end.
+    ///
+    /// # Errors
+    /// As for [`try_key`](Self::try_key).
+    pub fn who_accepts(&mut self, key: u8) -> Result<Option<Vec<String>>, ClientError> {
+        self.try_key(key)?;
+        let started = Instant::now();
+        while started.elapsed() < TRIAL {
+            let trial = self.status()?.trial.filter(|trial| trial.key == key);
+            match trial {
+                Some(trial) if trial.over => return Ok(Some(trial.opened)),
+                // Another command tries another key, or the engine was started again.
+                None => self.try_key(key).map(drop)?,
+                Some(_) => {}
+            }
+            std::thread::sleep(LOOK);
+        }
+        Ok(None)
+    }
+
+    /// Gives a command about this machine. Only with `sure` it is carried out; without, the answer
+    /// says what it would do.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn order_meant(&mut self, order: Order, sure: bool) -> Result<Answer, ClientError> {
+        self.give(&Request { sure, ..Request::of(order) })
+    }
+
+    /// Sends a request.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn send(&mut self, request: &Request) -> Result<Answer, ClientError> {
+        self.give(request)
+    }
+
+    fn give(&mut self, request: &Request) -> Result<Answer, ClientError> {
+        let line = self.ask(request)?;
+        let answer: Answer = self.read(&line)?;
+        if answer.ok { Ok(answer) } else { Err(ClientError::Refused(answer)) }
+    }
+
+    /// The status as the daemon wrote it: one line of JSON.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn status_line(&mut self) -> Result<String, ClientError> {
+        let line = self.ask(&Request::of(Order::Status))?;
+        let answer: Answer = self.read(&line)?;
+        if answer.ok { Ok(line) } else { Err(ClientError::Refused(answer)) }
+    }
+
+    /// The status.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn status(&mut self) -> Result<Report, ClientError> {
+        let line = self.status_line()?;
+        self.read(&line)
+    }
+
+    /// The status, as soon as the state of every link is known. Between nodes that have just met it
+    /// takes some heartbeats to know which links work.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn settled_status(&mut self) -> Result<Report, ClientError> {
+        let until = Instant::now() + SETTLING_PATIENCE;
+        loop {
+            let report = self.status()?;
+            let mut links = report.nodes.iter().flat_map(|node| &node.links);
+            if !links.any(|link| link.fresh) || Instant::now() >= until {
+                return Ok(report);
+            }
+            std::thread::sleep(SETTLING_PAUSE);
+        }
+    }
+
+    /// What the heartbeats have shown.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn measured(&mut self) -> Result<MeasuredReport, ClientError> {
+        let line = self.ask(&Request::of(Order::Advise))?;
+        let answer: Answer = self.read(&line)?;
+        if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
+    }
+
+    /// Asks again for a while as long as too many others do.
+    fn ask(&mut self, request: &Request) -> Result<String, ClientError> {
+        let until = Instant::now() + CROWD_PATIENCE;
+        loop {
+            let line = self.ask_once(request)?;
+            let crowded = line.len() < 4096
+                && serde_json::from_str::<Answer>(&line)
+                    .is_ok_and(|answer| answer.why.as_deref() == Some(TOO_MANY));
+            if !crowded || Instant::now() >= until {
+                return Ok(line);
+            }
+            std::thread::sleep(CROWD_PAUSE);
+            self.stream = BufReader::new(open(&self.path)?);
+        }
+    }
+
+    fn ask_once(&mut self, request: &Request) -> Result<String, ClientError> {
+        let mut line = String::new();
+        let mut text = serde_json::to_string(request).map_err(|error| self.lost(error.into()))?;
+        text.push('\n');
+        // With too many clients the server closes the connection at once: writing fails, but the
+        // reason can still be read.
+        let written = match self.stream.get_mut().write_all(text.as_bytes()) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            other => other,
+        };
+        let result = written.and_then(|()| {
+            // One byte beyond the limit tells a reply that is too long from one that fits.
+            self.stream.by_ref().take(REPLY_MAX as u64 + 1).read_line(&mut line)
+        });
+        match result {
+            Ok(0) => Err(self.lost(io::ErrorKind::UnexpectedEof.into())),
+            Ok(len) if len > REPLY_MAX || !line.ends_with('\n') => {
+                Err(self.lost(io::ErrorKind::InvalidData.into()))
+            }
+            Ok(_) => Ok(line),
+            Err(error) => Err(self.lost(error)),
+        }
+    }
+
+    fn read<T: serde::de::DeserializeOwned>(&self, line: &str) -> Result<T, ClientError> {
+        serde_json::from_str(line).map_err(|error| self.lost(error.into()))
+    }
+
+    fn lost(&self, error: io::Error) -> ClientError {
+        ClientError::Lost(self.path.clone(), error)
+    }
+}
+
+fn open(path: &Path) -> Result<UnixStream, ClientError> {
+    let stream = UnixStream::connect(path).map_err(|error| match error.kind() {
+        io::ErrorKind::PermissionDenied => ClientError::NotPermitted(path.to_owned()),
+        io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => {
+            ClientError::NotRunning(path.to_owned())
+        }
+        _ => ClientError::Lost(path.to_owned(), error),
+    })?;
+    stream
+        .set_read_timeout(Some(PATIENCE))
+        .and_then(|()| stream.set_write_timeout(Some(PATIENCE)))
+        .map_err(|error| ClientError::Lost(path.to_owned(), error))?;
+    Ok(stream)
+}
+
+/// Where the control socket of a runtime directory is.
+pub fn socket_path(dir: &Path) -> PathBuf {
+    dir.join("control.sock")
+}

@@ -1,0 +1,32 @@
+//! Conditions: named facts about this node that groups can need, told by a check, a script, cron or
+//! somebody else's monitoring.
+use super::words::Word;
+use serde::{Deserialize, Serialize};
+
+/// How a condition is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Quality {
+    /// As it should be.
+    Good,
+    /// A group that needs it goes to another node, if one is better.
+    Bad,
+    /// Nobody has said anything, or whoever did is gone. It moves nothing.
+    Unknown,
+}
+
+/// A condition in a report.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ConditionReport {
+    /// Its name.
+    pub name: String,
+    /// good, bad or unknown.
+    pub state: Word<Quality>,
+    /// What was said with it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub why: String,
+    /// Seconds since it was told to be so.
+    pub since_s: u64,
+    /// Groups that need it.
+    pub needed_by: Vec<String>,
+}

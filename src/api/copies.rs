@@ -1,0 +1,149 @@
+//! The copies of a group's files in a report, and the problems that follow from them.
+use super::report::{GroupReport, Report};
+use super::told::SyncRole;
+use super::words::Word;
+use latido_core::generation::Relation;
+use latido_core::replica::Integrity;
+use serde::{Deserialize, Serialize};
+
+/// One node's copy of a group's files, as it was heard of last.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CopyReport {
+    /// Whose.
+    pub node: String,
+    /// complete, altered, damaged, partial, foreign or empty.
+    pub state: Word<Integrity>,
+    /// equal, older, newer, diverged or unrelated: beside the copy of the node that reports.
+    pub relation: Word<Relation>,
+    /// The group does not start on it.
+    pub barred: bool,
+    /// Because this node has a better copy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub better: Option<String>,
+    /// It was compared with the other copies since its daemon started.
+    pub sure: bool,
+    /// Another node has, or has had, a whole copy.
+    pub replicated: bool,
+    /// Its node has given the group away without some of its files.
+    pub yields: bool,
+    /// Its node has conflict copies that nobody has reviewed.
+    pub conflicts: bool,
+    /// Its node copies files before a switchover.
+    pub copying: bool,
+    /// Counts the switchovers that its node has called off, modulo 256.
+    pub refusals: u8,
+    /// Counts how often a person has chosen it, or a copy that it descends from.
+    pub decisions: u16,
+}
+
+impl GroupReport {
+    /// The copy of a node.
+    pub fn copy_on(&self, node: &str) -> Option<&CopyReport> {
+        self.copies.iter().find(|copy| copy.node == node)
+    }
+}
+
+impl CopyReport {
+    fn is_whole(&self) -> bool {
+        self.state.known().is_none_or(Integrity::is_whole)
+    }
+}
+
+/// A standby's heartbeats know of damage that it could not tell the owner's companion.
+pub fn correct(report: &mut Report) {
+    for sync in report.syncs.iter_mut().filter(|sync| sync.role == SyncRole::Sends) {
+        let Some(group) = report.groups.iter().find(|group| group.name == sync.group) else {
+            continue;
+        };
+        let is_harmed = |copy: &CopyReport| {
+            copy.state == Integrity::Damaged || copy.state == Integrity::Altered
+        };
+        for peer in &mut sync.peers {
+            peer.complete &= !group.copy_on(&peer.node).is_some_and(is_harmed);
+        }
+    }
+}
+
+/// The other nodes that may own a group and are not heard.
+fn away(group: &GroupReport, report: &Report) -> String {
+    let away = report.nodes.iter().filter(|node| !node.me && !node.is_heard());
+    let away = away.map(|node| node.name.as_str());
+    away.filter(|name| group.prefer.iter().any(|node| node == name)).collect::<Vec<_>>().join(", ")
+}
+
+/// Why a group that runs nowhere does not start here, if its files are the reason.
+pub(super) fn why_not_started(group: &GroupReport, report: &Report) -> Option<String> {
+    let own = group.copy_on(&report.node).filter(|own| own.barred)?;
+    let (name, me, away) = (&group.name, &report.node, away(group, report));
+    Some(match &own.better {
+        _ if !group.candidates.is_empty() => return None,
+        Some(node) => format!(
+            "{name} runs nowhere: {node} has better files than {me}, and does not start it. See \
+             `latido status` on {node}; meanwhile its files are copied here."
+        ),
+        None if away.is_empty() => return None,
+        None if own.is_whole() => format!(
+            "{name} runs nowhere: {away} may have newer files, and `when_unsure` says to wait. \
+             Switch on {away} and start Latido there. \
+             If that cannot be done: latido sync resolve --group {name} --keep {me}"
+        ),
+        None => format!(
+            "{name} runs nowhere: {me} does not have all its files, and {away} is not heard. \
+             Switch on {away} and start Latido there. If its files are lost for good, restore a \
+             backup here, then: latido sync resolve --group {name} --keep {me}"
+        ),
+    })
+}
+
+/// What else needs somebody.
+pub fn file_problems(report: &Report) -> Vec<String> {
+    report.groups.iter().flat_map(|group| problems(group, report)).collect()
+}
+
+fn problems(group: &GroupReport, report: &Report) -> Vec<String> {
+    let (name, me) = (&group.name, &report.node);
+    let is_heard = |node: &str| {
+        report.nodes.iter().any(|known| known.name == node && (known.me || known.is_heard()))
+    };
+    let mut problems = Vec::new();
+    for copy in &group.copies {
+        let node = &copy.node;
+        if copy.conflicts {
+            problems.push(format!(
+                "{node} has conflict copies of files of {name} that nobody has reviewed: `latido \
+                 sync kept --all-nodes` lists them, `latido sync resolve` shows the choices."
+            ));
+        }
+        let serves = group.owner.as_ref() == Some(node);
+        problems.extend(match copy.state.known().filter(|_| is_heard(node)) {
+            Some(Integrity::Damaged) if serves => Some(format!(
+                "{name} runs on {node}, where most of its files have disappeared: mount their \
+                 disk, or start a node that has them. If they are meant to be gone: latido sync \
+                 resolve --group {name} --keep {node}"
+            )),
+            Some(Integrity::Damaged) => Some(format!(
+                "most files of {name} have disappeared on {node}, so it cannot take over: look at \
+                 its disk. They are copied again from the owner."
+            )),
+            Some(Integrity::Empty | Integrity::Foreign | Integrity::Partial) if copy.barred => {
+                Some(format!(
+                    "{node} has not received all files of {name} yet, so it cannot take over: \
+                     `latido sync status` shows how far they are."
+                ))
+            }
+            _ => None,
+        });
+    }
+    let unsure = group.copy_on(me).is_some_and(|own| !own.sure);
+    let away = away(group, report);
+    if unsure && group.owner.as_ref() == Some(me) && !away.is_empty() {
+        problems.push(format!(
+            "{name} runs on {me} with files that were not compared since Latido started: {away} \
+             may have newer ones. Switch on {away} and start Latido there. \
+             If that cannot be done: latido sync resolve \
+             --group {name} --keep {me}"
+        ));
+    }
+    problems
+}

@@ -1,0 +1,14 @@
+//! Which groups of a report work with a DRBD resource.
+use super::report::{GroupReport, Report};
+use latido_config::drbd_condition;
+
+/// They need the condition that tells how its data is.
+pub fn groups_with<'a>(
+    report: &'a Report,
+    resource: &str,
+) -> impl Iterator<Item = &'a GroupReport> {
+    let name = drbd_condition(resource);
+    let needed = report.conditions.iter().filter(move |condition| condition.name == name);
+    let names = needed.flat_map(|condition| &condition.needed_by);
+    names.filter_map(|name| report.groups.iter().find(|group| group.name == *name))
+}

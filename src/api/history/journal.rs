@@ -1,0 +1,365 @@
+//! Notes events on disk, on a thread of its own: who has something to note waits for no disk.
+use super::{Record, Ring, rings};
+use latido_platform::process::{Wake, wait_readable};
+use latido_platform::{clock, thread};
+use rustix::fd::{AsFd, OwnedFd};
+use rustix::time::{
+    Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create,
+    timerfd_settime,
+};
+use std::collections::VecDeque;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant, SystemTime};
+
+/// Most records that are handed out at once.
+pub const BATCH: usize = 100;
+/// Kept in memory for those who follow what happens.
+const RECENT: usize = 64;
+/// More records than these do not wait for the disk.
+const WAITING_MAX: usize = 256;
+/// More events than these are never lost to a power cut.
+const GAP: u64 = 300;
+/// What happens together is written together.
+const GATHER: Duration = Duration::from_millis(200);
+/// What is no news of a group may wait for so long: memory cards wear out by writing.
+const FLUSH: Duration = Duration::from_secs(10);
+/// After a failure the next try follows so much later.
+const AGAIN: Duration = Duration::from_secs(60);
+const STACK: usize = 128 << 10;
+
+/// The history of this node while its daemon runs.
+#[derive(Clone)]
+pub struct Journal(Arc<Shared>);
+
+struct Shared {
+    place: PathBuf,
+    node: String,
+    boot: String,
+    table: Mutex<Table>,
+    written: Condvar,
+    bell: Wake,
+}
+
+#[derive(Default)]
+struct Table {
+    /// The number of the last record; 0: there is none.
+    last: u64,
+    /// Numbers that the next one leaves out.
+    gap: u64,
+    /// All records from this number on are among the `recent` ones.
+    oldest: u64,
+    /// The last ones, oldest first.
+    recent: VecDeque<Record>,
+    waiting: Vec<Record>,
+    /// Whom to wake when there is a new one.
+    listeners: Vec<Arc<Wake>>,
+    /// Why it is not written.
+    trouble: Option<String>,
+    /// Nothing more comes: what waits is written at once.
+    ending: bool,
+}
+
+impl Journal {
+    /// Goes on with the history in `place`. `tell` hears why it cannot be written, and `None` when
+    /// it can again.
+    ///
+    /// # Errors
+    /// No thread or no descriptor is to be had.
+    pub fn start(
+        place: &Path,
+        node: &str,
+        tell: impl Fn(Option<&str>) + Send + 'static,
+    ) -> io::Result<Journal> {
+        let last: Vec<(u64, bool)> = rings(place).iter().filter_map(Ring::last).collect();
+        // After a power cut the last ones may be missing here, while others have heard of them:
+        // their numbers are not used again.
+        let orderly = last.is_empty() || last.iter().any(|(_, ended)| *ended);
+        let gap = if orderly { 0 } else { GAP };
+        let last = last.into_iter().map(|(number, _)| number).max().unwrap_or(0);
+        let boot = clock::boot().unwrap_or_default();
+        let shared = Shared {
+            place: place.to_owned(),
+            node: node.to_owned(),
+            boot: boot.chars().take(8).collect(),
+            table: Mutex::new(Table { last, gap, oldest: last + 1, ..Table::default() }),
+            written: Condvar::new(),
+            bell: Wake::new()?,
+        };
+        let journal = Journal(Arc::new(shared));
+        let writer = Writer {
+            rings: rings(place),
+            journal: journal.clone(),
+            clock: clock_changes(),
+            tell: Box::new(tell),
+        };
+        thread::start("history", STACK, move || writer.run())?;
+        Ok(journal)
+    }
+
+    /// Notes an event; returns its number. Never waits for the disk.
+    pub fn note(&self, mut record: Record) -> u64 {
+        if record.up_us == 0 {
+            record.up_us = clock::now().micros();
+        }
+        record.node.clone_from(&self.0.node);
+        record.boot.clone_from(&self.0.boot);
+        record.time = wall(record.up_us);
+        let mut table = self.0.lock();
+        let number = table.last + 1 + std::mem::take(&mut table.gap);
+        (record.number, table.last) = (number, number);
+        if table.recent.len() == RECENT
+            && let Some(first) = table.recent.pop_front()
+        {
+            table.oldest = first.number + 1;
+        }
+        table.recent.push_back(record.clone());
+        if table.waiting.len() < WAITING_MAX {
+            table.waiting.push(record);
+        }
+        table.listeners.iter().for_each(|listener| listener.set());
+        drop(table);
+        self.0.bell.set();
+        number
+    }
+
+    /// Where it is kept.
+    pub fn place(&self) -> &Path {
+        &self.0.place
+    }
+
+    /// The number of the last event; 0: there is none.
+    pub fn last(&self) -> u64 {
+        self.0.lock().last
+    }
+
+    /// Events after this number, oldest first, [`BATCH`] at most.
+    pub fn since(&self, number: u64) -> Vec<Record> {
+        let table = self.0.lock();
+        let newer = |record: &&Record| record.number > number;
+        if number.saturating_add(1) >= table.oldest {
+            return table.recent.iter().filter(newer).take(BATCH).cloned().collect();
+        }
+        let recent: Vec<Record> = table.waiting.iter().chain(&table.recent).cloned().collect();
+        drop(table);
+        // The first ones after `number`, whichever of the files they stand in.
+        let mut found: Vec<Record> = Vec::new();
+        let mut keep = |record: Record| {
+            let at = found.partition_point(|known| known.number < record.number);
+            let known = found.get(at).is_some_and(|known| known.number == record.number);
+            if record.number > number && at < BATCH && !known {
+                found.insert(at, record);
+                found.truncate(BATCH);
+            }
+        };
+        rings(&self.0.place).iter().for_each(|ring| ring.each(&mut keep));
+        recent.into_iter().for_each(keep);
+        found
+    }
+
+    /// Something that is set whenever there is a new event.
+    ///
+    /// # Errors
+    /// No descriptor is to be had.
+    pub fn listen(&self) -> io::Result<Arc<Wake>> {
+        let listener = Arc::new(Wake::new()?);
+        self.0.lock().listeners.push(listener.clone());
+        Ok(listener)
+    }
+
+    /// Writes what waits; returns when that is done, or after `limit`.
+    pub fn finish(&self, limit: Duration) {
+        let mut table = self.0.lock();
+        table.ending = true;
+        self.0.bell.set();
+        let end = Instant::now() + limit;
+        while !table.waiting.is_empty() && Instant::now() < end {
+            let left = end.saturating_duration_since(Instant::now());
+            let waited = self.0.written.wait_timeout(table, left);
+            table = waited.unwrap_or_else(PoisonError::into_inner).0;
+        }
+    }
+}
+
+impl Shared {
+    fn lock(&self) -> MutexGuard<'_, Table> {
+        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The time on the wall when the machine had been up for so long, in seconds to the millisecond; 0
+/// while nobody has set the clock.
+fn wall(up_us: u64) -> f64 {
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let ago = Duration::from_micros(clock::now().micros().saturating_sub(up_us));
+    let at = now.saturating_sub(ago);
+    let is_set = latido_platform::calendar::is_set(at);
+    if is_set { at.as_millis() as f64 / 1e3 } else { 0.0 }
+}
+
+/// Readable when somebody has set the clock (timerfd_create(2)). Without it times are only less
+/// exact.
+fn clock_changes() -> Option<OwnedFd> {
+    let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
+    let timer = timerfd_create(TimerfdClockId::Realtime, flags).ok()?;
+    watch_clock(&timer)?;
+    Some(timer)
+}
+
+fn watch_clock(timer: &OwnedFd) -> Option<()> {
+    let never = Timespec { tv_sec: i64::from(i32::MAX), tv_nsec: 0 };
+    let none = Timespec { tv_sec: 0, tv_nsec: 0 };
+    let flags = TimerfdTimerFlags::ABSTIME | TimerfdTimerFlags::CANCEL_ON_SET;
+    timerfd_settime(timer, flags, &Itimerspec { it_interval: none, it_value: never }).ok()?;
+    Some(())
+}
+
+/// Is told what stands in the way of writing, and when nothing does any more.
+type Tell = Box<dyn Fn(Option<&str>) + Send>;
+
+struct Writer {
+    rings: [Ring; 2],
+    journal: Journal,
+    clock: Option<OwnedFd>,
+    tell: Tell,
+}
+
+impl Writer {
+    fn run(mut self) {
+        loop {
+            let due = self.due();
+            wait_readable(&[Some(self.journal.0.bell.as_fd()), self.clock_fd()], due);
+            self.journal.0.bell.clear();
+            self.look_at_clock();
+            match self.due() {
+                Some(Duration::ZERO) => self.write(),
+                Some(left) if left <= GATHER => {
+                    std::thread::sleep(left);
+                    self.write();
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn clock_fd(&self) -> Option<rustix::fd::BorrowedFd<'_>> {
+        self.clock.as_ref().map(AsFd::as_fd)
+    }
+
+    /// Times that were noted before belong to the clock as it is now: [`super::settle_times`].
+    fn look_at_clock(&mut self) {
+        let Some(timer) = &self.clock else { return };
+        // Nothing to be read: it was not set.
+        if rustix::io::read(timer, &mut [0u8; 8]) != Err(rustix::io::Errno::CANCELED) {
+            return;
+        }
+        if watch_clock(timer).is_none() {
+            self.clock = None;
+        }
+        self.journal.note(Record::new("clock", "info", "this machine's clock was set"));
+    }
+
+    /// How long what waits may still wait; `None`: nothing does.
+    fn due(&self) -> Option<Duration> {
+        let table = self.journal.0.lock();
+        let first = table.waiting.first()?;
+        let urgent = table.waiting.iter().find(|record| record.is_of_group());
+        let (since, patience) = match urgent {
+            _ if table.ending => return Some(Duration::ZERO),
+            _ if table.trouble.is_some() => (first, AGAIN),
+            Some(urgent) => (urgent, GATHER),
+            None => (first, FLUSH),
+        };
+        let waited = Duration::from_micros(clock::now().micros().saturating_sub(since.up_us));
+        Some(patience.saturating_sub(waited))
+    }
+
+    fn write(&mut self) {
+        let waiting = self.journal.0.lock().waiting.clone();
+        let (groups, others): (Vec<Record>, Vec<Record>) =
+            waiting.iter().cloned().partition(Record::is_of_group);
+        let written = std::fs::create_dir_all(self.journal.place()).and_then(|()| {
+            for (ring, records) in self.rings.iter().zip([groups, others]) {
+                if !records.is_empty() {
+                    ring.append(&records)?;
+                }
+            }
+            Ok(())
+        });
+        let trouble = written.err().map(|error| {
+            let place = self.journal.place().display();
+            format!(
+                "the history cannot be written to {place}: {error}; make that place writable, or \
+                 choose another one with --state-dir"
+            )
+        });
+        let mut table = self.journal.0.lock();
+        if trouble.is_none() || waiting.len() == WAITING_MAX || table.ending {
+            table.waiting.drain(..waiting.len());
+        }
+        let news = table.trouble.is_some() != trouble.is_some();
+        table.trouble.clone_from(&trouble);
+        drop(table);
+        self.journal.0.written.notify_all();
+        if news {
+            (self.tell)(trouble.as_deref());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_was_noted_is_there_after_a_restart_and_numbers_go_on() {
+        let dir = std::env::temp_dir().join(format!("latido-journal-{}", std::process::id()));
+        let _ = std::fs::remove_dir_all(&dir);
+        let place = super::super::place(&dir, "a/b", "pi");
+        let journal = Journal::start(&place, "pi", |why| panic!("{why:?}")).expect("starts");
+        assert_eq!(journal.last(), 0);
+        let listener = journal.listen().expect("a descriptor");
+        for number in 1..=150 {
+            let event = if number % 2 == 0 { "takeover" } else { "link-up" };
+            let group = (number % 2 == 0).then(|| "web".to_owned());
+            let record = Record { group, ..Record::new(event, "notice", "text") };
+            assert_eq!(journal.note(record), number);
+        }
+        wait_readable(&[Some(listener.as_fd())], Some(Duration::from_secs(20)));
+        journal.note(Record::new("ending", "notice", "text"));
+        journal.finish(Duration::from_secs(20));
+        assert_eq!(super::super::places(&dir), std::slice::from_ref(&place));
+        let all = super::super::read(&place);
+        assert_eq!(all.iter().map(|one| one.number).collect::<Vec<_>>(), Vec::from_iter(1..=151));
+        assert!(all.iter().all(|one| one.node == "pi" && one.time > 1.7e9 && one.boot.len() == 8));
+
+        let again = Journal::start(&place, "pi", |why| panic!("{why:?}")).expect("starts");
+        assert_eq!(again.last(), 151);
+        assert_eq!(again.note(Record::new("started", "notice", "text")), 152);
+        let numbers = |since| again.since(since).iter().map(|one| one.number).collect::<Vec<_>>();
+        assert_eq!(numbers(0), Vec::from_iter(1..=100));
+        assert_eq!(numbers(100), Vec::from_iter(101..=152));
+        assert_eq!((numbers(151), numbers(152)), (vec![152], vec![]));
+        again.finish(Duration::from_secs(20));
+
+        // It did not end in order: what others may have heard of it has other numbers.
+        let third = Journal::start(&place, "pi", |why| panic!("{why:?}")).expect("starts");
+        assert_eq!((third.last(), third.since(152).len()), (152, 0));
+        assert_eq!(third.note(Record::new("node-alive", "notice", "text")), 153 + GAP);
+        assert_eq!(third.since(152).len(), 1);
+        third.finish(Duration::from_secs(20));
+        std::fs::remove_dir_all(&dir).expect("removed");
+    }
+
+    #[test]
+    fn a_place_that_cannot_be_written_is_told_once_and_costs_nothing() {
+        let (sender, told) = std::sync::mpsc::channel();
+        let tell = move |why: Option<&str>| sender.send(why.map(str::to_owned)).expect("heard");
+        let journal = Journal::start(Path::new("/dev/null/x"), "pi", tell).expect("starts");
+        journal.note(Record { group: Some("web".into()), ..Record::default() });
+        let why = told.recv_timeout(Duration::from_secs(20)).expect("told").expect("why");
+        assert!(why.contains("/dev/null/x") && why.contains("--state-dir"), "{why}");
+        assert_eq!(journal.since(0).len(), 1, "those who follow have it all the same");
+    }
+}

@@ -1,0 +1,61 @@
+//! The names of nodes, links and groups, by the core's numbers.
+use latido_config::Config;
+use latido_core::id::{GroupId, LinkId, NodeId, Term};
+
+/// The names that the core knows only as numbers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Names {
+    /// Of the cluster.
+    pub cluster: String,
+    /// Of the nodes, in the order of `NodeId`.
+    pub nodes: Vec<String>,
+    /// Of the witnesses; their `NodeId`s go from the last one downwards.
+    pub witnesses: Vec<String>,
+    /// Of the links, in the order of `LinkId`.
+    pub links: Vec<String>,
+    /// Of the groups, in the order of `GroupId`.
+    pub groups: Vec<String>,
+}
+
+impl Names {
+    /// Those of a configuration.
+    pub fn of(config: &Config) -> Names {
+        Names {
+            cluster: config.cluster.clone(),
+            nodes: config.nodes.clone(),
+            witnesses: config.witnesses.clone(),
+            links: config.links.iter().map(|link| link.name.clone()).collect(),
+            groups: config.groups.iter().map(|group| group.name.clone()).collect(),
+        }
+    }
+
+    /// A node's name, or a witness's.
+    pub fn node(&self, node: NodeId) -> &str {
+        let witness = || {
+            let number = |place: &usize| latido_core::Config::witness(*place) == Some(node);
+            self.witnesses.get((0..self.witnesses.len()).find(number)?)
+        };
+        self.nodes.get(node.index()).or_else(witness).map_or("an unknown node", String::as_str)
+    }
+
+    /// `node pi`, or `witness pico`.
+    pub fn voter(&self, node: NodeId) -> String {
+        let what = if node.index() < self.nodes.len() { "node" } else { "witness" };
+        format!("{what} {}", self.node(node))
+    }
+
+    /// A link's name.
+    pub fn link(&self, link: LinkId) -> &str {
+        self.links.get(link.index()).map_or("an unknown link", String::as_str)
+    }
+
+    /// A group's name.
+    pub fn group(&self, group: GroupId) -> &str {
+        self.groups.get(group.index()).map_or("an unknown group", String::as_str)
+    }
+
+    /// `term 3/pi`.
+    pub fn term(&self, term: Term) -> String {
+        format!("term {}/{}", term.count, self.node(term.node))
+    }
+}

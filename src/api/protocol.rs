@@ -1,0 +1,488 @@
+//! One JSON object on one line each way.
+use super::checks::Finding;
+use super::told::{SyncReport, UplinksReport};
+use super::watched::WatchesReport;
+use crate::Names;
+use crate::history::Record;
+use latido_core::id::{GroupId, GroupSet};
+use latido_core::io::{Command, Refusal};
+use serde::{Deserialize, Serialize};
+
+/// Longest request, in bytes.
+pub const REQUEST_MAX: usize = 32 << 10;
+/// Longest reply that a client takes, in bytes.
+pub(super) const REPLY_MAX: usize = 1 << 20;
+
+/// The reason for refusing a client that should simply try again; [`Client`](super::Client) knows
+/// it.
+pub const TOO_MANY: &str = "too many clients";
+
+/// What is asked: `{"command":"standby","groups":["ftp"]}`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Request {
+    /// What to do.
+    pub command: Order,
+    /// For which groups; none named: all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<String>,
+    /// For `fence` and `confirm-dead`: about which node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
+    /// For these two: carry it out; without it the answer only says what would happen. For
+    /// `reload`: the caller has made sure that the other nodes accept a change of the keys.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sure: bool,
+    /// For `try-key`: the number of the key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<u8>,
+    /// For `condition`: which; for `restart-resource` and `clear-resource`: which resource; for
+    /// `use-uplink`: which way out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// For `condition`: good, bad or unknown; for `maintenance`: on or off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub state: Option<String>,
+    /// For `condition`: why.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
+    /// For these two: it ends by itself after so many milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub for_ms: Option<u64>,
+    /// For `checked`: what a check has come to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub finding: Option<Finding>,
+    /// For `events`: those after this number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<u64>,
+    /// For `events`: and each one that follows.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub follow: bool,
+    /// Who gives the command: whoever has logged in on the page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<String>,
+    /// For `note`: the event.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub event: Option<Record>,
+    /// For `told`: how the files of a group are here.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sync: Option<SyncReport>,
+    /// For `told`: how the ways out are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uplinks: Option<UplinksReport>,
+    /// For `told`: how the watched services are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub watches: Option<WatchesReport>,
+}
+
+impl Request {
+    /// A request for everything.
+    pub fn of(command: Order) -> Request {
+        Request {
+            command,
+            groups: Vec::new(),
+            node: None,
+            sure: false,
+            key: None,
+            name: None,
+            state: None,
+            why: None,
+            for_ms: None,
+            finding: None,
+            since: None,
+            follow: false,
+            by: None,
+            event: None,
+            sync: None,
+            uplinks: None,
+            watches: None,
+        }
+    }
+}
+
+/// The commands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Order {
+    /// Report everything.
+    Status,
+    /// Report what the heartbeats have shown.
+    Advise,
+    /// Hand over: the named groups, or all and take nothing any more.
+    Standby,
+    /// Ask for groups.
+    Takeover,
+    /// Return groups to their preferred nodes.
+    Failback,
+    /// Hand everything over and end.
+    Stop,
+    /// Stop the named groups wherever they run, until they are started by hand. It is a command of
+    /// its own because earlier versions stop the whole node at `stop`, even if groups are named.
+    StopGroup,
+    /// Let the named groups run again.
+    StartGroup,
+    /// Read the configuration again.
+    Reload,
+    /// Switch a node's power off and on.
+    Fence,
+    /// Believe that a node is off.
+    ConfirmDead,
+    /// Find out who accepts a key.
+    TryKey,
+    /// Stop petting the watchdog, to see whether it resets this machine.
+    WatchdogTest,
+    /// Pet it again, because it did not reset this machine.
+    WatchdogResume,
+    /// This machine does not feel well: hand everything over, as for a standby.
+    Unfit,
+    /// It is well again: end that standby, and move nothing.
+    Fit,
+    /// Note a condition.
+    Condition,
+    /// Do nothing about what fails, or do it again.
+    Maintenance,
+    /// Stop a resource that runs here, and start it again.
+    RestartResource,
+    /// Forget how often a resource has failed here.
+    ClearResource,
+    /// List the checks; for the companion that asks them.
+    Checks,
+    /// Note what a check has come to.
+    Checked,
+    /// From now on this connection may only ask for the status and the checks, and tell of checks
+    /// and conditions. With the name `desk`: it may do what the page offers. With `sync`,
+    /// `uplink` or `monitor`: what these companions do.
+    Restrict,
+    /// List what has happened; for the companion `desk`, too.
+    Events,
+    /// What the companion `desk` works by.
+    Desk,
+    /// Note an event that a companion tells.
+    Note,
+    /// What the companion `sync` works by.
+    Sync,
+    /// What the companion `uplink` works by.
+    Uplink,
+    /// Note what one of these two tells, or the companion `monitor`.
+    Told,
+    /// Use this way out, if it works; without a name: the best one that works.
+    UseUplink,
+    /// What the companion `monitor` works by.
+    Monitor,
+    /// The next move of these groups does not wait for their files.
+    Force,
+    /// Forget what was asked for of these groups, if they have not moved yet.
+    CallOff,
+}
+
+impl Order {
+    /// Whether the companion `desk` may give it: what its page offers to those who have logged in.
+    pub fn is_for_desk(self) -> bool {
+        matches!(
+            self,
+            Order::Status
+                | Order::Events
+                | Order::Desk
+                | Order::Note
+                | Order::Standby
+                | Order::Takeover
+                | Order::Failback
+                | Order::Maintenance
+        )
+    }
+
+    /// Whether the companion `sync` may give it.
+    pub fn is_for_sync(self) -> bool {
+        matches!(self, Order::Status | Order::Events | Order::Note | Order::Sync | Order::Told)
+    }
+
+    /// Whether the companion `uplink` may give it.
+    pub fn is_for_uplink(self) -> bool {
+        matches!(self, Order::Status | Order::Events | Order::Note | Order::Uplink | Order::Told)
+    }
+
+    /// Whether the companion `monitor` may give it.
+    pub fn is_for_monitor(self) -> bool {
+        matches!(
+            self,
+            Order::Status | Order::Note | Order::Monitor | Order::Told | Order::Condition
+        )
+    }
+
+    /// Whether a companion may give it, which faces the network.
+    pub fn is_harmless(self) -> bool {
+        matches!(self, Order::Status | Order::Checks | Order::Checked | Order::Condition)
+    }
+
+    /// The word on the command line.
+    pub fn word(self) -> &'static str {
+        match self {
+            Order::Status => "status",
+            Order::Advise => "advise",
+            Order::Standby => "standby",
+            Order::Takeover => "takeover",
+            Order::Failback => "failback",
+            Order::Stop | Order::StopGroup => "stop",
+            Order::StartGroup => "start",
+            Order::Reload => "reload",
+            Order::Fence => "fence",
+            Order::ConfirmDead => "confirm-dead",
+            Order::TryKey => "try-key",
+            Order::WatchdogTest => "watchdog test",
+            Order::WatchdogResume => "watchdog test: end",
+            Order::Unfit => "unfit",
+            Order::Fit => "fit",
+            Order::Force => "force",
+            Order::CallOff => "call-off",
+            Order::Condition => "condition",
+            Order::Maintenance => "maintenance",
+            Order::RestartResource => "resource restart",
+            Order::ClearResource => "resource clear",
+            Order::Checks => "checks",
+            Order::Checked => "checked",
+            Order::Restrict => "restrict",
+            Order::Events => "events",
+            Order::Desk => "desk",
+            Order::Note => "note",
+            Order::Sync => "sync",
+            Order::Uplink => "uplink",
+            Order::Told => "told",
+            Order::Monitor => "monitor",
+            Order::UseUplink => "uplink use",
+        }
+    }
+}
+
+/// The reply: `{"ok":true,…}` or `{"ok":false,"why":…,"cure":…}`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Answer {
+    /// Done, or begun.
+    pub ok: bool,
+    /// Why not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
+    /// What to do about it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cure: Option<String>,
+    /// What was done.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
+    /// It comes into force with a new engine, which is being started.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub restarts: bool,
+}
+
+impl Answer {
+    /// Done, or begun.
+    pub fn done(note: Option<String>) -> Answer {
+        Answer { ok: true, note, ..Answer::default() }
+    }
+
+    /// Not done: why, and what to do about it.
+    pub fn no(why: impl Into<String>, cure: impl Into<String>) -> Answer {
+        Answer { ok: false, why: Some(why.into()), cure: Some(cure.into()), ..Answer::default() }
+    }
+}
+
+/// Reads a request line.
+pub fn parse(line: &[u8]) -> Result<Request, Answer> {
+    serde_json::from_slice(line).map_err(|error| {
+        Answer::no(
+            format!("not a request: {error}"),
+            r#"send one line such as {"command":"status"}"#,
+        )
+    })
+}
+
+/// The core's command for a request; `None`: the server answers it without the core.
+pub fn command(request: &Request, names: &Names) -> Result<Option<Command>, Answer> {
+    let groups = group_set(&request.groups, &names.groups).map_err(|unknown| {
+        let known = if names.groups.is_empty() {
+            "no group is configured".to_owned()
+        } else {
+            format!("the groups are: {}", names.groups.join(", "))
+        };
+        Answer::no(format!("there is no group {unknown}"), known)
+    })?;
+    Ok(match request.command {
+        Order::Status | Order::Advise | Order::Reload | Order::Fence | Order::ConfirmDead => None,
+        Order::WatchdogTest | Order::WatchdogResume => None,
+        Order::Condition | Order::Maintenance | Order::RestartResource => None,
+        Order::ClearResource | Order::Checks | Order::Checked | Order::Restrict => None,
+        Order::Events | Order::Desk | Order::Note | Order::Monitor => None,
+        Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
+        Order::Unfit => Some(Command::Standby),
+        Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
+        Order::TryKey => {
+            let key = request.key.ok_or_else(|| {
+                Answer::no("no key is named", r#"send {"command":"try-key","key":2}"#)
+            })?;
+            Some(Command::TryKey(key))
+        }
+        Order::Standby if request.groups.is_empty() => Some(Command::Standby),
+        Order::Standby => Some(Command::HandOver(groups)),
+        Order::Takeover => Some(Command::Takeover(groups)),
+        Order::Failback => Some(Command::Failback(groups)),
+        Order::Force => Some(Command::Force(groups)),
+        Order::CallOff => Some(Command::CallOff(groups)),
+        Order::Stop => Some(Command::Shutdown),
+        Order::StopGroup | Order::StartGroup if request.groups.is_empty() => {
+            return Err(Answer::no(
+                "no group is named",
+                r#"send {"command":"stop-group","groups":["NAME"]}"#,
+            ));
+        }
+        Order::StopGroup => Some(Command::KeepStopped(groups)),
+        Order::StartGroup => Some(Command::Start(groups)),
+    })
+}
+
+/// The groups of these names; the error is the first name that no group has.
+fn group_set(names: &[String], known: &[String]) -> Result<GroupSet, String> {
+    if names.is_empty() {
+        return Ok(GroupSet::first(known.len()));
+    }
+    names.iter().try_fold(GroupSet::EMPTY, |set, name| {
+        known
+            .iter()
+            .position(|group| group == name)
+            .and_then(GroupId::new)
+            .map(|group| set.with(group))
+            .ok_or_else(|| name.clone())
+    })
+}
+
+/// Why the core refused, and what to do.
+pub fn refusal(refusal: Refusal, names: &Names) -> Answer {
+    match refusal {
+        Refusal::Starting => Answer::no(
+            "this node has just started and has not heard its peers yet",
+            "wait until it is ready (at the latest after `initial dead`), then try again",
+        ),
+        Refusal::ShuttingDown => {
+            Answer::no("this node is ending", "start it again, or ask the other node")
+        }
+        Refusal::NobodyToTake(group) => Answer::no(
+            format!("no other node can take {}", names.group(group)),
+            "see `latido status`: another node must be alive (not late), not in standby, and \
+             able to run it",
+        ),
+        Refusal::NotAble(group) => {
+            let name = names.group(group);
+            Answer::no(
+                format!("this node cannot run {name}"),
+                format!(
+                    "see `latido status`: after a failed start mend it and `latido failback \
+                     --group {name}`; without carrier look at the cable; not in `prefer`: add it"
+                ),
+            )
+        }
+        Refusal::PreferredAway(group) => Answer::no(
+            format!("no node that {} prefers is alive, willing and able", names.group(group)),
+            "see `latido status`; end its standby with `latido failback` there",
+        ),
+        Refusal::StoppedByHand(group) => {
+            let name = names.group(group);
+            Answer::no(
+                format!("{name} was stopped by hand, on purpose"),
+                format!("start it again, on any node: `latido start --group {name}`"),
+            )
+        }
+        Refusal::OlderVersion(node) => {
+            let name = names.node(node);
+            Answer::no(
+                format!("{name} runs an older version, which would start the group again"),
+                format!("restart Latido on {name} with the version that runs here, then try again"),
+            )
+        }
+        Refusal::ConfigurationsDiffer => Answer::no(
+            "the nodes' configurations differ",
+            "copy the same file to every node and run `latido reload` there",
+        ),
+        Refusal::NoSuchKey(key) => Answer::no(
+            format!("the running daemon has no key {key}"),
+            "add it to the key file (`latido key add`), then `latido reload`",
+        ),
+        Refusal::NoSuchNode(node) => Answer::no(
+            format!("{} is this node, or owns no groups", names.node(node)),
+            "name another node of the cluster",
+        ),
+        Refusal::Fencing(node) => Answer::no(
+            format!("node {} is being fenced already", names.node(node)),
+            "see `latido status`",
+        ),
+        Refusal::NodeIsThere(node) => Answer::no(
+            format!("node {} was heard just now: it is not dead", names.node(node)),
+            "switch it off first, or use `latido standby` there",
+        ),
+        Refusal::WordDoesNotCount => Answer::no(
+            "under the rule majority nobody's word counts for a node's",
+            "wait: its lease ends by itself, and the majority takes over",
+        ),
+        Refusal::Blocked(group) => {
+            let name = names.group(group);
+            Answer::no(
+                format!("{name} is blocked: a resource could not be stopped on its owner"),
+                format!("stop it there by hand, then `latido failback --group {name}` there"),
+            )
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn names() -> Names {
+        Names { groups: vec!["ftp".into(), "web".into()], ..Names::default() }
+    }
+
+    fn ask(line: &str) -> Result<Option<Command>, Answer> {
+        parse(line.as_bytes()).and_then(|request| command(&request, &names()))
+    }
+
+    #[test]
+    fn requests_become_commands() {
+        let web = GroupSet::EMPTY.with(GroupId::new(1).expect("in range"));
+        let cases = [
+            (r#"{"command":"status"}"#, None),
+            (r#"{"command":"standby"}"#, Some(Command::Standby)),
+            (r#"{"command":"standby","groups":["web"]}"#, Some(Command::HandOver(web))),
+            (r#"{"command":"takeover","groups":["web"]}"#, Some(Command::Takeover(web))),
+            (r#"{"command":"takeover"}"#, Some(Command::Takeover(GroupSet::first(2)))),
+            (r#"{"command":"failback"}"#, Some(Command::Failback(GroupSet::first(2)))),
+            (r#"{"command":"stop"}"#, Some(Command::Shutdown)),
+            (r#"{"command":"stop-group","groups":["web"]}"#, Some(Command::KeepStopped(web))),
+            (r#"{"command":"start-group","groups":["web"]}"#, Some(Command::Start(web))),
+        ];
+        for (line, expected) in cases {
+            assert_eq!(ask(line), Ok(expected), "{line}");
+        }
+    }
+
+    #[test]
+    fn wrong_requests_are_told_what_is_right() {
+        for line in [
+            "",
+            "{}",
+            "status",
+            r#"{"command":"explode"}"#,
+            r#"{"command":1}"#,
+            r#"{"command":"stop-group"}"#,
+        ] {
+            let answer = ask(line).expect_err(line);
+            assert!(!answer.ok && answer.why.is_some() && answer.cure.is_some(), "{line}");
+        }
+        let answer = ask(r#"{"command":"takeover","groups":["ftp","mail"]}"#).expect_err("unknown");
+        assert_eq!(answer.why.as_deref(), Some("there is no group mail"));
+        assert_eq!(answer.cure.as_deref(), Some("the groups are: ftp, web"));
+    }
+
+    #[test]
+    fn refusals_name_the_group_and_the_cure() {
+        let answer = refusal(Refusal::NobodyToTake(GroupId::default()), &names());
+        assert_eq!(answer.why.as_deref(), Some("no other node can take ftp"));
+        let answer = refusal(Refusal::Blocked(GroupId::default()), &names());
+        assert!(answer.cure.is_some_and(|cure| cure.contains("failback --group ftp")));
+    }
+}

@@ -1,0 +1,278 @@
+//! The generation record: what a node keeps on disk about its copy of one group's files.
+//!
+//! The engine reads it before its first heartbeat; the companion `sync` changes it. What it means
+//! for placement is decided in the core ([`Replica`]).
+mod file_time;
+mod sample;
+mod slots;
+
+pub use file_time::FileTime;
+pub use sample::{Finding, Sample, hash_of};
+
+use latido_config::{FileSync, WhenUnsure};
+use latido_core::generation::Generation;
+use latido_core::replica::{Integrity, Replica};
+use latido_platform::seal::random;
+use latido_platform::thread::lock;
+use serde::{Deserialize, Serialize};
+use slots::Slots;
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+
+/// The id of the epoch that stands for everything that a release without records has written.
+const BEFORE_RECORDS: u32 = 1;
+/// A [`Log`] names at most so many paths.
+const LOG_MAX: usize = 512;
+
+/// The record.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Record {
+    /// Without the damage that `live` knows of: a disk may only be mounted late.
+    replica: Replica,
+    /// The `paths` that it stands for.
+    pub paths: Vec<PathBuf>,
+    /// Some of the files, by which it is noticed when they have gone.
+    pub sample: Sample,
+    /// Nodes that have not compared since the files here could change unwatched.
+    pub unseen_by: Vec<String>,
+    /// What was seen to change here while those may lack it.
+    pub log: Log,
+    /// This copy had writes that the owner lacks, and is being replaced.
+    pub diverged: bool,
+    /// What only holds until the daemon ends.
+    pub live: Live,
+}
+
+/// The part of a record that is not kept on disk.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Live {
+    /// Most of the files have gone.
+    pub damaged: bool,
+    /// The group runs here, and every change before this moment is in the generation.
+    pub watched_until: Option<FileTime>,
+    /// A person has confirmed that the owner's files replace these, however many that deletes.
+    pub confirmed: bool,
+    /// Why the disk does not have this record.
+    pub unsaved: Option<String>,
+}
+
+/// The paths that an owner has seen change. Any other difference to an older copy may be a loss.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Log {
+    /// It begins at this generation.
+    pub since: Generation,
+    /// Hashes of the paths. That of a directory stands for all below it.
+    pub paths: Vec<u32>,
+    /// There were more, or may have been.
+    pub overflowed: bool,
+    /// Files were changed by hand before: even a path that was written since may hide a loss.
+    pub(crate) void: bool,
+}
+
+impl Log {
+    /// An empty one.
+    pub fn since(since: Generation) -> Log {
+        Log { since, ..Log::default() }
+    }
+
+    /// Something has changed at this path.
+    pub fn add(&mut self, path: &Path) {
+        let hash = hash_of(path);
+        if self.void || self.paths.contains(&hash) {
+            return;
+        }
+        match self.paths.len() < LOG_MAX {
+            true => self.paths.push(hash),
+            false => self.overflowed = true,
+        }
+    }
+}
+
+impl Record {
+    /// What the core is told.
+    pub fn replica(&self) -> Replica {
+        match self.live.damaged && self.replica.integrity.is_whole() {
+            true => Replica { integrity: Integrity::Damaged, ..self.replica },
+            false => self.replica,
+        }
+    }
+
+    /// Changes that. What repairs the damage, or accepts it, begins a new sample.
+    pub fn change(&mut self, change: impl FnOnce(&mut Replica)) {
+        let mut replica = self.replica();
+        let was_damaged = replica.integrity == Integrity::Damaged;
+        change(&mut replica);
+        if replica.integrity == Integrity::Damaged {
+            replica.integrity = self.replica.integrity;
+        } else if was_damaged {
+            (self.live.damaged, self.sample) = (false, Sample::default());
+            self.log.void = true;
+        }
+        self.replica = replica;
+    }
+
+    /// Some files were changed or lost, and not by the group's services.
+    pub fn altered(&mut self) {
+        if self.replica.integrity == Integrity::Complete {
+            self.replica.integrity = Integrity::Altered;
+        }
+        self.forget_log();
+    }
+
+    /// What was seen to change explains no difference any more.
+    pub fn forget_log(&mut self) {
+        self.log = Log { void: true, ..Log::since(self.replica.generation) };
+    }
+
+    /// Whether one of these directories was added to `paths` after this copy was made.
+    pub fn lacks_any_of(&self, roots: &[PathBuf]) -> bool {
+        let is_known = |root: &PathBuf| self.paths.iter().any(|known| root.starts_with(known));
+        !self.paths.is_empty() && !roots.iter().all(is_known)
+    }
+
+    /// The group starts here.
+    pub fn serve(&mut self, now: FileTime) {
+        self.change(|replica| replica.serve(new_epoch()));
+        self.live.watched_until.get_or_insert(now);
+    }
+
+    /// Without what only holds until the daemon ends.
+    fn durable(&self) -> Record {
+        let kept = Replica { follows: false, sure: false, waits: false, ..self.replica };
+        Record { replica: kept, live: Live::default(), ..self.clone() }
+    }
+}
+
+/// A random id for an epoch.
+pub fn new_epoch() -> u32 {
+    u32::from_le_bytes(random()).max(BEFORE_RECORDS + 1)
+}
+
+/// The generation of the files of a release without records.
+pub fn before_records() -> Generation {
+    Generation::default().with_epoch(BEFORE_RECORDS)
+}
+
+/// Where a record is: in the runtime directory, which the engine and the companion share, and on
+/// the disk.
+#[derive(Debug)]
+pub struct RecordFile {
+    sync: FileSync,
+    place: PathBuf,
+    live: Slots,
+    disk: Slots,
+    /// The newest that this process knows, with its number.
+    known: Mutex<(u64, Record)>,
+    /// Held during a change, which may wait for the disk.
+    changing: Mutex<()>,
+}
+
+impl RecordFile {
+    /// That of a group; `place` is the directory of the companion `sync`. Nothing is read yet.
+    pub fn new(sync: &FileSync, place: &Path, runtime: &Path) -> RecordFile {
+        let name = format!("generation-{}", sync.group.replace('/', "_"));
+        RecordFile {
+            live: Slots::new(runtime.join(&name)),
+            disk: Slots::new(place.join(&name)),
+            sync: sync.clone(),
+            place: place.to_owned(),
+            known: Mutex::default(),
+            changing: Mutex::default(),
+        }
+    }
+
+    /// Looks at the record as this process knows it. Waits for no disk.
+    pub fn with<T>(&self, look: impl FnOnce(&Record) -> T) -> T {
+        look(&lock(&self.known).1)
+    }
+
+    /// Takes over what another process has changed. Whether the daemon has a record yet.
+    pub fn refresh(&self) -> bool {
+        let read = self.live.read::<Record>();
+        let mut known = lock(&self.known);
+        if let Some(newer) = read.filter(|(number, _)| *number > known.0) {
+            *known = newer;
+        }
+        known.0 > 0
+    }
+
+    /// Begins with what is on the disk, at the daemon's start. `others` have compared nothing
+    /// since.
+    pub fn load(&self, others: &[String]) {
+        let read = self.disk.read::<Record>().map(|(_, record)| record);
+        let mut record = read.unwrap_or_else(|| self.first());
+        record.unseen_by = others.to_vec();
+        // The paths of the last seconds before a power cut have not reached the disk.
+        record.log.overflowed |= record.replica.last_owner && !record.log.void;
+        let number = self.live.read::<Record>().map_or(0, |(number, _)| number) + 1;
+        // Without it each process goes on with what it knows.
+        let _ = self.live.write(number, &record, false);
+        *lock(&self.known) = (number, record);
+    }
+
+    /// Looks whether the files are those that the record stands for, after a time without a watch.
+    /// It may wait for their disk.
+    pub fn verify(&self) {
+        let (sample, replica) = self.with(|record| (record.sample.clone(), record.replica));
+        let found = sample.verify(&self.sync.paths, replica.last_owner);
+        let has_files = self.sync.paths.iter().any(|root| sample::has_entries(root));
+        self.update(|record| match (record.replica.integrity, found) {
+            (Integrity::Empty | Integrity::Foreign, _) => {
+                record.replica.integrity =
+                    if has_files { Integrity::Foreign } else { Integrity::Empty };
+            }
+            (_, Finding::Intact) if !record.lacks_any_of(&self.sync.paths) => {}
+            (_, Finding::Intact | Finding::Altered) => record.altered(),
+            (_, Finding::Emptied | Finding::Damaged) => record.live.damaged = true,
+        });
+    }
+
+    /// Changes the record, and returns when the disk has it or has refused. Whether what the core
+    /// is told has changed.
+    pub fn update(&self, change: impl FnOnce(&mut Record)) -> bool {
+        let _alone = (lock(&self.changing), self.live.lock());
+        self.refresh();
+        let (number, before) = lock(&self.known).clone();
+        let mut record = before.clone();
+        change(&mut record);
+        record.replica.waits = self.sync.when_unsure == WhenUnsure::Wait;
+        if record.durable() != before.durable() || before.live.unsaved.is_some() {
+            let next = self.disk.read::<Record>().map_or(0, |(number, _)| number) + 1;
+            let written = self.disk.write(next, &record.durable(), true);
+            let path = self.disk.path().display();
+            record.live.unsaved = written.err().map(|error| format!("{path}: {error}"));
+        }
+        let is_news = record.replica() != before.replica();
+        if record != before {
+            let _ = self.live.write(number + 1, &record, false);
+            *lock(&self.known) = (number + 1, record);
+        }
+        is_news
+    }
+
+    /// The record of a node that has none. A release without records has left signs of whether it
+    /// sent the files or received them.
+    fn first(&self) -> Record {
+        let group = format!("{}-", self.sync.group.replace('/', "_"));
+        let mut had = std::fs::read_dir(self.place.join("had")).into_iter().flatten().flatten();
+        let copied = had.any(|entry| entry.file_name().to_string_lossy().starts_with(&group));
+        let mut record = Record::default();
+        let has_files = || self.sync.paths.iter().any(|root| sample::has_entries(root));
+        if copied && !self.disk.path().exists() && has_files() {
+            let sent = !FileSync::copies(&self.place, &self.sync.group).exists();
+            record.replica = Replica {
+                integrity: Integrity::Complete,
+                generation: if sent { before_records() } else { Generation::default() },
+                replicated: true,
+                ..Replica::default()
+            };
+        }
+        record
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,193 @@
+//! A few dozen of a copy's files, by which it is noticed in milliseconds that the rest have gone.
+//!
+//! Some are spread evenly over each directory: those whose paths have the smallest hashes, so that
+//! the choice seldom changes. The others are those written last, which an old backup or a power cut
+//! takes first.
+use crc::{CRC_32_ISCSI, Crc};
+use serde::{Deserialize, Serialize};
+use std::fs::{self, Metadata};
+use std::io::ErrorKind;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+static CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
+/// So many are spread over all directories, and so many over each at least.
+const SPREAD: (usize, usize) = (32, 8);
+/// Never more than so many are spread, however many directories there are.
+const SPREAD_MAX: usize = 48;
+/// So many of the latest.
+const LATEST: usize = 8;
+/// Longer paths are passed over, in bytes: the record has a fixed size.
+const PATH_MAX: usize = 250;
+/// Fewer missing files than this are no sign that a directory was emptied.
+const MANY: usize = 4;
+
+/// The sample.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Sample {
+    spread: Vec<Witness>,
+    latest: Vec<Witness>,
+}
+
+/// A file as it was.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Witness {
+    path: PathBuf,
+    size: u64,
+    /// Seconds since 1970: a copy to another disk may lose the rest.
+    modified: i64,
+}
+
+/// What has become of the files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Finding {
+    /// The files of the sample are there.
+    Intact,
+    /// Some are missing, older or cut short.
+    Altered,
+    /// A directory that had a few files has nothing, as a queue has now and then.
+    Emptied,
+    /// Most files of a directory are missing, or the directory itself.
+    Damaged,
+}
+
+/// The same on all machines and in all releases.
+pub fn hash_of(path: &Path) -> u32 {
+    // A CRC alone keeps names that are alike in runs.
+    CRC.checksum(path.as_os_str().as_bytes()).wrapping_mul(0x9e37_79b1)
+}
+
+/// Whether a directory has anything but what a new disk has, and what Latido puts there.
+pub(super) fn has_entries(root: &Path) -> bool {
+    let mut entries = fs::read_dir(root).into_iter().flatten().flatten();
+    entries.any(|entry| entry.file_name() != "lost+found" && entry.file_name() != ".latido-sync")
+}
+
+impl Witness {
+    fn of(path: &Path, meta: &Metadata) -> Option<Witness> {
+        let plain = |text: &str| text.len() <= PATH_MAX && !text.contains(char::is_control);
+        (meta.is_file() && path.to_str().is_some_and(plain)).then(|| Witness {
+            path: path.to_owned(),
+            size: meta.len(),
+            modified: meta.mtime(),
+        })
+    }
+
+    fn now(&self) -> Option<Witness> {
+        Witness::of(&self.path, &fs::symlink_metadata(&self.path).ok()?)
+    }
+}
+
+impl Sample {
+    /// Considers a file that is there.
+    pub fn offer(&mut self, roots: &[PathBuf], path: &Path, meta: &Metadata) {
+        let Some(root) = roots.iter().find(|root| path.starts_with(root)) else { return };
+        let Some(new) = Witness::of(path, meta) else { return };
+        self.add(roots, root, new);
+    }
+
+    /// Considers the files that another sample has chosen.
+    pub fn merge(&mut self, roots: &[PathBuf], other: Sample) {
+        for new in other.spread {
+            if let Some(root) = roots.iter().find(|root| new.path.starts_with(root)) {
+                self.add(roots, root, new);
+            }
+        }
+        other.latest.into_iter().for_each(|new| self.add_latest(new));
+    }
+
+    /// The same as [`offer`](Self::offer) for a file that has just been written.
+    pub fn written(&mut self, roots: &[PathBuf], path: &Path, meta: &Metadata) {
+        self.offer(roots, path, meta);
+        Witness::of(path, meta).into_iter().for_each(|new| self.add_latest(new));
+    }
+
+    fn add_latest(&mut self, new: Witness) {
+        self.latest.retain(|old| old.path != new.path);
+        self.latest.insert(0, new);
+        self.latest.truncate(LATEST);
+    }
+
+    /// `spread` is sorted by hash.
+    fn add(&mut self, roots: &[PathBuf], root: &Path, new: Witness) {
+        let (hash, share) = (hash_of(&new.path), (SPREAD.0 / roots.len()).max(SPREAD.1));
+        let place = self.spread.partition_point(|old| hash_of(&old.path) < hash);
+        let before = self.spread[..place].iter().filter(|old| old.path.starts_with(root));
+        if roots.len() == 1 && place >= share || before.count() >= share {
+            return;
+        }
+        self.spread.retain(|old| old.path != new.path);
+        self.spread.insert(place.min(self.spread.len()), new);
+        let mut count = 0;
+        self.spread.retain(|old| {
+            count += usize::from(old.path.starts_with(root));
+            count <= share || !old.path.starts_with(root)
+        });
+        self.spread.truncate(SPREAD_MAX);
+    }
+
+    /// Whether it has this file, or one below this directory.
+    pub fn concerns(&self, path: &Path) -> bool {
+        self.all().any(|known| known.path.starts_with(path))
+    }
+
+    /// When the last of its files was written, in seconds since 1970.
+    pub fn newest(&self) -> i64 {
+        self.all().map(|known| known.modified).max().unwrap_or(i64::MIN)
+    }
+
+    /// Whether one of its files is an older version now.
+    pub fn has_reverted(&self) -> bool {
+        self.all().any(|known| known.now().is_some_and(|now| now.modified < known.modified))
+    }
+
+    /// Whether so many of its files have gone that it should be filled again.
+    pub fn is_thin(&self) -> bool {
+        self.spread.len() < 2 * MANY
+    }
+
+    /// Takes its files as they are now: whatever has happened to them was meant.
+    pub fn renew(&mut self, roots: &[PathBuf]) {
+        let copied = |known: &&Witness| roots.iter().any(|root| known.path.starts_with(root));
+        for list in [&mut self.spread, &mut self.latest] {
+            *list = list.iter().filter(copied).filter_map(Witness::now).collect();
+        }
+    }
+
+    /// Looks at its files. `written`: services may have changed them since it was taken.
+    pub fn verify(&self, roots: &[PathBuf], written: bool) -> Finding {
+        let of = |root: &PathBuf| {
+            let within = |known: &&Witness| known.path.starts_with(root);
+            let spread: Vec<&Witness> = self.spread.iter().filter(within).collect();
+            let missing = spread.iter().filter(|known| is_missing(&known.path)).count();
+            let differs = |known: &Witness| match known.now() {
+                None => true,
+                Some(now) if written => {
+                    now.modified < known.modified || now.size < known.size.min(1)
+                }
+                Some(now) => now != *known,
+            };
+            if missing >= MANY && missing * 2 > spread.len() || missing > 0 && !root.is_dir() {
+                Finding::Damaged
+            } else if missing > 0 && !has_entries(root) {
+                Finding::Emptied
+            } else if self.all().filter(within).any(differs) {
+                Finding::Altered
+            } else {
+                Finding::Intact
+            }
+        };
+        roots.iter().map(of).max().unwrap_or(Finding::Intact)
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Witness> {
+        self.spread.iter().chain(&self.latest)
+    }
+}
+
+/// A file on a disk that fails is missing, too; one that this user may not see is not.
+fn is_missing(path: &Path) -> bool {
+    fs::symlink_metadata(path).is_err_and(|error| error.kind() != ErrorKind::PermissionDenied)
+}

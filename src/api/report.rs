@@ -1,0 +1,447 @@
+//! `latido status --json`: everything there is to know, with names instead of numbers.
+//!
+//! Within one `schema` number fields are only added; a reader ignores those it does not know.
+use super::board::BoardReport;
+use super::fence::FenceReport;
+use super::guards::{HeldBack, ReferenceReport};
+pub use super::quorum::Quorum;
+pub use super::watchdog::WatchdogReport;
+use super::words::{Mismatch, ResourceKind, ResourceState, Word};
+use super::{
+    ConditionReport, DifferenceReport, LinesReport, RivalReport, SyncReport, UplinksReport,
+};
+use crate::{Cause, Level};
+use latido_core::io::{LinkState, NodeState, Phase};
+use serde::{Deserialize, Serialize};
+
+/// The version of this format.
+pub const SCHEMA: u32 = 1;
+
+/// The whole report.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    /// True; false stands in an [`Answer`](super::Answer) instead.
+    pub ok: bool,
+    /// [`SCHEMA`].
+    pub schema: u32,
+    /// This node's name.
+    pub node: String,
+    /// The program's version.
+    pub version: String,
+    /// The engine's process.
+    pub pid: u32,
+    /// The supervisor's process, if there is one.
+    pub supervisor: Option<u32>,
+    /// There was a supervisor, and it is gone.
+    pub supervisor_gone: bool,
+    /// When a frame of another machine in this node's name came last, if within an hour.
+    pub namesake: Option<String>,
+    /// Why a log file is not written, if it is not.
+    pub log_trouble: Option<String>,
+    /// What needs somebody, most urgent first, each with what to do.
+    pub problems: Vec<String>,
+    /// Claims may be made: `initial dead` is over or all nodes were seen.
+    pub ready: bool,
+    /// This node is handing over and ending.
+    pub shutting_down: bool,
+    /// Seconds since the engine's start.
+    pub uptime_s: u64,
+    /// Which configuration is in force.
+    pub config: ConfigReport,
+    /// Who may own a group.
+    pub quorum: Quorum,
+    /// False: frames carry no secret, anybody can make them.
+    pub authenticated: bool,
+    /// The number of the key that seals our frames.
+    pub key: u8,
+    /// Who has opened frames of the key that was tried last.
+    pub trial: Option<TrialReport>,
+    /// Who was heard within the last minutes with our key under another cluster's name, while a
+    /// peer was missing, and what to do.
+    pub stranger: Option<String>,
+    /// That one has our cluster's name, too.
+    pub copied: bool,
+    /// Every node of the cluster.
+    pub nodes: Vec<NodeReport>,
+    /// Every witness: it votes, and owns nothing.
+    pub witnesses: Vec<NodeReport>,
+    /// This node's links.
+    pub links: Vec<LinkReport>,
+    /// What tells this node whether it is connected.
+    pub references: Vec<ReferenceReport>,
+    /// Every group.
+    pub groups: Vec<GroupReport>,
+    /// What was counted since the start.
+    pub counters: CounterReport,
+    /// Whether the kernel silences addresses that nobody vouches for.
+    pub gate: GateReport,
+    /// What resets this machine when the engine no longer vouches for it.
+    pub watchdog: WatchdogReport,
+    /// Why this machine is not fit to serve, as far as it feels.
+    pub unfit: Vec<String>,
+    /// What is told of this node from outside, and what groups need of that.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub conditions: Vec<ConditionReport>,
+    /// People are at work on this machine: nothing is done about what fails.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub maintenance: Option<MaintenanceReport>,
+    /// Files that are the same on all nodes of a group.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub syncs: Vec<SyncReport>,
+    /// The ways out of this node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uplinks: Option<UplinksReport>,
+    /// The services that are watched.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub watches: Option<super::watched::WatchesReport>,
+    /// Other machines that have an address of a group that runs here.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rivals: Vec<RivalReport>,
+    /// Why clients are without service although groups run, each with what to do.
+    pub blocking: Vec<String>,
+    /// What cannot be written or used here, each with what to do: the state directory, a pin.
+    pub defects: Vec<String>,
+    /// How the engine is scheduled.
+    pub realtime: Realtime,
+    /// The last events, oldest first.
+    pub events: Vec<EventReport>,
+}
+
+/// People are at work on this machine.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MaintenanceReport {
+    /// Seconds until it ends by itself; none: nobody has said.
+    pub left_s: Option<u64>,
+}
+
+/// Which configuration is in force.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ConfigReport {
+    /// File or directory.
+    pub source: String,
+    /// Digest, hexadecimal.
+    pub digest: String,
+    /// These are Heartbeat's files.
+    pub heartbeat: bool,
+}
+
+/// One node.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct NodeReport {
+    /// Its name.
+    pub name: String,
+    /// unknown, seen, alive, late, dead or left.
+    pub state: Word<NodeState>,
+    /// It is the node that reports.
+    pub me: bool,
+    /// It takes nothing.
+    pub standby: bool,
+    /// Milliseconds since its last fresh frame; none for ourselves, or if never heard.
+    pub silence_ms: Option<u64>,
+    /// Its configuration differs from ours.
+    pub config_differs: bool,
+    /// What differs, as far as it is known.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<DifferenceReport>,
+    /// It has another list of voters.
+    pub other_voters: bool,
+    /// Groups that only its file has, and that it runs.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub runs_besides: Vec<String>,
+    /// References that it reaches, or reached when it was heard last.
+    pub references: u8,
+    /// The number of the key that its last frame was sealed with.
+    pub key: Option<u8>,
+    /// Our links to it.
+    pub links: Vec<PeerLinkReport>,
+    /// While it is dead: what was found out about that.
+    pub why: Option<WhyReport>,
+    /// Why it is not heard although frames come that are its own, or most likely are: key, cluster
+    /// (which it calls by another name), nodes (its file calls them otherwise) or name (it runs
+    /// under ours).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refused: Option<Word<Mismatch>>,
+    /// How it can be fenced, and was.
+    pub fence: FenceReport,
+    /// The board that it runs on, if it is a witness on one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub board: Option<BoardReport>,
+    /// Its IP address, if its heartbeats come by UDP.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+}
+
+impl NodeReport {
+    /// It is heard both ways.
+    pub fn is_heard(&self) -> bool {
+        matches!(self.state.known(), Some(NodeState::Alive | NodeState::Late))
+    }
+
+    /// Nothing is wrong with it: it is heard both ways, or was stopped on purpose.
+    pub fn is_accounted_for(&self) -> bool {
+        self.is_heard() || self.state == NodeState::Left
+    }
+}
+
+/// Who accepts a key.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TrialReport {
+    /// Its number.
+    pub key: u8,
+    /// Nodes and witnesses that have opened a frame sealed with it.
+    pub opened: Vec<String>,
+    /// No more answers are waited for.
+    pub over: bool,
+}
+
+/// One link to one peer.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PeerLinkReport {
+    /// Its name.
+    pub name: String,
+    /// down, one-way or up.
+    pub state: Word<LinkState>,
+    /// Its state is too young to mean anything: the nodes have just met, or one direction is ahead
+    /// of the other.
+    pub fresh: bool,
+    /// Round trip in microseconds: the last one.
+    pub rtt_us: Option<u64>,
+    /// Smoothed.
+    pub rtt_mean_us: Option<u64>,
+    /// The longest one of the last half to one minute.
+    pub rtt_max_us: Option<u64>,
+    /// How much the travelling time varies, as RFC 3550 has it, in microseconds.
+    pub jitter_us: Option<u64>,
+    /// Out of a million frames that the peer has sent in the last half to one minute, so many did
+    /// not come on this link.
+    pub loss_ppm: Option<u32>,
+    /// Frames that the peer has sent since this engine's start, by its own count.
+    pub sent: u64,
+    /// So many of them did not come on this link.
+    pub lost: u64,
+    /// Milliseconds since the last frame on it.
+    pub last_ms: Option<u64>,
+}
+
+/// Why a node is silent, as far as could be found out.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct WhyReport {
+    /// us, hung, carrier, lines or silent: docs/how-it-works.md names what each means.
+    pub cause: Word<Cause>,
+    /// In words.
+    pub text: String,
+}
+
+/// One of this node's links.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LinkReport {
+    /// Its name.
+    pub name: String,
+    /// It can carry frames.
+    pub up: bool,
+    /// Why not.
+    pub error: Option<String>,
+    /// It is a cable from machine to machine.
+    pub direct: bool,
+    /// The peer's modem lines, if this is a serial link that has any.
+    pub modem: Option<LinesReport>,
+}
+
+/// One group.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct GroupReport {
+    /// Its name.
+    pub name: String,
+    /// Who owns it.
+    pub owner: Option<String>,
+    /// stopped, starting, running, stopping, blocked or unknown: what its owner does with it.
+    pub state: Word<Phase>,
+    /// The present or latest ownership.
+    pub term: TermReport,
+    /// What this node does with it.
+    pub local: Word<Phase>,
+    /// What is left of this node's lease.
+    pub lease_left_ms: Option<u64>,
+    /// After a power cut of its owner it starts elsewhere within this time.
+    pub takeover_ms: Option<u64>,
+    /// For how long this node gives nobody its vote for it, after a start.
+    pub blind_left_ms: Option<u64>,
+    /// This node failed to start it.
+    pub failed_here: bool,
+    /// Why this node does not take it from a silent one.
+    pub held_back: Option<HeldBack>,
+    /// It was moved by hand and does not fail back on its own.
+    pub pinned: bool,
+    /// It was stopped by hand, and stays so on all nodes until somebody starts it again.
+    pub stopped_by_hand: bool,
+    /// Nodes that could not stop it and have released it all the same: it may still run there.
+    pub may_still_run_on: Vec<String>,
+    /// This node could serve its clients.
+    pub able: bool,
+    /// A resource of it fails again and again on this node.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub failing: bool,
+    /// A condition that it needs is bad on this node.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unsuited: bool,
+    /// Nodes that could own it now.
+    pub candidates: Vec<String>,
+    /// Nodes that may own it, best first.
+    pub prefer: Vec<String>,
+    /// What it consists of.
+    pub resources: Vec<ResourceReport>,
+    /// With `[[sync]]`: each node's copy of its files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub copies: Vec<super::CopyReport>,
+    /// The part of the time in which it is to be served: 0.999.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub objective: Option<f64>,
+    /// The node that may run a part of it under another name, so that it is not started here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waits_for: Option<String>,
+}
+
+/// Names one ownership.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TermReport {
+    /// Its number; 0: never owned.
+    pub count: u32,
+    /// Who claimed it.
+    pub node: String,
+}
+
+/// One resource.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ResourceReport {
+    /// Its name.
+    pub name: String,
+    /// address, service, script, program, ocf, mount, drbd, route or source.
+    pub kind: Word<ResourceKind>,
+    /// running, stopped, failed, left-alone, unknown or stray: how it is on this node.
+    #[serde(skip_serializing_if = "Word::is_unsaid")]
+    pub state: Word<ResourceState>,
+    /// Why, if it is not as it should be.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
+    /// Seconds since it is so.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since_s: Option<u64>,
+    /// Another number after each start here.
+    #[serde(skip_serializing_if = "no_run")]
+    pub run: u64,
+    /// How often it was started again here lately.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub restarts: u32,
+    /// How its end would be noticed.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub watched_by: String,
+    /// Why it failed last on this node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_failure: Option<String>,
+    /// When that was.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_failure_time: Option<String>,
+    /// What its checks have said last.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub checks: Vec<CheckReport>,
+}
+
+/// What a check has said last.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CheckReport {
+    /// What was asked, and the answer.
+    pub text: String,
+    /// Whether it was well.
+    pub ok: bool,
+}
+
+fn no_run(run: &u64) -> bool {
+    *run == 0
+}
+
+fn is_zero(number: &u32) -> bool {
+    *number == 0
+}
+
+/// What was counted since the start; see the core's `Counters`.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[allow(missing_docs)]
+pub struct CounterReport {
+    pub sent: u64,
+    pub fresh: u64,
+    pub doubled: u64,
+    pub stale: u64,
+    pub malformed: u64,
+    pub foreign: u64,
+    pub unsealed: u64,
+    pub unreadable: u64,
+    pub own: u64,
+    pub replaced: u64,
+    pub outdated_reports: u64,
+}
+
+/// How the engine is scheduled.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Realtime {
+    /// SCHED_RR priority; none: ordinary scheduling.
+    pub priority: Option<u8>,
+    /// Its memory cannot be swapped out.
+    pub locked: bool,
+    /// What was not permitted.
+    pub warnings: Vec<String>,
+}
+
+/// The lease gate: the kernel silences an address as soon as the engine no longer vouches for it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct GateReport {
+    /// It is there.
+    pub active: bool,
+    /// Why it is not, or where it is not; empty: all is well, or no group has an address.
+    pub why: String,
+}
+
+/// One event.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct EventReport {
+    /// Local time, or the uptime while the clock was not set.
+    pub time: String,
+    /// Seconds since the machine's start.
+    pub boottime_s: f64,
+    /// error, warning, notice, info or debug.
+    pub level: Word<Level>,
+    /// What happened.
+    pub text: String,
+    /// Of an event that says why a node is silent: the cause, as in [`WhyReport`].
+    pub cause: Option<Word<Cause>>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What `latido status --json` prints, with every field that it can have.
+    const FULL: &str = include_str!("report.json");
+
+    #[test]
+    fn the_json_is_what_was_released() {
+        let report: Report = serde_json::from_str(FULL).expect("it is read");
+        let written = serde_json::to_string_pretty(&report).expect("it is written");
+        assert_eq!(written, FULL.trim_end(), "programs of others read this: only add to it");
+    }
+}

@@ -1,0 +1,141 @@
+//! What came of a question, in words that are safe to show.
+use super::reach::Way;
+use latido_config::format_duration;
+use std::io;
+use std::time::{Duration, Instant};
+
+/// Longest text of an answer, in characters.
+const TEXT_MAX: usize = 160;
+
+/// What was answered, if it was well.
+pub type Answer = Result<String, Trouble>;
+
+/// Why an answer is no good one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Trouble {
+    /// It does not work, for this reason.
+    Bad(String),
+    /// It could not be asked from here, for this reason. That says nothing about it: whoever would
+    /// start a web server again because this machine has no `curl` would only do harm.
+    NotAsked(String),
+}
+
+impl Trouble {
+    /// In words.
+    pub fn text(&self) -> &str {
+        match self {
+            Trouble::Bad(text) | Trouble::NotAsked(text) => text,
+        }
+    }
+}
+
+/// It does not work.
+pub(super) fn bad<T>(why: impl Into<String>) -> Result<T, Trouble> {
+    Err(Trouble::Bad(why.into()))
+}
+
+/// It could not be asked.
+pub(super) fn not_asked<T>(why: impl Into<String>) -> Result<T, Trouble> {
+    Err(Trouble::NotAsked(why.into()))
+}
+
+/// Text from outside, fit for a log, a terminal and a page: one line without anything that steers a
+/// terminal or turns the direction of writing, and cut.
+pub(super) fn clean(text: &[u8]) -> String {
+    let plain = plain(&String::from_utf8_lossy(text));
+    let mut letters = plain.trim_start().chars();
+    let mut kept: String = letters.by_ref().take(TEXT_MAX).collect();
+    if letters.next().is_some() {
+        kept.push('…');
+    }
+    kept
+}
+
+/// The same, whole and with its indentation.
+pub fn plain(text: &str) -> String {
+    let turns = ['\u{200b}'..='\u{200f}', '\u{2028}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
+    let steers = |c: char| c.is_control() || turns.iter().any(|range| range.contains(&c));
+    text.replace(steers, " ").trim_end().to_owned()
+}
+
+/// Until when the answer must be here, and by which way out it is asked.
+#[derive(Clone, Copy, Debug)]
+pub struct Limit {
+    end: Instant,
+    whole: Duration,
+    way: Option<Way>,
+}
+
+impl Limit {
+    /// So long from now on, by whichever way the kernel takes.
+    pub fn within(whole: Duration) -> Limit {
+        Limit { end: Instant::now() + whole, whole, way: None }
+    }
+
+    /// The question and its answer go by this way out, whichever this machine uses.
+    #[must_use]
+    pub fn by(self, way: Way) -> Limit {
+        Limit { way: Some(way), ..self }
+    }
+
+    /// Only so much longer, if more is left.
+    #[must_use]
+    pub fn hurry(self, rest: Duration) -> Limit {
+        match self.left() {
+            Ok(left) if left > rest => Limit { way: self.way, ..Limit::within(rest) },
+            _ => self,
+        }
+    }
+
+    /// The way out by which it is asked.
+    pub(super) fn way(&self) -> Option<Way> {
+        self.way
+    }
+
+    /// What is left of the time.
+    pub(super) fn left(&self) -> Result<Duration, Trouble> {
+        match self.end.saturating_duration_since(Instant::now()) {
+            Duration::ZERO => self.over(),
+            left => Ok(left),
+        }
+    }
+
+    /// The same, for those who talk in errors of input and output.
+    pub(super) fn left_io(&self) -> io::Result<Duration> {
+        self.left().map_err(|_| io::ErrorKind::TimedOut.into())
+    }
+
+    /// The time is over.
+    pub(super) fn over<T>(&self) -> Result<T, Trouble> {
+        bad(format!("no answer within {}", format_duration(self.whole)))
+    }
+
+    /// What an error of a connection says about who should answer.
+    pub(super) fn judge(&self, error: &io::Error) -> Trouble {
+        Trouble::Bad(match error.kind() {
+            io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => {
+                format!("no answer within {}", format_duration(self.whole))
+            }
+            io::ErrorKind::ConnectionRefused => "connection refused: nobody listens there".into(),
+            io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe => {
+                "it broke the connection off".into()
+            }
+            io::ErrorKind::UnexpectedEof => "it hung up in the middle of its answer".into(),
+            _ => error.to_string(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_from_outside_stays_text() {
+        assert_eq!(clean(b"  220 mail\x1b[2J\x07 ready\r\n"), "220 mail [2J  ready");
+        assert_eq!(clean("a\u{202e}b\u{2066}c".as_bytes()), "a b c");
+        assert_eq!(clean(b"\xff\xfe"), "\u{fffd}\u{fffd}");
+        let long = clean("ä".repeat(10_000).as_bytes());
+        assert!(long.chars().count() == TEXT_MAX + 1 && long.ends_with('…'));
+    }
+}

@@ -1,0 +1,173 @@
+//! Services that greet: they are heard out, asked what costs nothing, and left as their protocols
+//! want it, so that their logs stay clean.
+use super::answer::{Answer, Limit, Trouble, bad, clean};
+use super::reach::{self, Connection};
+use latido_config::Protocol;
+use std::io::{BufReader, Write};
+use std::net::IpAddr;
+use std::time::Duration;
+
+/// More lines than these are no greeting.
+const LINES_MAX: usize = 100;
+/// So long the answer to a farewell is waited for, at most: the check is over by then.
+const FAREWELL: Duration = Duration::from_millis(500);
+
+type Talk = BufReader<Connection>;
+
+/// Asks a service. `ntp` is asked by [`super::ntp`].
+pub(super) fn ask(protocol: Protocol, host: &str, port: u16, limit: Limit) -> Answer {
+    let connection = Connection::open(host, port, limit)?;
+    let local = connection.local();
+    let mut talk = reach::reader(connection);
+    let (said, farewell) = match protocol {
+        Protocol::Tcp | Protocol::Ntp => return Ok("it takes connections".to_owned()),
+        Protocol::Smtp => {
+            let said = reply(&mut talk, "220", limit)?;
+            say(&mut talk, &format!("EHLO {}\r\n", literal(local)), limit)?;
+            reply(&mut talk, "250", limit)?;
+            (said, "QUIT\r\n")
+        }
+        Protocol::Ftp => (reply(&mut talk, "220", limit)?, "QUIT\r\n"),
+        Protocol::Pop3 => (greeting(&mut talk, &["+OK"], limit)?, "QUIT\r\n"),
+        Protocol::Imap => (greeting(&mut talk, &["* OK", "* PREAUTH"], limit)?, "a LOGOUT\r\n"),
+        // Other lines may come first (RFC 4253, section 4.2). It hangs up by itself when it is told
+        // who asks, and nothing more.
+        Protocol::Ssh => return ssh(&mut talk, limit),
+    };
+    leave(&mut talk, farewell);
+    Ok(said)
+}
+
+/// How a client names itself that has no name (RFC 5321, section 4.1.3).
+fn literal(address: IpAddr) -> String {
+    match address {
+        IpAddr::V4(address) => format!("[{address}]"),
+        IpAddr::V6(address) => format!("[IPv6:{address}]"),
+    }
+}
+
+fn say(talk: &mut Talk, words: &str, limit: Limit) -> Result<(), Trouble> {
+    talk.get_mut().write_all(words.as_bytes()).map_err(|error| limit.judge(&error))
+}
+
+fn line(talk: &mut Talk, limit: Limit) -> Result<String, Trouble> {
+    match reach::line(talk) {
+        Ok(Some(line)) => Ok(String::from_utf8_lossy(&line).into_owned()),
+        Ok(None) => bad("it hung up without a word"),
+        Err(error) => Err(limit.judge(&error)),
+    }
+}
+
+/// One line that begins with one of these words.
+fn greeting(talk: &mut Talk, words: &[&str], limit: Limit) -> Answer {
+    let said = line(talk, limit)?;
+    match words.iter().any(|word| said.starts_with(word)) {
+        true => Ok(clean(said.as_bytes())),
+        false => bad(format!("instead of `{}` it says: {}", words[0], clean(said.as_bytes()))),
+    }
+}
+
+/// A reply with this number: `220 ready`, or `220-…` and more lines up to `220 …`.
+fn reply(talk: &mut Talk, number: &str, limit: Limit) -> Answer {
+    let first = greeting(talk, &[number], limit)?;
+    if first.as_bytes().get(3) != Some(&b'-') {
+        return Ok(first);
+    }
+    for _ in 0..LINES_MAX {
+        let next = line(talk, limit)?;
+        if next.starts_with(number) && next.as_bytes().get(3) != Some(&b'-') {
+            return Ok(first);
+        }
+    }
+    bad(format!("its answer does not end: {first}"))
+}
+
+fn ssh(talk: &mut Talk, limit: Limit) -> Answer {
+    for _ in 0..LINES_MAX {
+        let said = line(talk, limit)?;
+        if said.starts_with("SSH-") {
+            say(talk, concat!("SSH-2.0-latido_", env!("CARGO_PKG_VERSION"), "\r\n"), limit)?;
+            return Ok(clean(said.as_bytes()));
+        }
+        if !said.ends_with('\n') {
+            return bad(format!("this is no SSH: {}", clean(said.as_bytes())));
+        }
+    }
+    bad("it talks and talks, and does not say that it is SSH")
+}
+
+/// What comes of it changes nothing.
+fn leave(talk: &mut Talk, farewell: &str) {
+    if talk.get_mut().write_all(farewell.as_bytes()).is_ok() {
+        talk.get_mut().hurry(FAREWELL);
+        let _ = reach::line(talk);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mock::{Act, Mock, closed_port};
+
+    fn asked(protocol: Protocol, acts: &[Act]) -> (Answer, String) {
+        let mock = Mock::start(acts);
+        let limit = Limit::within(Duration::from_millis(300));
+        let answer = ask(protocol, "127.0.0.1", mock.port(), limit);
+        (answer, mock.heard())
+    }
+
+    #[test]
+    fn services_are_greeted_and_left_politely() {
+        use Act::{Hear, Say};
+        let (answer, heard) = asked(
+            Protocol::Smtp,
+            &[
+                Say("220-mail.example.org\r\n220 ready\r\n"),
+                Hear,
+                Say("250-PIPELINING\r\n250 HELP\r\n"),
+                Hear,
+                Say("221 Bye\r\n"),
+            ],
+        );
+        assert_eq!(answer.as_deref(), Ok("220-mail.example.org"));
+        assert_eq!(heard, "EHLO [127.0.0.1]\r\nQUIT\r\n");
+        for (protocol, greeting, farewell) in [
+            (Protocol::Imap, "* OK [CAPABILITY IMAP4rev1] ready\r\n", "a LOGOUT\r\n"),
+            (Protocol::Pop3, "+OK ready\r\n", "QUIT\r\n"),
+            (Protocol::Ftp, "220-hello\r\n you\r\n220 end\r\n", "QUIT\r\n"),
+            (Protocol::Ssh, "maintenance on Monday\r\nSSH-2.0-OpenSSH_9.2\r\n", "SSH-2.0-latido"),
+        ] {
+            let (answer, heard) = asked(protocol, &[Say(greeting), Hear]);
+            assert!(answer.is_ok(), "{protocol:?}: {answer:?}");
+            assert!(heard.starts_with(farewell), "{protocol:?}: {heard:?}");
+        }
+        let (answer, _) = asked(Protocol::Tcp, &[]);
+        assert!(answer.is_ok(), "{answer:?}");
+    }
+
+    #[test]
+    fn whoever_is_silent_refuses_or_babbles_does_not_work() {
+        let wordy = [Protocol::Smtp, Protocol::Imap, Protocol::Pop3, Protocol::Ftp, Protocol::Ssh];
+        for protocol in wordy {
+            for (act, word) in [
+                (Act::Silence, "no answer within 300ms"),
+                (Act::Say("554 too busy\r\n"), ""),
+                (Act::Say(""), "hung up"),
+                (Act::Forever(b"\x00\xff garbage without any end of a line"), ""),
+                (Act::Forever(b"220-more\r\n"), ""),
+            ] {
+                let (answer, _) = asked(protocol, &[act]);
+                let Err(Trouble::Bad(why)) = answer else { panic!("{protocol:?}: {answer:?}") };
+                assert!(why.contains(word) && !why.contains('\0'), "{protocol:?}: {why}");
+            }
+        }
+    }
+
+    #[test]
+    fn where_nobody_listens_the_connection_is_refused() {
+        let limit = Limit::within(Duration::from_secs(5));
+        let answer = ask(Protocol::Tcp, "127.0.0.1", closed_port(), limit);
+        let Err(Trouble::Bad(why)) = answer else { panic!("{answer:?}") };
+        assert!(why.contains("refused"), "{why}");
+    }
+}

@@ -1,0 +1,294 @@
+//! Web pages. Plain ones are asked for here; for the others this machine's `curl` is called,
+//! because every library for TLS needs a C compiler for each kind of machine.
+use super::answer::{Answer, Limit, Trouble, bad, clean, not_asked};
+use super::program::Running;
+use super::reach::{self, Connection};
+use latido_platform::user::User;
+use std::io::{self, BufRead, Write};
+use std::process::Command;
+
+/// More lines than these are no head of an answer.
+const HEAD_MAX: usize = 256;
+/// So much of a page is searched, in bytes.
+const PAGE_MAX: u64 = 8 << 20;
+/// Exit codes of `curl` (curl(1)) that say nothing about the server: it does not start, does not
+/// know the name, finds no certificates of authorities.
+const OWN_TROUBLES: [&str; 5] = ["(2)", "(3)", "(5)", "(6)", "(77)"];
+
+/// What is asked for, and what must come.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Page<'a> {
+    pub(super) url: &'a str,
+    pub(super) status: Option<u16>,
+    pub(super) contains: Option<&'a str>,
+    pub(super) verify: bool,
+}
+
+/// Asks for a page; `user`: whom `curl` runs as.
+pub(super) fn ask(page: Page<'_>, user: Option<&User>, limit: Limit) -> Answer {
+    match Address::parse(page.url) {
+        Some(address) => {
+            let mut connection = Connection::open(address.host, address.port, limit)?;
+            connection.write_all(address.request().as_bytes()).map_err(|it| limit.judge(&it))?;
+            judge(page, &mut reach::reader(connection), limit)
+        }
+        None => by_curl(page, user, limit),
+    }
+}
+
+/// Where a plain page is.
+#[derive(Debug, PartialEq, Eq)]
+struct Address<'a> {
+    host: &'a str,
+    port: u16,
+    /// Host and port as they are written.
+    site: &'a str,
+    path: &'a str,
+}
+
+impl Address<'_> {
+    /// `None`: it is not a plain one. With a user's name it takes more than a few lines, too.
+    fn parse(url: &str) -> Option<Address<'_>> {
+        let rest = url.strip_prefix("http://")?;
+        let rest = rest.split('#').next()?;
+        let (site, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+        if site.contains('@') || !url.is_ascii() {
+            return None;
+        }
+        let (host, port) = match site.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+            Some((host, port)) => (host, port.strip_prefix(':')),
+            None => site.split_once(':').map_or((site, None), |(host, port)| (host, Some(port))),
+        };
+        let port = port.map_or(Some(80), |port| port.parse().ok())?;
+        (!host.is_empty()).then_some(Address { host, port, site, path })
+    }
+
+    fn request(&self) -> String {
+        let root = if self.path.starts_with('/') { "" } else { "/" };
+        format!(
+            "GET {root}{} HTTP/1.1\r\nHost: {}\r\nUser-Agent: latido/{}\r\nAccept: */*\r\n\
+             Connection: close\r\n\r\n",
+            self.path,
+            self.site,
+            env!("CARGO_PKG_VERSION")
+        )
+    }
+}
+
+/// How long a page is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Length {
+    /// Until the end of the connection.
+    Open,
+    Bytes(u64),
+    /// Each piece says it (RFC 9112, section 7.1).
+    Chunked,
+}
+
+/// Reads an answer, and says whether it is the wanted one.
+fn judge(page: Page<'_>, answer: &mut impl BufRead, limit: Limit) -> Answer {
+    let (status, said, length) = head(answer, limit)?;
+    let fine = page.status.map_or(status < 400, |wanted| status == wanted);
+    if !fine {
+        let wanted = page.status.map_or(String::new(), |wanted| format!(", not {wanted}"));
+        return bad(format!("{said}{wanted}"));
+    }
+    let Some(part) = page.contains.filter(|part| !part.is_empty()) else { return Ok(said) };
+    match find(answer, length, part.as_bytes()) {
+        Ok(true) => Ok(format!("{said}, with `{part}`")),
+        Ok(false) => bad(format!("{said}, but `{part}` does not stand in the page")),
+        Err(error) => Err(limit.judge(&error)),
+    }
+}
+
+/// The status, also in words, and how long the page is.
+fn head(answer: &mut impl BufRead, limit: Limit) -> Result<(u16, String, Length), Trouble> {
+    let mut line = || match reach::line(answer) {
+        Ok(Some(line)) => Ok(line),
+        Ok(None) => bad("it hung up without an answer"),
+        Err(error) => Err(limit.judge(&error)),
+    };
+    // What only announces the answer (103, say) has a head of its own.
+    loop {
+        let first = line()?;
+        let text = String::from_utf8_lossy(&first);
+        let said = text.strip_prefix("HTTP/").and_then(|rest| rest.split_once(' '));
+        let status = said.and_then(|(_, said)| said.get(..3)?.parse::<u16>().ok());
+        let (Some((_, said)), Some(status)) = (said, status) else { return Err(no_answer(&text)) };
+        let mut length = Length::Open;
+        for number in 0.. {
+            let field = line()?;
+            let field = String::from_utf8_lossy(&field);
+            if field.trim().is_empty() {
+                break;
+            }
+            if number == HEAD_MAX {
+                return bad("the head of its answer does not end");
+            }
+            let (name, value) = field.split_once(':').unwrap_or_default();
+            if name.eq_ignore_ascii_case("transfer-encoding") {
+                length = Length::Chunked;
+            } else if name.eq_ignore_ascii_case("content-length") && length == Length::Open {
+                length = value.trim().parse().map_or(Length::Open, Length::Bytes);
+            }
+        }
+        if !(100..200).contains(&status) || status == 101 {
+            return Ok((status, clean(said.as_bytes()), length));
+        }
+    }
+}
+
+/// What came is no answer of a web server; `curl` may have said why there is none.
+fn no_answer(text: &str) -> Trouble {
+    let Some(why) = text.strip_prefix("curl: ") else {
+        return Trouble::Bad(format!("this is no web server: {}", clean(text.as_bytes())));
+    };
+    let said = clean(why.as_bytes());
+    if OWN_TROUBLES.iter().any(|code| why.starts_with(code)) {
+        return Trouble::NotAsked(format!("curl: {said}"));
+    }
+    Trouble::Bad(said)
+}
+
+/// Whether `part` stands in the page. Only as much of it is kept as `part` is long.
+fn find(page: &mut impl BufRead, length: Length, part: &[u8]) -> io::Result<bool> {
+    let (mut kept, mut read) = (Vec::new(), 0);
+    loop {
+        let mut left = match length {
+            Length::Open => u64::MAX,
+            Length::Bytes(bytes) => bytes,
+            Length::Chunked => chunk(page)?,
+        };
+        if left == 0 {
+            return Ok(false);
+        }
+        while left > 0 {
+            let bytes = page.fill_buf()?;
+            let count = bytes.len().min(usize::try_from(left).unwrap_or(usize::MAX));
+            if count == 0 || read > PAGE_MAX {
+                return Ok(false);
+            }
+            kept.extend_from_slice(&bytes[..count]);
+            page.consume(count);
+            (left, read) = (left - count as u64, read + count as u64);
+            if kept.windows(part.len()).any(|window| window == part) {
+                return Ok(true);
+            }
+            kept.drain(..kept.len().saturating_sub(part.len() - 1));
+        }
+        if length != Length::Chunked {
+            return Ok(false);
+        }
+        reach::line(page)?;
+    }
+}
+
+/// The size of the next piece.
+fn chunk(page: &mut impl BufRead) -> io::Result<u64> {
+    let line = reach::line(page)?.unwrap_or_default();
+    let text = String::from_utf8_lossy(&line);
+    let size = text.split(';').next().unwrap_or_default().trim();
+    u64::from_str_radix(size, 16).map_err(|_| io::ErrorKind::UnexpectedEof.into())
+}
+
+/// `curl` hands on what the server says, byte by byte.
+fn by_curl(page: Page<'_>, user: Option<&User>, limit: Limit) -> Answer {
+    let mut command = Command::new("curl");
+    // The first one: what somebody has in ~/.curlrc is not meant for this.
+    command.args(["--disable", "--silent", "--show-error", "--include", "--raw", "--http1.1"]);
+    command.args(["--user-agent", concat!("latido/", env!("CARGO_PKG_VERSION"))]);
+    command.args(["--globoff", "--noproxy", "*", "--proto", "=http,https", "--max-time"]);
+    command.arg(limit.left()?.as_secs_f64().to_string());
+    if !page.verify {
+        command.arg("--insecure");
+    }
+    command.args(["--url", page.url]);
+    match Running::start(command, user, limit) {
+        Ok(running) => judge(page, &mut reach::reader(running), limit),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => not_asked(
+            "this machine has no `curl`, which asks such servers: install it (apt install curl)",
+        ),
+        Err(error) => not_asked(format!("`curl` cannot be run: {error}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mock::{Act, Mock};
+    use std::time::Duration;
+
+    fn asked(acts: &[Act], status: Option<u16>, contains: Option<&str>) -> (Answer, String) {
+        let mock = Mock::start(acts);
+        let url = format!("http://127.0.0.1:{}?a=b#c", mock.port());
+        let page = Page { url: &url, status, contains, verify: true };
+        let answer = ask(page, None, Limit::within(Duration::from_millis(300)));
+        (answer, mock.heard())
+    }
+
+    #[test]
+    fn an_address_is_taken_apart() {
+        let whole = Address::parse("http://[2001:db8::1]:8080/a?b#c");
+        let site = "[2001:db8::1]:8080";
+        let known = Address { host: "2001:db8::1", port: 8080, site, path: "/a?b" };
+        assert_eq!(whole, Some(known));
+        let short = Address::parse("http://web");
+        assert_eq!(short, Some(Address { host: "web", port: 80, site: "web", path: "" }));
+        for other in ["https://web/", "http://me:secret@web/", "http://wéb/", "http://web:x/"] {
+            assert_eq!(Address::parse(other), None, "{other}");
+        }
+    }
+
+    #[test]
+    fn the_status_and_the_page_are_looked_at() {
+        use Act::{Hear, Say};
+        const CHUNKED: &str = "HTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\n\
+            HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n\
+            5;a=b\r\nwelco\r\n6\r\nme all\r\n0\r\n\r\n";
+        let (answer, heard) = asked(&[Hear, Say(CHUNKED)], None, Some("lcome a"));
+        assert_eq!(answer.as_deref(), Ok("200 OK, with `lcome a`"));
+        assert!(heard.starts_with("GET /?a=b HTTP/1.1\r\nHost: 127.0.0.1:"), "{heard}");
+        // The size of a piece is no part of the page.
+        let (answer, _) = asked(&[Hear, Say(CHUNKED)], None, Some("welco\r\n6"));
+        assert!(matches!(answer, Err(Trouble::Bad(why)) if why.contains("does not stand")));
+
+        let failed = "HTTP/1.0 500 Internal Server Error\r\n\r\n";
+        let (answer, _) = asked(&[Hear, Say(failed)], None, None);
+        assert_eq!(answer, bad("500 Internal Server Error"));
+        assert!(asked(&[Hear, Say(failed)], Some(500), None).0.is_ok());
+        let moved = "HTTP/1.1 301 Moved\r\nLocation: https://web/\r\nContent-Length: 0\r\n\r\n";
+        assert!(asked(&[Hear, Say(moved)], None, None).0.is_ok());
+        assert_eq!(asked(&[Hear, Say(moved)], Some(200), None).0, bad("301 Moved, not 200"));
+    }
+
+    #[test]
+    fn whoever_is_silent_or_babbles_does_not_work() {
+        use Act::{Forever, Hear, Say, Silence};
+        let fine = Say("HTTP/1.1 200 OK\r\n");
+        for (acts, word) in [
+            (vec![Silence], "no answer within 300ms"),
+            (vec![Hear], "hung up"),
+            (vec![Hear, Say("SSH-2.0-OpenSSH\r\n")], "no web server: SSH-2.0-OpenSSH"),
+            (vec![Hear, Forever(b"\xff\0garbage")], "no web server"),
+            (vec![Hear, fine, Silence], "no answer within 300ms"),
+            (vec![Hear, fine, Forever(b"a: b\r\n")], "does not end"),
+            (vec![Hear, fine, Say("Content-Length: 9\r\n\r\n"), Silence], "no answer within"),
+            (vec![Hear, fine, Say("Transfer-Encoding: chunked\r\n\r\nxyz\r\n")], "hung up"),
+        ] {
+            let (answer, _) = asked(&acts, None, Some("welcome"));
+            let Err(Trouble::Bad(why)) = answer else { panic!("{acts:?}: {answer:?}") };
+            assert!(why.contains(word), "{acts:?}: {why}");
+        }
+        let endless = [Hear, fine, Say("\r\n"), Forever(b"and so on, and so on, and so on ")];
+        let (answer, _) = asked(&endless, None, Some("welcome"));
+        assert!(matches!(answer, Err(Trouble::Bad(_))), "{answer:?}");
+    }
+
+    #[test]
+    fn what_curl_says_is_told_apart() {
+        assert!(matches!(no_answer("curl: (6) Could not resolve host: x"), Trouble::NotAsked(_)));
+        let expired = "curl: (60) SSL certificate problem: certificate has expired\n";
+        let Trouble::Bad(why) = no_answer(expired) else { panic!() };
+        assert_eq!(why, "(60) SSL certificate problem: certificate has expired");
+    }
+}

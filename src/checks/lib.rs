@@ -1,0 +1,82 @@
+//! Questions to servers, machines and programs: does it work?
+//!
+//! Each is asked once and waited for; none takes longer than it may. Whoever asks has a thread for
+//! it. The companion `watch` asks the checks of resources, `uplink` what is beyond each way out,
+//! `monitor` everybody's services.
+mod answer;
+pub mod companion;
+mod dns;
+mod echo;
+mod greeting;
+mod http;
+#[cfg(test)]
+mod mock;
+mod ntp;
+mod program;
+mod reach;
+mod talk;
+mod verdict;
+
+pub use answer::{Answer, Limit, Trouble, plain};
+pub use dns::{Records, records};
+pub use reach::Way;
+pub use talk::{converse, exchange};
+pub use verdict::Verdict;
+
+use latido_config::{Check, Protocol, Question};
+use latido_platform::user::User;
+use std::net::{IpAddr, Ipv4Addr};
+
+/// Where name servers listen.
+const DNS_PORT: u16 = 53;
+
+/// Asks once, and waits for the answer no longer than the check says. `user`: whom programs run as
+/// for which nobody is named; `None`: as this process does.
+pub fn ask(check: &Check, user: Option<&User>) -> Answer {
+    let limit = Limit::within(check.timeout);
+    match &check.question {
+        Question::Service { protocol: Protocol::Ntp, host, port } => ntp::ask(host, *port, limit),
+        Question::Service { protocol, host, port } => greeting::ask(*protocol, host, *port, limit),
+        Question::Http { url, status, contains, verify } => {
+            let contains = contains.as_deref();
+            http::ask(http::Page { url, status: *status, contains, verify: *verify }, user, limit)
+        }
+        Question::Icmp { host } => echo::ask(host, limit),
+        Question::Dns { host, port, name, answer } => {
+            dns::ask((host, *port), name, answer.as_deref(), limit)
+        }
+        Question::Exec { command, user: None } => program::ask(command, user, limit),
+        Question::Exec { command, user: Some(name) } => {
+            let user = User::find(name, None).map_err(Trouble::NotAsked)?;
+            program::ask(command, Some(&user), limit)
+        }
+    }
+}
+
+/// Asks a name server for the address of a name. That there is no such name is an answer, too.
+pub fn ask_names(server: Ipv4Addr, name: &str, limit: Limit) -> Answer {
+    dns::knows((&server.to_string(), DNS_PORT), name, limit)
+}
+
+/// The IPv4 addresses of a name, as this server knows them.
+///
+/// # Errors
+/// It knows none, or does not answer.
+pub fn look_up(server: Ipv4Addr, name: &str, limit: Limit) -> Result<Vec<IpAddr>, Trouble> {
+    dns::find((&server.to_string(), DNS_PORT), name, limit)
+}
+
+/// Sends echo requests to a machine until it answers.
+pub fn ask_echo(machine: Ipv4Addr, limit: Limit) -> Answer {
+    echo::ask(&machine.to_string(), limit)
+}
+
+/// Asks for a plain page (`http://…`) with this text in it. Who leads to another page is not well:
+/// so do those who want a login first.
+pub fn ask_page(url: &str, contains: Option<&str>, limit: Limit) -> Answer {
+    let said = http::ask(http::Page { url, status: None, contains, verify: true }, None, limit)?;
+    match said.starts_with('3') {
+        true => Err(Trouble::Bad(format!("{said}: it leads to another page"))),
+        false => Ok(said),
+    }
+}

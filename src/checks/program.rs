@@ -1,0 +1,164 @@
+//! Programs that answer: plug-ins as Nagios has them, and `curl`.
+use super::answer::{Answer, Limit, Trouble, bad, clean, not_asked};
+use super::reach;
+use latido_platform::permissions::refuse_strangers;
+use latido_platform::process::{Child, End, Launch, spawn_as, wait_readable};
+use latido_platform::user::User;
+use rustix::fd::{AsFd, OwnedFd};
+use rustix::io::Errno;
+use std::io::{self, BufRead, Read};
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+/// Between two looks whether a program has ended that says nothing more.
+const LOOK: Duration = Duration::from_millis(20);
+
+/// A program and what it prints. When it is dropped, the program and all that it has started in its
+/// session ends.
+pub(super) struct Running {
+    child: Child,
+    pipe: OwnedFd,
+    limit: Limit,
+}
+
+impl Running {
+    /// `user`: whom it runs as, if not as this process.
+    pub(super) fn start(
+        mut command: Command,
+        user: Option<&User>,
+        limit: Limit,
+    ) -> io::Result<Running> {
+        let user = user.filter(|user| user.uid != rustix::process::geteuid().as_raw());
+        if let Some(user) = user {
+            command.envs(user.environment());
+        }
+        let (child, pipe) = spawn_as(command, &Launch { user, ..Launch::default() })?;
+        Ok(Running { child, pipe, limit })
+    }
+
+    /// How it ends; it is killed when its time is over.
+    fn end(&mut self) -> Result<End, Trouble> {
+        loop {
+            if let Some(end) = self.child.ended() {
+                return Ok(end);
+            }
+            wait_readable(&[self.child.fd()], Some(self.limit.left()?.min(LOOK)));
+        }
+    }
+}
+
+impl Read for Running {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        loop {
+            // In this order: what it printed before its end is in the pipe when the end is seen.
+            let ended = self.child.ended().is_some();
+            match rustix::io::read(&self.pipe, &mut *buffer) {
+                Ok(length) => return Ok(length),
+                Err(Errno::AGAIN) if ended => return Ok(0),
+                Err(Errno::AGAIN) => {
+                    let left = self.limit.left_io()?;
+                    wait_readable(&[Some(self.pipe.as_fd()), self.child.fd()], Some(left));
+                }
+                Err(Errno::INTR) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        if self.child.ended().is_none() {
+            self.child.kill(Duration::ZERO);
+        }
+    }
+}
+
+/// Runs a plug-in: 0 and 1 (a warning) are well, everything else is not. `user`: whom it runs as,
+/// if not as this process.
+pub(super) fn ask(command: &[String], user: Option<&User>, limit: Limit) -> Answer {
+    let Some((program, arguments)) = command.split_first() else { return not_asked("no program") };
+    let is_root = user.map_or_else(|| rustix::process::geteuid().as_raw(), |user| user.uid) == 0;
+    if is_root && let Err(why) = refuse_strangers(Path::new(program)) {
+        return not_asked(format!("{program} {why}"));
+    }
+    let mut asked = Command::new(program);
+    asked.args(arguments);
+    let running = match Running::start(asked, user, limit) {
+        Ok(running) => running,
+        Err(error) => {
+            let name = user.map_or(String::new(), |user| format!(" as {}", user.name));
+            return not_asked(format!("{program} cannot be run{name}: {error}"));
+        }
+    };
+    let mut output = reach::reader(running);
+    let first = reach::line(&mut output).map_err(|error| limit.judge(&error))?;
+    let said = clean(&first.unwrap_or_default());
+    // The rest is read, so that the program can end, and not kept.
+    loop {
+        match output.fill_buf().map(<[u8]>::len) {
+            Ok(0) => break,
+            Ok(length) => output.consume(length),
+            Err(error) => return Err(limit.judge(&error)),
+        }
+    }
+    match output.get_mut().end()? {
+        End::Exited(0) => Ok(said),
+        End::Exited(1) => {
+            Ok(format!("{said} (exit code 1: a warning, which is well)").trim().into())
+        }
+        End::Exited(code) if said.is_empty() => bad(format!("exit code {code}")),
+        End::Exited(code) => bad(format!("{said} (exit code {code})")),
+        End::Signalled(signal) => bad(format!("it was killed by signal {signal}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::time::Instant;
+
+    fn asked(script: &str, limit: Duration) -> Answer {
+        let command = ["/bin/sh", "-c", script].map(str::to_owned);
+        ask(&command, None, Limit::within(limit))
+    }
+
+    #[test]
+    fn the_exit_code_counts_and_the_first_line_is_the_text() {
+        let soon = Duration::from_secs(20);
+        assert_eq!(asked("echo OK - fine; echo more", soon).as_deref(), Ok("OK - fine"));
+        assert_eq!(
+            asked("echo WARNING - hot; exit 1", soon).as_deref(),
+            Ok("WARNING - hot (exit code 1: a warning, which is well)")
+        );
+        assert_eq!(asked("echo CRITICAL; exit 2", soon), bad("CRITICAL (exit code 2)"));
+        assert_eq!(asked("exit 3", soon), bad("exit code 3"));
+        assert_eq!(asked("kill -9 $$", soon), bad("it was killed by signal 9"));
+        assert!(asked("yes | head -c 10000000", soon).is_ok());
+        let asked_at = Instant::now();
+        assert_eq!(asked("echo fine; sleep 5 &", soon).as_deref(), Ok("fine"));
+        assert!(asked_at.elapsed() < Duration::from_secs(5), "whoever keeps the output open");
+        let missing = ask(&["/nowhere".to_owned()], None, Limit::within(soon));
+        assert!(matches!(missing, Err(Trouble::NotAsked(_))), "{missing:?}");
+    }
+
+    #[test]
+    fn what_hangs_is_killed_with_all_that_it_has_started() {
+        let mark = format!("6{}", std::process::id());
+        let asked_at = Instant::now();
+        let script = format!("sleep {mark} & sleep {mark}");
+        let answer = asked(&script, Duration::from_millis(300));
+        assert_eq!(answer, bad("no answer within 300ms"));
+        assert!(asked_at.elapsed() < Duration::from_secs(20));
+        let runs = || {
+            let all = std::fs::read_dir("/proc").expect("procfs").flatten();
+            let lines = all.filter_map(|one| std::fs::read(one.path().join("cmdline")).ok());
+            lines.filter(|line| line.starts_with(format!("sleep\0{mark}").as_bytes())).count()
+        };
+        while runs() > 0 {
+            assert!(asked_at.elapsed() < Duration::from_secs(20), "something still runs");
+            std::thread::sleep(Duration::from_millis(10));
+        }
+    }
+}

@@ -1,0 +1,583 @@
+//! Files → `Raw` (with lines) → one checked [`Config`].
+//!
+//! Everything above reads only [`Config`]; it is the same whether it came from `latido.toml` or
+//! from Heartbeat's `ha.cf`, `haresources` and `authkeys`.
+mod agents;
+mod announcing;
+mod characters;
+mod check;
+mod checks;
+mod compare;
+mod copiers;
+mod ddns;
+mod desk;
+mod diagnostic;
+mod digest;
+mod encoding;
+mod fence;
+mod files;
+mod health;
+mod heartbeat;
+mod hooks;
+mod identity;
+mod keys;
+mod kinds;
+mod latido;
+pub mod lease;
+pub mod line;
+mod mac;
+mod migrate;
+pub mod monitor;
+mod monitoring;
+mod outline;
+mod panel;
+mod place;
+mod programs;
+mod raw;
+mod references;
+mod replace;
+mod rotation;
+mod settings;
+mod suggest;
+mod sync;
+mod uplink;
+mod values;
+mod watchdog;
+mod witness;
+
+pub use announcing::Announcing;
+pub use check::SERVICE_TIMEOUT;
+pub use check::{CONDITION_NAME, is_condition};
+pub use checks::{Check, Protocol, Question};
+pub use compare::{Deaf, Disagreement, deaf_links, differences, disagreements};
+pub use compare::{describe, other_spelling, rule_name};
+pub use copiers::{Copied, Copier, read_copier};
+pub use ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};
+pub use desk::{
+    Desk, Enclosed, Login, Mail, Metrics, Mqtt, Notify, PAGE_PORT, Page, Security, Tls, Way,
+    Webhook,
+};
+pub use diagnostic::colours;
+pub use diagnostic::{Diagnostic, Severity, log_all, print_all};
+pub use digest::subject;
+pub use digest::{name_hash, tag_of};
+pub use fence::{
+    Device, DeviceKind, Fencing, Method, Options, Parameters, Relay, SelfFence, TIMEOUT, TRIES,
+};
+pub use health::Health;
+pub use hooks::EVENTS;
+pub use hooks::Hooks;
+pub use identity::{HA_DIR, LATIDO_TOML};
+pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
+pub use keys::{desk_key, monitor_key, sync_key};
+pub use kinds::drbd_condition;
+pub use kinds::{Mount, Ocf, Route, Run};
+pub use latido::{ETHERTYPE, PORT, link_of, plan_of};
+pub use line::{Bus, Direction, Flow, Line, Modem, Pace};
+pub use mac::Mac;
+pub use migrate::{KEYS_FILE, migrate, migrate_with_keys};
+pub use monitoring::{Monitoring, Stray};
+pub use outline::Cost;
+pub use outline::{Difference, differences as file_differences, identity, resources_told};
+pub use panel::{Panel, Wire};
+pub use place::about;
+pub use programs::Program;
+pub use references::References;
+pub use replace::{NewFile, Outlives, directory, replace_file};
+pub use rotation::KeyFile;
+pub use rotation::source_of;
+pub use settings::core_config;
+pub use settings::{micros, settings, span};
+pub use suggest::suggest;
+pub use sync::SYNC_DOOR;
+pub use sync::{FileSync, SYNC_PORT, WhenUnsure};
+pub use uplink::{UPLINK_CONDITION, Uplink};
+pub use values::{format_duration, parse_duration};
+pub use watchdog::Watchdog;
+pub use witness::{CLUSTERS_MAX, Ward, WitnessConfig};
+
+/// The quorum rule, and what becomes of a group that cannot be stopped: as the core has them.
+pub use latido_core::{Rule, StopFailure};
+
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// A checked configuration.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Config {
+    /// Where it was read from.
+    pub source: Source,
+    /// The cluster's name; frames of another cluster are not ours.
+    pub cluster: String,
+    /// Names of the nodes, lower-case, sorted: a node's place is its `NodeId`.
+    pub nodes: Vec<String>,
+    /// Names of the witnesses, voters that own nothing, in the order of the file: their `NodeId`s
+    /// go from the last one downwards.
+    pub witnesses: Vec<String>,
+    /// The times of the failure detector.
+    pub timing: Timing,
+    /// Who may own a group.
+    pub rule: Rule,
+    /// What happens when a resource cannot be stopped.
+    pub stop_failure: StopFailure,
+    /// Addresses are probed (RFC 5227) before they are taken from a silent node.
+    pub probe: bool,
+    /// What tells whether this node is connected.
+    pub references: References,
+    /// Devices that switch nodes off, and what this machine does to itself.
+    pub fencing: Fencing,
+    /// What resets this machine when the engine no longer vouches for it.
+    pub watchdog: Option<Watchdog>,
+    /// Heartbeat wires, between the two nodes of a pair.
+    pub wires: Vec<Wire>,
+    /// Lamps and a button.
+    pub panel: Panel,
+    /// When this machine is no longer fit.
+    pub health: Option<Health>,
+    /// What is called when something happens.
+    pub hooks: Option<Hooks>,
+    /// Programs that run beside the daemon, whoever owns what.
+    pub programs: Vec<Program>,
+    /// What scripts are told besides: names and values.
+    pub environment: Vec<(String, String)>,
+    /// The page, figures and notifications.
+    pub desk: Desk,
+    /// Files that are the same on all nodes of a group.
+    pub syncs: Vec<FileSync>,
+    /// Ways out to the Internet, best first.
+    pub uplinks: Vec<Uplink>,
+    /// Whose services are watched, without what its `mon_cf` adds.
+    pub monitor: monitor::Plan,
+    /// Keys that seal the frames.
+    pub keys: Keys,
+    /// Heartbeat links, in the order of the file.
+    pub links: Vec<Link>,
+    /// Resource groups, in the order of the file.
+    pub groups: Vec<Group>,
+    /// Where the log goes besides stderr.
+    pub log: Log,
+    /// Real-time priority (SCHED_RR, 1 to 99) of the engine; `None`: ordinary scheduling.
+    pub realtime: Option<u8>,
+}
+
+impl Config {
+    /// The addresses of all groups.
+    pub fn addresses(&self) -> impl Iterator<Item = &Address> {
+        self.groups.iter().flat_map(|group| &group.resources).filter_map(Resource::address)
+    }
+}
+
+/// The files a configuration came from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// A `latido.toml`.
+    Latido(PathBuf),
+    /// A directory with `ha.cf`, `haresources` and `authkeys`.
+    Heartbeat(PathBuf),
+    /// The same; its scripts are run also where Latido has something of its own for them.
+    HeartbeatScripts(PathBuf),
+}
+
+/// Times of the failure detector and of placement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Timing {
+    /// Between two heartbeats (Heartbeat's `keepalive`).
+    pub interval: Duration,
+    /// Silence after which a node is late (`warntime`).
+    pub warn: Duration,
+    /// Silence after which a node is dead (`deadtime`).
+    pub dead: Duration,
+    /// How long a starting node waits for its peers before it claims anything (`initdead`).
+    pub initial_dead: Duration,
+    /// How long the preferred node must have been stable before a group returns to it.
+    pub failback_delay: Duration,
+}
+
+/// Keys that seal the frames.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Keys {
+    /// False for Heartbeat's `crc`: anybody can make frames; every status output says so.
+    pub authenticated: bool,
+    /// The key that sends; one of `keys`.
+    pub active: u8,
+    /// Number and derived 256-bit key of every accepted key; 1 to 16 of them.
+    pub keys: Vec<(u8, [u8; 32])>,
+}
+
+impl Drop for Keys {
+    fn drop(&mut self) {
+        self.keys.iter_mut().for_each(|key| keys::wipe(&mut key.1));
+    }
+}
+
+impl std::fmt::Debug for Keys {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let ids: Vec<u8> = self.keys.iter().map(|key| key.0).collect();
+        f.debug_struct("Keys")
+            .field("authenticated", &self.authenticated)
+            .field("active", &self.active)
+            .field("ids", &ids)
+            .finish()
+    }
+}
+
+/// One heartbeat link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Link {
+    /// How people call it: `eth0 broadcast`, `/dev/ttyUSB0`; unique within the configuration.
+    pub name: String,
+    /// What it is.
+    pub medium: Medium,
+    /// It is a cable from machine to machine, without a switch: when its carrier drops, the other
+    /// end is gone, or the cable is.
+    pub direct: bool,
+}
+
+impl Link {
+    /// A link of which nothing else is said.
+    pub fn new(name: impl Into<String>, medium: Medium) -> Self {
+        Link { name: name.into(), medium, direct: false }
+    }
+}
+
+/// The medium of a link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Medium {
+    /// UDP to the IPv4 broadcast address of an interface.
+    Broadcast {
+        /// Interface name; the socket is bound to it.
+        interface: String,
+        /// UDP port.
+        port: u16,
+    },
+    /// UDP to a multicast group, IPv4 or IPv6.
+    Multicast {
+        /// Interface name; the socket is bound to it.
+        interface: String,
+        /// UDP port.
+        port: u16,
+        /// The group's address.
+        group: IpAddr,
+        /// Time to live, or hop limit.
+        ttl: u8,
+    },
+    /// UDP to named peers, IPv4 or IPv6.
+    Unicast {
+        /// Interface name; the socket is bound to it.
+        interface: String,
+        /// UDP port.
+        port: u16,
+        /// Addresses or host names of the peers; an address of this machine among them is skipped.
+        peers: Vec<String>,
+    },
+    /// Raw Ethernet: no IP at all.
+    Ethernet {
+        /// Interface name; it needs no address.
+        interface: String,
+        /// The VLAN whose tag the frames bear; `None`: none.
+        vlan: Option<u16>,
+        /// Whom the frames go to, this machine's own address among them; empty: everybody.
+        peers: Vec<Mac>,
+        /// The frames' EtherType.
+        ethertype: u16,
+    },
+    /// A serial line.
+    Serial {
+        /// Device path.
+        device: PathBuf,
+        /// Speed in baud.
+        baud: u32,
+        /// How it is wired and used.
+        line: Line,
+    },
+}
+
+impl Medium {
+    /// The network interface that it is on; `None`: a serial line is on none.
+    pub fn interface(&self) -> Option<&str> {
+        match self {
+            Medium::Broadcast { interface, .. }
+            | Medium::Multicast { interface, .. }
+            | Medium::Unicast { interface, .. }
+            | Medium::Ethernet { interface, .. } => Some(interface),
+            Medium::Serial { .. } => None,
+        }
+    }
+}
+
+/// The network interface of a link; `None`: it is on none.
+#[deprecated(note = "use `Medium::interface`")]
+pub fn interface_of(medium: &Medium) -> Option<&str> {
+    medium.interface()
+}
+
+/// Resources that move together.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Group {
+    /// Its name, unique.
+    pub name: String,
+    /// Nodes that may own it, best first: indices into [`Config::nodes`].
+    pub prefer: Vec<usize>,
+    /// Whether it returns to the best node on its own.
+    pub failback: Failback,
+    /// Started first to last, stopped last to first.
+    pub resources: Vec<Resource>,
+    /// Conditions that must be good where it runs, if there is such a node.
+    pub needs: Vec<String>,
+    /// The part of the time in which it is to be served: 0.999.
+    pub objective: Option<f64>,
+}
+
+/// Whether a group returns to its preferred node on its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Failback {
+    /// It returns once that node has been stable for `failback_delay`.
+    Auto,
+    /// It stays where it is until somebody says so.
+    Manual,
+}
+
+/// Something that is started and stopped.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Resource {
+    /// How people call it: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
+    pub name: String,
+    /// What it is.
+    pub kind: Kind,
+    /// Longest time a start may take.
+    pub start_timeout: Duration,
+    /// Longest time a stop may take, all its attempts together.
+    pub stop_timeout: Duration,
+    /// How it is watched.
+    pub monitoring: Monitoring,
+    /// What is asked of it while it runs.
+    pub checks: Vec<Check>,
+    /// The Heartbeat script whose place it takes, with its arguments: to a node that runs that
+    /// script it is the same resource.
+    pub replaces: Option<String>,
+}
+
+impl Group {
+    /// Whether an address moves with it.
+    pub fn has_address(&self) -> bool {
+        self.resources.iter().any(Resource::is_address)
+    }
+
+    /// How long it may take to end what runs when its lease is over: first all processes together,
+    /// then one after the other what a kill does not end.
+    pub fn kill_times(&self) -> (Duration, Duration) {
+        let (mut killed, mut undone) = (Duration::ZERO, Duration::ZERO);
+        for resource in &self.resources {
+            let takes = resource.kill_timeout().unwrap_or_default();
+            if resource.ends_by_kill() {
+                killed = killed.max(takes);
+            } else {
+                undone += takes;
+            }
+        }
+        (killed, undone)
+    }
+}
+
+impl Resource {
+    /// A resource of which nothing else is said.
+    pub fn new(kind: Kind) -> Resource {
+        let timeout = check::default_timeout(&kind, None);
+        Resource {
+            name: check::resource_name(&kind),
+            kind,
+            start_timeout: timeout,
+            stop_timeout: timeout,
+            monitoring: Monitoring::default(),
+            checks: Vec::new(),
+            replaces: None,
+        }
+    }
+
+    /// The address that it is; `None`: something else.
+    pub fn address(&self) -> Option<&Address> {
+        match &self.kind {
+            Kind::Address(address) => Some(address),
+            _ => None,
+        }
+    }
+
+    /// Whether it is an address.
+    pub fn is_address(&self) -> bool {
+        self.address().is_some()
+    }
+
+    /// Whether nothing is left of it when its processes are killed. A disk stays mounted, and so
+    /// may what a script does besides that is known for it.
+    pub fn ends_by_kill(&self) -> bool {
+        match &self.kind {
+            Kind::Service { .. } | Kind::Run(_) => true,
+            Kind::Script { script, .. } => {
+                check::ends_by_kill(&script.file_name().unwrap_or_default().to_string_lossy())
+            }
+            Kind::Ocf(ocf) => check::ends_by_kill(&ocf.agent),
+            Kind::Address(_)
+            | Kind::Mount(_)
+            | Kind::Drbd(_)
+            | Kind::Route(_)
+            | Kind::Source(_) => false,
+        }
+    }
+
+    /// How long it may take to end it when the group's lease is over, whatever an orderly stop
+    /// would take. `None`: it ends by itself, or may stay.
+    pub fn kill_timeout(&self) -> Option<Duration> {
+        let usual = match &self.kind {
+            Kind::Address(_) | Kind::Route(_) | Kind::Source(_) => return None,
+            _ if self.ends_by_kill() => Duration::from_secs(1),
+            // What was written to a disk goes there first.
+            Kind::Mount(_) | Kind::Drbd(_) => Duration::from_secs(5),
+            // Only its script knows how to end it.
+            _ => self.stop_timeout,
+        };
+        Some(self.monitoring.kill_timeout.unwrap_or(usual))
+    }
+}
+
+/// The kinds of resources.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// An IP address on an interface.
+    Address(Address),
+    /// A service by its name: systemd unit, `resource.d` or `/etc/init.d` script.
+    Service {
+        /// Unit or script name, without `.service`.
+        name: String,
+        /// Directories searched for a script of that name before the unit (Heartbeat's order).
+        script_dirs: Vec<PathBuf>,
+    },
+    /// A script called as `script args… start|stop|status`.
+    Script {
+        /// A path, or a name to be found in `script_dirs`.
+        script: PathBuf,
+        /// Arguments before the action.
+        args: Vec<String>,
+        /// Directories searched for a bare name.
+        script_dirs: Vec<PathBuf>,
+    },
+    /// A program in the foreground.
+    Run(Run),
+    /// An OCF resource agent.
+    Ocf(Ocf),
+    /// A file system.
+    Mount(Mount),
+    /// A DRBD resource, by its name: it is primary where the group is.
+    Drbd(String),
+    /// A route.
+    Route(Route),
+    /// The address that this machine's own packets come from (Heartbeat's IPsrcaddr).
+    Source(IpAddr),
+}
+
+/// An IP address that moves.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Address {
+    /// The address.
+    pub address: IpAddr,
+    /// Prefix length; `None`: that of the route to it, else 32 or 128.
+    pub prefix: Option<u8>,
+    /// Interface; `None`: that of the route to it.
+    pub interface: Option<String>,
+    /// Label of an IPv4 address, such as `eth0:0`.
+    pub label: Option<String>,
+    /// Broadcast address, when it is not the usual one.
+    pub broadcast: Option<IpAddr>,
+    /// How its neighbours are told where it lives.
+    pub announcing: Announcing,
+    /// The Ethernet address that moves with it; `None`: it answers with its interface's.
+    pub virtual_mac: Option<[u8; 6]>,
+    /// It belongs to a way out: its group runs without it where that way is missing.
+    pub spare: bool,
+}
+
+impl Address {
+    /// An address of which nothing else is said.
+    pub fn new(address: IpAddr) -> Self {
+        Address {
+            address,
+            prefix: None,
+            interface: None,
+            label: None,
+            broadcast: None,
+            announcing: Announcing::default(),
+            virtual_mac: None,
+            spare: false,
+        }
+    }
+}
+
+/// Where the log goes besides stderr.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Log {
+    /// Heartbeat's `logfile`: information and worse.
+    pub file: Option<PathBuf>,
+    /// Heartbeat's `debugfile`: everything, and the output of scripts.
+    pub debug_file: Option<PathBuf>,
+    /// Syslog facility by name, `None`: no syslog.
+    pub syslog: Option<String>,
+    /// Most detailed level written: 0 normal, 1 debug, 2 and more trace.
+    pub debug: u8,
+    /// The files get the lines that Heartbeat wrote, too, for programs that look for them.
+    pub heartbeat: bool,
+}
+
+/// Which key file counts.
+#[derive(Clone, Copy, Debug)]
+enum KeyRing<'a> {
+    /// The one that is named.
+    Named,
+    /// This one, which will stand where that is named.
+    Is(&'a Path),
+    /// None: it is not here.
+    Elsewhere,
+}
+
+/// What came of reading a configuration.
+#[derive(Clone, Debug)]
+pub struct Loaded {
+    /// The configuration; `None` if there are errors.
+    pub config: Option<Config>,
+    /// All errors and warnings: file by file, errors first, in the order of the lines.
+    pub diagnostics: Vec<Diagnostic>,
+}
+
+/// Reads and checks a `latido.toml` that is meant for another machine: with `keys` as the key file
+/// that it names, or without one.
+pub fn load_for_another(path: &Path, keys: Option<&Path>) -> Loaded {
+    load_with(&Source::Latido(path.to_owned()), keys.map_or(KeyRing::Elsewhere, KeyRing::Is))
+}
+
+/// Reads and checks a configuration without its keys, for who does not need them.
+pub fn load_without_keys(source: &Source) -> Loaded {
+    load_with(source, KeyRing::Elsewhere)
+}
+
+/// Checks a key file alone.
+pub fn check_keys(path: &Path) -> Vec<Diagnostic> {
+    let mut report = diagnostic::Diagnostics::default();
+    let _ = keys::read(&mut report, path);
+    report.finish()
+}
+
+/// Reads and checks a configuration: all of it, whatever is wrong with a part.
+pub fn load(source: &Source) -> Loaded {
+    load_with(source, KeyRing::Named)
+}
+
+fn load_with(source: &Source, ring: KeyRing<'_>) -> Loaded {
+    let mut report = diagnostic::Diagnostics::default();
+    let raw = match source {
+        Source::Latido(path) => latido::read(path, ring, &mut report),
+        Source::Heartbeat(_) | Source::HeartbeatScripts(_) => {
+            heartbeat::read(source, ring, &mut report)
+        }
+    };
+    let config = raw.and_then(|raw| check::check(raw, &mut report));
+    Loaded { config, diagnostics: report.finish() }
+}

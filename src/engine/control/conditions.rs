@@ -1,0 +1,216 @@
+//! The table of conditions and of maintenance, as the engine keeps it.
+use latido_api::conditions::{ConditionReport, Quality};
+use latido_config::{CONDITION_NAME, is_condition};
+use latido_core::time::{Duration, Instant};
+use latido_platform::clock;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+
+/// More of them are refused.
+const CONDITIONS_MAX: usize = 256;
+
+/// Longest reason, in letters.
+const WHY_MAX: usize = 400;
+
+/// One condition, as it was told last.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Told {
+    bad: bool,
+    why: String,
+    /// When, in µs since the machine's start.
+    since: u64,
+    /// It holds until then, unless it is told again.
+    until: Option<u64>,
+}
+
+impl Told {
+    fn quality(&self, now: Instant) -> Quality {
+        match (self.until.is_some_and(|until| now.micros() >= until), self.bad) {
+            (true, _) => Quality::Unknown,
+            (false, true) => Quality::Bad,
+            (false, false) => Quality::Good,
+        }
+    }
+}
+
+/// All of them, and since when people are at work on this machine. Shared by who tells and who acts
+/// on it.
+#[derive(Clone, Debug, Default)]
+pub struct Conditions(Arc<(Mutex<Table>, Condvar)>);
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Table {
+    conditions: BTreeMap<String, Told>,
+    /// Maintenance: until when; the last moment there is, if nobody has said.
+    maintained: Option<u64>,
+    #[serde(skip)]
+    changes: u64,
+}
+
+impl Conditions {
+    /// Notes a condition, for so long, or until it is told again.
+    ///
+    /// # Errors
+    /// It cannot have this name, or there are too many.
+    pub fn tell(
+        &self,
+        name: &str,
+        bad: bool,
+        why: &str,
+        lasts: Option<Duration>,
+    ) -> Result<(), String> {
+        if !is_condition(name) {
+            return Err(format!("`{name}` is no name of a condition; {CONDITION_NAME}"));
+        }
+        let now = clock::now();
+        let mut table = self.lock();
+        if table.conditions.len() >= CONDITIONS_MAX && !table.conditions.contains_key(name) {
+            return Err(format!("there are {CONDITIONS_MAX} conditions already; use one of them"));
+        }
+        let clean = |c: char| if c.is_control() { ' ' } else { c };
+        let why: String = why.chars().map(clean).take(WHY_MAX).collect();
+        let until = lasts.map(|span| (now + span).micros());
+        let before = table.conditions.get(name);
+        let same = before.filter(|told| told.bad == bad && told.quality(now) != Quality::Unknown);
+        let since = same.map_or(now.micros(), |told| told.since);
+        table.conditions.insert(name.to_owned(), Told { bad, why, since, until });
+        self.changed(table);
+        Ok(())
+    }
+
+    /// Nobody says anything of it any more.
+    pub fn forget(&self, name: &str) {
+        let mut table = self.lock();
+        if table.conditions.remove(name).is_some() {
+            self.changed(table);
+        }
+    }
+
+    /// Whether nothing that is needed is bad. What nobody tells any more moves nothing: it counts
+    /// as it was told last.
+    pub fn suit(&self, needs: &[String]) -> bool {
+        let table = self.lock();
+        !needs.iter().any(|name| table.conditions.get(name).is_some_and(|told| told.bad))
+    }
+
+    /// Each condition that was told or is needed. `needs`: the groups, and what they need.
+    pub fn report(&self, needs: &[(String, Vec<String>)], now: Instant) -> Vec<ConditionReport> {
+        let table = self.lock();
+        let needed = needs.iter().flat_map(|(_, names)| names);
+        let mut names: Vec<&String> = table.conditions.keys().chain(needed).collect();
+        names.sort();
+        names.dedup();
+        let report = |name: &String| {
+            let told = table.conditions.get(name);
+            let by = needs.iter().filter(|(_, names)| names.contains(name));
+            ConditionReport {
+                name: name.clone(),
+                state: told.map_or(Quality::Unknown, |told| told.quality(now)).into(),
+                why: told.map_or(String::new(), |told| told.why.clone()),
+                since_s: told.map_or(0, |told| now.micros().saturating_sub(told.since) / 1_000_000),
+                needed_by: by.map(|(group, _)| group.clone()).collect(),
+            }
+        };
+        names.into_iter().map(report).collect()
+    }
+
+    /// People are at work on this machine from now on, for so long at most; or they are done.
+    pub fn maintain(&self, lasts: Option<Option<Duration>>) {
+        let mut table = self.lock();
+        let end =
+            |lasts: Option<Duration>| lasts.map_or(u64::MAX, |it| (clock::now() + it).micros());
+        table.maintained = lasts.map(end);
+        self.changed(table);
+    }
+
+    /// What is left of that; `None`: they are not. The longest time there is: nobody has said.
+    pub fn maintained(&self, now: Instant) -> Option<Duration> {
+        let until = self.lock().maintained?;
+        (now.micros() < until).then(|| Duration::from_micros(until.saturating_sub(now.micros())))
+    }
+
+    /// Waits until something has changed since `seen`, or something ends by itself; what to wait
+    /// for next.
+    pub fn wait(&self, seen: u64) -> u64 {
+        let mut table = self.lock();
+        while table.changes == seen {
+            let now = clock::now().micros();
+            let ends = table.conditions.values().filter_map(|told| told.until);
+            let next = ends.chain(table.maintained).filter(|at| *at > now).min();
+            let Some(next) = next.filter(|next| *next < u64::MAX) else {
+                table = self.0.1.wait(table).unwrap_or_else(PoisonError::into_inner);
+                continue;
+            };
+            let left = std::time::Duration::from_micros(next - now);
+            let waited = self.0.1.wait_timeout(table, left);
+            let (back, over) = waited.unwrap_or_else(PoisonError::into_inner);
+            table = back;
+            if over.timed_out() {
+                break;
+            }
+        }
+        table.changes
+    }
+
+    /// For the next engine.
+    pub fn save(&self) -> Vec<u8> {
+        serde_json::to_vec(&*self.lock()).unwrap_or_default()
+    }
+
+    /// What an earlier engine of this boot has saved.
+    pub fn recall(&self, saved: &[u8]) {
+        if let Ok(table) = serde_json::from_slice::<Table>(saved) {
+            *self.lock() = table;
+        }
+    }
+
+    fn changed(&self, mut table: MutexGuard<'_, Table>) {
+        table.changes += 1;
+        self.0.1.notify_all();
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Table> {
+        self.0.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_condition_holds_until_it_ends_and_then_moves_nothing() {
+        let conditions = Conditions::default();
+        let needs = ["uplink".to_owned()];
+        assert!(conditions.suit(&needs), "never told");
+        let span = Duration::from_millis(20);
+        conditions.tell("uplink", true, "no answer\nfrom 1.1.1.1", Some(span)).expect("told");
+        assert!(!conditions.suit(&needs) && conditions.suit(&[]));
+        let needs = [("web".to_owned(), needs.to_vec())];
+        let look = |at| conditions.report(&needs, at).remove(0);
+        let report = look(clock::now());
+        assert!(report.state == Quality::Bad && report.why == "no answer from 1.1.1.1");
+        assert_eq!(report.needed_by, ["web"]);
+        assert_eq!(look(clock::now() + span).state, Quality::Unknown);
+        assert!(!conditions.suit(&needs[0].1), "whoever told it is gone: nothing moves");
+        conditions.tell("uplink", false, "", None).expect("told");
+        assert!(conditions.suit(&needs[0].1));
+        assert!(conditions.tell("up link", true, "", None).is_err());
+    }
+
+    #[test]
+    fn what_was_told_outlives_the_engine() {
+        let before = Conditions::default();
+        before.tell("data:www", true, "behind", None).expect("told");
+        before.maintain(Some(None));
+        let after = Conditions::default();
+        after.recall(&before.save());
+        assert!(!after.suit(&["data:www".to_owned()]));
+        assert!(after.maintained(clock::now()).is_some());
+        after.maintain(None);
+        assert!(after.maintained(clock::now()).is_none());
+        after.recall(b"nonsense");
+        assert!(!after.suit(&["data:www".to_owned()]), "what cannot be read changes nothing");
+    }
+}

@@ -1,0 +1,87 @@
+//! What does not work here, and somebody can mend.
+use latido_core::id::LinkId;
+use latido_core::limits::LINKS_MAX;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// What cannot be written or used now, in words, each with its cure. Not the engine's thread's.
+#[derive(Clone, Debug, Default)]
+pub struct Defects(Arc<Mutex<BTreeMap<&'static str, Defect>>>);
+
+#[derive(Debug, PartialEq, Eq)]
+struct Defect {
+    why: String,
+    /// Clients are without service for it, whatever else is said to run.
+    blocks: bool,
+}
+
+impl Defects {
+    /// `what` does not work, for this reason. Whether that is news.
+    pub fn add(&self, what: &'static str, why: String) -> bool {
+        self.put(what, Defect { why, blocks: false })
+    }
+
+    /// The same, but clients are without service for it: it is told first.
+    pub fn block(&self, what: &'static str, why: String) -> bool {
+        self.put(what, Defect { why, blocks: true })
+    }
+
+    /// `what` works.
+    pub fn remove(&self, what: &'static str) {
+        self.lock().remove(what);
+    }
+
+    /// All of it, but for what blocks.
+    pub fn list(&self) -> Vec<String> {
+        self.all(false)
+    }
+
+    /// What clients are without service for.
+    pub fn blocking(&self) -> Vec<String> {
+        self.all(true)
+    }
+
+    fn all(&self, blocks: bool) -> Vec<String> {
+        let defects = self.lock();
+        defects.values().filter(|it| it.blocks == blocks).map(|it| it.why.clone()).collect()
+    }
+
+    fn put(&self, what: &'static str, defect: Defect) -> bool {
+        let mut defects = self.lock();
+        let news = defects.get(what) != Some(&defect);
+        defects.insert(what, defect);
+        news
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, Defect>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Why links could not be opened, in words. Rarely written, so a lock will do: the engine only
+/// tries it, and moves into it what the opener has written.
+#[derive(Clone, Debug, Default)]
+pub struct Troubles(Arc<Mutex<[Option<Trouble>; LINKS_MAX]>>);
+
+/// What stands in the way of a link, and what to do about it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Trouble {
+    /// What stands in the way.
+    pub why: String,
+    /// What to do about it.
+    pub cure: String,
+}
+
+impl Troubles {
+    /// Notes a trouble, or its end. Never waits; what cannot be noted now is told by the log.
+    pub fn note(&self, link: LinkId, trouble: Option<Trouble>) {
+        if let Ok(mut troubles) = self.0.try_lock() {
+            troubles[link.index()] = trouble;
+        }
+    }
+
+    /// The trouble of a link.
+    pub fn of(&self, link: LinkId) -> Option<Trouble> {
+        self.0.lock().ok()?[link.index()].clone()
+    }
+}

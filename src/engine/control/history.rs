@@ -1,0 +1,89 @@
+//! Requests that read the event history or add to it.
+use super::facts::Facts;
+use latido_api::events::{EventsReport, UNNAMED, UNSERVED, UNTOLD};
+use latido_api::history::{BATCH, Journal, Record};
+use latido_api::protocol::{Answer, Order, Request};
+use latido_platform::user;
+use rustix::fd::AsFd;
+
+/// Longest name of who gives a command, and longest text of what a companion notes.
+const TEXT_MAX: usize = 600;
+
+/// What a companion may note.
+const NOTED: [&str; 7] = ["acknowledged", "notified", "command", "data", "uplink", "name", "watch"];
+
+/// Events after the number that was asked for.
+pub(super) fn events(journal: Option<&Journal>, since: u64) -> EventsReport {
+    let events = journal.map(|journal| journal.since(since)).unwrap_or_default();
+    let place = journal.map(|journal| journal.place().to_owned()).unwrap_or_default();
+    let last = journal.map_or(0, Journal::last);
+    EventsReport { ok: true, more: events.len() == BATCH, last, events, place }
+}
+
+/// Notes what a companion tells. That people cannot be told stands among the defects until they
+/// can.
+pub(super) fn note(request: &Request, journal: Option<&Journal>, facts: &Facts) -> Answer {
+    let Some(event) = &request.event else {
+        return Answer::no("no event is given", r#"send {"command":"note","event":{…}}"#);
+    };
+    if !NOTED.contains(&event.event.as_str()) {
+        let others = format!("one of {}", NOTED.join(", "));
+        return Answer::no(format!("nobody may note `{}`", event.event), others);
+    }
+    let clean = |text: &String| {
+        text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT_MAX).collect()
+    };
+    let Record { group, peer, cause, by, text, .. } = event;
+    match (event.event.as_str(), cause.as_deref()) {
+        ("notified", Some("failing")) => _ = facts.defects.add(UNTOLD, clean(text)),
+        ("notified", Some("working")) => facts.defects.remove(UNTOLD),
+        ("notified", Some("unserved")) => _ = facts.defects.add(UNSERVED, clean(text)),
+        ("notified", Some("served")) => facts.defects.remove(UNSERVED),
+        ("name", Some("failing")) => _ = facts.defects.add(UNNAMED, clean(text)),
+        ("name", Some("working")) => facts.defects.remove(UNNAMED),
+        _ => {}
+    }
+    if let Some(journal) = journal {
+        journal.note(Record {
+            group: group.as_ref().map(clean),
+            peer: peer.as_ref().map(clean),
+            cause: cause.as_ref().map(clean),
+            by: by.as_ref().map(clean),
+            ..Record::new(&event.event, "info", clean(text))
+        });
+    }
+    Answer::done(None)
+}
+
+/// Whether it changes something, so that people want to know later who has given it.
+fn is_told(order: Order) -> bool {
+    use Order::{
+        ConfirmDead, Failback, Fence, Maintenance, RestartResource, Standby, StartGroup, Stop,
+        StopGroup, Takeover, UseUplink,
+    };
+    let moves = matches!(order, Standby | Takeover | Failback | Stop | StopGroup | StartGroup);
+    moves || matches!(order, Fence | ConfirmDead | Maintenance | RestartResource | UseUplink)
+}
+
+/// Notes that somebody has given a command, and who: whoever has logged in on the page, or on this
+/// machine, whatever he has become since.
+pub(super) fn command(request: &Request, client: &impl AsFd, journal: Option<&Journal>) {
+    let Some(journal) = journal.filter(|_| is_told(request.command)) else { return };
+    let by = request.by.clone().or_else(|| user::behind(client));
+    let mut what = match (request.command, &request.name) {
+        (Order::UseUplink, None) => "uplink auto".to_owned(),
+        (command, _) => command.word().to_owned(),
+    };
+    for word in [&request.state, &request.node, &request.name].into_iter().flatten() {
+        what.push_str(&format!(" {word}"));
+    }
+    what.push_str(&request.groups.iter().map(|group| format!(" {group}")).collect::<String>());
+    let text = match &by {
+        Some(by) => format!("{by}: {what}"),
+        None => what,
+    };
+    let group = request.groups.first().filter(|_| request.groups.len() == 1);
+    let cause = Some(request.command.word().to_owned());
+    let (group, peer) = (group.cloned(), request.node.clone());
+    journal.note(Record { group, peer, cause, by, ..Record::new("command", "info", text) });
+}

@@ -1,0 +1,121 @@
+//! The network interfaces of this node's links, and what keeps them from carrying frames.
+use latido_api::own_links::GONE;
+use latido_config::Medium;
+use latido_platform::netlink::{Link, Socket};
+use std::net::IpAddr;
+
+/// Kinds of interfaces that take over the frames that arrive at their ports. (A VRF does not.)
+const TAKES: [&str; 4] = ["bridge", "bond", "team", "openvswitch"];
+
+/// Whether what arrives at a port of `master` arrives at that one instead.
+pub fn takes_all(master: &Link) -> bool {
+    master.kind.as_deref().is_some_and(|kind| TAKES.contains(&kind))
+}
+
+/// What a link needs of this machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Card {
+    interface: String,
+    /// The others send to an address of its own: one of IPv4 (true) or of IPv6.
+    address: Option<bool>,
+    /// Its cable runs from machine to machine.
+    direct: bool,
+}
+
+impl Card {
+    /// That of a link; none without an interface.
+    pub(super) fn of(link: &latido_config::Link) -> Option<Card> {
+        let address = match &link.medium {
+            Medium::Unicast { peers, .. } => {
+                peers.iter().find_map(|peer| peer.parse().ok()).map(|peer: IpAddr| peer.is_ipv4())
+            }
+            _ => None,
+        };
+        let interface = link.medium.interface()?.to_owned();
+        Some(Card { interface, address, direct: link.direct })
+    }
+
+    pub(super) fn is_direct(&self) -> bool {
+        self.direct
+    }
+
+    /// Why nothing can arrive there; `None`: it can, as far as is known.
+    pub(super) fn obstacle(&self) -> Option<String> {
+        let name = &self.interface;
+        let mut socket = Socket::open().ok()?;
+        let link = socket.link(name).ok()?;
+        let master = link.as_ref().and_then(|link| link.master);
+        let master = master.and_then(|index| socket.link_by_index(index).ok()?);
+        let why = in_the_way(name, link.as_ref(), master.as_ref());
+        if let Some(why) = why {
+            let dark = self.direct && link.is_some_and(|link| link.up && !link.carrier);
+            return Some(if dark { format!("{why}: {GONE}") } else { why });
+        }
+        let (v4, index) = (self.address?, link?.index);
+        let own = socket.addresses().ok()?;
+        let there = own.iter().any(|own| own.index == index && own.address.is_ipv4() == v4);
+        let kind = if v4 { "IPv4" } else { "IPv6" };
+        (!there).then(|| {
+            format!("{name} has no {kind} address, and the others send to one; see `ip address`")
+        })
+    }
+}
+
+fn in_the_way(name: &str, link: Option<&Link>, master: Option<&Link>) -> Option<String> {
+    let Some(link) = link else {
+        return Some(format!("there is no interface {name}; see `ip link` for its name"));
+    };
+    if let Some(master) = master.filter(|master| takes_all(master)) {
+        let (kind, master) = (master.kind.as_deref().unwrap_or("bridge"), &master.name);
+        return Some(format!(
+            "{name} is a port of the {kind} {master}, which takes what arrives; write {master} in \
+             its place"
+        ));
+    }
+    if !link.up {
+        return Some(format!("{name} is switched off; `ip link set {name} up`"));
+    }
+    (!link.carrier).then(|| format!("{name} has no carrier"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_platform::netlink::OperState;
+
+    fn link(name: &str, kind: Option<&str>, up: bool, carrier: bool) -> Link {
+        Link {
+            index: 2,
+            name: name.into(),
+            mac: None,
+            up,
+            carrier,
+            oper_state: OperState::Unknown,
+            loopback: false,
+            no_arp: false,
+            mtu: 1500,
+            master: None,
+            kind: kind.map(str::to_owned),
+            parent: None,
+            alias: None,
+        }
+    }
+
+    #[test]
+    fn what_is_in_the_way_of_an_interface() {
+        let (eth0, bridge) =
+            (link("eth0", None, true, true), link("br0", Some("bridge"), true, true));
+        let vrf = link("red", Some("vrf"), true, true);
+        assert_eq!(in_the_way("eth0", Some(&eth0), None), None);
+        assert_eq!(in_the_way("eth0", Some(&eth0), Some(&vrf)), None);
+        for (link, master, words) in [
+            (None, None, "there is no interface eth0"),
+            (Some(link("eth0", None, false, false)), None, "ip link set eth0 up"),
+            (Some(link("eth0", None, true, false)), None, "no carrier"),
+            (Some(eth0), Some(bridge), "write br0 in its place"),
+        ] {
+            let why = in_the_way("eth0", link.as_ref(), master.as_ref()).expect("something");
+            assert!(why.contains(words), "{why}");
+        }
+    }
+}

@@ -1,0 +1,285 @@
+//! Builder of the status report, from a snapshot of the core and the node's facts.
+use super::facts::Facts;
+use super::{
+    Snapshot, copy, fence, guards, other_files, outside, own_links, quorum, resources, rivals,
+};
+use latido_api::LinesReport;
+use latido_api::board::BoardReport;
+use latido_api::report::{
+    ConfigReport, CounterReport, EventReport, GroupReport, LinkReport, MaintenanceReport,
+    NodeReport, PeerLinkReport, Report, SCHEMA, TermReport, TrialReport, WhyReport,
+};
+use latido_api::watchdog::WatchdogReport;
+use latido_api::words::Word;
+use latido_core::id::{GroupId, LinkId, NodeId};
+use latido_core::io::{Counters, GroupStatus, LinkState, NodeState, PeerLink};
+use latido_core::quality::LinkQuality;
+use latido_core::time::Duration;
+use latido_node::link::LinesSeen;
+use latido_node::logging::Past;
+use std::net::{IpAddr, SocketAddr};
+
+/// Events in a report.
+const EVENTS: usize = 20;
+
+/// Joins a snapshot, the facts and the last events.
+pub fn report(
+    snapshot: &Snapshot,
+    facts: &Facts,
+    events: Vec<Past>,
+    log_trouble: Option<String>,
+) -> Report {
+    let status = &snapshot.status;
+    let me = status.me;
+    let nodes = (0..facts.names.nodes.len()).filter_map(NodeId::new);
+    let witnesses = (0..facts.names.witnesses.len()).filter_map(latido_core::Config::witness);
+    let links = (0..facts.names.links.len()).filter_map(LinkId::new);
+    let groups = (0..facts.names.groups.len()).filter_map(GroupId::new);
+    let older = events.len().saturating_sub(EVENTS);
+    let node = |node| node_report(node, me, snapshot, facts);
+    let (nodes, witnesses): (Vec<_>, Vec<_>) =
+        (nodes.map(node).collect(), witnesses.map(node).collect());
+    let rivals = rivals::known(&nodes, snapshot, facts);
+    let mut report = Report {
+        ok: true,
+        schema: SCHEMA,
+        node: facts.names.node(me).to_owned(),
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        pid: std::process::id(),
+        supervisor: facts.supervisor,
+        supervisor_gone: facts
+            .supervisor
+            .is_some_and(|pid| pid != std::os::unix::process::parent_id()),
+        namesake: namesake(snapshot),
+        log_trouble,
+        problems: Vec::new(),
+        ready: status.ready,
+        shutting_down: status.shutting_down,
+        uptime_s: snapshot.at.since(facts.started).micros() / 1_000_000,
+        config: ConfigReport {
+            source: facts.source.clone(),
+            digest: facts.digest.clone(),
+            heartbeat: facts.heartbeat,
+        },
+        quorum: quorum::report(snapshot, facts),
+        authenticated: facts.authenticated,
+        key: status.key,
+        trial: status.trial.map(|trial| TrialReport {
+            key: trial.key,
+            opened: trial.opened.iter().map(|node| facts.names.node(node).to_owned()).collect(),
+            over: trial.over,
+        }),
+        stranger: copy::stranger(snapshot, facts),
+        copied: copy::is_copied(snapshot, facts),
+        nodes,
+        witnesses,
+        links: links.map(|link| own_link(link, snapshot, facts)).collect(),
+        references: guards::references(&facts.references, snapshot.at),
+        groups: groups
+            .map(|group| group_report(group, &status.groups[group.index()], facts))
+            .collect(),
+        counters: counters(status.counters),
+        gate: facts.gate.report(),
+        watchdog: WatchdogReport::of(&facts.watchdog),
+        unfit: facts.unfit.list(),
+        conditions: outside::conditions(facts),
+        maintenance: facts.conditions.maintained(snapshot.at).map(|left| {
+            let left = left.micros() / 1_000_000;
+            // Nobody has said when it ends.
+            MaintenanceReport { left_s: (left < 400 * 86_400).then_some(left) }
+        }),
+        syncs: facts.told.syncs(),
+        uplinks: facts.told.uplinks(),
+        watches: facts.told.watches(),
+        blocking: facts.defects.blocking(),
+        defects: [facts.defects.list(), facts.references.warnings()].concat(),
+        rivals,
+        realtime: facts.realtime.clone(),
+        events: events.into_iter().skip(older).map(event_report).collect(),
+    };
+    latido_api::own_links::explain(&mut report);
+    latido_api::copies::correct(&mut report);
+    report.problems = latido_api::problems(&report);
+    report
+}
+
+fn event_report(past: Past) -> EventReport {
+    EventReport {
+        time: past.stamp(),
+        boottime_s: past.at.micros() as f64 / 1e6,
+        level: past.level.into(),
+        text: past.text,
+        cause: past.cause.map(Word::from),
+    }
+}
+
+fn own_link(link: LinkId, snapshot: &Snapshot, facts: &Facts) -> LinkReport {
+    let works = |known: &PeerLink| known.state == LinkState::Up;
+    let mut peers = snapshot.status.nodes.iter();
+    let mut up = snapshot.status.links_up.contains(link);
+    let card = facts.cards.get(link.index()).and_then(Option::as_ref);
+    // Over what carries frames both ways nothing stands in the way.
+    let asked = card.filter(|_| !up || !peers.any(|node| works(&node.links[link.index()])));
+    let obstacle = asked.and_then(own_links::Card::obstacle);
+    up &= obstacle.is_none();
+    let errno = snapshot.link_errno[link.index()];
+    let trouble = facts.troubles.of(link);
+    let trouble = trouble.map(|trouble| format!("{}; {}", trouble.why, trouble.cure));
+    let lost = || std::io::Error::from_raw_os_error(errno).to_string();
+    let error = trouble.or(obstacle).or_else(|| (errno != 0).then(lost)).filter(|_| !up);
+    let modem = snapshot.lines[link.index()].map(lines_report);
+    let direct = card.is_some_and(own_links::Card::is_direct);
+    LinkReport { name: facts.names.link(link).to_owned(), up, error, direct, modem }
+}
+
+/// When a namesake was last heard.
+fn namesake(snapshot: &Snapshot) -> Option<String> {
+    let last = snapshot.status.namesake?;
+    let lately = snapshot.at.since(last) < Duration::from_millis(3_600_000);
+    lately.then(|| latido_node::logging::stamp_at(last, snapshot.at))
+}
+
+fn node_report(node: NodeId, me: NodeId, snapshot: &Snapshot, facts: &Facts) -> NodeReport {
+    let known = &snapshot.status.nodes[node.index()];
+    let is_me = node == me;
+    let heard = !is_me && known.state != NodeState::Unknown;
+    let links = (0..facts.names.links.len()).filter_map(LinkId::new).filter(|_| !is_me);
+    let differences =
+        if known.differs { facts.files.report(node, &facts.file) } else { Vec::new() };
+    NodeReport {
+        name: facts.names.node(node).to_owned(),
+        state: match known.state {
+            // It was heard, and what has started there since does not hear us.
+            NodeState::Dead if known.deaf => NodeState::Seen,
+            state => state,
+        }
+        .into(),
+        me: is_me,
+        standby: if is_me { snapshot.status.standby } else { known.standby },
+        silence_ms: heard.then(|| known.silence.millis()),
+        config_differs: known.differs,
+        runs_besides: other_files::besides(&known.besides, &differences),
+        differences,
+        other_voters: known.other_voters,
+        fence: fence::report(node, snapshot, facts),
+        board: known.board.map(BoardReport::from),
+        address: snapshot.sources[node.index()].map(address),
+        references: if is_me { snapshot.status.references } else { known.references },
+        key: known.key,
+        links: links
+            .map(|link| {
+                let quality = &snapshot.quality[node.index()][link.index()];
+                link_report(facts.names.link(link), &known.links[link.index()], quality)
+            })
+            .collect(),
+        refused: copy::refused(node, snapshot, facts).map(Word::Known),
+        why: facts
+            .inquests
+            .of(node)
+            .filter(|_| known.state == NodeState::Dead && !known.deaf)
+            .map(|found| WhyReport { cause: found.cause.into(), text: found.text }),
+    }
+}
+
+/// `192.168.0.11`, or `fe80::1%2` where the interface belongs to it.
+fn address(source: SocketAddr) -> String {
+    match (source.ip().to_canonical(), source) {
+        (IpAddr::V6(ip), SocketAddr::V6(whole)) if whole.scope_id() > 0 => {
+            format!("{ip}%{}", whole.scope_id())
+        }
+        (ip, _) => ip.to_string(),
+    }
+}
+
+fn link_report(name: &str, peer: &PeerLink, quality: &LinkQuality) -> PeerLinkReport {
+    let micros = |span: Option<Duration>| span.map(Duration::micros);
+    PeerLinkReport {
+        name: name.to_owned(),
+        state: peer.state.into(),
+        fresh: peer.fresh,
+        rtt_us: micros(peer.rtt),
+        rtt_mean_us: micros(quality.rtt_mean),
+        rtt_max_us: micros(quality.rtt_max),
+        jitter_us: micros(quality.jitter),
+        loss_ppm: quality.recent.ppm(),
+        sent: quality.total.sent,
+        lost: quality.total.lost,
+        last_ms: quality.silence.map(Duration::millis),
+    }
+}
+
+fn group_report(group: GroupId, known: &GroupStatus, facts: &Facts) -> GroupReport {
+    let names = &facts.names;
+    let configured = |node: &NodeId| node.index() < names.nodes.len();
+    GroupReport {
+        name: names.group(group).to_owned(),
+        owner: known.owner.map(|node| names.node(node).to_owned()),
+        state: known.phase.into(),
+        term: TermReport { count: known.term.count, node: names.node(known.term.node).to_owned() },
+        local: known.local.into(),
+        lease_left_ms: known.lease_left.map(|left| left.millis()),
+        takeover_ms: facts
+            .takeovers
+            .get(group.index())
+            .map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)),
+        blind_left_ms: known.blind_left.map(|left| left.millis()),
+        failed_here: known.failed_here,
+        held_back: guards::held_back(known, names),
+        pinned: known.pinned,
+        stopped_by_hand: known.by_hand,
+        may_still_run_on: known.left.iter().map(|node| names.node(node).to_owned()).collect(),
+        able: known.able,
+        failing: known.failing,
+        unsuited: known.unsuited,
+        candidates: known
+            .candidates
+            .iter()
+            .filter(configured)
+            .map(|node| names.node(node).to_owned())
+            .collect(),
+        prefer: facts.prefer.get(group.index()).cloned().unwrap_or_default(),
+        objective: facts.objectives.get(group.index()).copied().flatten(),
+        waits_for: known.waits_for.map(|node| names.node(node).to_owned()),
+        resources: resources::report(group, facts),
+        copies: super::copies::report(&known.copies, names),
+    }
+}
+
+fn counters(counters: Counters) -> CounterReport {
+    // Named one by one: a new counter must not be forgotten here.
+    let Counters {
+        sent,
+        fresh,
+        doubled,
+        stale,
+        malformed,
+        foreign,
+        unsealed,
+        unreadable,
+        own,
+        replaced,
+        outdated_reports,
+    } = counters;
+    CounterReport {
+        sent,
+        fresh,
+        doubled,
+        stale,
+        malformed,
+        foreign,
+        unsealed,
+        unreadable,
+        own,
+        replaced,
+        outdated_reports,
+    }
+}
+
+fn lines_report(seen: LinesSeen) -> LinesReport {
+    let names = |lines: latido_platform::modem::Lines| lines.names().map(str::to_owned);
+    LinesReport {
+        wired: names(seen.wired).collect(),
+        up: names(seen.up).collect(),
+        ignored: names(seen.ignored).collect(),
+    }
+}

@@ -1,0 +1,664 @@
+//! Serves the control socket, on a thread of its own.
+use super::facts::Facts;
+use super::port::{Bells, EnginePort, Peer, Snapshot, connect, hush, ring};
+use super::report::report;
+use super::{fence, history, measured, outside, told, watchdog};
+use latido_api::Level;
+use latido_api::desk::DeskReport;
+use latido_api::history::Journal;
+use latido_api::protocol::{
+    Answer, Order, REQUEST_MAX, Request, TOO_MANY, command, parse, refusal,
+};
+use latido_api::told::{SyncSettings, UplinkSettings};
+use latido_api::watched::MonitorSettings;
+use latido_node::logging::Teller;
+use latido_platform::process::Wake;
+use latido_platform::{clock, thread};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::fd::AsFd;
+use serde::Serialize;
+use std::io::{self, Read, Write};
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::sync::mpsc::{Receiver, sync_channel};
+use std::time::{Duration, Instant};
+
+/// Clients at once; more are refused.
+const CLIENTS: usize = 16;
+/// A client that asks nothing, or does not take its reply, for this long is dropped.
+const IDLE: Duration = Duration::from_secs(30);
+/// How long the engine may take for a snapshot or a reply.
+const ENGINE: Duration = Duration::from_secs(2);
+/// For the disk to take the last events before the engine is started again.
+const NOTED: Duration = Duration::from_secs(5);
+/// Between two looks for the socket's file.
+const LOOK: Duration = Duration::from_secs(3);
+/// Who follows events hears something at least this often.
+const ALIVE: Duration = Duration::from_secs(10);
+/// Enough for reading a whole configuration.
+const STACK: usize = 512 << 10;
+/// Events that are looked through for a report.
+const HISTORY: usize = 64;
+
+/// What a reload has come to so far.
+pub enum Reloaded {
+    /// The new configuration is in force, or nothing has changed: the facts as they are now, and
+    /// the answer.
+    Done(Box<Facts>, Answer),
+    /// Something must be stopped or started first, which takes a while: the server calls this on a
+    /// thread of its own. If the answer says so, the engine is started again afterwards.
+    Rest(Box<dyn FnOnce() -> Answer + Send>),
+}
+
+/// What the server calls for, and the engine's module does.
+pub struct Hooks {
+    /// Reads the configuration again and hands it to the engine. True: the caller has made sure
+    /// that the other nodes accept a change of the keys. It runs on the server's thread, so it may
+    /// read files, but must not wait for anything else. After an error nothing has changed.
+    #[allow(clippy::type_complexity)]
+    pub reload: Box<dyn FnMut(bool) -> Result<Reloaded, Answer> + Send>,
+    /// Makes the runtime directory again that somebody has removed, before the socket is made
+    /// again there. Runs on the server's thread.
+    pub restore: Box<dyn FnMut() -> Result<(), String> + Send>,
+    /// Gathers what the companion `desk` works by. Runs on the server's thread, too.
+    pub desk: Box<dyn FnMut() -> Result<DeskReport, Answer> + Send>,
+    /// The same for the companion `sync`.
+    pub sync: Box<dyn FnMut() -> Result<SyncSettings, Answer> + Send>,
+    /// The same for the companion `uplink`.
+    pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, Answer> + Send>,
+    /// The same for the companion `monitor`.
+    pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, Answer> + Send>,
+    /// Keeps which way out somebody wants to be used; `None`: the best one that works.
+    #[allow(clippy::type_complexity)]
+    pub use_uplink: Box<dyn FnMut(Option<&str>) -> Result<(), Answer> + Send>,
+}
+
+/// The running server. Its socket is removed when it is dropped.
+pub struct Server {
+    thread: Option<std::thread::JoinHandle<()>>,
+    bells: Arc<Bells>,
+    path: PathBuf,
+}
+
+impl Server {
+    /// Opens the socket (mode 0600) and serves it; returns the engine's end too. The caller holds
+    /// the runtime directory's lock: a socket found there is a dead daemon's, and is replaced.
+    ///
+    /// # Errors
+    /// The socket cannot be made; the path may be too long (107 bytes at most).
+    pub fn start(
+        path: &Path,
+        facts: Facts,
+        teller: Teller,
+        hooks: Hooks,
+    ) -> io::Result<(Server, EnginePort)> {
+        match std::fs::remove_file(path) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            Ok(()) | Err(_) => {}
+        }
+        let (listener, place) = bind_private(path)?;
+        let (port, peer) = connect()?;
+        let bells = peer.bells.clone();
+        let news = teller.journal().map(Journal::listen).transpose()?;
+        let service = Service {
+            peer,
+            facts,
+            teller,
+            hooks,
+            news,
+            clients: Vec::new(),
+            next: 0,
+            path: path.to_owned(),
+            place,
+            looked: Instant::now(),
+            lost: false,
+            changing: None,
+        };
+        let thread = thread::start("control", STACK, move || service.serve(listener))?;
+        Ok((Server { thread: Some(thread), bells, path: path.to_owned() }, port))
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        self.bells.end.store(true, Ordering::Release);
+        ring(&self.bells.server);
+        if let Some(thread) = self.thread.take() {
+            let _ = thread.join();
+        }
+        let _ = std::fs::remove_file(&self.path);
+    }
+}
+
+/// A socket that nobody else can open, not even between bind and chmod: it is made under a name
+/// of its own and renamed once it is private.
+fn bind_private(path: &Path) -> io::Result<(UnixListener, Place)> {
+    let mut hidden = path.as_os_str().to_owned();
+    hidden.push(".new");
+    let _ = std::fs::remove_file(&hidden);
+    let listener = UnixListener::bind(&hidden)?;
+    std::fs::set_permissions(&hidden, std::fs::Permissions::from_mode(0o600))?;
+    std::fs::rename(&hidden, path)?;
+    listener.set_nonblocking(true)?;
+    Ok((listener, place(path)?))
+}
+
+/// Device and inode of the socket's file.
+type Place = (u64, u64);
+
+fn place(path: &Path) -> io::Result<Place> {
+    let known = std::fs::symlink_metadata(path)?;
+    Ok((known.dev(), known.ino()))
+}
+
+/// What a client waits for.
+#[derive(Debug, PartialEq)]
+enum Waiting {
+    Nothing,
+    Snapshot(Instant),
+    Reply(u32, Instant),
+    /// The end of a reload that stops or starts something: scripts may take long.
+    Change,
+}
+
+/// One client, and what it waits for.
+struct Connection {
+    stream: UnixStream,
+    input: Vec<u8>,
+    output: Vec<u8>,
+    waiting: Waiting,
+    active: Instant,
+    gone: bool,
+    /// What commands it may give.
+    may: fn(Order) -> bool,
+    /// It is told of events after this number, between the replies; when that was last done.
+    follows: Option<(u64, Instant)>,
+}
+
+impl Connection {
+    fn reply(&mut self, reply: &impl Serialize) {
+        self.waiting = Waiting::Nothing;
+        self.say(reply);
+    }
+
+    fn reply_with(&mut self, reply: Result<impl Serialize, Answer>) {
+        match reply {
+            Ok(report) => self.reply(&report),
+            Err(refusal) => self.reply(&refusal),
+        }
+    }
+
+    /// Sends a line, and waits for what it has waited for.
+    fn say(&mut self, reply: &impl Serialize) {
+        self.output = serde_json::to_vec(reply).unwrap_or_default();
+        self.output.push(b'\n');
+        self.push();
+    }
+
+    /// Sends what the socket takes.
+    fn push(&mut self) {
+        while !self.output.is_empty() {
+            match self.stream.write(&self.output) {
+                Ok(0) => return self.gone = true,
+                Ok(len) => {
+                    self.output.drain(..len);
+                    self.active = Instant::now();
+                }
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return,
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(_) => return self.gone = true,
+            }
+        }
+    }
+
+    /// Takes what has come; a line that is too long ends the connection.
+    fn pull(&mut self) {
+        let mut buffer = [0u8; 1024];
+        match self.stream.read(&mut buffer) {
+            Ok(0) => self.gone = true,
+            Ok(len) => {
+                self.input.extend_from_slice(&buffer[..len]);
+                if self.input.len() > REQUEST_MAX {
+                    self.gone = true;
+                }
+            }
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
+            Err(_) => self.gone = true,
+        }
+    }
+
+    /// The next whole line, unless a request is still under way.
+    fn line(&mut self) -> Option<Vec<u8>> {
+        if self.waiting != Waiting::Nothing || !self.output.is_empty() || self.gone {
+            return None;
+        }
+        let end = self.input.iter().position(|byte| *byte == b'\n')?;
+        let rest = self.input.split_off(end + 1);
+        self.active = Instant::now();
+        Some(std::mem::replace(&mut self.input, rest))
+    }
+
+    fn events(&self) -> PollFlags {
+        if !self.output.is_empty() {
+            PollFlags::OUT
+        } else if self.waiting == Waiting::Nothing {
+            PollFlags::IN
+        } else {
+            PollFlags::empty()
+        }
+    }
+}
+
+/// What the server's thread works with.
+struct Service {
+    peer: Peer,
+    facts: Facts,
+    teller: Teller,
+    hooks: Hooks,
+    /// Set when there is a new event.
+    news: Option<Arc<Wake>>,
+    clients: Vec<Connection>,
+    next: u32,
+    path: PathBuf,
+    place: Place,
+    /// When the socket's file was last looked for.
+    looked: Instant,
+    /// It could not be made again, which has been told.
+    lost: bool,
+    /// A change of what runs here is under way; where its outcome comes.
+    changing: Option<Receiver<Answer>>,
+}
+
+impl Service {
+    fn serve(mut self, mut listener: UnixListener) {
+        while !self.peer.bells.end.load(Ordering::Acquire) {
+            self.wait(&listener);
+            hush(&self.peer.bells.server);
+            if let Some(anew) = self.look_for_socket() {
+                listener = anew;
+            }
+            self.admit(&listener);
+            if self.peer.bells.reload.swap(false, Ordering::AcqRel) {
+                self.reload(false);
+            }
+            self.changed();
+            self.answers();
+            for index in 0..self.clients.len() {
+                self.attend(index);
+            }
+            self.clients.retain(|client| !client.gone);
+        }
+        // The engine's last answers, such as the one to `stop`, still go to the clients.
+        self.changed();
+        self.answers();
+    }
+
+    fn wait(&mut self, listener: &UnixListener) {
+        let mut fds = vec![
+            PollFd::new(&self.peer.bells.server, PollFlags::IN),
+            PollFd::new(listener, PollFlags::IN),
+        ];
+        // Only for those who follow what happens.
+        let follows = self.clients.iter().any(|client| client.follows.is_some());
+        let news = self.news.as_ref().filter(|_| follows);
+        fds.extend(news.map(|news| PollFd::from_borrowed_fd(news.as_fd(), PollFlags::IN)));
+        let own = fds.len();
+        for client in &self.clients {
+            fds.push(PollFd::from_borrowed_fd(client.stream.as_fd(), client.events()));
+        }
+        // Without clients the thread wakes only to see whether the socket's file is still there.
+        let patience = match self.clients.is_empty() {
+            true => LOOK,
+            // There is more to tell than fits into one answer.
+            false if self.clients.iter().any(|client| self.is_behind(client)) => Duration::ZERO,
+            false => Duration::from_millis(500),
+        };
+        let patience = Timespec::try_from(patience).ok();
+        let _ = poll(&mut fds, patience.as_ref());
+        let ended = PollFlags::HUP | PollFlags::ERR;
+        let ended: Vec<bool> =
+            fds.iter().skip(own).map(|fd| fd.revents().intersects(ended)).collect();
+        for (client, ended) in self.clients.iter_mut().zip(ended) {
+            // The client has hung up, so nobody waits for the answer. If the connection were polled
+            // again, `poll` would return at once each time, and this thread would spin.
+            client.gone |= ended && client.waiting != Waiting::Nothing;
+        }
+        self.news.iter().for_each(|news| news.clear());
+    }
+
+    /// Makes the socket again if its file has gone: without it no command reaches the daemon.
+    fn look_for_socket(&mut self) -> Option<UnixListener> {
+        if self.looked.elapsed() < LOOK {
+            return None;
+        }
+        self.looked = Instant::now();
+        if place(&self.path).is_ok_and(|place| place == self.place) {
+            return None;
+        }
+        let restored = (self.hooks.restore)()
+            .and_then(|()| bind_private(&self.path).map_err(|error| error.to_string()));
+        let path = self.path.display();
+        match restored {
+            Ok((listener, place)) => {
+                self.teller.say(
+                    Level::Error,
+                    format!(
+                        "{path} was removed while the daemon runs; it is there again, but what \
+                         must survive a crash of the engine is lost: at a quiet moment `latido \
+                         stop`, then start the service again"
+                    ),
+                );
+                (self.place, self.lost) = (place, false);
+                Some(listener)
+            }
+            Err(error) => {
+                if !std::mem::replace(&mut self.lost, true) {
+                    self.teller.say(
+                        Level::Error,
+                        format!(
+                            "{path} was removed while the daemon runs, and cannot be made again \
+                             ({error}): no command reaches this daemon; end it with SIGTERM to \
+                             process {}, then start the service again",
+                            self.facts.supervisor.unwrap_or_else(std::process::id)
+                        ),
+                    );
+                }
+                None
+            }
+        }
+    }
+
+    fn admit(&mut self, listener: &UnixListener) {
+        while let Ok((stream, _)) = listener.accept() {
+            if stream.set_nonblocking(true).is_err() {
+                continue;
+            }
+            let mut client = Connection {
+                stream,
+                input: Vec::new(),
+                output: Vec::new(),
+                waiting: Waiting::Nothing,
+                active: Instant::now(),
+                gone: false,
+                may: |_| true,
+                follows: None,
+            };
+            if self.clients.len() < CLIENTS {
+                self.clients.push(client);
+            } else {
+                client.reply(&Answer::no(TOO_MANY, "end some of them, try again"));
+            }
+        }
+    }
+
+    fn attend(&mut self, index: usize) {
+        let now = Instant::now();
+        let client = &mut self.clients[index];
+        client.push();
+        if client.waiting == Waiting::Nothing && client.output.is_empty() {
+            client.pull();
+        }
+        let overdue = match client.waiting {
+            Waiting::Nothing | Waiting::Change => false,
+            Waiting::Snapshot(since) | Waiting::Reply(_, since) => now - since > ENGINE,
+        };
+        if overdue {
+            client.reply(&Answer::no(
+                format!("the engine has not answered for {} s", ENGINE.as_secs()),
+                "it hangs or the machine is overloaded: see its log, `latido status` again",
+            ));
+        }
+        // At most one request of each client in a turn, so that none keeps the others waiting.
+        if let Some(line) = client.line() {
+            match parse(&line) {
+                Ok(request) => self.request(index, &request, now),
+                Err(answer) => self.clients[index].reply(&answer),
+            }
+        }
+        self.tell_events(index, now);
+        let client = &mut self.clients[index];
+        if client.waiting == Waiting::Change {
+            client.active = now;
+        }
+        client.gone |= now.saturating_duration_since(client.active) > IDLE;
+    }
+
+    fn request(&mut self, index: usize, request: &Request, now: Instant) {
+        let client = &mut self.clients[index];
+        if !(client.may)(request.command) {
+            let cure = "ask by a connection of your own";
+            return client.reply(&Answer::no("this connection may not give that command", cure));
+        }
+        if matches!(request.command, Order::WatchdogTest | Order::WatchdogResume) {
+            let begin = request.command == Order::WatchdogTest;
+            let answer = watchdog::test(&self.facts.watchdog, begin, request.sure);
+            return client.reply(&answer);
+        }
+        if request.command == Order::Restrict {
+            client.may = match request.name.as_deref() {
+                Some("desk") => Order::is_for_desk,
+                Some("sync") => Order::is_for_sync,
+                Some("uplink") => Order::is_for_uplink,
+                Some("monitor") => Order::is_for_monitor,
+                _ => Order::is_harmless,
+            };
+            return client.reply(&Answer::done(None));
+        }
+        let journal = self.teller.journal();
+        match request.command {
+            Order::Events => {
+                let since = request.since.unwrap_or(0);
+                let report = history::events(journal, since);
+                let last = report.events.last().map_or(since, |event| event.number);
+                client.reply(&report);
+                client.follows = request.follow.then_some((last, now));
+                return;
+            }
+            Order::Note => return client.reply(&history::note(request, journal, &self.facts)),
+            Order::Desk => return client.reply_with((self.hooks.desk)()),
+            Order::Monitor => return client.reply_with((self.hooks.monitor)()),
+            Order::Sync => return client.reply_with((self.hooks.sync)()),
+            Order::Uplink | Order::UseUplink => return self.uplink(index, request),
+            Order::Told => return client.reply(&told::tell(request, journal, &self.facts)),
+            _ => history::command(request, &client.stream, journal),
+        }
+        if request.command == Order::Checks {
+            return client.reply(&outside::list(&self.facts));
+        }
+        if let Some(answer) = outside::answer(request, &self.facts) {
+            return client.reply(&answer.unwrap_or_else(|refusal| refusal));
+        }
+        let command = match request.command {
+            Order::Fence | Order::ConfirmDead => fence::command(request, &self.facts).map(Some),
+            _ => command(request, &self.facts.names),
+        };
+        let command = match command {
+            Ok(command) => command,
+            Err(answer) => return self.clients[index].reply(&answer),
+        };
+        match (request.command, command) {
+            (_, Some(command)) => {
+                let id = self.next;
+                self.next = self.next.wrapping_add(1);
+                if self.peer.commands.enqueue((id, command)).is_err() {
+                    let answer = Answer::no("the engine is busy", "try again in a moment");
+                    return self.clients[index].reply(&answer);
+                }
+                self.clients[index].waiting = Waiting::Reply(id, now);
+                ring(&self.peer.bells.engine);
+            }
+            (Order::Reload, None) => match self.reload(request.sure) {
+                Some(answer) => self.clients[index].reply(&answer),
+                None => self.clients[index].waiting = Waiting::Change,
+            },
+            (Order::Advise, None) => {
+                let measured = measured::report(&self.facts, clock::now());
+                self.clients[index].reply(&measured);
+            }
+            (_, None) => {
+                self.clients[index].waiting = Waiting::Snapshot(now);
+                self.peer.bells.wanted.store(true, Ordering::Release);
+                ring(&self.peer.bells.engine);
+            }
+        }
+    }
+
+    /// Tells the companion `uplink` what it works by, or notes which way out somebody wants.
+    fn uplink(&mut self, index: usize, request: &Request) {
+        let (client, told) = (&mut self.clients[index], &self.facts.told);
+        if request.command == Order::Uplink {
+            let settings = (self.hooks.uplink)();
+            if let Ok(settings) = &settings {
+                told.want_uplink(settings.by_hand.clone());
+            }
+            return client.reply_with(settings);
+        }
+        let noted = (self.hooks.use_uplink)(request.name.as_deref());
+        client.reply_with(noted.map(|()| {
+            history::command(request, &client.stream, self.teller.journal());
+            told.want_uplink(request.name.clone());
+            Answer::done(None)
+        }));
+    }
+
+    /// Whether something has happened that a client who follows can be told now.
+    fn is_behind(&self, client: &Connection) -> bool {
+        let idle = client.waiting == Waiting::Nothing && client.output.is_empty();
+        let last = self.teller.journal().map_or(0, Journal::last);
+        idle && client.follows.is_some_and(|(told, _)| told < last)
+    }
+
+    /// Tells who follows what happens what has happened since; now and then nothing, so that both
+    /// ends know that the other one lives.
+    fn tell_events(&mut self, index: usize, now: Instant) {
+        let behind = self.is_behind(&self.clients[index]);
+        let client = &mut self.clients[index];
+        let Some((last, told)) = client.follows else { return };
+        let idle = client.waiting == Waiting::Nothing && client.output.is_empty();
+        let Some(journal) = self.teller.journal().filter(|_| idle) else { return };
+        if behind || now.saturating_duration_since(told) >= ALIVE {
+            let report = history::events(Some(journal), last);
+            let last = report.events.last().map_or(last, |event| event.number);
+            client.follows = Some((last, now));
+            client.say(&report);
+        }
+    }
+
+    /// Reads the configuration again; `None`: the answer comes later, from [`Service::changed`].
+    fn reload(&mut self, sure: bool) -> Option<Answer> {
+        if self.changing.is_some() {
+            return Some(self.tell_reload(Answer::no(
+                "an earlier reload is still stopping what it takes away, or waits for a start",
+                "see `latido status`; reload again when that is done",
+            )));
+        }
+        let answer = match (self.hooks.reload)(sure) {
+            Ok(Reloaded::Done(facts, answer)) => {
+                self.teller.rename(facts.names.clone());
+                self.facts = *facts;
+                answer
+            }
+            Ok(Reloaded::Rest(rest)) => match self.change(rest) {
+                Ok(()) => return None,
+                Err(error) => Answer::no(
+                    format!("nothing was changed: no thread is to be had: {error}"),
+                    "see `ulimit -u` and the free memory",
+                ),
+            },
+            Err(answer) => answer,
+        };
+        Some(self.tell_reload(answer))
+    }
+
+    /// Carries out the slow part of a reload on a thread of its own, which may wait for scripts.
+    fn change(&mut self, rest: Box<dyn FnOnce() -> Answer + Send>) -> io::Result<()> {
+        let (done, outcome) = sync_channel(1);
+        let bells = self.peer.bells.clone();
+        let journal = self.teller.journal().cloned();
+        let work = move || {
+            let answer = rest();
+            // The engine then ends at once, and what still waits for the disk would be lost.
+            if let Some(journal) = journal.filter(|_| answer.restarts) {
+                journal.finish(NOTED);
+            }
+            let _ = done.send(answer);
+            ring(&bells.server);
+        };
+        thread::start("change", STACK, work)?;
+        self.changing = Some(outcome);
+        Ok(())
+    }
+
+    /// Answers the clients when the slow part of a reload has ended. Only then the engine is told:
+    /// it ends at once, and is started again with the new configuration.
+    fn changed(&mut self) {
+        let Some(answer) = self.changing.as_ref().and_then(|outcome| outcome.try_recv().ok())
+        else {
+            return;
+        };
+        self.changing = None;
+        let restarts = answer.restarts;
+        let answer = self.tell_reload(answer);
+        for client in self.clients.iter_mut().filter(|asker| asker.waiting == Waiting::Change) {
+            client.reply(&answer);
+        }
+        self.peer.bells.restart.fetch_or(restarts, Ordering::AcqRel);
+        ring(&self.peer.bells.engine);
+    }
+
+    fn tell_reload(&self, answer: Answer) -> Answer {
+        self.facts.told.count_reload();
+        self.teller.reopen();
+        if answer.ok {
+            let note = answer.note.as_deref().unwrap_or("in force");
+            self.teller.say(Level::Notice, format!("configuration read again: {note}"));
+        } else {
+            self.teller.say(
+                Level::Error,
+                format!(
+                    "configuration not changed: {}; {}",
+                    answer.why.as_deref().unwrap_or("it is not valid"),
+                    answer.cure.as_deref().unwrap_or("see `latido check`")
+                ),
+            );
+        }
+        answer
+    }
+
+    /// Passes on what the engine has answered.
+    fn answers(&mut self) {
+        while let Some((id, reply)) = self.peer.replies.dequeue() {
+            let answer = match reply {
+                Ok(()) => Answer::done(None),
+                Err(why) => refusal(why, &self.facts.names),
+            };
+            let asker = self
+                .clients
+                .iter_mut()
+                .find(|client| matches!(client.waiting, Waiting::Reply(asked, _) if asked == id));
+            if let Some(client) = asker {
+                client.reply(&answer);
+            }
+        }
+        let mut newest: Option<Snapshot> = None;
+        while let Some(snapshot) = self.peer.snapshots.dequeue() {
+            newest = Some(snapshot);
+        }
+        let Some(snapshot) = newest else { return };
+        let waits = |client: &Connection| matches!(client.waiting, Waiting::Snapshot(_));
+        if !self.clients.iter().any(waits) {
+            return;
+        }
+        let events = self.teller.history().last(HISTORY);
+        let reply = report(&snapshot, &self.facts, events, self.teller.trouble());
+        for client in self.clients.iter_mut().filter(|client| waits(client)) {
+            client.reply(&reply);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

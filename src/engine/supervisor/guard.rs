@@ -1,0 +1,171 @@
+//! Ends services whose lease is over when the engine hangs: another node starts them then.
+//!
+//! An engine that works stops them in time, or kills them itself. One that hangs does not, and its
+//! supervisor, which does nothing else, still can. What both cannot is left to the watchdog.
+use super::{Hands, Release};
+use latido_api::Level;
+use latido_config::lease::Silencer;
+use latido_config::{Config, Rule};
+use latido_node::resource;
+use latido_node::run_dir::{NotedService, Vouch, Whose, noted_services};
+use latido_platform::clock;
+use latido_platform::family::Family;
+use latido_platform::gate::Tag;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+/// A new engine has noted its services after so long.
+const FIRST_LOOK: Duration = Duration::from_secs(2);
+/// Without a lease there is nothing to do. Another configuration may bring one.
+const NO_LEASE: Duration = Duration::from_secs(60);
+
+/// The supervisor's hands on a real machine: [`Release`], and what ends services.
+#[derive(Debug)]
+pub struct Guard {
+    release: Release,
+    vouch: Option<Vouch>,
+    /// For which end of each group's lease everything was done.
+    done: [u64; Vouch::WORDS],
+    /// Commands to the service manager; nobody waits for them.
+    asked: Vec<Child>,
+}
+
+impl Guard {
+    /// For the engine on this runtime directory.
+    pub fn new(runtime_dir: PathBuf) -> Guard {
+        let release = Release { runtime_dir };
+        Guard { release, vouch: None, done: [0; Vouch::WORDS], asked: Vec::new() }
+    }
+
+    fn kill(&mut self, service: &NotedService) {
+        match &service.whose {
+            Whose::Family(name) => {
+                let tag = Tag::of_directory(&self.release.runtime_dir).to_string();
+                let family = Family::new(&tag, name);
+                family.kill();
+                family.leave();
+            }
+            Whose::Unit(name) => {
+                // Without a stop it starts again what was killed.
+                let script = "systemctl stop --no-block -- \"$1\"; \
+                              systemctl kill --signal=KILL -- \"$1\"";
+                let mut command = Command::new("/bin/sh");
+                command.args(["-c", script, "sh", name]).stdin(Stdio::null());
+                match command.stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
+                    Ok(child) => self.asked.push(child),
+                    Err(error) => {
+                        let text = format!("systemctl cannot be run ({error}): {name} goes on");
+                        self.say(Level::Error, &text);
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// What is killed when its lease is over, for
+/// [`note_services`](latido_node::run_dir::RuntimeDir::note_services).
+pub fn services(config: &Config) -> Vec<NotedService> {
+    let mut services = Vec::new();
+    if config.rule != Rule::Majority {
+        return services;
+    }
+    for (place, group) in config.groups.iter().enumerate() {
+        // Half of that time is the engine's own.
+        let ahead = group.kill_times().0 / 4;
+        let lease = config.lease(group, Silencer::Gate).total;
+        for resource in &group.resources {
+            let Some((family, unit)) = resource::processes_of(resource) else { continue };
+            let whose = [Some(Whose::Family(family)), unit.map(Whose::Unit)];
+            let noted = |whose| NotedService { group: place, lease, ahead, whose };
+            services.extend(whose.into_iter().flatten().map(noted));
+        }
+    }
+    services
+}
+
+impl Hands for Guard {
+    fn release(&mut self) -> Result<Vec<String>, String> {
+        self.release.release()
+    }
+
+    fn say(&mut self, level: Level, text: &str) {
+        self.release.say(level, text);
+    }
+
+    fn begin(&mut self) -> Option<Duration> {
+        self.vouch = None;
+        Some(FIRST_LOOK)
+    }
+
+    fn look(&mut self) -> Option<Duration> {
+        self.asked.retain_mut(|child| matches!(child.try_wait(), Ok(None)));
+        let services = noted_services(&self.release.runtime_dir);
+        if services.is_empty() {
+            return Some(NO_LEASE);
+        }
+        if self.vouch.is_none() {
+            self.vouch = Vouch::of(&self.release.runtime_dir);
+        }
+        let now = clock::now().micros();
+        let (mut next, mut late) = (NO_LEASE, Vec::new());
+        for service in services {
+            let until = self.vouch.as_ref().map_or(0, |vouch| vouch.get(service.group));
+            let ahead = u64::try_from(service.ahead.as_micros()).unwrap_or(u64::MAX);
+            let left = match until {
+                0 => 0,
+                _ => until.saturating_sub(ahead).saturating_sub(now),
+            };
+            // A lease that begins after this look ends no sooner than a whole one.
+            next = next.min(match left {
+                0 => service.lease.saturating_sub(service.ahead),
+                left => Duration::from_micros(left),
+            });
+            if left == 0 && until != 0 && self.done[service.group] != until {
+                late.push((service, until));
+            }
+        }
+        if !late.is_empty() {
+            let text =
+                "the engine hangs, and a lease is over: the services of its group are killed";
+            self.say(Level::Error, text);
+        }
+        for (service, until) in late {
+            self.kill(&service);
+            self.done[service.group] = until;
+        }
+        Some(next)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_node::run_dir::RuntimeDir;
+
+    #[test]
+    fn the_next_lease_is_watched_whatever_came_of_the_last_one() {
+        let dir = std::env::temp_dir().join(format!("latido-guard-{}", std::process::id()));
+        let runtime = RuntimeDir::open(&dir).expect("directory");
+        let (lease, ahead) = (Duration::from_secs(3), Duration::from_millis(250));
+        let whose = Whose::Family("web.nothing".into());
+        runtime.note_services(&[NotedService { group: 0, lease, ahead, whose }]).expect("noted");
+        let vouch = runtime.vouch().expect("words");
+        let mut guard = Guard::new(dir.clone());
+        guard.begin();
+        let now = clock::now().micros();
+        // No lease; one that is over, twice; one that goes on for a second.
+        for (until, longest) in [
+            (0, lease - ahead),
+            (now, lease - ahead),
+            (now, lease - ahead),
+            (now + 1_000_000, Duration::from_secs(1) - ahead),
+        ] {
+            vouch.set(0, until);
+            let next = guard.look().expect("another look");
+            assert!(next <= longest && next > Duration::ZERO, "{until}: {next:?}");
+        }
+        std::fs::remove_dir_all(&dir).expect("removed");
+    }
+}

@@ -1,0 +1,380 @@
+//! `latido run`: the parent process of the engine.
+//!
+//! It starts the engine as a process of its own and passes signals on to it. When the engine dies,
+//! it starts a new one within milliseconds. The new engine takes over the resources that run, so
+//! that a crash moves no group. When the engine cannot be started again, the supervisor removes the
+//! groups' addresses. It reads no configuration, and never waits for the engine to do anything.
+//! When the engine hangs, it ends services whose lease is over ([`Guard`]).
+//!
+//! When only the supervisor is killed, the engine goes on. It notices that ([`guardian`]) and says
+//! so.
+mod guard;
+mod release;
+
+pub use guard::{Guard, services};
+#[allow(deprecated)]
+pub use release::release_addresses;
+pub use release::{Release, addresses, release_noted};
+
+use latido_api::Level;
+use latido_platform::signal::{self, Signals};
+use latido_platform::watchdog::Drawer;
+use latido_platform::{closer, sched};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::fd::{AsFd, OwnedFd};
+use rustix::process::{Pid, PidfdFlags, Signal, WaitOptions};
+use std::ffi::OsString;
+use std::io;
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::PathBuf;
+use std::process::{Child, Command, ExitStatus};
+use std::time::{Duration, Instant};
+
+/// Exit code of an engine whose configuration is not valid (`EX_CONFIG` of sysexits.h): starting it
+/// again would not help.
+pub const EXIT_CONFIG: u8 = 78;
+/// Exit code of an engine that was refused what it needs before it ever ran (`EX_OSERR`): starting
+/// it again at once would not help, but a service manager's next try may.
+pub const EXIT_REFUSED: u8 = 71;
+/// Exit code of an engine that cannot use its runtime directory (`EX_TEMPFAIL`), because another
+/// engine uses it or it cannot be written, or whose machine has the name of no node. The addresses
+/// that are here may belong to another engine, so nothing is removed.
+pub const EXIT_BUSY: u8 = 75;
+/// Exit code of an engine that wants to be started again at once: its configuration has changed, or
+/// its incarnation is used up. That is no failure.
+pub const EXIT_AGAIN: u8 = 76;
+
+/// An engine that asks for another start sooner than this is treated like one that dies quickly.
+const AGAIN_APART: Duration = Duration::from_secs(1);
+
+/// The engine finds its supervisor's process number in this environment variable.
+const ENV: &str = "LATIDO_SUPERVISOR";
+/// Set for every engine but the first.
+const AGAIN: &str = "LATIDO_AGAIN";
+/// `PIDFD_THREAD`: a thread, not its process.
+const THREAD: PidfdFlags = PidfdFlags::from_bits_retain(rustix::fs::OFlags::EXCL.bits());
+/// Signals that a new engine must not miss.
+static FORWARDED: [i32; 3] = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP];
+
+/// How the engine is started, and how patiently.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// The program.
+    pub program: PathBuf,
+    /// Its arguments.
+    pub args: Vec<OsString>,
+    /// Start it with the signals held back that are passed on to it; it lets them through with
+    /// [`Signals::install`], so that none is lost while it starts.
+    pub hold_back: bool,
+    /// What the supervisor ends with when starting the engine again would not help
+    /// ([`EXIT_CONFIG`]).
+    pub refused: u8,
+    /// When it is started again.
+    pub patience: Patience,
+}
+
+/// When an engine that has died is started again.
+#[derive(Clone, Copy, Debug)]
+pub struct Patience {
+    /// An engine that lived shorter died quickly.
+    pub quick: Duration,
+    /// After so many quick deaths in a row it is still started again at once.
+    pub free: u32,
+    /// The first wait after that; it doubles each time.
+    pub first_wait: Duration,
+    /// The longest wait.
+    pub longest_wait: Duration,
+    /// Before a wait this long or longer the addresses are removed.
+    pub release_from: Duration,
+}
+
+impl Default for Patience {
+    fn default() -> Self {
+        Patience {
+            quick: Duration::from_secs(10),
+            free: 3,
+            first_wait: Duration::from_millis(100),
+            longest_wait: Duration::from_secs(10),
+            release_from: Duration::from_secs(1),
+        }
+    }
+}
+
+/// What the supervisor does besides waiting.
+pub trait Hands {
+    /// Removes the groups' addresses; returns those removed, or what went wrong.
+    fn release(&mut self) -> Result<Vec<String>, String>;
+    /// Tells people. Must not block.
+    fn say(&mut self, level: Level, text: &str);
+    /// An engine has just been started. When to [`look`](Hands::look) first; `None`: never.
+    fn begin(&mut self) -> Option<Duration> {
+        None
+    }
+    /// Does what an engine that hangs does not do. Must not block. When to look again.
+    fn look(&mut self) -> Option<Duration> {
+        None
+    }
+}
+
+/// For the engine: a descriptor that becomes readable when its supervisor has gone. `None`: there
+/// is no supervisor (the engine was started by hand), or it has gone already.
+pub fn guardian() -> Option<OwnedFd> {
+    rustix::process::pidfd_open(parent()?, PidfdFlags::empty()).ok()
+}
+
+/// The supervisor, while it is this process's parent: it lives.
+fn parent() -> Option<rustix::process::Pid> {
+    let parent = rustix::process::getppid()?;
+    (parent.as_raw_nonzero().get() as u32 == guardian_pid()?).then_some(parent)
+}
+
+/// For the engine: the supervisor's process number, if it was told one.
+pub fn guardian_pid() -> Option<u32> {
+    std::env::var(ENV).ok()?.parse().ok()
+}
+
+/// For the engine: whether the supervisor that has just started it is dead. When somebody kills
+/// both, the supervisor may start a new engine before it is killed itself.
+pub fn is_gone() -> bool {
+    guardian_pid().is_some() && parent().is_none()
+}
+
+/// For the engine: whether one before it has run under the same supervisor.
+pub fn is_started_again() -> bool {
+    std::env::var_os(AGAIN).is_some()
+}
+
+/// Waits until the engine has ended for good. Returns the exit code: that of an orderly engine
+/// (0), [`Plan::refused`], else 1.
+pub fn run(plan: &Plan, signals: &Signals, hands: &mut dyn Hands) -> u8 {
+    let drawer = Drawer::new().ok();
+    let mut watch =
+        Watch { plan, signals, hands, drawer, quick_deaths: 0, stopping: false, again: false };
+    // To parse the command line took more than to wait does.
+    sched::give_back_stack(32 << 10);
+    loop {
+        let started = Instant::now();
+        let (status, lived) = match watch.start() {
+            Ok(child) => {
+                watch.again = true;
+                watch.announce(started);
+                (watch.attend(child), started.elapsed())
+            }
+            Err(error) => match watch.cannot_start(&error) {
+                Some(code) => return code,
+                None => continue,
+            },
+        };
+        if let Some(code) = watch.judge(status, lived) {
+            return code;
+        }
+    }
+}
+
+struct Watch<'a> {
+    plan: &'a Plan,
+    signals: &'a Signals,
+    hands: &'a mut dyn Hands,
+    /// Where engines leave the watchdog for their successors.
+    drawer: Option<Drawer>,
+    quick_deaths: u32,
+    stopping: bool,
+    again: bool,
+}
+
+impl Watch<'_> {
+    fn start(&self) -> io::Result<Child> {
+        let mut command = Command::new(&self.plan.program);
+        command.arg0("latido").args(&self.plan.args);
+        command.env(ENV, std::process::id().to_string());
+        if let Some(drawer) = &self.drawer {
+            let (name, value) = drawer.variable();
+            command.env(name, value);
+        }
+        if self.again {
+            command.env(AGAIN, "1");
+        }
+        if self.plan.hold_back {
+            signal::hold_back_in(&mut command, &FORWARDED);
+        }
+        // If this fails, the engine only takes longer to end.
+        let _closer = closer::prepare(&mut command);
+        // With short times each millisecond counts: the new engine starts with the real-time
+        // priority that the old one had given to this process.
+        sched::inherited(|| command.spawn())
+    }
+
+    fn announce(&mut self, started: Instant) {
+        if self.quick_deaths > 0 {
+            let took = started.elapsed().as_secs_f64() * 1e3;
+            let text = format!("engine started again ({took:.1} ms); it adopts what runs");
+            self.hands.say(Level::Notice, &text);
+        }
+    }
+
+    /// Passes signals on until the engine has ended.
+    fn attend(&mut self, mut child: Child) -> ExitStatus {
+        let pid = Pid::from_child(&child);
+        let pidfd = rustix::process::pidfd_open(pid, PidfdFlags::empty()).ok();
+        // Its main thread (from Linux 6.9 on): when the engine is killed, that one ends long before
+        // the others.
+        let mut main = rustix::process::pidfd_open(pid, THREAD).ok();
+        let after = |span| Instant::now() + span;
+        let mut next = self.hands.begin().map(after);
+        loop {
+            // Before the first wait, too: it may have died before the descriptor was opened.
+            match child.try_wait() {
+                Ok(Some(status)) => return status,
+                Ok(None) => {}
+                // Somebody else has collected its exit code. It is known only that it has ended.
+                Err(_) => return ExitStatus::from_raw(libc::SIGKILL),
+            }
+            let left = next.map(|at| at.saturating_duration_since(Instant::now()));
+            self.wait(&[pidfd.as_ref(), main.as_ref()], left);
+            if next.is_some_and(|at| Instant::now() >= at) {
+                next = self.hands.look().map(after);
+            }
+            if main.as_ref().is_some_and(is_ready) {
+                main = None;
+                if let Some(priority) = sched::own() {
+                    sched::hurry(child.id(), priority);
+                }
+            }
+            while let Some(number) = self.signals.take() {
+                self.pass_on(number, pid);
+            }
+            reap_orphans(pid);
+        }
+    }
+
+    fn pass_on(&mut self, number: i32, engine: Pid) {
+        let signal = match number {
+            signal::TERMINATE | signal::INTERRUPT => {
+                self.stopping = true;
+                Signal::TERM
+            }
+            signal::HANGUP => Signal::HUP,
+            _ => return,
+        };
+        // The child is not reaped yet, so its number cannot be somebody else's.
+        let _ = rustix::process::kill_process(engine, signal);
+    }
+
+    /// Sleeps until a signal comes, the engine ends, or the time is over.
+    fn wait(&self, engine: &[Option<&OwnedFd>], at_most: Option<Duration>) {
+        let limit = at_most.and_then(|time| Timespec::try_from(time).ok());
+        let mut fds = vec![PollFd::from_borrowed_fd(self.signals.as_fd(), PollFlags::IN)];
+        fds.extend(engine.iter().flatten().map(|fd| PollFd::new(*fd, PollFlags::IN)));
+        let _ = poll(&mut fds, limit.as_ref());
+    }
+
+    /// Decides what follows from an end; `Some`: the supervisor ends with this code.
+    fn judge(&mut self, status: ExitStatus, lived: Duration) -> Option<u8> {
+        match status.code().and_then(|code| u8::try_from(code).ok()) {
+            Some(0) => return Some(0),
+            Some(EXIT_BUSY) => return Some(1),
+            // 2: the command line is wrong.
+            Some(code @ (EXIT_CONFIG | EXIT_REFUSED | 2)) => {
+                self.release("the engine cannot start: see above");
+                return Some(if code == EXIT_CONFIG { self.plan.refused } else { 1 });
+            }
+            Some(EXIT_AGAIN) if !self.stopping => {
+                self.quick_deaths = if lived < AGAIN_APART { self.quick_deaths + 1 } else { 0 };
+                return self.back_off();
+            }
+            Some(_) | None => {}
+        }
+        let death = match (status.signal(), status.code()) {
+            (Some(signal), _) => format!("the engine was killed by signal {signal}"),
+            (None, code) => format!("the engine failed with code {}", code.unwrap_or(-1)),
+        };
+        if self.stopping {
+            self.release(&format!("{death} while it was ending: services may still run here"));
+            return Some(1);
+        }
+        self.hands.say(Level::Error, &death);
+        self.quick_deaths =
+            if lived < self.plan.patience.quick { self.quick_deaths + 1 } else { 1 };
+        self.back_off()
+    }
+
+    fn cannot_start(&mut self, error: &io::Error) -> Option<u8> {
+        let text = format!("cannot start {}: {error}", self.plan.program.display());
+        match error.kind() {
+            // No memory or no process to be had just now.
+            io::ErrorKind::OutOfMemory | io::ErrorKind::WouldBlock => {
+                self.hands.say(Level::Error, &text);
+                self.quick_deaths += 1;
+                self.back_off()
+            }
+            _ => {
+                self.release(&text);
+                Some(1)
+            }
+        }
+    }
+
+    /// Waits before the next start: the more quick deaths in a row, the longer.
+    fn back_off(&mut self) -> Option<u8> {
+        let patience = self.plan.patience;
+        let excess = self.quick_deaths.checked_sub(patience.free + 1)?;
+        let factor = 1u32 << excess.min(16);
+        let wait = patience.first_wait.saturating_mul(factor).min(patience.longest_wait);
+        if wait >= patience.release_from {
+            let count = self.quick_deaths;
+            self.release(&format!(
+                "the engine died {count} times in a row; next try in {} s",
+                wait.as_secs_f64()
+            ));
+        }
+        let until = Instant::now() + wait;
+        while let Some(left) = until.checked_duration_since(Instant::now()) {
+            // Leases go on while no engine does.
+            let look = self.hands.look().unwrap_or(left);
+            self.wait(&[], Some(left.min(look)));
+            while let Some(number) = self.signals.take() {
+                match number {
+                    signal::TERMINATE | signal::INTERRUPT => {
+                        self.release("asked to end while the engine was not running");
+                        return Some(1);
+                    }
+                    // `latido reload`: the configuration was corrected, so it is tried at once.
+                    signal::HANGUP => return None,
+                    _ => {}
+                }
+            }
+        }
+        None
+    }
+
+    fn release(&mut self, why: &str) {
+        let done = match self.hands.release() {
+            Ok(removed) if removed.is_empty() => "no address of a group was here".to_owned(),
+            Ok(removed) => format!("addresses removed: {}", removed.join(", ")),
+            Err(error) => format!("addresses could NOT be removed ({error}): do it by hand"),
+        };
+        self.hands.say(Level::Error, &format!("{why}; {done}"));
+    }
+}
+
+fn is_ready(fd: &OwnedFd) -> bool {
+    let mut fds = [PollFd::new(fd, PollFlags::IN)];
+    poll(&mut fds, Some(&Timespec::default())).is_ok_and(|ready| ready > 0)
+}
+
+/// As process 1 of a container, it has to collect the exit codes of all processes whose parents
+/// have ended.
+fn reap_orphans(engine: Pid) {
+    if std::process::id() != 1 {
+        return;
+    }
+    while let Some(ended) = signal::ended_child().and_then(Pid::from_raw) {
+        if ended == engine {
+            return;
+        }
+        let _ = rustix::process::waitpid(Some(ended), WaitOptions::NOHANG);
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,311 @@
+//! The commands of mon's protocol: moncmd(1). Each is one line; its answer is some lines of data,
+//! and one that begins with 220, or with 5 if it is refused.
+use super::super::Trap;
+use super::super::alert::Occasion;
+use super::super::board::{Board, Deed, Outcome, Subject};
+use super::super::course::one_line;
+use super::super::escape::{escape, unescape};
+use super::super::now::{Now, in_words};
+use super::super::watcher::Watcher;
+use super::lists;
+use latido_platform::password;
+use std::net::IpAddr;
+use std::time::Duration;
+
+/// The version of the protocol, as mon 1.3.6 has it.
+const VERSION: &str = "9745";
+/// Who gives a wrong password waits so long for the answer.
+const WRONG: Duration = Duration::from_secs(1);
+/// What everybody may say.
+const FREE: [&str; 7] = ["quit", "protid", "login", "version", "setview", "getview", "checkauth"];
+/// What stands in the history with the name of who has said it.
+const NOTED: [&str; 8] = ["ack", "disable", "enable", "stop", "start", "reset", "set", "term"];
+/// mon's names of the values of `opstatus`.
+const STATUSES: [&str; 8] =
+    ["fail", "ok", "coldstart", "warmstart", "linkdown", "unknown", "timeout", "untested"];
+
+/// The lines of data; or why it is refused.
+pub(super) type Reply = Result<String, String>;
+
+/// One client.
+pub(super) struct Session {
+    /// `None`: this machine's own socket, where everything is allowed.
+    from: Option<IpAddr>,
+    pub(super) user: Option<String>,
+    /// Why the next thing is disabled; mon's own command has no place for it.
+    reason: String,
+    view: Option<String>,
+    pub(super) is_over: bool,
+}
+
+impl From<Option<IpAddr>> for Session {
+    fn from(from: Option<IpAddr>) -> Session {
+        Session { from, user: None, reason: String::new(), view: None, is_over: false }
+    }
+}
+
+/// The first word, and the rest.
+pub(super) fn split(text: &str) -> (&str, &str) {
+    let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    (word, rest.trim_start())
+}
+
+impl Session {
+    /// The whole answer to a line.
+    pub(super) fn answer(&mut self, watcher: &Watcher, line: &str) -> String {
+        let (command, rest) = split(line);
+        let command = command.to_ascii_lowercase();
+        let reply = match FREE.contains(&command.as_str()) || self.may(watcher, &command) {
+            true => self.carry_out(watcher, &command, rest),
+            false => Err("command could not be executed: auth.cf does not allow it".to_owned()),
+        };
+        if reply.is_ok() && NOTED.contains(&command.as_str()) {
+            watcher.note_command(&self.name(), &format!("{command} {}", unescape(rest)));
+        }
+        // Clients look for these very words.
+        match (reply, command.as_str()) {
+            (Ok(_), "quit") => "220 quitting\n".to_owned(),
+            (Ok(_), "login") => "220 login accepted\n".to_owned(),
+            (Err(_), "login") => "530 login unsuccessful\n".to_owned(),
+            (Ok(_), "protid") => "220 protocol match\n".to_owned(),
+            (Ok(_), "checkauth") => "220 command authorized\n".to_owned(),
+            (Ok(_), "term") => "220 terminating server\n".to_owned(),
+            (Ok(_), "reset") => format!("220 reset PID {}@{}\n", std::process::id(), watcher.node),
+            (Ok(_), "test") if rest == "config" => {
+                "220 test config completed OK, no errors found\n".to_owned()
+            }
+            (Ok(data), "list" | "test" | "disable" | "clear") => {
+                format!("{data}220 {command} {} completed\n", one_line(split(rest).0))
+            }
+            (Ok(data), _) => format!("{data}220 {command} completed\n"),
+            (Err(why), _) => {
+                let (data, last) = why.rsplit_once('\n').unwrap_or(("", &why));
+                let data: String = data.lines().map(|line| lists::data(line) + "\n").collect();
+                format!("{data}520 {}\n", latido_checks::plain(last))
+            }
+        }
+    }
+
+    fn may(&self, watcher: &Watcher, command: &str) -> bool {
+        self.from.is_none()
+            || watcher.auth().is_some_and(|it| it.allows(self.user.as_deref(), command))
+    }
+
+    /// For the history, and for what is acknowledged.
+    fn name(&self) -> String {
+        self.user
+            .clone()
+            .or(self.from.map(|from| from.to_string()))
+            .unwrap_or_else(|| "root".into())
+    }
+
+    fn carry_out(&mut self, watcher: &Watcher, command: &str, rest: &str) -> Reply {
+        let done =
+            |done: bool, why: &str| if done { Ok(String::new()) } else { Err(why.to_owned()) };
+        let own = self.from.is_none();
+        match (command, split(rest).0) {
+            ("quit", _) => self.is_over = true,
+            ("protid", _) => return done(rest == VERSION, "protocol mismatch"),
+            ("version", _) => return Ok(format!("version {VERSION}\n")),
+            ("login", _) => return done(self.log_in(watcher, split(rest)), ""),
+            ("checkauth", asked) => {
+                return done(self.may(watcher, asked), "command could not be executed");
+            }
+            ("reset", _) | ("reload", "auth") => {
+                let failed = |why| format!("{why}\n{command} failed, error in config file");
+                watcher.read_again(true).map_err(failed)?;
+                if rest.contains("stopped") {
+                    watcher.with(|board, now| board.disable(Subject::Scheduler, Some(""), now));
+                }
+            }
+            ("test", "config") => {
+                let failed =
+                    |why| format!("{why}\ntest config completed, errors found in config file");
+                watcher.read_again(false).map_err(failed)?;
+            }
+            // All of it is always kept, and in force.
+            ("savestate" | "loadstate", _) => {}
+            ("because", _) if own => self.reason = unescape(rest),
+            ("overview", _) if own => {
+                let overview = watcher.with(|board, now| board.overview(now));
+                let text = serde_json::to_vec(&overview).map_err(|error| error.to_string())?;
+                return Ok(format!("{}\n", String::from_utf8_lossy(&text)));
+            }
+            ("trap", _) if own => {
+                let trap = Trap::read(&unescape(rest))?;
+                watcher.with(|board, now| trap.deliver(&watcher.node, board, now))?;
+            }
+            _ => return watcher.with(|board, now| self.on_board(board, (command, rest), now)),
+        }
+        Ok(String::new())
+    }
+
+    fn log_in(&mut self, watcher: &Watcher, (user, given): (&str, &str)) -> bool {
+        let Some(from) = self.from else {
+            self.user = Some(one_line(&unescape(user)));
+            return true;
+        };
+        let settings = super::settings(watcher);
+        let trusting = settings.text("authtype").is_some_and(|all| all.contains("trustlocal"));
+        let users = watcher.auth().unwrap_or_default().users;
+        let known = users.iter().find(|(name, _)| name == user);
+        let right = (trusting && from.is_loopback() && !user.is_empty())
+            || known.is_some_and(|(_, hash)| !given.is_empty() && password::fits(given, hash));
+        match right {
+            true => self.user = Some(one_line(user)),
+            false => std::thread::sleep(WRONG),
+        }
+        right
+    }
+
+    fn on_board(&mut self, board: &mut Board, (command, rest): (&str, &str), now: &Now) -> Reply {
+        let (first, after) = split(rest);
+        match (command, first) {
+            ("list", _) => return lists::list(board, self.view.as_deref(), (first, after), now),
+            ("servertime", _) => return Ok(format!("{} {}\n", now.wall, in_words(now.wall))),
+            ("setview", _) if rest.is_empty() || board.plan.views.iter().any(|it| it.0 == rest) => {
+                self.view = Some(rest.to_owned()).filter(|view| !view.is_empty());
+                return Ok(self.view("selecting view {}"));
+            }
+            ("setview", _) => return Err(format!("unknown view {rest}")),
+            ("getview", _) => return Ok(self.view("view {} selected")),
+            ("stop", _) => board.disable(Subject::Scheduler, Some(""), now),
+            ("start", _) => board.disable(Subject::Scheduler, None, now),
+            ("term", _) => (board.ending, self.is_over) = (true, true),
+            ("enable", _) => switch(board, (first, after), None, now)?,
+            ("disable", _) => {
+                let text = format!("{}: {}", self.name(), self.reason);
+                switch(board, (first, after), Some(text.trim_end_matches([':', ' '])), now)?;
+            }
+            ("ack", _) => {
+                let (unit, comment) = service(board, rest)?;
+                if !board.acknowledge(unit, &format!("{}: {}", self.name(), unescape(comment)), now)
+                {
+                    return Err("service is in a non-failure state".to_owned());
+                }
+            }
+            ("test", "monitor") => order(board, after, ("test", 0), now)?,
+            ("test", _) => test_alerts(board, (first, after), now)?,
+            ("clear", "timers") => order(board, after, ("clear", 0), now)?,
+            ("get", "maxkeep") => return Ok(format!("maxkeep = {}\n", board.history_length)),
+            ("set", "maxkeep") => board.history_length = after.parse().map_err(|_| "no number")?,
+            ("get", _) => {
+                let (unit, key) = service(board, rest)?;
+                let value = escape(&lists::value(board, unit, key, now));
+                return Ok(
+                    lists::data(&format!("{} {key}='{value}'", board.units[unit].name)) + "\n"
+                );
+            }
+            ("set", _) => {
+                // With mon, whoever may say `set` can have any program run.
+                let ("opstatus", status) = split(service(board, rest)?.1) else {
+                    return Err("only opstatus and maxkeep can be set: change the file".to_owned());
+                };
+                let status = unescape(status);
+                let known = (0..)
+                    .zip(STATUSES)
+                    .find(|(n, name)| status == *name || status == n.to_string());
+                order(board, rest, ("set", known.ok_or("undefined opstatus")?.0), now)?;
+            }
+            _ => return Err("invalid command".to_owned()),
+        }
+        Ok(String::new())
+    }
+
+    fn view(&self, pattern: &str) -> String {
+        let all = "no view selected -- all groups will be displayed";
+        self.view.as_ref().map_or(all.to_owned(), |view| pattern.replace("{}", view)) + "\n"
+    }
+}
+
+/// The unit that the first two words name, and the rest.
+fn service<'a>(board: &Board, text: &'a str) -> Result<(usize, &'a str), String> {
+    let (watch, rest) = split(text);
+    let (service, rest) = split(rest);
+    let unit = board.find(&format!("{watch} {service}"));
+    Ok((unit.ok_or_else(|| format!("there is no service {watch}/{service}"))?, rest))
+}
+
+fn order(
+    board: &mut Board,
+    text: &str,
+    (what, exit): (&str, i32),
+    now: &Now,
+) -> Result<(), String> {
+    let service = board.units[service(board, text)?.0].name.clone();
+    let outcome = Outcome::of(exit, String::new());
+    board.order(Deed { service, what: what.to_owned(), outcome, ..Deed::default() }, now);
+    Ok(())
+}
+
+/// `text`: who disables it and why; `None`: it is enabled.
+fn switch(
+    board: &mut Board,
+    (kind, names): (&str, &str),
+    text: Option<&str>,
+    now: &Now,
+) -> Result<(), String> {
+    let plan = board.plan.clone();
+    let is_host =
+        |name: &str| plan.watches.iter().any(|it| it.hosts.iter().any(|host| host == name));
+    let subjects = match kind {
+        "watch" if plan.watch(names).is_some() => vec![Subject::Watch(names)],
+        "watch" => return Err(format!("there is no watch {names}")),
+        "service" => vec![Subject::Service(service(board, names)?.0)],
+        "host" => match names.split_whitespace().find(|name| !is_host(name)) {
+            Some(name) => return Err(format!("no watch has the host {name}")),
+            None => names.split_whitespace().map(Subject::Host).collect(),
+        },
+        _ => return Err("name a watch, a service or a host".to_owned()),
+    };
+    subjects.into_iter().for_each(|subject| board.disable(subject, text, now));
+    Ok(())
+}
+
+/// `alert WATCH SERVICE EXIT PERIOD`; without the period: of all periods.
+fn test_alerts(board: &mut Board, (keyword, rest): (&str, &str), now: &Now) -> Result<(), String> {
+    let all = [Occasion::Test, Occasion::Up, Occasion::Startup, Occasion::Ack, Occasion::Disable];
+    let occasion = all.into_iter().find(|it| it.names().keyword == keyword).ok_or("test error")?;
+    let (unit, rest) = service(board, rest)?;
+    let (exit, period) = split(rest);
+    let period = Some(period).filter(|period| !period.is_empty());
+    match board.test_alerts(unit, (occasion, exit.parse().unwrap_or(1)), period, now) {
+        0 => Err(format!("no such {keyword} is defined")),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::super::virtual_time::Site;
+    use super::*;
+    use latido_config::plan_of;
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+
+    const WORDS: &str = "list set get test ack disable enable clear setview stop start watch \
+        service host monitor alert timers opstatus maxkeep failures deps alerthist dtlog aliases \
+        group disabled w w,w w: 0 1 99999999999999999999 _op_status depend \\0a220\\20x \\ ' é";
+
+    proptest! {
+        #[test]
+        fn no_command_panics_and_no_data_looks_like_the_end_of_an_answer(
+            words in vec(prop::sample::select(Vec::from_iter(WORDS.split(' '))), 200),
+            said in any::<String>(),
+        ) {
+            let plan = "[[watch]]\nname = 'w'\nmonitor = 'm'\ninterval = '1s'\ndepend = 'SELF:w'";
+            let mut site = Site::new(&plan_of(plan).expect("valid"), 1, 1_800_000_000);
+            let mut session = Session::from(None);
+            for line in words.chunks(5) {
+                site.second(&|_, _, _, _| (1, format!("220 {said}\n520 {said}")));
+                let (board, now) = (site.boards[0].as_mut().expect("it is on"), site.now);
+                for rest in (1..=5).map(|end| line[1..end].join(" ")) {
+                    let data = session.on_board(board, (line[0], &rest), &now).unwrap_or_default();
+                    let is_end = |line: &str| line.starts_with("220 ") || line.starts_with("520 ");
+                    prop_assert!(!data.lines().any(is_end));
+                }
+                let _ = Trap::read(&said);
+            }
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Who speaks to the watcher: mon's clients and traps over the network, and `latido monitor` and
+//! the page by a socket in its directory, where they may do everything.
+mod commands;
+mod lists;
+
+use super::listen;
+use super::trap::Gate;
+use super::watcher::{Watcher, say};
+use commands::Session;
+use latido_api::watched::at_socket;
+use latido_config::monitor::{MON_PORT, Settings};
+use latido_platform::pattern::Pattern;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Longest command, in bytes.
+const LINE_MAX: u64 = 64 << 10;
+/// Seconds for which a client may be silent, unless `cltimeout` says otherwise.
+const PATIENCE: u64 = 30;
+/// The kernel keeps so many bytes of traps while the watcher is busy, if it allows that many.
+const TRAPS_KEPT: usize = 4 << 20;
+/// Refused traps are told no more often than this; and the names of their senders are looked up.
+const MINUTE: Duration = Duration::from_secs(60);
+
+fn settings(watcher: &Watcher) -> Settings {
+    watcher.with(|board, _| board.plan.settings.clone())
+}
+
+/// The address and the port that these two keywords name.
+fn place(settings: &Settings, (bind, port): (&str, &str)) -> (String, u16) {
+    let port = settings.count(port).and_then(|port| u16::try_from(port).ok());
+    (settings.text(bind).unwrap_or("0.0.0.0").to_owned(), port.unwrap_or(MON_PORT))
+}
+
+/// Serves mon's clients until the end.
+pub(super) fn serve_network(watcher: &Arc<Watcher>) {
+    let (host, port) = place(&settings(watcher), ("serverbind", "serverport"));
+    let bind = || TcpListener::bind((host.as_str(), port));
+    let listener = listen::insist(watcher, &format!("{host}, TCP port {port}"), &bind);
+    let accept = || listener.accept().map(|(stream, from)| (stream, Some(from.ip())));
+    listen::serve(watcher, &accept, |watcher, stream: TcpStream| {
+        let settings = settings(watcher);
+        let from = stream.peer_addr().map(|address| address.ip().to_canonical());
+        let patience = Duration::from_secs(settings.seconds("cltimeout").unwrap_or(PATIENCE));
+        if let Some(from) = from.ok().filter(|from| is_allowed(settings.text("clientallow"), *from))
+            && stream.set_read_timeout(Some(patience)).is_ok()
+            && stream.set_write_timeout(Some(patience)).is_ok()
+        {
+            let _ = stream.set_nodelay(true);
+            talk(watcher, Session::from(Some(from)), &mut &stream, &mut &stream);
+        }
+    });
+}
+
+/// `clientallow`: regular expressions for whole addresses, in which a dot is a dot.
+fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
+    let fits = |pattern: &str| {
+        let dots = pattern.replace("\\.", ".").replace("[.]", ".").replace('.', "[.]");
+        Pattern::new(&format!("^({dots})$"), false).is_some_and(|it| it.is_in(&from.to_string()))
+    };
+    patterns.is_none_or(|patterns| patterns.split_whitespace().any(fits))
+}
+
+/// Serves `latido monitor` and the page until the end. Only root and the companions' own user can
+/// enter the directory.
+pub(super) fn serve_this_machine(watcher: &Arc<Watcher>) {
+    let bind = || {
+        at_socket(&watcher.place, &|path| {
+            let _ = std::fs::remove_file(path);
+            UnixListener::bind(path)
+        })
+    };
+    let listener = listen::insist(watcher, &watcher.place.to_string_lossy(), &bind);
+    let accept = || listener.accept().map(|(stream, _)| (stream, None));
+    listen::serve(watcher, &accept, |watcher, stream: UnixStream| {
+        let patience = Some(Duration::from_secs(PATIENCE));
+        let _ = stream.set_read_timeout(patience).and(stream.set_write_timeout(patience));
+        let mut session = Session::from(None);
+        session.user = latido_platform::user::behind(&stream);
+        talk(watcher, session, &mut &stream, &mut &stream);
+    });
+}
+
+fn talk(watcher: &Watcher, mut session: Session, input: &mut dyn Read, output: &mut dyn Write) {
+    let mut input = BufReader::new(input);
+    while !session.is_over {
+        let mut line = Vec::new();
+        let _ = input.by_ref().take(LINE_MAX).read_until(b'\n', &mut line);
+        if line.last() != Some(&b'\n') {
+            return;
+        }
+        let answer = session.answer(watcher, String::from_utf8_lossy(&line).trim());
+        if output.write_all(answer.as_bytes()).is_err() {
+            return;
+        }
+    }
+}
+
+/// Takes traps until the end.
+pub(super) fn take_traps(watcher: &Arc<Watcher>) {
+    let (host, port) = place(&settings(watcher), ("trapbind", "trapport"));
+    let bind = || UdpSocket::bind((host.as_str(), port));
+    let socket = listen::insist(watcher, &format!("{host}, UDP port {port}"), &bind);
+    let _ = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, TRAPS_KEPT);
+    let (mut gate, mut made, mut refused) = (None, (0, Instant::now()), None::<Instant>);
+    let mut datagram = vec![0; 64 << 10];
+    loop {
+        let Ok((length, from)) = socket.recv_from(&mut datagram) else { continue };
+        let (text, from) = (String::from_utf8_lossy(&datagram[..length]), from.ip().to_canonical());
+        // A sender's name may have had no address when it was looked up.
+        let is_stale = refused.is_some_and(|at| at > made.1) && made.1.elapsed() > MINUTE;
+        if made.0 != watcher.readings() || is_stale {
+            made = (watcher.readings(), Instant::now());
+            let clear = settings(watcher).is_on("clear_passwords");
+            gate = Some(Gate::new(&watcher.auth().unwrap_or_default(), clear, gate));
+        }
+        let Some(gate) = &mut gate else { continue };
+        let trap = gate.admit(&text, from, &super::now::Now::read());
+        let deliver =
+            |trap: super::Trap| watcher.with(|it, now| trap.deliver(&from.to_string(), it, now));
+        if let Err(why) = trap.and_then(deliver)
+            && refused.is_none_or(|at| at.elapsed() > MINUTE)
+        {
+            say(&format!("a trap from {from} is refused: {why}"));
+            refused = Some(Instant::now());
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! The present moment, for what has no clock of its own.
+use latido_config::monitor::{Moment, is_in_period};
+use latido_platform::calendar::Calendar;
+use latido_platform::clock;
+use std::time::{Duration, SystemTime};
+
+/// A moment, in whole seconds.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Now {
+    /// Since 1970: for what other nodes and people read.
+    pub(super) wall: u64,
+    /// Since this machine's start: for what is due, whoever sets the clock meanwhile.
+    pub(super) steady: u64,
+    /// `None`: nobody has set the clock.
+    local: Option<Moment>,
+}
+
+impl Now {
+    pub(super) fn read() -> Now {
+        let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        Now::at(wall.as_secs(), clock::now().micros() / 1_000_000)
+    }
+
+    pub(super) fn at(wall: u64, steady: u64) -> Now {
+        Now { wall, steady, local: local(wall) }
+    }
+
+    /// Whether it lies in a period; `None`: that is not known without the time of the day.
+    pub(super) fn is_in(&self, period: &str) -> Option<bool> {
+        self.local.map(|local| is_in_period(period, &local))
+    }
+
+    /// Seconds since a time on the wall. Another node's clock may be ahead of this one.
+    pub(super) fn since(&self, wall: u64) -> u64 {
+        self.wall.saturating_sub(wall)
+    }
+}
+
+fn local(wall: u64) -> Option<Moment> {
+    let time = SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(wall))?;
+    let Calendar { year, month, day, hour, minute, second, .. } = Calendar::local(time)?;
+    let leap_days = |year: i32| year / 4 - year / 100 + year / 400;
+    let before = [0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334];
+    let leap_day = if month > 2 { leap_days(year) - leap_days(year - 1) } else { 0 };
+    let day_of_year = before.get(usize::try_from(month - 1).ok()?)? + leap_day + day;
+    // The first day of the year 1 was a Monday, and each year moves it on by one.
+    let weekday = (year - 1 + leap_days(year - 1) + day_of_year) % 7 + 1;
+    Some(Moment { year, month, day, day_of_year, weekday, hour, minute, second })
+}
+
+/// A time as Perl's `localtime` writes it: `Sat Dec 26 06:07:50 2026`.
+pub(super) fn in_words(wall: u64) -> String {
+    let Some(Moment { year, month, day, weekday, hour, minute, second, .. }) = local(wall) else {
+        return "an unknown time".to_owned();
+    };
+    let name = |names: &'static str, number: i32| {
+        names.split(' ').nth(usize::try_from(number - 1).unwrap_or(0)).unwrap_or_default()
+    };
+    let weekday = name("Sun Mon Tue Wed Thu Fri Sat", weekday);
+    let month = name("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec", month);
+    format!("{weekday} {month} {day:2} {hour:02}:{minute:02}:{second:02} {year}")
+}

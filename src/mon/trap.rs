@@ -1,0 +1,230 @@
+//! Traps: somebody tells how a service is, in one UDP datagram of `key=value` lines.
+//!
+//! mon's senders put their password into it in the clear. Latido's seal the whole trap with it
+//! instead, together with the time: nobody on the way can read it, change it or send it again.
+use super::board::{Board, Deed, Outcome};
+use super::escape::{escape, unescape};
+use super::now::Now;
+use latido_config::monitor::Auth;
+use latido_platform::password;
+use latido_platform::seal::{from_hex, open, seal, to_hex};
+use sha2::{Digest, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, ToSocketAddrs};
+
+/// The oldest version of the format that mon takes.
+const VERSION: f64 = 0.3807;
+/// By so many seconds the clock of who seals a trap may differ from this one.
+const CLOCKS: u64 = 300;
+/// So many sealed traps of that time are told apart.
+const SEEN_MAX: usize = 1 << 18;
+/// So many bytes of its summary and detail are kept: thousands may wait for another node.
+const TEXT_MAX: usize = 4 << 10;
+
+/// What a trap says.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Trap {
+    /// The watch that it is for.
+    pub watch: String,
+    /// The service.
+    pub service: String,
+    /// As a monitor's exit code: 0 is well.
+    pub status: i32,
+    /// One line.
+    pub summary: String,
+    /// More.
+    pub detail: String,
+}
+
+impl Trap {
+    /// The datagram, sent at this time (seconds since 1970). With a user and the password that
+    /// `auth.cf` has for him it is sealed.
+    pub fn datagram(&self, time: u64, user: Option<(&str, &str)>) -> String {
+        let Trap { watch, service, status, summary, detail } = self;
+        let [watch, service, summary, detail] =
+            [watch, service, summary, detail].map(|it| escape(it));
+        let kind = u8::from(*status == 0);
+        let text = format!(
+            "pro='{VERSION}'\nspc='{kind}'\nseq='0'\ntyp='trap'\ngrp='{watch}'\nsvc='{service}'\n\
+             sta='{status}'\ntsp='{time}'\nsum='{summary}'\ndtl='{detail}'\n"
+        );
+        let Some((user, password)) = user else { return text };
+        let sealed = to_hex(&seal(&key(password), user.as_bytes(), text.as_bytes()));
+        format!("usr='{}'\nsealed='{sealed}'\n", escape(user))
+    }
+
+    /// The command by which the companion on this machine takes it.
+    pub fn command(&self) -> String {
+        format!("trap {}", escape(&self.datagram(0, None)))
+    }
+
+    /// The error says what is wrong with it.
+    pub(super) fn read(text: &str) -> Result<Trap, String> {
+        let field = |key: &str| field(text, key).unwrap_or_default();
+        if !field("pro").parse().is_ok_and(|version: f64| version >= VERSION) {
+            return Err("it is not in mon's format".to_owned());
+        }
+        let status = field("sta").trim().parse().map_err(|_| "it has no status".to_owned())?;
+        let summary = field("sum").trim_end_matches('\n').to_owned();
+        Ok(Trap {
+            watch: field("grp"),
+            service: field("svc"),
+            status,
+            summary,
+            detail: field("dtl"),
+        })
+    }
+
+    /// Gives it to its service; if there is none, to `default` of the watch `default`.
+    pub(super) fn deliver(&self, from: &str, board: &mut Board, now: &Now) -> Result<(), String> {
+        let Trap { watch, service, status, summary, detail } = self;
+        let names =
+            [format!("{watch} {service}"), format!("default {service}"), "default default".into()];
+        let meant = super::course::one_line(&format!("{watch}:{service}"));
+        let Some(found) = names.iter().position(|name| board.find(name).is_some()) else {
+            return Err(format!("there is no service {meant}"));
+        };
+        let mut output = format!("{summary}\n{detail}");
+        output.truncate(output.floor_char_boundary(TEXT_MAX));
+        let deed = Deed {
+            service: names[found].clone(),
+            what: "trap".to_owned(),
+            outcome: Outcome::of(*status, output),
+            from: from.to_owned(),
+            intended: (found > 0).then_some(meant),
+            waits_since: 0,
+        };
+        board.order(deed, now);
+        Ok(())
+    }
+}
+
+fn field(text: &str, key: &str) -> Option<String> {
+    let value = text.lines().rev().find_map(|line| line.strip_prefix(key)?.strip_prefix('='));
+    value.map(unescape)
+}
+
+fn key(password: &str) -> [(u8, [u8; 32]); 1] {
+    [(1, Sha256::digest(format!("latido trap key v1 {password}")).into())]
+}
+
+/// Lets in the traps that `auth.cf` allows.
+pub(super) struct Gate {
+    /// The rules by the addresses of their hosts; `None`: for every host.
+    rules: Vec<(Option<IpAddr>, String, String)>,
+    /// Passwords in the clear are taken.
+    clear: bool,
+    /// Those that were right, by what `auth.cf` has of them: crypt(3) is slow on purpose.
+    right: BTreeMap<String, String>,
+    /// The sealed traps that were taken lately: the time of each, and a part of its nonce.
+    seen: BTreeSet<(u64, [u8; 8])>,
+}
+
+impl Gate {
+    /// Looks the hosts' names up, which may take a while.
+    pub(super) fn new(auth: &Auth, clear: bool, before: Option<Gate>) -> Gate {
+        // As with mon: where there are rules for every host, those for single ones do not count.
+        let for_all = auth.traps.iter().any(|[host, ..]| host == "*");
+        let mut rules = Vec::new();
+        for [host, user, password] in
+            auth.traps.iter().filter(|[host, ..]| (host == "*") == for_all)
+        {
+            let addresses: Vec<Option<IpAddr>> = match for_all {
+                true => vec![None],
+                false => {
+                    let found = (host.as_str(), 0).to_socket_addrs().into_iter().flatten();
+                    found.map(|address| Some(address.ip())).collect()
+                }
+            };
+            rules.extend(addresses.into_iter().map(|it| (it, user.clone(), password.clone())));
+        }
+        let seen = before.map(|gate| gate.seen).unwrap_or_default();
+        Gate { rules, clear, right: BTreeMap::new(), seen }
+    }
+
+    /// The trap, or why it is refused.
+    pub(super) fn admit(&mut self, text: &str, from: IpAddr, now: &Now) -> Result<Trap, String> {
+        let ours = self.rules.iter().filter(|(host, ..)| host.is_none_or(|host| host == from));
+        let ours: Vec<_> = ours.map(|(_, user, password)| (user.as_str(), password)).collect();
+        let (user, sealed) = (field(text, "usr").unwrap_or_default(), field(text, "sealed"));
+        if sealed.is_none() && ours.iter().any(|(user, _)| *user == "*") {
+            return Trap::read(text);
+        }
+        let Some(known) = ours.iter().find(|(name, _)| *name == user).map(|it| it.1.clone()) else {
+            return Err("no line in the trap section of auth.cf allows it".to_owned());
+        };
+        if let Some(sealed) = sealed {
+            return self.unseal(&sealed, (&user, &known), now);
+        }
+        if !self.clear {
+            return Err(
+                "its password travels in the clear, which takes `clear_passwords`".to_owned()
+            );
+        }
+        let given = field(text, "pas").unwrap_or_default();
+        let was_right = self.right.get(&known).is_some_and(|it| password::is_same(it, &given));
+        if !(was_right || password::is_same(&known, &given) || password::fits(&given, &known)) {
+            return Err("its password is wrong".to_owned());
+        }
+        self.right.insert(known, given);
+        Trap::read(text)
+    }
+
+    fn unseal(
+        &mut self,
+        sealed: &str,
+        (user, known): (&str, &str),
+        now: &Now,
+    ) -> Result<Trap, String> {
+        let sealed = from_hex(sealed).unwrap_or_default();
+        let text = open(&key(known), user.as_bytes(), &sealed).ok_or("its password is wrong")?;
+        let text = String::from_utf8_lossy(&text);
+        let time: u64 = field(&text, "tsp").and_then(|time| time.parse().ok()).unwrap_or(0);
+        if time.abs_diff(now.wall) > CLOCKS {
+            return Err("its time is not ours: set the clocks of both machines".to_owned());
+        }
+        while self.seen.first().is_some_and(|(oldest, _)| now.since(*oldest) > CLOCKS) {
+            self.seen.pop_first();
+        }
+        let nonce = sealed.get(1..9).and_then(|part| part.try_into().ok()).unwrap_or_default();
+        if self.seen.len() >= SEEN_MAX || !self.seen.insert((time, nonce)) {
+            return Err("it has come before".to_owned());
+        }
+        Trap::read(&text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_auth_cf_allows_comes_in() {
+        let rule = |host: &str, user: &str, word: &str| [host, user, word].map(str::to_owned);
+        // What crypt(3) makes of `secret`.
+        let traps = vec![rule("127.0.0.1", "*", "*"), rule("192.0.2.7", "cron", "abNANd1rDfiNc")];
+        let auth = Auth { traps, ..Auth::default() };
+        let trap = Trap { status: 2, summary: "it's\tfull".into(), ..Trap::default() };
+        let now = Now::at(1_800_000_000, 0);
+        let [here, there, stranger] =
+            ["127.0.0.1", "192.0.2.7", "192.0.2.8"].map(|it| it.parse().unwrap());
+        let plain = trap.datagram(now.wall, None);
+        let clear = |word: &str| format!("{plain}usr='cron'\npas='{word}'\n");
+        let sealed = |word: &str, age| trap.datagram(now.wall - age, Some(("cron", word)));
+
+        let mut gate = Gate::new(&auth, false, None);
+        assert_eq!(gate.admit(&plain, here, &now), Ok(trap.clone()));
+        let good = sealed("abNANd1rDfiNc", 0);
+        assert!(gate.admit(&good, stranger, &now).is_err());
+        assert_eq!(gate.admit(&good, there, &now), Ok(trap.clone()));
+        for text in
+            [good, plain.clone(), clear("secret"), sealed("other", 0), sealed("abNANd1rDfiNc", 301)]
+        {
+            assert!(gate.admit(&text, there, &now).is_err(), "{text}");
+        }
+        let mut gate = Gate::new(&auth, true, None);
+        assert_eq!(gate.admit(&clear("secret"), there, &now), Ok(trap));
+        assert!(gate.admit(&clear("guess"), there, &now).is_err());
+        assert!(gate.admit(&clear(""), there, &now).is_err());
+    }
+}

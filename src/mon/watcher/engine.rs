@@ -1,0 +1,131 @@
+//! What the watcher and the engine tell each other: who owns what, and how the services are.
+use super::super::alert::{Alert, Occasion, summary};
+use super::super::board::{Board, Outcome};
+use super::super::course::one_line;
+use super::super::now::Now;
+use super::{SECOND, Watcher, say};
+use latido_api::history::Record;
+use latido_api::report::Report;
+use latido_api::{ClientError, Order, Request};
+use latido_platform::thread::lock;
+use std::sync::Arc;
+
+/// While nothing happens, the status is asked for and conditions are told once in so many seconds.
+const IDLE: u32 = 10;
+/// After an event the status is asked for so many times: a group's owner changes a moment later.
+const AFTER_NEWS: u32 = 3;
+/// A condition holds for so many milliseconds.
+const HOLDS_MS: u64 = 30_000;
+
+/// Keeps up with the engine until it ends, and this process with it.
+pub(super) fn follow(watcher: &Arc<Watcher>) {
+    let (mut marks, mut curious, mut conditions) = (None::<(String, String)>, 0, Vec::new());
+    for round in 0_u32.. {
+        let (report, ending) = watcher.with(|board, now| (board.report(now), board.ending));
+        let request = Request { watches: Some(report), ..Request::of(Order::Told) };
+        let Some(note) = watcher.tell(&request).ok().filter(|_| !ending) else { watcher.end() };
+        // The engine answers with the number of its last event, and how often it was reloaded.
+        let (event, reloads) = note.split_once(' ').unwrap_or_default();
+        let before = marks.replace((event.to_owned(), reloads.to_owned()));
+        if before.as_ref().is_some_and(|before| before.1 != reloads) {
+            watcher.reload();
+        }
+        curious = if before.is_some_and(|before| before.0 == event) { curious } else { AFTER_NEWS };
+        let waits = watcher.with(|board, _| board.cluster.groups.is_none());
+        if waits || curious > 0 || round % IDLE == 0 {
+            curious = curious.saturating_sub(1);
+            let status = lock(&watcher.engine).status();
+            status
+                .into_iter()
+                .for_each(|status| watcher.with(|board, now| see(board, &status, now)));
+        }
+        let present = watcher.with(|board, _| board.conditions());
+        for told in present.iter().filter(|it| round % IDLE == 0 || !conditions.contains(*it)) {
+            watcher.tell_condition(told);
+        }
+        conditions = present;
+        watcher.wait(SECOND, |board, _| board.ending);
+    }
+}
+
+fn see(board: &mut Board, status: &Report, now: &Now) {
+    for known in &status.nodes {
+        let Some(node) = board.cluster.node(&known.name) else { continue };
+        node.alive = known.is_heard().then(|| node.alive.unwrap_or(now.steady));
+        node.address = known.address.clone().or(node.address.take());
+    }
+    let groups = status.groups.iter().map(|group| (group.name.clone(), group.owner.clone()));
+    // An engine that has just started waits for its peers: a switch's port may take half a minute.
+    if status.ready {
+        board.cluster.groups = Some(groups.collect());
+    }
+    board.place(now);
+    board.urgent = true;
+}
+
+impl Watcher {
+    /// Somebody has said `latido reload`, or has changed the keys.
+    fn reload(&self) {
+        if let Ok(settings) = lock(&self.engine).monitor_settings() {
+            *lock(&self.keys) = settings.keys;
+        }
+        if let Err(why) = self.read_again(true) {
+            let first = why.lines().next().unwrap_or_default();
+            let text = format!("what is watched stays as it was: {first}; then `latido reload`");
+            self.with(|board, now| board.complain("files", text, u64::MAX, now));
+        }
+    }
+
+    /// The note of the answer.
+    fn tell(&self, request: &Request) -> Result<String, ClientError> {
+        lock(&self.engine).send(request).map(|answer| answer.note.unwrap_or_default())
+    }
+
+    fn tell_condition(&self, (name, bad): &(String, Option<String>)) {
+        let request = Request {
+            name: Some(name.clone()),
+            state: Some(if bad.is_some() { "bad" } else { "good" }.to_owned()),
+            why: bad.clone(),
+            for_ms: Some(HOLDS_MS),
+            ..Request::of(Order::Condition)
+        };
+        if let Err(error) = self.tell(&request) {
+            let text = format!("a watch cannot set the condition {name}: {error}");
+            self.with(|board, now| board.complain(&format!("condition {name}"), text, 30, now));
+        }
+    }
+
+    fn note(&self, event: Record) -> Result<String, ClientError> {
+        self.tell(&Request { event: Some(event), ..Request::of(Order::Note) })
+    }
+
+    /// Notes in the history that somebody has given a command.
+    pub(in super::super) fn note_command(&self, user: &str, command: &str) {
+        let text = one_line(&format!("{user}: monitor {command}"));
+        let (cause, by) = (Some("monitor".to_owned()), Some(one_line(user)));
+        if let Err(error) = self.note(Record { cause, by, ..Record::new("command", "info", text) })
+        {
+            say(&error.to_string());
+        }
+    }
+
+    /// `notify.alert`: an event, of which the desks tell people. `None`: the engine has ended.
+    pub(super) fn notify(&self, alert: &Alert) -> Option<Outcome> {
+        let name = format!("{}/{}", alert.watch, alert.service);
+        let said = one_line(summary(&alert.output));
+        let text = match alert.occasion {
+            Occasion::Up => format!("the service {name} is well again"),
+            Occasion::Startup => format!("the service {name} is watched"),
+            Occasion::Ack => format!("somebody takes care of the service {name}: {said}"),
+            Occasion::Disable => format!("the service {name} is disabled: {said}"),
+            Occasion::Test => format!("this is a test of the alerts of the service {name}"),
+            _ => format!("the service {name} fails: {said}"),
+        };
+        let cause = Some(alert.occasion.names().variable.to_owned());
+        match self.note(Record { cause, peer: Some(name), ..Record::new("watch", "info", text) }) {
+            Ok(_) => Some(Outcome::of(0, String::new())),
+            Err(error @ ClientError::Refused(_)) => Some(Outcome::not_run(error.to_string())),
+            Err(_) => None,
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The watcher's end of its connection to the keeper: any thread gives a job, and waits for it.
+use super::super::board::Outcome;
+use super::super::keeper::Job;
+use super::spawn;
+use latido_platform::thread::lock;
+use std::collections::BTreeMap;
+use std::io::{BufRead, BufReader, Write};
+use std::os::unix::net::UnixStream;
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+
+pub(super) struct Keeper {
+    /// The connection, and the number of the last job.
+    writer: Mutex<(UnixStream, u64)>,
+    done: Arc<(Mutex<Done>, Condvar)>,
+}
+
+#[derive(Default)]
+struct Done {
+    /// By the numbers of their jobs, until they are fetched.
+    outcomes: BTreeMap<u64, Outcome>,
+    /// The keeper has ended.
+    gone: bool,
+}
+
+impl Keeper {
+    pub(super) fn at(stream: UnixStream) -> Result<Keeper, String> {
+        let reader = BufReader::new(stream.try_clone().map_err(|error| error.to_string())?);
+        let done = Arc::new((Mutex::new(Done::default()), Condvar::new()));
+        let shared = done.clone();
+        let read = move || {
+            for line in reader.split(b'\n').map_while(Result::ok) {
+                let Ok((number, outcome)) = serde_json::from_slice(&line) else { break };
+                lock(&shared.0).outcomes.insert(number, outcome);
+                shared.1.notify_all();
+            }
+            lock(&shared.0).gone = true;
+        };
+        spawn("keeper", read).then_some(()).ok_or("this machine has no thread left for it")?;
+        Ok(Keeper { writer: Mutex::new((stream, 0)), done })
+    }
+
+    pub(super) fn is_there(&self) -> bool {
+        !lock(&self.done.0).gone
+    }
+
+    /// Without a keeper it never returns: this process ends, and an alert that was under way is
+    /// still owed by the next one.
+    pub(super) fn call(&self, job: Job) -> Outcome {
+        let number = {
+            let (stream, count) = &mut *lock(&self.writer);
+            *count += 1;
+            let mut line = serde_json::to_vec(&Job { number: *count, ..job }).unwrap_or_default();
+            line.push(b'\n');
+            let _ = stream.write_all(&line);
+            *count
+        };
+        let mut done = lock(&self.done.0);
+        loop {
+            if let Some(outcome) = done.outcomes.remove(&number) {
+                return outcome;
+            }
+            done = self.done.1.wait(done).unwrap_or_else(PoisonError::into_inner);
+        }
+    }
+}

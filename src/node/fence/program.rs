@@ -1,0 +1,188 @@
+//! How each kind of device is called, and what its answer means.
+use super::relay::{Deed, Relay};
+use super::witness::Remote;
+use latido_config::{Device, DeviceKind, Method, Options, Parameters};
+use latido_platform::process::End;
+use std::cell::RefCell;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// Where programs are looked for besides the `PATH`.
+const DIRS: &str = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
+
+/// The program of a device that is called by one, if it is not on this machine.
+pub(super) fn missing(kind: &DeviceKind) -> Option<&str> {
+    let name = match kind {
+        DeviceKind::Command(command) => command.first()?.as_str(),
+        DeviceKind::Agent { agent, .. } => agent,
+        DeviceKind::Stonith { .. } => "stonith",
+        DeviceKind::Gpio(_) | DeviceKind::Witness(_) => return None,
+    };
+    let there = if name.contains('/') {
+        Path::new(name).is_file()
+    } else {
+        search_path().split(':').any(|dir| Path::new(dir).join(name).is_file())
+    };
+    (!there).then_some(name)
+}
+
+fn search_path() -> String {
+    std::env::var("PATH").map_or(DIRS.to_owned(), |path| format!("{path}:{DIRS}"))
+}
+
+/// What is asked of a device.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    /// Switch the node off, and confirm it.
+    Off,
+    /// Switch it on.
+    On,
+    /// Off and on in one.
+    Reset,
+    /// Say whether it has power.
+    Status,
+    /// Say whether the device could be used.
+    Monitor,
+}
+
+impl Action {
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Action::Off => "off",
+            Action::On => "on",
+            Action::Reset => "reset",
+            Action::Status => "status",
+            Action::Monitor => "monitor",
+        }
+    }
+}
+
+/// A device with the node that it fences, and the node that asks for it.
+pub(super) struct Program {
+    pub(super) device: Device,
+    pub(super) me: String,
+    pub(super) node: String,
+    /// It is no program, but a device that Latido drives itself.
+    pub(super) hand: Option<Hand>,
+}
+
+/// A device that Latido drives itself.
+pub(super) enum Hand {
+    /// A relay of this machine's.
+    Relay(RefCell<Relay>),
+    /// One of a witness's.
+    Remote(Remote),
+}
+
+impl Hand {
+    pub(super) fn act(&self, action: Action, deadline: Instant, aborts: &dyn Fn() -> bool) -> Deed {
+        match self {
+            Hand::Relay(relay) => relay.borrow_mut().act(action, deadline, aborts),
+            Hand::Remote(remote) => remote.act(action, deadline, aborts),
+        }
+    }
+}
+
+impl Program {
+    /// The action that makes sure that the node runs nothing.
+    pub(super) fn deadly(&self) -> Action {
+        match self.device.method {
+            Method::Off if !self.device.proves_by_reset() => Action::Off,
+            Method::Off | Method::Reset => Action::Reset,
+        }
+    }
+
+    /// Whether `off` is confirmed only by a `status` that says so: for agents, which may end
+    /// with 0 as soon as the device has taken the order.
+    pub(super) fn asks_status(&self) -> bool {
+        let told = match &self.device.kind {
+            DeviceKind::Agent { .. } => true,
+            DeviceKind::Gpio(relay) => relay.sense.is_some(),
+            DeviceKind::Command(_) | DeviceKind::Stonith { .. } | DeviceKind::Witness(_) => false,
+        };
+        told && self.deadly() == Action::Off
+    }
+
+    /// The command for an action, and what it is told on its standard input.
+    pub(super) fn command(&self, action: Action, limit: Duration) -> (Command, Vec<u8>) {
+        let (mut command, told) = match &self.device.kind {
+            DeviceKind::Command(words) => {
+                let mut command = Command::new(words.first().map_or("", String::as_str));
+                command.args(words.iter().skip(1)).args([action.word(), &self.node]);
+                (command, Vec::new())
+            }
+            DeviceKind::Agent { agent, options } => {
+                // Some of them know a reset by this name only.
+                let word = if action == Action::Reset { "reboot" } else { action.word() };
+                let mut told = format!("action={word}\n");
+                for (name, value) in &options.0 {
+                    told.push_str(&format!("{name}={}\n", value.replace("{node}", &self.node)));
+                }
+                (Command::new(agent), told.into_bytes())
+            }
+            DeviceKind::Stonith { plugin, parameters } => self.stonith(plugin, parameters, action),
+            // Nothing to be run: relays are worked from here.
+            DeviceKind::Gpio(_) | DeviceKind::Witness(_) => (Command::new("false"), Vec::new()),
+        };
+        command
+            .env("PATH", search_path())
+            .env("LATIDO_ACTION", action.word())
+            .env("LATIDO_NODE", &self.node)
+            .env("LATIDO_FROM", &self.me)
+            .env("LATIDO_TIMEOUT", limit.as_secs().max(1).to_string());
+        (command, told)
+    }
+
+    /// Parameters go through the environment or standard input: others may see a command line.
+    fn stonith(&self, plugin: &str, from: &Parameters, action: Action) -> (Command, Vec<u8>) {
+        let mut command = Command::new("stonith");
+        command.args(["-t", plugin]);
+        let mut told = Vec::new();
+        match from {
+            Parameters::Options(Options(options)) => {
+                command.arg("-E");
+                for (name, value) in options {
+                    command.env(name, value.replace("{node}", &self.node));
+                }
+            }
+            Parameters::Line(line) => {
+                command.args(["-F", "/dev/stdin"]);
+                told = format!("{line}\n").into_bytes();
+            }
+            Parameters::File(path) => {
+                command.arg("-F").arg(path);
+            }
+        }
+        match action {
+            Action::Monitor | Action::Status => command.arg("-lS"),
+            Action::Off | Action::On | Action::Reset => {
+                command.args(["-T", action.word(), &self.node])
+            }
+        };
+        (command, told)
+    }
+
+    /// What an agent's `status` says of the power.
+    pub(super) fn power(end: End) -> Option<bool> {
+        match end {
+            End::Exited(0) => Some(true),
+            End::Exited(2) => Some(false),
+            End::Exited(_) | End::Signalled(_) => None,
+        }
+    }
+
+    /// What is wrong with a `monitor` that ended with 0: a plug-in that does not know the node.
+    pub(super) fn unknown(&self, printed: &[u8]) -> Option<String> {
+        if !matches!(self.device.kind, DeviceKind::Stonith { .. }) {
+            return None;
+        }
+        let text = String::from_utf8_lossy(printed);
+        let mut hosts = text.split_whitespace();
+        let known = hosts.any(|word| word.eq_ignore_ascii_case(&self.node));
+        (!known).then(|| {
+            let hosts: Vec<&str> = text.split_whitespace().take(8).collect();
+            format!("it does not switch {}; it named: {}", self.node, hosts.join(", "))
+        })
+    }
+}

@@ -1,0 +1,188 @@
+//! Fencing by a relay of a witness: heartbeats carry the request there, and the witness's carry the
+//! answer back.
+use super::program::Action;
+use super::relay::Deed;
+use latido_core::id::NodeId;
+use latido_core::witness::power::{Outcome, SwitchRequest};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// Between two looks for the answer.
+const LOOK: Duration = Duration::from_millis(10);
+
+/// Marks a request as there.
+const ASKED: u64 = 1 << 63;
+/// Marks a request as a test.
+const TEST: u64 = 1 << 62;
+
+/// What the engine's thread and those that fence tell each other. Without locks for the engine.
+#[derive(Debug, Default)]
+pub struct Post {
+    /// Mark, test, witness, node and number.
+    request: AtomicU64,
+    /// The number, and the outcome's place from one on.
+    answer: AtomicU64,
+    numbers: AtomicU32,
+    /// One thread asks at a time.
+    turn: Mutex<()>,
+}
+
+impl Post {
+    /// What is to be asked now. For the engine: never blocks, allocates nothing.
+    pub fn wanted(&self) -> Option<SwitchRequest> {
+        let word = self.request.load(Ordering::Acquire);
+        let node = |shift: u32| NodeId::new(usize::from((word >> shift).to_le_bytes()[0]));
+        (word & ASKED != 0).then_some(())?;
+        Some(SwitchRequest {
+            witness: node(40)?,
+            node: node(32)?,
+            number: word as u32, // cast: the rest lies above
+            test: word & TEST != 0,
+        })
+    }
+
+    /// The witness has answered. For the engine.
+    pub fn answered(&self, number: u32, outcome: Outcome) {
+        let place = Outcome::ALL.iter().position(|known| *known == outcome).unwrap_or_default();
+        let place = u64::try_from(place + 1).unwrap_or_default();
+        self.answer.store(u64::from(number) << 8 | place, Ordering::Release);
+    }
+
+    fn ask(&self, witness: NodeId, node: NodeId, test: bool) -> u32 {
+        let number = self.numbers.fetch_add(1, Ordering::Relaxed);
+        let [witness, node] = [witness, node].map(|node| u64::from(u8::from(node)));
+        let test = if test { TEST } else { 0 };
+        let word = ASKED | test | witness << 40 | node << 32 | u64::from(number);
+        self.request.store(word, Ordering::Release);
+        number
+    }
+
+    fn answer(&self, number: u32) -> Option<Outcome> {
+        let word = self.answer.load(Ordering::Acquire);
+        let [place, ..] = word.to_le_bytes();
+        let ours = word >> 8 == u64::from(number);
+        Outcome::ALL.get(usize::from(place).checked_sub(1)?).copied().filter(|_| ours)
+    }
+}
+
+/// The relay of one node.
+pub(super) struct Remote {
+    pub(super) witness: NodeId,
+    pub(super) node: NodeId,
+    pub(super) post: Arc<Post>,
+}
+
+impl Remote {
+    /// Asks until `deadline`, unless `aborts` says otherwise. The witness gives the power back by
+    /// itself.
+    pub(super) fn act(&self, action: Action, deadline: Instant, aborts: &dyn Fn() -> bool) -> Deed {
+        let test = matches!(action, Action::Monitor | Action::Status);
+        let turn = self.post.turn.lock().unwrap_or_else(PoisonError::into_inner);
+        let number = self.post.ask(self.witness, self.node, test);
+        let mut latest = None;
+        let deed = loop {
+            latest = self.post.answer(number).or(latest);
+            match latest {
+                Some(Outcome::Ready | Outcome::Off | Outcome::On) => break Deed::Done(None),
+                Some(Outcome::StillOn | Outcome::NoRelay | Outcome::Yourself) => {
+                    break Deed::Failed(why(latest).into());
+                }
+                // The others may end by themselves.
+                _ if aborts() => break Deed::Aborted,
+                _ if Instant::now() >= deadline => break Deed::Failed(why(latest).into()),
+                _ => std::thread::sleep(LOOK),
+            }
+        };
+        self.post.request.store(0, Ordering::Release);
+        drop(turn);
+        deed
+    }
+}
+
+/// What people read behind the witness's name.
+fn why(outcome: Option<Outcome>) -> &'static str {
+    match outcome {
+        None => "it has not answered: it is not heard, or it has no relays (only a board has)",
+        Some(Outcome::StillOn) => {
+            "the relay was switched, but its sense input still says power: is it wired to \
+                 this node?"
+        }
+        Some(Outcome::NoRelay) => "it has no relay for this node",
+        Some(Outcome::NotHolder) => "it obeys only who holds a lease by its vote",
+        Some(Outcome::Lately) => "it has cut a node's power just now",
+        Some(Outcome::Young) => "it has started just now, and may have cut a node before",
+        Some(
+            Outcome::Yourself | Outcome::Cutting | Outcome::Ready | Outcome::Off | Outcome::On,
+        ) => "it was not done in time",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn node(index: usize) -> NodeId {
+        NodeId::new(index).expect("in range")
+    }
+
+    fn remote() -> Remote {
+        Remote { witness: node(7), node: node(1), post: Arc::default() }
+    }
+
+    /// Acts as the engine: what is asked is answered with these, one after the other.
+    fn played(
+        action: Action,
+        limit: u64,
+        answers: &'static [Outcome],
+    ) -> (Deed, Option<SwitchRequest>) {
+        let remote = remote();
+        let post = remote.post.clone();
+        let engine = std::thread::spawn(move || {
+            let request = loop {
+                match post.wanted() {
+                    Some(request) => break request,
+                    None => std::thread::yield_now(),
+                }
+            };
+            // Of another request: it counts for nothing.
+            post.answered(request.number.wrapping_sub(1), Outcome::Off);
+            for outcome in answers {
+                std::thread::sleep(LOOK * 3);
+                post.answered(request.number, *outcome);
+            }
+            request
+        });
+        let deadline = Instant::now() + Duration::from_millis(limit);
+        let deed = remote.act(action, deadline, &|| false);
+        let request = engine.join().expect("joined");
+        assert_eq!(remote.post.wanted(), None, "nothing is asked any more");
+        (deed, Some(request))
+    }
+
+    #[test]
+    fn it_waits_until_the_witness_says_off() {
+        let answers = &[Outcome::NotHolder, Outcome::Cutting, Outcome::Off];
+        let (deed, request) = played(Action::Reset, 20_000, answers);
+        assert!(matches!(deed, Deed::Done(None)));
+        let asked = request.map(|request| (request.witness, request.node, request.test));
+        assert_eq!(asked, Some((node(7), node(1), false)));
+        let (deed, request) = played(Action::Monitor, 20_000, &[Outcome::Ready]);
+        assert!(matches!(deed, Deed::Done(None)));
+        assert_eq!(request.map(|request| request.test), Some(true));
+    }
+
+    #[test]
+    fn what_is_refused_to_the_end_says_why() {
+        for (answers, why) in [
+            (&[][..], "has not answered"),
+            (&[Outcome::NotHolder], "obeys only who holds a lease"),
+            (&[Outcome::Cutting, Outcome::StillOn], "still says power"),
+            (&[Outcome::NoRelay], "no relay for this node"),
+        ] {
+            let (deed, _) = played(Action::Reset, 300, answers);
+            let Deed::Failed(told) = deed else { panic!("{why}: not failed") };
+            assert!(told.contains(why), "{told}");
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! What a node operates for the engine: links, resources, fencing devices, reachability tests, the
+//! log and the runtime directory.
+//!
+//! Nothing here decides who owns a group. The engine passes the core's outputs to these modules,
+//! and their results back to the core.
+pub mod fence;
+pub mod link;
+pub mod link_stats;
+pub mod logging;
+pub mod reachability;
+pub mod resource;
+pub mod run_dir;

@@ -1,0 +1,48 @@
+//! The reader of the counts that the engine keeps in its mapped file.
+use super::{Layout, SINCE, STARTS};
+use crate::run_dir::Gaps;
+use latido_api::link_stats::{Link, Measured, MeasuredGaps as Histogram, Peer};
+use latido_core::quality::Histogram as Counts;
+use latido_core::time::Instant;
+use std::sync::Arc;
+
+/// Reads what the engine counts. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct QualityReader(Option<(Arc<Gaps>, Arc<Layout>)>);
+
+impl QualityReader {
+    pub(super) fn new(gaps: Arc<Gaps>, layout: Layout) -> QualityReader {
+        QualityReader(Some((gaps, Arc::new(layout))))
+    }
+
+    /// What was counted up to now.
+    pub fn look(&self, now: Instant) -> Measured {
+        let Some((gaps, layout)) = &self.0 else { return Measured::default() };
+        let histogram = |start: usize| {
+            let mut counts = Counts::default();
+            super::restore(&mut counts, gaps, start);
+            Histogram::of(&counts)
+        };
+        let peer = |(place, (_, name)): (usize, &(_, String))| Peer {
+            name: name.clone(),
+            gaps: histogram(layout.gaps(place)),
+            echoes: histogram(layout.echoes(place)),
+            outages: u32::try_from(gaps.get(layout.outages(place))).unwrap_or(u32::MAX),
+            links: layout
+                .links
+                .iter()
+                .enumerate()
+                .map(|(link, name)| Link {
+                    name: name.clone(),
+                    gaps: histogram(layout.link(place, link)),
+                })
+                .collect(),
+        };
+        let since = Instant::from_micros(gaps.get(SINCE));
+        Measured {
+            since_s: now.since(since).micros() as f64 / 1e6,
+            starts: gaps.get(STARTS),
+            peers: layout.peers.iter().enumerate().map(peer).collect(),
+        }
+    }
+}

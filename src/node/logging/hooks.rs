@@ -1,0 +1,441 @@
+//! `[hooks]`: a program is called when something happens.
+//!
+//! Not by this process. A small one of its own gets the events through a pipe, in which they wait
+//! in order, and calls the program for one after the other. It goes on when the engine is started
+//! again or has died, until every event was told. A program that hangs or fails holds up the events
+//! behind it, and nothing else.
+use super::Notice;
+use super::record::About;
+use super::text::Sentence;
+use latido_api::Names;
+use latido_core::io::{Event, LinkState, Proof, Reason, StopReason};
+use latido_platform::output::Output;
+use latido_platform::process::{Child, End, spawn_to_stay, spawn_told, wait_readable};
+use rustix::fd::{AsFd, OwnedFd};
+use rustix::fs::{FlockOperation, OFlags, flock};
+use rustix::io::Errno;
+use rustix::pipe::{PipeFlags, pipe_with};
+use serde::{Deserialize, Serialize};
+use std::io::{BufRead, Write};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+/// What does not heed SIGTERM is killed after so long.
+const GRACE: Duration = Duration::from_secs(1);
+/// How often a program is looked at that prints nothing.
+const LOOK: Duration = Duration::from_millis(200);
+/// Most of what the caller says that is read at once.
+const READ_MAX: usize = 4096;
+
+const KILLED: &str = "hooks: the process that calls was killed; events that waited are lost";
+
+/// What is called, and how.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Calls {
+    /// Its path and its arguments.
+    pub program: Vec<String>,
+    /// It is killed after so long.
+    pub timeout: Duration,
+    /// For which events; empty: for all.
+    pub events: Vec<String>,
+    /// What it finds in its environment, besides the event.
+    pub environment: Vec<(String, String)>,
+    /// Whoever has locked this file calls; the next one waits, so that the order is kept.
+    pub lock: PathBuf,
+    /// This node's name.
+    pub node: String,
+}
+
+/// An event, as the program finds it on its standard input.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct Told {
+    event: String,
+    /// Seconds since 1970, by this machine's clock.
+    time: f64,
+    cluster: String,
+    /// This node.
+    node: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group: Option<String>,
+    /// The other node, or witness.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    peer: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    link: Option<String>,
+    /// error, warning, notice or info.
+    level: String,
+    /// The line of the log.
+    text: String,
+}
+
+/// How `events` calls it; `None`: nobody is called for it.
+fn name(event: Event) -> Option<&'static str> {
+    Some(match event {
+        Event::Running(..) => "group-running",
+        Event::Released(_) => "group-stopped",
+        Event::StartFailed(_)
+        | Event::StopFailed(..)
+        | Event::Reset(_)
+        | Event::Stopping(_, StopReason::Failing) => "group-failed",
+        Event::NobodyAble(_) => "group-nowhere",
+        Event::Claim(_, _, Reason::OwnerDead(_)) => "takeover",
+        Event::Claim(_, _, Reason::HandedOver) => "switchover",
+        Event::Rival(..) => "split-brain",
+        Event::NodeAlive(_) => "node-alive",
+        Event::NodeDead(..) => "node-dead",
+        Event::NodeLeft(_) => "node-left",
+        Event::PeerLink(_, _, LinkState::Up) => "link-up",
+        Event::PeerLink(..) => "link-down",
+        Event::Proven(_, Proof::Fence) => "fenced",
+        Event::FenceFailed(_) => "fence-failed",
+        _ => return None,
+    })
+}
+
+fn told(event: Event, names: &Names, node: &str, sentence: &Sentence) -> Option<Told> {
+    let about = About::of(event, names);
+    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    Some(Told {
+        event: name(event)?.to_owned(),
+        // Milliseconds are enough.
+        time: since.as_millis() as f64 / 1e3,
+        cluster: names.cluster.clone(),
+        node: node.to_owned(),
+        group: about.group,
+        peer: about.peer,
+        link: about.link,
+        level: format!("{:?}", sentence.level).to_lowercase(),
+        text: sentence.text.clone(),
+    })
+}
+
+impl Told {
+    fn line(&self) -> Vec<u8> {
+        let mut line = serde_json::to_vec(self).unwrap_or_default();
+        line.push(b'\n');
+        line
+    }
+
+    /// The variables, Heartbeat's among them: its `rc.d` scripts knew a message by its fields.
+    fn variables(&self) -> Vec<(&'static str, String)> {
+        let mut all = vec![("LATIDO_EVENT", self.event.clone())];
+        all.extend(self.group.iter().map(|group| ("LATIDO_GROUP", group.clone())));
+        all.extend(self.peer.iter().map(|peer| ("LATIDO_PEER", peer.clone())));
+        let (kind, state) = match self.event.as_str() {
+            "node-dead" | "node-left" => ("status", Some("dead")),
+            "node-alive" => ("status", Some("active")),
+            "link-up" => ("ifstat", Some("up")),
+            "link-down" => ("ifstat", Some("dead")),
+            "group-running" => ("ip-request-resp", None),
+            "switchover" => ("ask_resources", None),
+            _ => return all,
+        };
+        all.push(("HA_t", kind.to_owned()));
+        all.push(("HA_src", self.peer.as_ref().unwrap_or(&self.node).clone()));
+        all.extend(state.map(|state| ("HA_st", state.to_owned())));
+        if kind == "ip-request-resp" {
+            let group = self.group.clone().unwrap_or_default();
+            all.extend([("HA_ipaddr", group), ("HA_ok", "OK".to_owned())]);
+        }
+        all
+    }
+}
+
+/// The engine's end of the pipe.
+pub(super) struct Hooks {
+    calls: Calls,
+    caller: Option<Caller>,
+    /// Events that found the pipe full since the last that did not.
+    lost: u32,
+}
+
+/// The process that calls.
+struct Caller {
+    /// `None`: no more come.
+    events: Option<OwnedFd>,
+    /// What it has to say; the end of that: it has ended.
+    words: Arc<OwnedFd>,
+    process: Child,
+}
+
+impl Hooks {
+    pub(super) fn new(calls: Calls) -> Hooks {
+        Hooks { calls, caller: None, lost: 0 }
+    }
+
+    /// Starts the process that calls, if none runs. What is in its way, for the log.
+    pub(super) fn begin(&mut self) -> Option<String> {
+        self.caller().err()
+    }
+
+    fn caller(&mut self) -> Result<&Caller, String> {
+        let caller = match self.caller.take() {
+            Some(caller) => caller,
+            None => Caller::start(&self.calls)
+                .map_err(|error| format!("hooks: no process is to be had that calls: {error}"))?,
+        };
+        Ok(self.caller.insert(caller))
+    }
+
+    /// Has the program called for an event, if it is wanted.
+    ///
+    /// # Errors
+    /// What went wrong, for the log.
+    pub(super) fn tell(
+        &mut self,
+        notice: Notice,
+        names: &Names,
+        sentence: &Sentence,
+    ) -> Result<(), String> {
+        let Notice::Core(event) = notice else { return Ok(()) };
+        let Some(told) = told(event, names, &self.calls.node, sentence) else { return Ok(()) };
+        let events = &self.calls.events;
+        if !events.is_empty() && !events.contains(&told.event) {
+            return Ok(());
+        }
+        let line = told.line();
+        match self.caller()?.send(&line) {
+            Ok(()) => {
+                let lost = std::mem::take(&mut self.lost);
+                if lost > 1 {
+                    return Err(format!("hooks: {lost} events were not told: too many waited"));
+                }
+                Ok(())
+            }
+            Err(Errno::AGAIN) => {
+                self.lost += 1;
+                // Once is enough until there is room again.
+                if self.lost > 1 {
+                    return Ok(());
+                }
+                let (program, event) = (&self.calls.program[0], told.event);
+                Err(format!("hooks: {program} takes too long: {event} cannot wait for it any more"))
+            }
+            Err(_) => {
+                self.caller = None;
+                // As if it had been told to the new one at once.
+                let _ = self.caller()?.send(&line);
+                Err(KILLED.into())
+            }
+        }
+    }
+
+    /// Readable when the caller has something to say.
+    pub(super) fn words(&self) -> Option<Arc<OwnedFd>> {
+        self.caller.as_ref().map(|caller| caller.words.clone())
+    }
+
+    /// What the caller has to say: each a line for the log.
+    pub(super) fn hear(&mut self) -> Vec<String> {
+        let Some(caller) = &mut self.caller else { return Vec::new() };
+        let mut text = [0; READ_MAX];
+        match rustix::io::read(&caller.words, &mut text) {
+            Ok(0) => {
+                let in_order = caller.events.is_none();
+                caller.process.ended();
+                self.caller = None;
+                if in_order { Vec::new() } else { vec![KILLED.to_owned()] }
+            }
+            Ok(len) => String::from_utf8_lossy(&text[..len]).lines().map(str::to_owned).collect(),
+            Err(_) => Vec::new(),
+        }
+    }
+
+    /// No more events come. Waits until all were told, but no longer than `limit`; what the caller
+    /// says meanwhile goes to `say`.
+    pub(super) fn finish(mut self, limit: Duration, say: impl Fn(&str)) {
+        if let Some(caller) = &mut self.caller {
+            caller.events = None;
+        }
+        let until = Instant::now() + limit;
+        while let Some(words) = self.words() {
+            let left = until.saturating_duration_since(Instant::now());
+            if left.is_zero() {
+                say(
+                    "hooks: the last ones take too long: this daemon ends without waiting for them",
+                );
+                return;
+            }
+            wait_readable(&[Some(words.as_fd())], Some(left));
+            self.hear().iter().for_each(|line| say(line));
+        }
+    }
+}
+
+impl Caller {
+    fn start(calls: &Calls) -> std::io::Result<Caller> {
+        let (input, events) = pipe_with(PipeFlags::CLOEXEC)?;
+        let (words, output) = pipe_with(PipeFlags::CLOEXEC)?;
+        // Not the path: a package upgrade may have replaced the file.
+        let mut command = Command::new("/proc/self/exe");
+        command.arg("hooks");
+        let process = spawn_to_stay(command, input, output)?;
+        let mut first = serde_json::to_vec(calls)?;
+        first.push(b'\n');
+        let mut rest = &first[..];
+        while !rest.is_empty() {
+            let written = rustix::io::retry_on_intr(|| rustix::io::write(&events, rest))?;
+            rest = &rest[written..];
+        }
+        for end in [&events, &words] {
+            rustix::fs::fcntl_setfl(end, OFlags::NONBLOCK)?;
+        }
+        Ok(Caller { events: Some(events), words: Arc::new(words), process })
+    }
+
+    /// A line is shorter than what a pipe takes as a whole or not at all (pipe(7)).
+    fn send(&self, line: &[u8]) -> Result<(), Errno> {
+        let events = self.events.as_ref().ok_or(Errno::PIPE)?;
+        rustix::io::write(events, line).map(drop)
+    }
+}
+
+/// The process that calls: reads [`Calls`], then events, from its standard input, until nobody can
+/// write there any more. What fails it says on its standard output, a line for each.
+pub fn call() {
+    let _ = rustix::thread::set_name(c"latido-hooks");
+    let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
+    let calls = lines.next().and_then(|line| serde_json::from_str::<Calls>(&line).ok());
+    let Some(calls) = calls.filter(|calls| !calls.program.is_empty()) else { return };
+    // The one before has to come to its end first. Without the file they call at the same time.
+    let lock = std::fs::File::create(&calls.lock);
+    let _ = lock.as_ref().map(|file| flock(file, FlockOperation::LockExclusive));
+    for line in lines {
+        let told: Told = serde_json::from_str(&line).unwrap_or_default();
+        if let Err(why) = call_once(&calls, &told) {
+            let program = &calls.program[0];
+            // Nobody listens when the engine has ended.
+            let _ = writeln!(std::io::stdout(), "hooks: {program} for {}: {why}", told.event);
+        }
+    }
+}
+
+fn call_once(calls: &Calls, told: &Told) -> Result<(), String> {
+    let program = &calls.program[0];
+    latido_platform::permissions::refuse_strangers(Path::new(program))?;
+    let mut command = Command::new(program);
+    command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
+    command.envs(told.variables());
+    let (mut child, pipe) =
+        spawn_told(command, &told.line()).map_err(|error| format!("it cannot be run: {error}"))?;
+    let mut output = Output::new(pipe, "hooks", program.clone(), log::Level::Debug);
+    let end = Instant::now() + calls.timeout;
+    let ended = loop {
+        output.read();
+        if let Some(ended) = child.ended() {
+            break ended;
+        }
+        let left = end.saturating_duration_since(Instant::now());
+        if left.is_zero() {
+            child.kill(GRACE);
+            let limit = latido_config::format_duration(calls.timeout);
+            return Err(format!("it was ended: it took longer than {limit}"));
+        }
+        // Without a pidfd (before Linux 5.3) its end is seen by looking.
+        wait_readable(&[child.fd(), output.fd()], Some(left.min(LOOK)));
+    };
+    output.read();
+    output.finish();
+    let how = match ended {
+        End::Exited(0) => return Ok(()),
+        End::Exited(code) => format!("exit code {code}"),
+        End::Signalled(signal) => format!("killed by signal {signal}"),
+    };
+    Err(if output.last().is_empty() { how } else { format!("{how}: {}", output.last()) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logging::event;
+    use latido_core::id::{GroupId, NodeId, Term};
+
+    fn names() -> Names {
+        Names {
+            cluster: "home".into(),
+            nodes: vec!["alice".into(), "bob".into()],
+            groups: vec!["web".into()],
+            ..Names::default()
+        }
+    }
+
+    fn as_told(one: Event) -> Told {
+        told(one, &names(), "alice", &event(one, &names())).expect("somebody is called for it")
+    }
+
+    #[test]
+    fn an_event_names_what_it_is_about() {
+        let (bob, web, term) =
+            (NodeId::new(1).expect("in range"), GroupId::default(), Term::default());
+        let told = as_told(Event::Claim(web, term, Reason::OwnerDead(bob)));
+        assert_eq!(told.event, "takeover");
+        assert_eq!((told.group.as_deref(), told.peer.as_deref()), (Some("web"), Some("bob")));
+        assert!(told.text.contains("its owner bob is dead") && told.level == "notice");
+        let line = String::from_utf8(told.line()).expect("text");
+        let json: serde_json::Value = serde_json::from_str(&line).expect("JSON");
+        assert!(json["node"] == "alice" && json["cluster"] == "home" && json.get("link").is_none());
+        assert!(json["time"].as_f64().is_some_and(|time| time > 1.7e9));
+    }
+
+    #[test]
+    fn programs_for_heartbeat_find_its_variables() {
+        let bob = NodeId::new(1).expect("in range");
+        let all = as_told(Event::NodeDead(bob, Default::default())).variables();
+        for (name, value) in [("HA_t", "status"), ("HA_src", "bob"), ("HA_st", "dead")] {
+            assert!(all.contains(&(name, value.to_owned())), "{name}: {all:?}");
+        }
+        let all = as_told(Event::Running(GroupId::default(), Term::default())).variables();
+        for (name, value) in [("HA_ipaddr", "web"), ("HA_src", "alice"), ("LATIDO_GROUP", "web")] {
+            assert!(all.contains(&(name, value.to_owned())), "{name}: {all:?}");
+        }
+    }
+
+    #[test]
+    fn the_program_gets_the_event_and_its_failure_is_told() {
+        let dir = std::env::temp_dir().join(format!("latido-hooks-{}", std::process::id()));
+        std::fs::create_dir(&dir).expect("a directory");
+        let script = dir.join("hook");
+        let text = "#!/bin/sh\ncat > $DIR/told\necho \"$LATIDO_EVENT $WORD\"\nexit $1\n";
+        std::fs::write(&script, text).expect("written");
+        std::fs::set_permissions(&script, std::os::unix::fs::PermissionsExt::from_mode(0o755))
+            .expect("a mode");
+        let calls = |words: &[&str], timeout| Calls {
+            program: words.iter().map(|word| (*word).to_owned()).collect(),
+            timeout,
+            environment: vec![
+                ("DIR".into(), dir.display().to_string()),
+                ("WORD".into(), "heard".into()),
+            ],
+            ..Calls::default()
+        };
+        let (path, told) =
+            (script.display().to_string(), as_told(Event::Released(GroupId::default())));
+        let long = Duration::from_secs(30);
+        assert_eq!(call_once(&calls(&[&path, "0"], long), &told), Ok(()));
+        assert_eq!(std::fs::read(dir.join("told")).expect("there"), told.line());
+        let why = call_once(&calls(&[&path, "3"], long), &told).expect_err("it failed");
+        assert_eq!(why, "exit code 3: group-stopped heard");
+        let slow = calls(&["/bin/sleep", "60"], Duration::from_millis(10));
+        let why = call_once(&slow, &told).expect_err("it hangs");
+        assert!(why.contains("longer than 10ms"), "{why}");
+        std::fs::set_permissions(&script, std::os::unix::fs::PermissionsExt::from_mode(0o777))
+            .expect("a mode");
+        let why = call_once(&calls(&[&path], long), &told).expect_err("refused");
+        assert!(why.contains("chmod o-w"), "{why}");
+        std::fs::remove_dir_all(&dir).expect("removed");
+    }
+
+    #[test]
+    fn every_name_of_an_event_is_one_that_the_configuration_knows() {
+        let samples = crate::logging::text::samples();
+        let mut found: Vec<&str> = samples.into_iter().filter_map(name).collect();
+        found.sort_unstable();
+        found.dedup();
+        let mut known = latido_config::EVENTS.to_vec();
+        known.sort_unstable();
+        assert_eq!(found, known);
+    }
+}

@@ -1,0 +1,308 @@
+//! Events as records of the history: what happened to whom, why, and what it cost the clients.
+use super::Notice;
+use super::text::Sentence;
+use latido_api::history::{self, Record};
+use latido_api::{Level, Names};
+use latido_core::id::{GroupId, NodeId, Term};
+use latido_core::io::{Doubt, Event, LinkState, Proof, Reason, StopReason, Subject};
+use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
+use latido_core::time::Instant;
+
+/// The names of what an event is about.
+pub(super) struct About {
+    pub(super) group: Option<String>,
+    /// The other node, or a witness.
+    pub(super) peer: Option<String>,
+    pub(super) link: Option<String>,
+}
+
+impl About {
+    pub(super) fn of(event: Event, names: &Names) -> About {
+        let (group, peer, link) = match event.subject() {
+            Subject::Node(peer) => (None, Some(peer), None),
+            Subject::Path(peer, link) => (None, Some(peer), Some(link)),
+            Subject::Link(link) => (None, None, Some(link)),
+            Subject::Group(group) => (Some(group), None, None),
+            Subject::This => (None, None, None),
+        };
+        let other = match event {
+            Event::Claim(_, _, Reason::OwnerDead(other))
+            | Event::HeldBack(_, other, _)
+            | Event::SwitchoverRefused(_, other)
+            | Event::Rival(_, other, ..) => Some(other),
+            _ => peer,
+        };
+        About {
+            group: group.map(|id| names.group(id).to_owned()),
+            peer: other.map(|id| names.node(id).to_owned()),
+            link: link.map(|id| names.link(id).to_owned()),
+        }
+    }
+}
+
+/// What happens to a group between two records.
+#[derive(Clone, Copy, Debug, Default)]
+struct Progress {
+    /// Since when nobody has served it, as far as this node knows, and why this node takes it.
+    taken: Option<(Instant, &'static str)>,
+    /// Since when it is being stopped here, and why.
+    stopping: Option<(Instant, &'static str)>,
+}
+
+/// Makes records of events, one after the other.
+#[derive(Debug)]
+pub(super) struct Recorder {
+    groups: [Progress; GROUPS_MAX],
+    /// When each silent node was heard last.
+    heard: [Option<Instant>; VOTERS_MAX],
+}
+
+impl Default for Recorder {
+    fn default() -> Self {
+        Recorder { groups: [Progress::default(); GROUPS_MAX], heard: [None; VOTERS_MAX] }
+    }
+}
+
+/// What a record says besides who and when.
+#[derive(Default)]
+struct Details {
+    cause: Option<&'static str>,
+    term: Option<Term>,
+    /// Since when this node has been at it.
+    since: Option<Instant>,
+    /// Since when nobody has served the group.
+    unserved: Option<Instant>,
+}
+
+impl Recorder {
+    /// The record of what happened at `at`; `None`: it is not worth one.
+    pub(super) fn of(
+        &mut self,
+        notice: Notice,
+        at: Instant,
+        names: &Names,
+        sentence: Sentence,
+    ) -> Option<Record> {
+        let level = word(sentence.level);
+        let event = match notice {
+            Notice::Core(event) => event,
+            Notice::AskedToEnd => return Some(Record::new("ending", level, sentence.text)),
+            _ => return None,
+        };
+        let (kind, details) = self.judge(event, at)?;
+        let About { group, peer, link } = About::of(event, names);
+        let since = |from: Option<Instant>| from.map(|from| at.since(from).micros() as f64 / 1e3);
+        Some(Record {
+            up_us: at.micros(),
+            group,
+            peer,
+            link,
+            term: details.term.map(|term| history::Term {
+                count: term.count,
+                node: names.node(term.node).to_owned(),
+            }),
+            cause: details.cause.map(str::to_owned),
+            took_ms: since(details.since),
+            lost_ms: since(details.unserved),
+            ..Record::new(kind, level, sentence.text)
+        })
+    }
+
+    fn judge(&mut self, event: Event, at: Instant) -> Option<(&'static str, Details)> {
+        let because = |cause| Details { cause: Some(cause), ..Details::default() };
+        let plain = Details::default();
+        Some(match event {
+            Event::NodeAlive(node) => {
+                self.heard[node.index()] = None;
+                ("node-alive", plain)
+            }
+            Event::NodeDead(node, silence) => {
+                let last = Instant::from_micros(at.micros().saturating_sub(silence.micros()));
+                self.heard[node.index()] = Some(last);
+                ("node-dead", Details { since: Some(last), ..because("silent") })
+            }
+            Event::NodeDeaf(_) => ("node-dead", because("deaf")),
+            Event::NodeLeft(_) => ("node-left", plain),
+            Event::Proven(_, Proof::Fence) => ("fenced", because("fence")),
+            Event::Proven(_, Proof::Word) => ("fenced", because("word")),
+            Event::FenceFailed(_) => ("fence-failed", plain),
+            Event::PeerLink(_, _, LinkState::Up) => ("link-up", plain),
+            Event::PeerLink(_, _, LinkState::OneWay) => ("link-down", because("one-way")),
+            Event::PeerLink(_, _, LinkState::Down) => ("link-down", because("silent")),
+            Event::LinkUp(_) => ("link-up", because("here")),
+            Event::LinkDown(_) => ("link-down", because("here")),
+            Event::Claim(group, term, reason) => return self.claim(group, term, reason, at),
+            Event::Running(group, term) => {
+                let (unserved, why) = self.groups[group.index()].taken.take().unzip();
+                let cause = Some(why.unwrap_or("free"));
+                ("group-running", Details { cause, term: Some(term), unserved, since: None })
+            }
+            Event::Adopted(_, term) => {
+                ("group-running", Details { term: Some(term), ..because("adopted") })
+            }
+            Event::Stopping(group, reason) => {
+                let cause = stop_word(reason)?;
+                self.groups[group.index()].stopping = Some((at, cause));
+                ("group-stopping", because(cause))
+            }
+            Event::Released(group) => {
+                let (since, cause) = self.groups[group.index()].stopping.take().unzip();
+                ("group-stopped", Details { cause, since, ..plain })
+            }
+            Event::StartFailed(_) => ("group-failed", because("start")),
+            Event::StopFailed(..) => ("group-failed", because("stop")),
+            Event::Reset(_) => ("group-failed", because("reset")),
+            Event::NobodyAble(_) => ("group-nowhere", plain),
+            Event::ByHand(_, true) => ("group-by-hand", because("stopped")),
+            Event::ByHand(_, false) => ("group-by-hand", because("started")),
+            Event::HeldBack(_, _, doubt) => ("held-back", because(doubt_word(doubt))),
+            Event::Rival(_, _, term, _) => ("split-brain", Details { term: Some(term), ..plain }),
+            Event::SwitchoverRefused(..) => ("data", because("not-copied")),
+            Event::Stalled(by) => {
+                let since = Instant::from_micros(at.micros().saturating_sub(by.micros()));
+                ("stalled", Details { since: Some(since), ..plain })
+            }
+            _ => return None,
+        })
+    }
+
+    fn claim(
+        &mut self,
+        group: GroupId,
+        term: Term,
+        reason: Reason,
+        at: Instant,
+    ) -> Option<(&'static str, Details)> {
+        let (kind, cause, unserved) = match reason {
+            Reason::OwnerDead(owner) => ("takeover", "owner-dead", self.last_heard(owner, at)),
+            Reason::HandedOver => ("switchover", "handed-over", at),
+            Reason::Free => {
+                self.groups[group.index()].taken = None;
+                return None;
+            }
+        };
+        self.groups[group.index()].taken = Some((unserved, cause));
+        Some((kind, Details { cause: Some(cause), term: Some(term), ..Details::default() }))
+    }
+
+    /// Its services may have ended right after that.
+    fn last_heard(&self, node: NodeId, at: Instant) -> Instant {
+        self.heard.get(node.index()).copied().flatten().unwrap_or(at)
+    }
+}
+
+/// Why a group is stopped here; `None`: it was not in service.
+fn stop_word(reason: StopReason) -> Option<&'static str> {
+    Some(match reason {
+        StopReason::LeaseOver => "lease-over",
+        StopReason::Rival(_) => "rival",
+        StopReason::HandOver => "hand-over",
+        StopReason::Connected => "connected",
+        StopReason::StartFailed => "start-failed",
+        StopReason::Shutdown => "shutdown",
+        StopReason::ByHand => "by-hand",
+        StopReason::Contested => "contested",
+        StopReason::Failing => "failing",
+        StopReason::Unsuited => "unsuited",
+        StopReason::BetterFiles(_) => "better-files",
+        StopReason::Leftover | StopReason::Again => return None,
+    })
+}
+
+fn doubt_word(doubt: Doubt) -> &'static str {
+    match doubt {
+        Doubt::Answers => "answers",
+        Doubt::Beats => "beats",
+        Doubt::References(..) => "references",
+    }
+}
+
+/// A line that others have said, which belongs into the history: a resource's last words, or why a
+/// node is silent.
+pub(super) fn of_line(
+    level: Level,
+    text: &str,
+    cause: Option<&'static str>,
+    names: &Names,
+) -> Record {
+    let kind = if cause.is_some() { "node-why" } else { "resource" };
+    // `web/nginx: …`
+    let group = text.split_once('/').map(|(group, _)| group.to_owned());
+    Record {
+        group: group.filter(|group| names.groups.contains(group)),
+        cause: cause.map(str::to_owned),
+        ..Record::new(kind, word(level), text)
+    }
+}
+
+/// How a level is written.
+pub(super) fn word(level: Level) -> &'static str {
+    match level {
+        Level::Error => "error",
+        Level::Warning => "warning",
+        Level::Notice => "notice",
+        Level::Info => "info",
+        Level::Debug => "debug",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::logging::text::samples;
+    use latido_api::history::EVENTS;
+    use latido_core::time::Duration;
+
+    fn names() -> Names {
+        Names {
+            nodes: vec!["debian".into(), "pi".into()],
+            groups: vec!["ftp".into()],
+            links: vec!["eth0 broadcast".into()],
+            ..Names::default()
+        }
+    }
+
+    fn told(recorder: &mut Recorder, event: Event, ms: u64) -> Option<Record> {
+        let at = Instant::from_micros(ms * 1000);
+        let sentence = crate::logging::event(event, &names());
+        recorder.of(Notice::Core(event), at, &names(), sentence)
+    }
+
+    #[test]
+    fn a_takeover_says_how_long_the_clients_were_without_service() {
+        let mut recorder = Recorder::default();
+        let (debian, group) = (NodeId::default(), GroupId::default());
+        let term = Term { count: 4, node: NodeId::new(1).expect("in range") };
+        let silence = Duration::from_millis(1000);
+        let dead = told(&mut recorder, Event::NodeDead(debian, silence), 5000).expect("a record");
+        assert_eq!((dead.peer.as_deref(), dead.took_ms), (Some("debian"), Some(1000.0)));
+        let claim = Event::Claim(group, term, Reason::OwnerDead(debian));
+        let taken = told(&mut recorder, claim, 5001).expect("a record");
+        assert_eq!((taken.event.as_str(), taken.peer.as_deref()), ("takeover", Some("debian")));
+        assert_eq!(taken.term.expect("a term").to_string(), "4/pi");
+        let runs = told(&mut recorder, Event::Running(group, term), 5250).expect("a record");
+        assert_eq!((runs.event.as_str(), runs.lost_ms), ("group-running", Some(1250.0)));
+        assert_eq!(
+            (runs.cause.as_deref(), runs.group.as_deref()),
+            (Some("owner-dead"), Some("ftp"))
+        );
+
+        let stop = told(&mut recorder, Event::Stopping(group, StopReason::HandOver), 9000);
+        assert_eq!(stop.expect("a record").cause.as_deref(), Some("hand-over"));
+        let stopped = told(&mut recorder, Event::Released(group), 9400).expect("a record");
+        assert_eq!((stopped.took_ms, stopped.cause.as_deref()), (Some(400.0), Some("hand-over")));
+    }
+
+    #[test]
+    fn every_kind_of_record_is_one_that_is_documented() {
+        let mut recorder = Recorder::default();
+        for event in samples() {
+            if let Some(record) = told(&mut recorder, event, 1) {
+                assert!(EVENTS.iter().any(|(name, _)| *name == record.event), "{}", record.event);
+            }
+        }
+        let line = of_line(Level::Error, "ftp/vsftpd: ended: no such file", None, &names());
+        assert_eq!((line.event.as_str(), line.group.as_deref()), ("resource", Some("ftp")));
+        assert_eq!(of_line(Level::Error, "/x/y: z", Some("hung"), &names()).group, None);
+    }
+}

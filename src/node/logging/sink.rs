@@ -1,0 +1,408 @@
+//! Where lines go: stderr, files, syslog.
+use super::heartbeat::{self, Phrase};
+use latido_api::Level;
+use latido_config::Log;
+use latido_core::time::{Duration, Instant};
+use latido_platform::calendar::Calendar;
+use latido_platform::clock;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use std::fs::{File, Metadata, OpenOptions};
+use std::io::Write;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
+use std::os::unix::net::UnixDatagram;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+/// Between two tries to open a log file.
+const OPEN_APART: Duration = Duration::from_millis(60_000);
+
+/// Where the log goes, and how much of it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Settings {
+    /// What the configuration says.
+    pub log: Log,
+    /// Whether stderr is the journal's: lines then carry `<N>`.
+    pub journal: bool,
+}
+
+impl Settings {
+    /// For this process: asks the environment whether stderr is the journal's.
+    pub fn new(log: Log) -> Settings {
+        Settings { log, journal: stderr_is_journal() }
+    }
+}
+
+/// Whether what is written to stderr arrives in the journal. The variable alone says nothing: it is
+/// inherited by whoever has turned stderr to a file since (systemd.exec(5)).
+fn stderr_is_journal() -> bool {
+    let Ok(told) = std::env::var("JOURNAL_STREAM") else { return false };
+    rustix::fs::fstat(std::io::stderr())
+        .is_ok_and(|there| told == format!("{}:{}", there.st_dev, there.st_ino))
+}
+
+/// The open sinks.
+#[derive(Debug)]
+pub(super) struct Sinks {
+    settings: Settings,
+    file: Journal,
+    debug_file: Journal,
+    syslog: Option<UnixDatagram>,
+    facility: u8,
+    dev_log: PathBuf,
+}
+
+/// A log file, open or not.
+#[derive(Debug, Default)]
+struct Journal {
+    path: Option<PathBuf>,
+    file: Option<File>,
+    tried: Option<Instant>,
+    /// Why the last line is not in it.
+    trouble: Option<String>,
+}
+
+impl Journal {
+    fn new(path: Option<PathBuf>) -> Journal {
+        Journal { path, ..Journal::default() }
+    }
+
+    fn open(&mut self) {
+        let Some(path) = &self.path else { return };
+        self.tried = Some(clock::now());
+        match append_to(path) {
+            Ok(file) => (self.file, self.trouble) = (Some(file), None),
+            Err(why) => (self.file, self.trouble) = (None, Some(why)),
+        }
+    }
+
+    /// Opens the file anew if somebody has moved or removed it, as log rotation does every night: a
+    /// signal for that would be one that also reads a half edited configuration.
+    fn follow(&mut self) {
+        if let (Some(file), Some(path)) = (&self.file, &self.path)
+            && !is_at(file, path)
+        {
+            self.open();
+        }
+    }
+
+    fn write(&mut self, text: &[u8]) {
+        self.follow();
+        if self.file.is_none() && self.tried.is_some_and(|at| clock::now().since(at) > OPEN_APART) {
+            self.open();
+        }
+        let (Some(file), Some(path)) = (&mut self.file, &self.path) else { return };
+        self.trouble = file.write_all(text).err().map(|error| {
+            format!(
+                "log file {}: {error}; lines are missing there: make room (`df`) or mend its \
+                 directory",
+                path.display()
+            )
+        });
+    }
+}
+
+/// One line, ready to be written.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Line<'a> {
+    pub(super) level: Level,
+    pub(super) wall: SystemTime,
+    /// Since the machine's start; shown while the wall clock is not set.
+    pub(super) uptime: Duration,
+    pub(super) text: &'a str,
+}
+
+impl Sinks {
+    /// Opens everything; the rest is used where a file cannot be opened ([`Sinks::trouble`]).
+    pub(super) fn open(settings: Settings) -> (Sinks, Vec<String>) {
+        let mut sinks = Sinks {
+            facility: settings.log.syslog.as_deref().and_then(facility).unwrap_or(3),
+            file: Journal::new(settings.log.file.clone()),
+            debug_file: Journal::new(settings.log.debug_file.clone()),
+            settings,
+            syslog: None,
+            dev_log: PathBuf::from("/dev/log"),
+        };
+        let complaints = sinks.reopen();
+        (sinks, complaints)
+    }
+
+    /// Opens those files anew that have been moved or removed, also while there is nothing to
+    /// write.
+    pub(super) fn follow(&mut self) {
+        self.file.follow();
+        self.debug_file.follow();
+    }
+
+    /// Opens everything anew. Returns what else is wrong.
+    pub(super) fn reopen(&mut self) -> Vec<String> {
+        let mut complaints = Vec::new();
+        for journal in [&mut self.file, &mut self.debug_file] {
+            journal.open();
+        }
+        if let Some(name) = self.settings.log.syslog.as_deref() {
+            if facility(name).is_none() {
+                complaints.push(format!("syslog facility {name} is unknown: daemon is used"));
+            }
+            self.syslog = UnixDatagram::unbound().ok();
+            if let Some(socket) = &self.syslog {
+                let _ = socket.set_nonblocking(true);
+            }
+        }
+        complaints
+    }
+
+    /// The most detailed level that any sink wants.
+    pub(super) fn wanted(&self) -> Level {
+        if self.settings.log.debug > 0 { Level::Debug } else { Level::Info }
+    }
+
+    /// Whether the files are written as Heartbeat wrote them.
+    pub(super) fn is_heartbeat(&self) -> bool {
+        let log = &self.settings.log;
+        log.heartbeat && (log.file.is_some() || log.debug_file.is_some())
+    }
+
+    /// Writes what Heartbeat would have said, to the files alone.
+    pub(super) fn repeat(&mut self, phrase: &Phrase, wall: SystemTime) {
+        let text = phrase.line(wall);
+        self.file.write(text.as_bytes());
+        self.debug_file.write(text.as_bytes());
+    }
+
+    /// Why a log file is not written, if it is not.
+    pub(super) fn trouble(&self) -> Option<String> {
+        self.file.trouble.clone().or_else(|| self.debug_file.trouble.clone())
+    }
+
+    /// Writes a line everywhere it belongs. What a file does not take is not kept for later; see
+    /// [`Sinks::trouble`].
+    pub(super) fn write(&mut self, line: Line<'_>) {
+        if self.settings.journal {
+            let text = journal(line);
+            let _ = std::io::stderr().lock().write_all(text.as_bytes());
+        }
+        let mut human = human(line);
+        if !self.settings.journal {
+            let _ = std::io::stderr().lock().write_all(human.as_bytes());
+        }
+        if self.settings.log.heartbeat {
+            human = heartbeat::line(line);
+        }
+        if line.level <= Level::Info {
+            self.file.write(human.as_bytes());
+        }
+        self.debug_file.write(human.as_bytes());
+        if let Some(socket) = &self.syslog {
+            // Unconnected, so that a syslog daemon may be restarted.
+            let _ = socket.send_to(syslog(line, self.facility).as_bytes(), &self.dev_log);
+        }
+    }
+}
+
+/// Writes one line to stderr at once, without the thread: for the supervisor, and before the
+/// thread runs. When stderr is a pipe that nobody empties, the line is dropped.
+pub fn stderr(level: Level, text: &str) {
+    let error = std::io::stderr();
+    let mut ready = [PollFd::new(&error, PollFlags::OUT)];
+    if !matches!(poll(&mut ready, Some(&Timespec::default())), Ok(1..)) {
+        return;
+    }
+    let uptime = latido_platform::clock::now().since(Instant::default());
+    let line = Line { level, wall: SystemTime::now(), uptime, text };
+    let text = if stderr_is_journal() { journal(line) } else { human(line) };
+    let _ = error.lock().write_all(text.as_bytes());
+}
+
+/// Whether this open file is still the one at `path`. What cannot be asked is left as it is.
+fn is_at(file: &File, path: &Path) -> bool {
+    let place = |known: Metadata| (known.dev(), known.ino());
+    match (file.metadata(), std::fs::metadata(path)) {
+        (Ok(open), Ok(there)) => place(open) == place(there),
+        (_, Err(error)) => error.kind() != std::io::ErrorKind::NotFound,
+        (Err(_), _) => true,
+    }
+}
+
+fn append_to(path: &Path) -> Result<File, String> {
+    OpenOptions::new().append(true).create(true).mode(0o640).open(path).map_err(|error| {
+        format!(
+            "log file {}: {error}; the log goes on without it: make its directory writable",
+            path.display()
+        )
+    })
+}
+
+/// `2026-11-03 12:00:01.123 latido: warning: …`
+fn human(line: Line<'_>) -> String {
+    let level = match line.level {
+        Level::Error => "error: ",
+        Level::Warning => "warning: ",
+        Level::Notice | Level::Info => "",
+        Level::Debug => "debug: ",
+    };
+    format!("{} latido: {level}{}\n", stamp(line.wall, line.uptime), line.text)
+}
+
+/// The local time, or the uptime while nobody has set the clock.
+pub(super) fn stamp(wall: SystemTime, uptime: Duration) -> String {
+    match Calendar::local(wall) {
+        Some(at) => format!(
+            "{:04}-{:02}-{:02} {:02}:{:02}:{:02}.{:03}",
+            at.year, at.month, at.day, at.hour, at.minute, at.second, at.millis
+        ),
+        None => format!("up {:.3} s", uptime.micros() as f64 / 1e6),
+    }
+}
+
+/// How the log writes the time `at`, if it is `now`.
+pub fn stamp_at(at: Instant, now: Instant) -> String {
+    let ago = std::time::Duration::from_micros(now.since(at).micros());
+    let wall = SystemTime::now().checked_sub(ago).unwrap_or(SystemTime::UNIX_EPOCH);
+    stamp(wall, at.since(Instant::default()))
+}
+
+/// What the text begins with where others put the time before it: they take it from the same clock.
+fn unset(line: Line<'_>) -> String {
+    match Calendar::local(line.wall) {
+        Some(_) => String::new(),
+        None => format!("{}: ", stamp(line.wall, line.uptime)),
+    }
+}
+
+/// sd-daemon(3): the level in front, the journal adds the time.
+fn journal(line: Line<'_>) -> String {
+    format!("<{}>{}{}\n", line.level as u8, unset(line), line.text)
+}
+
+/// `Nov  3 12:00:01 `, as syslog has it.
+pub fn short_date(at: Calendar) -> String {
+    const MONTHS: [&str; 12] =
+        ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+    let month = MONTHS[(at.month - 1).clamp(0, 11) as usize];
+    format!("{month} {:2} {:02}:{:02}:{:02} ", at.day, at.hour, at.minute, at.second)
+}
+
+/// RFC 3164 as `/dev/log` takes it: no host name.
+fn syslog(line: Line<'_>, facility: u8) -> String {
+    let priority = facility * 8 + line.level as u8;
+    let pid = std::process::id();
+    let stamp = Calendar::local(line.wall).map_or(String::new(), short_date);
+    format!("<{priority}>{stamp}latido[{pid}]: {}{}", unset(line), line.text)
+}
+
+/// A facility's number, by its name in syslog.conf(5).
+fn facility(name: &str) -> Option<u8> {
+    const NAMES: [&str; 12] = [
+        "kern", "user", "mail", "daemon", "auth", "syslog", "lpr", "news", "uucp", "cron",
+        "authpriv", "ftp",
+    ];
+    let name = name.to_ascii_lowercase();
+    let name = name.strip_prefix("log_").unwrap_or(&name);
+    if let Some(number) = name.strip_prefix("local") {
+        return number.parse::<u8>().ok().filter(|number| *number < 8).map(|number| 16 + number);
+    }
+    NAMES.iter().position(|known| *known == name).map(|index| index as u8)
+}
+
+/// The date and time so long ago, for people; `None`: nobody has set the clock.
+pub fn ago(age: std::time::Duration) -> Option<String> {
+    let at = Calendar::local(SystemTime::now().checked_sub(age)?)?;
+    let Calendar { year, month, day, hour, minute, second, .. } = at;
+    Some(format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn line(level: Level, text: &str) -> Line<'_> {
+        let wall = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(5);
+        Line { level, wall, uptime: Duration::from_millis(5250), text }
+    }
+
+    #[test]
+    fn an_unset_clock_shows_the_uptime() {
+        assert_eq!(human(line(Level::Warning, "x")), "up 5.250 s latido: warning: x\n");
+        assert_eq!(journal(line(Level::Warning, "x")), "<4>up 5.250 s: x\n");
+    }
+
+    #[test]
+    fn a_set_clock_shows_the_date_and_leaves_it_to_the_journal() {
+        let wall = SystemTime::UNIX_EPOCH + std::time::Duration::from_millis(1_793_000_000_250);
+        let set = Line { wall, ..line(Level::Info, "x") };
+        let text = human(set);
+        assert!(text.starts_with("2026-10-") && text.ends_with(".250 latido: x\n"), "{text}");
+        assert_eq!(journal(set), "<6>x\n");
+    }
+
+    #[test]
+    fn files_get_their_levels_and_follow_their_rotation() {
+        let dir = std::env::temp_dir().join(format!("latido-sink-{}", std::process::id()));
+        std::fs::create_dir(&dir).expect("directory");
+        let log = Log {
+            file: Some(dir.join("log")),
+            debug_file: Some(dir.join("debug")),
+            syslog: Some("local0".into()),
+            debug: 1,
+            heartbeat: false,
+        };
+        let (mut sinks, complaints) = Sinks::open(Settings { log, journal: false });
+        assert_eq!(complaints, [""; 0]);
+        let socket = UnixDatagram::bind(dir.join("dev-log")).expect("bind");
+        socket.set_read_timeout(Some(std::time::Duration::from_secs(5))).expect("timeout");
+        sinks.dev_log = dir.join("dev-log");
+        sinks.write(line(Level::Info, "first"));
+        sinks.write(line(Level::Debug, "detail"));
+        let read = |name: &str| std::fs::read_to_string(dir.join(name)).expect("file");
+        assert_eq!(read("log").lines().count(), 1);
+        assert_eq!(read("debug").lines().count(), 2);
+        std::fs::rename(dir.join("log"), dir.join("log.1")).expect("rotate");
+        std::fs::remove_file(dir.join("debug")).expect("remove");
+        sinks.write(line(Level::Error, "second"));
+        for name in ["log", "debug"] {
+            assert!(read(name).ends_with("error: second\n") && !read(name).contains("first"));
+        }
+        assert!(!read("log.1").contains("second"), "nothing more comes to the old one");
+        // Nothing to write: the old file is let go all the same.
+        std::fs::rename(dir.join("log"), dir.join("log.1")).expect("rotate");
+        sinks.follow();
+        assert_eq!(read("log"), "");
+        let mut buffer = [0u8; 200];
+        let len = socket.recv(&mut buffer).expect("syslog");
+        let text = std::str::from_utf8(&buffer[..len]).expect("utf-8");
+        assert_eq!(text, format!("<134>latido[{}]: up 5.250 s: first", std::process::id()));
+        std::fs::remove_dir_all(&dir).expect("remove");
+    }
+
+    #[test]
+    fn a_file_that_cannot_be_opened_is_told_with_a_cure() {
+        let log = Log { file: Some("/nonexistent/latido/log".into()), ..Log::default() };
+        let (sinks, _) = Sinks::open(Settings { log, journal: true });
+        let told = sinks.trouble().expect("told");
+        assert!(told.contains("/nonexistent/latido/log"), "{told}");
+        assert!(told.contains("writable"), "{told}");
+    }
+
+    #[test]
+    fn a_file_that_takes_no_more_is_told_until_it_does() {
+        // Every write to it says that no space is left.
+        let log = Log { file: Some("/dev/full".into()), ..Log::default() };
+        let (mut sinks, complaints) = Sinks::open(Settings { log, journal: false });
+        assert!(complaints.is_empty() && sinks.trouble().is_none());
+        sinks.write(line(Level::Info, "lost"));
+        let trouble = sinks.trouble().expect("told");
+        assert!(trouble.contains("/dev/full") && trouble.contains("make room"), "{trouble}");
+        sinks.file = Journal::new(Some("/dev/null".into()));
+        sinks.file.open();
+        sinks.write(line(Level::Info, "there"));
+        assert_eq!(sinks.trouble(), None);
+    }
+
+    #[test]
+    fn facilities_by_name() {
+        assert_eq!(facility("daemon"), Some(3));
+        assert_eq!(facility("LOG_LOCAL7"), Some(23));
+        assert_eq!(facility("local8"), None);
+        assert_eq!(facility("none"), None);
+    }
+}

@@ -1,0 +1,591 @@
+//! The thread that writes the log, and the two queues that lead to it.
+use super::Notice;
+use super::heartbeat::{Chronicle, Phrase};
+use super::hooks::{Calls, Hooks};
+use super::limit::{Limit, Verdict};
+use super::record::Recorder;
+use super::sink::{Line, Settings, Sinks};
+use super::text::{self, Sentence};
+use heapless::spsc::{Consumer, Producer, Queue};
+use latido_api::history::Journal;
+use latido_api::{Level, Names};
+use latido_core::time::{Duration, Instant};
+use latido_platform::thread;
+use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
+use rustix::fd::{AsFd, OwnedFd};
+use std::collections::VecDeque;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::SystemTime;
+
+/// Notices that may wait.
+const NOTICES: usize = 256;
+/// Log records that may wait.
+const RECORDS: usize = 256;
+/// Events kept for `latido status`.
+const KEPT: usize = 64;
+/// Between two complaints of a log file that cannot be written.
+const TELL_APART: std::time::Duration = std::time::Duration::from_secs(3600);
+/// At an orderly end hooks are waited for so long: nothing depends on this daemon any more.
+const LAST_CALLS: std::time::Duration = std::time::Duration::from_secs(5);
+/// Longest text of one record, in bytes: a script may print anything.
+const TEXT_MAX: usize = 512;
+
+/// An event of the past, or a resource's last words.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Past {
+    /// When, on the wall clock (not to be trusted, hence only shown).
+    pub wall: SystemTime,
+    /// When, since the machine's start.
+    pub at: Instant,
+    /// How much it matters.
+    pub level: Level,
+    /// What.
+    pub text: String,
+    /// Of the news why a node is silent: the cause in one word.
+    pub cause: Option<&'static str>,
+}
+
+impl Past {
+    /// The local time, or the uptime while nobody had set the clock.
+    pub fn stamp(&self) -> String {
+        super::sink::stamp(self.wall, self.at.since(Instant::default()))
+    }
+}
+
+/// The last events, oldest first.
+#[derive(Debug, Default)]
+pub struct History(Mutex<VecDeque<Past>>);
+
+impl History {
+    /// The last `count` of them, oldest first.
+    pub fn last(&self, count: usize) -> Vec<Past> {
+        let past = self.lock();
+        past.iter().skip(past.len().saturating_sub(count)).cloned().collect()
+    }
+
+    fn push(&self, event: Past) {
+        let mut past = self.lock();
+        if past.len() == KEPT {
+            past.pop_front();
+        }
+        past.push_back(event);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, VecDeque<Past>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The engine's end: hands notices over without waiting and without allocating.
+pub struct NoticeSender {
+    queue: Producer<'static, (Instant, Notice)>,
+    shared: Arc<Shared>,
+}
+
+impl NoticeSender {
+    /// Tells what happened at `now`. What does not fit is counted.
+    pub fn tell(&mut self, now: Instant, notice: Notice) {
+        if self.queue.enqueue((now, notice)).is_err() {
+            self.shared.lost.fetch_add(1, Ordering::Relaxed);
+        }
+        self.shared.ring();
+    }
+}
+
+/// Everybody else's end: the settings, the end, and the [`log`] facade's receiver.
+#[derive(Clone)]
+pub struct Teller {
+    records: SyncSender<Record>,
+    shared: Arc<Shared>,
+}
+
+impl Teller {
+    /// Writes a line. What does not fit is counted.
+    pub fn say(&self, level: Level, text: impl Into<String>) {
+        self.record(level, text.into(), false, None);
+    }
+
+    /// Writes a line and keeps it among the events, with its cause in one word.
+    pub fn explain(&self, level: Level, text: impl Into<String>, cause: &'static str) {
+        self.record(level, text.into(), true, Some(cause));
+    }
+
+    fn record(&self, level: Level, mut text: String, keep: bool, cause: Option<&'static str>) {
+        let source = kin(&text);
+        shorten(&mut text);
+        self.send(Record { level, source, text, keep, cause });
+    }
+
+    /// Opens the log files anew at once, also those that could not be opened before.
+    pub fn reopen(&self) {
+        self.shared.reopen.store(true, Ordering::Release);
+        self.shared.ring();
+    }
+
+    /// Other names from now on (after a reload).
+    pub fn rename(&self, names: Names) {
+        *self.shared.names.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(names);
+    }
+
+    /// Why a log file is not written, if it is not.
+    pub fn trouble(&self) -> Option<String> {
+        self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Has a program called for events from now on.
+    pub fn call(&self, calls: Calls) {
+        *self.shared.hooks() = Some(Hooks::new(calls));
+        self.shared.ring();
+    }
+
+    /// Keeps what happens from now on in this history, too. Once for each process.
+    pub fn keep_history(&self, journal: Journal) {
+        let _ = self.shared.journal.set(journal);
+    }
+
+    /// That history; `None`: there is none.
+    pub fn journal(&self) -> Option<&Journal> {
+        self.shared.journal.get()
+    }
+
+    /// The daemon ends in order, and no other engine follows: [`finish`](Self::finish) then also
+    /// waits until all hooks were called.
+    pub fn part(&self) {
+        self.shared.orderly.store(true, Ordering::Release);
+    }
+
+    /// The events kept.
+    pub fn history(&self) -> &History {
+        &self.shared.history
+    }
+
+    /// Makes this the receiver of the [`log`] macros. Once for each process; later calls are void.
+    pub fn receive_log(&self, debug: u8) {
+        if log::set_boxed_logger(Box::new(self.clone())).is_ok() {
+            log::set_max_level(match debug {
+                0 => log::LevelFilter::Info,
+                1 => log::LevelFilter::Debug,
+                2.. => log::LevelFilter::Trace,
+            });
+        }
+    }
+
+    /// Writes what waits, and ends the thread; returns when that is done, or after a
+    /// second.
+    pub fn finish(&self) {
+        self.finish_within(std::time::Duration::from_secs(1));
+        if let Some(journal) = self.journal() {
+            journal.finish(std::time::Duration::from_secs(1));
+        }
+        if self.shared.orderly.load(Ordering::Acquire)
+            && let Some(hooks) = self.shared.hooks().take()
+        {
+            hooks.finish(LAST_CALLS, |text| super::stderr(Level::Warning, text));
+        }
+    }
+
+    /// The same, for those who have less time.
+    pub fn finish_within(&self, limit: std::time::Duration) {
+        self.shared.end.store(true, Ordering::Release);
+        self.shared.ring();
+        let patience = std::time::Instant::now() + limit;
+        while !self.shared.ended.load(Ordering::Acquire) && std::time::Instant::now() < patience {
+            std::thread::sleep(std::time::Duration::from_micros(100));
+        }
+    }
+
+    fn send(&self, record: Record) {
+        if self.records.try_send(record).is_err() {
+            self.shared.lost.fetch_add(1, Ordering::Relaxed);
+        }
+        self.shared.ring();
+    }
+}
+
+impl log::Log for Teller {
+    fn enabled(&self, metadata: &log::Metadata<'_>) -> bool {
+        metadata.level() <= log::max_level()
+    }
+
+    fn log(&self, record: &log::Record<'_>) {
+        if !self.enabled(record.metadata()) {
+            return;
+        }
+        let level = match record.level() {
+            log::Level::Error => Level::Error,
+            log::Level::Warn => Level::Warning,
+            log::Level::Info => Level::Info,
+            log::Level::Debug | log::Level::Trace => Level::Debug,
+        };
+        // Which resource failed, and its last words; and what its sender calls an event.
+        let failed = record.target() == "resource" && level <= Level::Warning;
+        let keep = failed || record.target() == "event";
+        self.record(level, record.args().to_string(), keep, None);
+    }
+
+    fn flush(&self) {}
+}
+
+struct Record {
+    level: Level,
+    source: u64,
+    text: String,
+    /// Among the events, too.
+    keep: bool,
+    cause: Option<&'static str>,
+}
+
+struct Shared {
+    bell: OwnedFd,
+    lost: AtomicU32,
+    reopen: AtomicBool,
+    end: AtomicBool,
+    ended: AtomicBool,
+    /// No other engine follows.
+    orderly: AtomicBool,
+    names: Mutex<Arc<Names>>,
+    history: History,
+    /// Why a log file is not written, if it is not.
+    trouble: Mutex<Option<String>>,
+    hooks: Mutex<Option<Hooks>>,
+    journal: OnceLock<Journal>,
+}
+
+impl Shared {
+    fn ring(&self) {
+        // Non-blocking: a full counter means that the thread has been rung long ago.
+        let _ = rustix::io::write(&self.bell, &1u64.to_ne_bytes());
+    }
+
+    fn hooks(&self) -> MutexGuard<'_, Option<Hooks>> {
+        self.hooks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The default of 2 MiB would be locked in memory with the rest.
+const STACK: usize = 192 << 10;
+
+/// Starts the thread.
+///
+/// # Errors
+/// No thread or no eventfd is to be had.
+pub fn start(settings: Settings, names: Names) -> std::io::Result<(Teller, NoticeSender)> {
+    let bell = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
+    // Leaked on purpose, once for each process: both ends live as long as it does.
+    let queue: &'static mut Queue<(Instant, Notice), NOTICES> = Box::leak(Box::default());
+    let (producer, notices) = queue.split();
+    let (sender, records) = sync_channel(RECORDS);
+    let shared = Arc::new(Shared {
+        bell,
+        lost: AtomicU32::new(0),
+        reopen: AtomicBool::new(false),
+        end: AtomicBool::new(false),
+        ended: AtomicBool::new(false),
+        orderly: AtomicBool::new(false),
+        names: Mutex::new(Arc::new(names)),
+        history: History::default(),
+        trouble: Mutex::default(),
+        hooks: Mutex::default(),
+        journal: OnceLock::new(),
+    });
+    let factor = if settings.log.debug > 0 { 16.0 } else { 1.0 };
+    let (sinks, complaints) = Sinks::open(settings);
+    let limit = Limit::new(std::time::Instant::now(), factor);
+    let chronicle = sinks.is_heartbeat().then(Chronicle::default);
+    let shared_too = shared.clone();
+    let recorder = Recorder::default();
+    let scribe = Scribe {
+        shared: shared_too,
+        notices,
+        records,
+        sinks,
+        limit,
+        told: None,
+        chronicle,
+        recorder,
+    };
+    thread::start("tell", STACK, move || scribe.run())?;
+    let teller = Teller { records: sender, shared: shared.clone() };
+    for complaint in complaints {
+        teller.say(Level::Warning, complaint);
+    }
+    Ok((teller, NoticeSender { queue: producer, shared }))
+}
+
+struct Scribe {
+    shared: Arc<Shared>,
+    notices: Consumer<'static, (Instant, Notice)>,
+    records: Receiver<Record>,
+    sinks: Sinks,
+    limit: Limit,
+    /// When a log file was last complained of.
+    told: Option<std::time::Instant>,
+    /// If the files are written as Heartbeat wrote them.
+    chronicle: Option<Chronicle>,
+    /// Makes records of what happens, for the history.
+    recorder: Recorder,
+}
+
+impl Scribe {
+    fn run(mut self) {
+        loop {
+            let ending = self.shared.end.load(Ordering::Acquire);
+            self.drain();
+            if ending {
+                if self.shared.orderly.load(Ordering::Acquire) {
+                    self.repeat(Chronicle::end);
+                }
+                self.shared.ended.store(true, Ordering::Release);
+                return;
+            }
+            // Suppressed lines are confessed even if nothing else happens; else nobody wakes us.
+            let waits = self.chronicle.as_ref().is_some_and(Chronicle::waits);
+            let patience = Timespec { tv_sec: if waits { 1 } else { 5 }, tv_nsec: 0 };
+            let words = self.shared.hooks().as_ref().and_then(Hooks::words);
+            let fds = [Some(self.shared.bell.as_fd()), words.as_ref().map(|words| words.as_fd())];
+            let fds = fds.into_iter().flatten();
+            let mut fds: Vec<_> =
+                fds.map(|fd| PollFd::from_borrowed_fd(fd, PollFlags::IN)).collect();
+            let _ = poll(&mut fds, Some(&patience));
+            let _ = rustix::io::read(&self.shared.bell, &mut [0u8; 8]);
+        }
+    }
+
+    fn drain(&mut self) {
+        if self.shared.reopen.swap(false, Ordering::AcqRel) {
+            for complaint in self.sinks.reopen() {
+                self.put(Level::Warning, kin(&complaint), &complaint, uptime());
+            }
+        }
+        while let Some((at, notice)) = self.notices.dequeue() {
+            let names = self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            let Sentence { level, text } = text::notice(notice, &names);
+            let past = Past { wall: SystemTime::now(), at, level, text, cause: None };
+            let uptime = at.since(Instant::default());
+            let written = self.put(level, text::source(notice), &past.text, uptime);
+            if written {
+                self.repeat(|chronicle| match notice {
+                    Notice::Core(event) => chronicle.of(event, &names, at),
+                    Notice::AskedToEnd => chronicle.shutdown(),
+                    _ => Vec::new(),
+                });
+            }
+            let sentence = Sentence { level, text: past.text.clone() };
+            self.call_hooks(|hooks| hooks.tell(notice, &names, &sentence).err());
+            let record = self.recorder.of(notice, at, &names, sentence);
+            self.note(record.filter(|record| written || record.is_of_group()));
+            self.shared.history.push(past);
+        }
+        let now = latido_platform::clock::now();
+        self.repeat(|chronicle| chronicle.quiet(now).into_iter().collect());
+        self.call_hooks(Hooks::begin);
+        self.call_hooks(Hooks::hear);
+        while let Ok(Record { level, source, text, keep, cause }) = self.records.try_recv() {
+            let written = level <= self.sinks.wanted() && self.put(level, source, &text, uptime());
+            // What was too much for the log would drive the events out of their places.
+            if keep && written {
+                let names =
+                    self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
+                self.note(Some(super::record::of_line(level, &text, cause, &names)));
+                self.keep(level, text, cause);
+            }
+        }
+        self.look_at_files();
+        let lost = self.shared.lost.swap(0, Ordering::Relaxed);
+        if lost > 0 {
+            let text = format!("{lost} lines were lost: too many at once");
+            self.put(Level::Warning, kin("lost"), &text, uptime());
+        }
+        let suppressed = self.limit.confess(std::time::Instant::now());
+        if suppressed > 0 {
+            self.confess(suppressed, uptime());
+        }
+    }
+
+    /// Writes to the files what Heartbeat would have said.
+    fn repeat(&mut self, say: impl FnOnce(&mut Chronicle) -> Vec<Phrase>) {
+        let phrases = self.chronicle.as_mut().map(say).unwrap_or_default();
+        phrases.iter().for_each(|phrase| self.sinks.repeat(phrase, SystemTime::now()));
+    }
+
+    /// Has the hooks do something, and writes what they complain of.
+    fn call_hooks<I: IntoIterator<Item = String>>(&mut self, work: impl FnOnce(&mut Hooks) -> I) {
+        let complaints = self.shared.hooks().as_mut().map(work);
+        for complaint in complaints.into_iter().flatten() {
+            self.put(Level::Warning, kin(&complaint), &complaint, uptime());
+        }
+    }
+
+    /// Into the history, if there is one.
+    fn note(&self, record: Option<latido_api::history::Record>) {
+        if let (Some(journal), Some(record)) = (self.shared.journal.get(), record) {
+            journal.note(record);
+        }
+    }
+
+    fn keep(&mut self, level: Level, text: String, cause: Option<&'static str>) {
+        let at = latido_platform::clock::now();
+        self.shared.history.push(Past { wall: SystemTime::now(), at, level, text, cause });
+    }
+
+    /// A log file that cannot be written is told on the other ways, once an hour.
+    fn look_at_files(&mut self) {
+        self.sinks.follow();
+        let trouble = self.sinks.trouble();
+        let mut shown = self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner);
+        if *shown != trouble {
+            shown.clone_from(&trouble);
+        }
+        drop(shown);
+        let Some(text) = trouble else { return };
+        let now = std::time::Instant::now();
+        if self.told.is_some_and(|told| now.duration_since(told) < TELL_APART) {
+            return;
+        }
+        self.told = Some(now);
+        self.put(Level::Warning, kin(&text), &text, uptime());
+        self.keep(Level::Warning, text, None);
+    }
+
+    /// Whether the line was written.
+    fn put(&mut self, level: Level, source: u64, text: &str, uptime: Duration) -> bool {
+        match self.limit.judge(std::time::Instant::now(), source, text.len() + 40) {
+            Verdict::Suppress => false,
+            Verdict::Write(before) => {
+                if before > 0 {
+                    self.confess(before, uptime);
+                }
+                self.sinks.write(Line { level, wall: SystemTime::now(), uptime, text });
+                true
+            }
+        }
+    }
+
+    fn confess(&mut self, count: u32, uptime: Duration) {
+        let text = format!("{count} repetitions were not written: the log is kept below 1 kB/s");
+        let wall = SystemTime::now();
+        self.sinks.write(Line { level: Level::Notice, wall, uptime, text: &text });
+    }
+}
+
+/// Lines that begin alike are of one source: figures and what follows them do not count.
+fn kin(text: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    let head = text.chars().take(40).filter(|c| !c.is_ascii_digit());
+    head.for_each(|c| c.hash(&mut hasher));
+    // Apart from the sources of notices, which lack this bit.
+    hasher.finish() | 1 << 63
+}
+
+/// One line of bounded length, whatever a script has printed.
+fn shorten(text: &mut String) {
+    if text.len() > TEXT_MAX {
+        let end = (0..=TEXT_MAX).rev().find(|at| text.is_char_boundary(*at)).unwrap_or(0);
+        text.truncate(end);
+        text.push('…');
+    }
+    if text.contains(|c: char| c.is_control()) {
+        *text = text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
+    }
+}
+
+fn uptime() -> Duration {
+    latido_platform::clock::now().since(Instant::default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_config::Log;
+    use latido_core::id::NodeId;
+    use latido_core::io::Event;
+
+    struct Scene {
+        path: std::path::PathBuf,
+        teller: Teller,
+        notices: NoticeSender,
+    }
+
+    fn scene(name: &str) -> Scene {
+        let path = std::env::temp_dir().join(format!("latido-tell-{name}-{}", std::process::id()));
+        let log = Log { file: Some(path.clone()), ..Log::default() };
+        let names = Names { nodes: vec!["debian".into(), "pi".into()], ..Names::default() };
+        let (teller, notices) = start(Settings { log, journal: true }, names).expect("start");
+        Scene { path, teller, notices }
+    }
+
+    impl Scene {
+        fn end(self) -> String {
+            self.teller.finish();
+            let text = std::fs::read_to_string(&self.path).expect("log");
+            std::fs::remove_file(&self.path).expect("remove");
+            text
+        }
+    }
+
+    #[test]
+    fn events_are_written_in_order_and_kept() {
+        let mut scene = scene("order");
+        for index in 0..2 {
+            let node = NodeId::new(index).expect("in range");
+            scene.notices.tell(Instant::from_micros(7), Notice::Core(Event::NodeAlive(node)));
+        }
+        scene.teller.say(Level::Debug, "not wanted");
+        let teller = scene.teller.clone();
+        let text = scene.end();
+        assert_eq!(text.lines().count(), 2, "{text}");
+        assert!(text.find("debian is alive") < text.find("pi is alive"), "{text}");
+        let past: Vec<String> =
+            teller.history().last(20).into_iter().map(|past| past.text).collect();
+        assert_eq!(past, ["node debian is alive", "node pi is alive"]);
+        assert_eq!(teller.history().last(1)[0].text, "node pi is alive");
+    }
+
+    #[test]
+    fn a_flood_is_bounded_and_confessed_and_never_blocks() {
+        let mut scene = scene("flood");
+        let node = NodeId::default();
+        let late = Event::NodeLate(node, Duration::from_millis(5));
+        for index in 0..20_000u64 {
+            scene.notices.tell(Instant::from_micros(index), Notice::Core(late));
+            scene.teller.say(Level::Warning, format!("frame {index} of a stranger"));
+        }
+        let teller = scene.teller.clone();
+        let text = scene.end();
+        assert!(text.len() < 8_000, "{} bytes", text.len());
+        assert!(text.contains("were lost") || text.contains("not written"), "{text}");
+        assert!(teller.history().last(1000).len() <= KEPT);
+    }
+
+    #[test]
+    fn what_a_script_prints_becomes_one_bounded_line() {
+        let mut text = format!("a\nb\x1b[31m{}", "ü".repeat(600));
+        shorten(&mut text);
+        assert!(text.len() <= TEXT_MAX + 4 && !text.contains(['\n', '\x1b']), "{text}");
+    }
+
+    #[test]
+    fn the_last_words_of_a_resource_are_kept_and_no_other_record() {
+        use log::Log as _;
+        let scene = scene("words");
+        let log = |target: &str, level, text: &str| {
+            let args = format_args!("{text}");
+            scene
+                .teller
+                .log(&log::Record::builder().target(target).level(level).args(args).build());
+        };
+        log::set_max_level(log::LevelFilter::Info);
+        log("resource", log::Level::Error, "web/httpd: start failed: ended with 1: no such port");
+        log("resource", log::Level::Info, "web/httpd: started");
+        log("engine", log::Level::Error, "something else");
+        let teller = scene.teller.clone();
+        scene.end();
+        let past: Vec<String> =
+            teller.history().last(9).into_iter().map(|past| past.text).collect();
+        assert_eq!(past, ["web/httpd: start failed: ended with 1: no such port"]);
+        assert_eq!(teller.trouble(), None);
+    }
+}

@@ -1,0 +1,300 @@
+//! What is known of a silent peer besides its silence: references that are asked by ICMP echo, and
+//! the peer's addresses, which are probed on the LAN.
+//!
+//! Under `assume-dead` a group is taken over because its owner is silent. Two things are looked at
+//! before. If the references do not answer either, this node has lost its own connection. If the
+//! owner's kernel still answers for the group's addresses, only the heartbeats are lost.
+//!
+//! Two threads do this; their sockets are open from the start. One asks the references all the
+//! time, the other waits until the core wants a group's addresses probed. What they find goes to
+//! the engine through a mailbox.
+mod board;
+mod inquest;
+mod names;
+mod notes;
+mod pinger;
+mod places;
+mod prober;
+mod rivals;
+mod whereabouts;
+
+#[cfg(test)]
+mod tests;
+
+pub use board::{ReferenceStatus, Seen};
+pub use inquest::{Case, Found, Inquest, Inquests};
+pub use rivals::Rival;
+pub use whereabouts::Origin;
+
+use latido_config::{Config, Medium, References, Rule, micros};
+use latido_core::id::{GroupId, GroupSet, LinkId};
+use latido_core::limits::{GROUPS_MAX, LINKS_MAX};
+use latido_core::time::{Duration, Instant};
+use latido_platform::process::Wake;
+use latido_platform::{local, sched};
+use notes::Notes;
+use pinger::Pinger;
+use places::ProbeSettings;
+use prober::Prober;
+use std::io;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::thread::JoinHandle;
+use whereabouts::Whereabouts;
+
+/// Bytes of a thread's stack. Small, because all of it is locked into memory.
+const STACK: usize = 128 * 1024;
+
+/// The shortest time between two questions, in microseconds.
+const EVERY_MIN: u64 = 1_000;
+
+const _: () = assert!(GROUPS_MAX <= u32::BITS as usize, "one bit for each group");
+
+/// What was found out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Finding {
+    /// The number of references that are within reach now.
+    Reached(u8),
+    /// Only the references that are not one of the two nodes: how many of them are within reach
+    /// now, and how many there are.
+    Apart(u8, u8),
+    /// How many of those have answered a request that was sent since this asking began.
+    Confirmed(Asking, u8),
+    /// Another machine on the LAN says that it has an address of this group.
+    Answered(GroupId),
+    /// A machine that may be the other node has an address of this group that runs here, and comes
+    /// first.
+    Contested(GroupId),
+}
+
+/// The number of one asking, which lasts from [`Guards::ask`] to its end.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Asking(u16);
+
+/// Owns the threads that ask. Dropping it ends them.
+pub struct Guards {
+    shared: Arc<Shared>,
+    board: ReferenceStatus,
+    threads: Vec<JoinHandle<()>>,
+    asking: Asking,
+    on: bool,
+    /// The time after which silence decides, under `assume-dead` alone: only there it matters where
+    /// the other node was heard.
+    dead: Option<u64>,
+    /// When it was heard last, in microseconds.
+    heard_at: u64,
+    /// From where frames of the other node came, and others in its name, as far as that was noted.
+    origins: [[Origin; LINKS_MAX]; 2],
+}
+
+/// What the engine tells the threads. Written without locks, so that no thread can ever hold up
+/// the engine.
+struct Shared {
+    /// What is asked, as [`Asked::word`].
+    asked: AtomicU64,
+    /// Between two questions, in microseconds.
+    every: AtomicU64,
+    /// Groups that are not taken over because another machine answers for their addresses, one bit
+    /// each. The log is to say which machine.
+    held_back: AtomicU32,
+    quit: AtomicBool,
+    pinger: Wake,
+    prober: Wake,
+}
+
+/// What is to be asked now.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Asked {
+    asking: Asking,
+    on: bool,
+    /// The groups whose addresses are asked for, one bit each.
+    groups: u32,
+}
+
+impl Asked {
+    fn word(self) -> u64 {
+        u64::from(self.groups) | u64::from(self.on) << 32 | u64::from(self.asking.0) << 33
+    }
+
+    fn of(word: u64) -> Asked {
+        Asked { asking: Asking((word >> 33) as u16), on: word >> 32 & 1 != 0, groups: word as u32 }
+    }
+}
+
+impl Guards {
+    /// Without threads: nothing is asked.
+    fn idle(references: &References, whereabouts: Whereabouts) -> io::Result<Guards> {
+        let shared = Arc::new(Shared {
+            asked: AtomicU64::new(0),
+            every: AtomicU64::new(0),
+            held_back: AtomicU32::new(0),
+            quit: AtomicBool::new(false),
+            pinger: Wake::new()?,
+            prober: Wake::new()?,
+        });
+        let board = ReferenceStatus::of(references, whereabouts);
+        let (asking, origins) = (Asking::default(), Default::default());
+        Ok(Guards {
+            shared,
+            board,
+            threads: Vec::new(),
+            asking,
+            on: false,
+            dead: None,
+            heard_at: 0,
+            origins,
+        })
+    }
+
+    /// Starts what the configuration asks for; it acts in the network namespace of the calling
+    /// thread. `tell` is called by the threads, never by the caller of [`Guards::ask`].
+    ///
+    /// # Errors
+    /// No sockets (they need CAP_NET_RAW), descriptors or threads to be had.
+    pub fn start(
+        config: &Config,
+        tell: impl Fn(Finding) + Send + Clone + 'static,
+    ) -> io::Result<Guards> {
+        Guards::start_noting(config, None, tell)
+    }
+
+    /// The same; the other node's addresses are noted in a file, for the next boot.
+    ///
+    /// # Errors
+    /// As [`Guards::start`].
+    pub fn start_noting(
+        config: &Config,
+        notes: Option<PathBuf>,
+        tell: impl Fn(Finding) + Send + Clone + 'static,
+    ) -> io::Result<Guards> {
+        let notes = Notes::read(notes);
+        let mut named = named(config);
+        named.extend(notes.addresses());
+        let macs = config.addresses().filter_map(|address| address.virtual_mac).collect();
+        let mut guards = Guards::idle(&config.references, Whereabouts::new(named, macs))?;
+        guards.dead = (config.rule == Rule::AssumeDead).then(|| micros(config.timing.dead));
+        let (shared, board) = (guards.shared.clone(), guards.board.clone());
+        if !config.references.hosts.is_empty() {
+            let references = &config.references;
+            let known = (board.clone(), notes);
+            let mut pinger = Pinger::new(references, shared.clone(), known, tell.clone())?;
+            guards.spawn("references", config.realtime, move || pinger.run())?;
+        }
+        if config.probe && config.addresses().next().is_some() {
+            let mut prober = Prober::new(ProbeSettings::of(config), shared, board, tell)?;
+            guards.spawn("probes", config.realtime, move || prober.run())?;
+        }
+        Ok(guards)
+    }
+
+    fn spawn(
+        &mut self,
+        name: &str,
+        priority: Option<u8>,
+        run: impl FnOnce() + Send + 'static,
+    ) -> io::Result<()> {
+        self.threads.push(latido_platform::thread::start(name, STACK, move || {
+            if let Some(Err(error)) = priority.map(sched::realtime) {
+                log::warn!(target: "reference", "for the references' threads: {error}");
+            }
+            run();
+        })?);
+        Ok(())
+    }
+
+    /// Asks the LAN for the addresses of these groups, and the references for an answer, at once
+    /// and again `every` so long; or (not `on`) no longer. Never blocks, never allocates.
+    pub fn ask(&mut self, on: bool, groups: GroupSet, every: Duration) {
+        if on && !self.on {
+            self.asking.0 = self.asking.0.wrapping_add(1);
+        }
+        self.on = on;
+        let groups = groups.iter().fold(0, |bits, group| bits | 1 << group.index());
+        let asked = Asked { asking: self.asking, on, groups };
+        self.shared.every.store(every.micros(), Ordering::Relaxed);
+        self.shared.asked.store(asked.word(), Ordering::Release);
+        self.shared.prober.set();
+        self.shared.pinger.set();
+    }
+
+    /// A frame of the other node came on a link, from there; or (not `opened`) one in its name that
+    /// was worth nothing. Never blocks, never allocates.
+    pub fn heard(&mut self, now: Instant, link: LinkId, origin: Origin, opened: bool) {
+        let Some(dead) = self.dead else { return };
+        let whereabouts = &self.board.whereabouts;
+        let mut news = false;
+        if opened {
+            whereabouts.heard(now.micros());
+            let before = std::mem::replace(&mut self.heard_at, now.micros());
+            news = now.micros() > before + dead;
+        }
+        let noted = &mut self.origins[usize::from(!opened)][link.index()];
+        // Nearly always it is the same as before.
+        if *noted != origin && whereabouts.note(link, origin, opened) {
+            (*noted, news) = (origin, news || opened);
+        }
+        // After a silence the other node may have another network card.
+        if news {
+            whereabouts.renew();
+            self.shared.prober.set();
+            self.shared.pinger.set();
+        }
+    }
+
+    /// Whether a finding belongs to the present asking.
+    pub fn is_present(&self, asking: Asking) -> bool {
+        self.on && self.asking == asking
+    }
+
+    /// The group is not taken over because somebody answers: the log is to say who. Never blocks,
+    /// never allocates.
+    pub fn held_back(&self, group: GroupId) {
+        self.shared.held_back.fetch_or(1 << group.index(), Ordering::AcqRel);
+    }
+
+    /// What is known of each reference, for people.
+    pub fn board(&self) -> ReferenceStatus {
+        self.board.clone()
+    }
+}
+
+impl Drop for Guards {
+    fn drop(&mut self) {
+        self.shared.quit.store(true, Ordering::Release);
+        self.shared.prober.set();
+        self.shared.pinger.set();
+        for thread in self.threads.drain(..) {
+            // A panic of it was printed by itself; there is nothing more to do about it here.
+            let _ = thread.join();
+        }
+    }
+}
+
+impl Shared {
+    fn asked(&self) -> Asked {
+        Asked::of(self.asked.load(Ordering::Acquire))
+    }
+
+    /// Between two questions, in microseconds: what the core wishes, or a little slower.
+    fn every(&self) -> u64 {
+        self.every.load(Ordering::Relaxed).max(EVERY_MIN)
+    }
+
+    fn quits(&self) -> bool {
+        self.quit.load(Ordering::Acquire)
+    }
+}
+
+/// Addresses that the configuration itself shows to be one of the two nodes, or to move between
+/// them.
+fn named(config: &Config) -> Vec<IpAddr> {
+    let peers = config.links.iter().flat_map(|link| match &link.medium {
+        Medium::Unicast { peers, .. } if config.nodes.len() == 2 => &peers[..],
+        _ => &[],
+    });
+    let moving = config.addresses().map(|address| address.address);
+    let listed = config.nodes.iter().flat_map(|node| local::listed(node));
+    peers.filter_map(|peer| peer.parse().ok()).chain(listed).chain(moving).collect()
+}

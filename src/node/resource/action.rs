@@ -1,0 +1,385 @@
+//! Runs one action of a program that stands for a resource: with its environment, its time limit,
+//! and its output in the log.
+use super::JobResult;
+use super::reader::OutputReader;
+use super::script::{Program, State};
+use super::worker::{Abort, Worker};
+use latido_config::Resource;
+use latido_platform::output::Output;
+use latido_platform::process::{Child, End, Launch, spawn_as};
+use log::{Level, debug, info, warn};
+use rustix::fd::OwnedFd;
+use rustix::io::Errno;
+use std::io;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// How often a failing stop is tried, and how long after each other (Heartbeat: 11 times).
+const STOP_ATTEMPTS: u32 = 5;
+const STOP_PAUSE: Duration = Duration::from_secs(1);
+/// The most of a stop's time that is kept for killing a script that hangs and asking for its
+/// status.
+const STOP_RESERVE: Duration = Duration::from_secs(3);
+/// The longest time that a status may take.
+const STATUS_LIMIT: Duration = Duration::from_secs(20);
+/// Between SIGTERM and SIGKILL.
+const GRACE: Duration = Duration::from_millis(500);
+
+/// Why a script's action did not end by itself.
+pub(super) enum Broken {
+    /// It could not be started.
+    NotStarted(String),
+    /// It was killed when its time was over; what it printed last.
+    TimedOut(String),
+    /// It was killed because a stop is wanted, or the daemon ends.
+    Aborted,
+    /// It was killed with everything of its group, because the lease is over.
+    LeaseOver,
+}
+
+impl std::fmt::Display for Broken {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Broken::NotStarted(why) => write!(f, "could not be run: {why}"),
+            Broken::TimedOut(last) if last.is_empty() => {
+                f.write_str("ran out of time and was killed; it had printed nothing")
+            }
+            Broken::TimedOut(last) => {
+                write!(f, "ran out of time and was killed; it had printed last: {last}")
+            }
+            Broken::Aborted => f.write_str("was broken off"),
+            Broken::LeaseOver => f.write_str("was broken off at the end of the lease"),
+        }
+    }
+}
+
+/// What a script's action came to.
+pub(super) struct Ran {
+    pub(super) end: End,
+    pub(super) head: Vec<u8>,
+    pub(super) last: String,
+}
+
+impl std::fmt::Display for Ran {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.end {
+            End::Exited(code) => write!(f, "ended with exit code {code}")?,
+            End::Signalled(signal) => write!(f, "was killed by signal {signal}")?,
+        }
+        if self.last.is_empty() { Ok(()) } else { write!(f, ": {}", self.last) }
+    }
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    pub(super) fn start_script(
+        &mut self,
+        label: &str,
+        index: usize,
+        resource: &Resource,
+    ) -> Result<(), String> {
+        self.try_start(label, index, resource).inspect(|()| self.note_running(resource, true))
+    }
+
+    fn try_start(&mut self, label: &str, index: usize, resource: &Resource) -> Result<(), String> {
+        let program = self.program(resource)?;
+        let was_started = std::mem::replace(&mut self.started[index], true);
+        let end = Instant::now() + resource.start_timeout;
+        // How its status ended, if that could not tell.
+        let mut unable = None;
+        if !matches!(program, Program::Unit(_)) {
+            // Heartbeat's order: what runs already is not started again.
+            let limit = Instant::now() + (resource.start_timeout / 2).min(STATUS_LIMIT);
+            let ran = self.act(label, None, &program, "status", limit, Abort::OnStop);
+            match ran.map(|ran| (program.state(ran.end, &ran.head), ran.end)) {
+                Ok((State::Running, _)) => {
+                    info!(target: "resource", "{label}: runs already");
+                    self.watched[index].has_spoken();
+                    return Ok(());
+                }
+                Ok((State::Unpromoted, _)) => return self.promote(label, index, &program, end),
+                Ok((State::Unknown, how)) => unable = Some(how),
+                Ok((State::Stopped | State::Failed, _)) => {}
+                Err(Broken::Aborted) => return Err(Broken::Aborted.to_string()),
+                Err(why) => warn!(target: "resource", "{label}: its status {why}"),
+            }
+        }
+        debug!(target: "resource", "{label}: start");
+        match self.act(label, Some(index), &program, "start", end, Abort::OnStop) {
+            Ok(ran) if ran.end == End::Exited(0) => {
+                if let Some(why) = program.skipped() {
+                    return Err(why);
+                }
+                info!(target: "resource", "{label}: started");
+                self.promote(label, index, &program, end)
+            }
+            Ok(ran) => {
+                if unable == Some(ran.end) {
+                    // It refuses every action alike, as where its tools are not installed: it has
+                    // started nothing, and this node must be able to let the group go.
+                    self.started[index] = was_started;
+                }
+                Err(ran.to_string())
+            }
+            Err(why) => Err(why.to_string()),
+        }
+    }
+
+    pub(super) fn stop_script(
+        &mut self,
+        label: &str,
+        index: Option<usize>,
+        resource: &Resource,
+        started: bool,
+        abort: Abort,
+    ) -> Result<(), String> {
+        let started = started || index.is_some() && self.has_run(resource);
+        let stopped = self.try_stop(label, index, resource, started, abort);
+        stopped.inspect(|()| self.note_running(resource, false))
+    }
+
+    fn try_stop(
+        &mut self,
+        label: &str,
+        index: Option<usize>,
+        resource: &Resource,
+        started: bool,
+        abort: Abort,
+    ) -> Result<(), String> {
+        let end = Instant::now() + resource.stop_timeout;
+        let last = end - (resource.stop_timeout / 4).min(STOP_RESERVE);
+        let program = match self.program(resource) {
+            Ok(program) => program,
+            Err(why) if started => return Err(why),
+            Err(why) => {
+                warn!(target: "resource", "{label}: counts as stopped: {why}");
+                return Ok(());
+            }
+        };
+        if program.is_promotable() && self.demote(label, index, &program, last, abort) {
+            return Ok(());
+        }
+        let mut why = String::new();
+        for attempt in 1..=STOP_ATTEMPTS {
+            if self.is_killed(index) && !self.runs_elsewhere(label, &program) {
+                return Ok(());
+            }
+            let hung = match self.act(label, index, &program, "stop", last, abort) {
+                Ok(ran) if ran.end == End::Exited(0) => {
+                    info!(target: "resource", "{label}: stopped");
+                    return self.end_rest(label, index, last);
+                }
+                Ok(ran) => {
+                    why = ran.to_string();
+                    false
+                }
+                Err(Broken::LeaseOver) => {
+                    why = Broken::LeaseOver.to_string();
+                    continue;
+                }
+                Err(broken) => {
+                    why = broken.to_string();
+                    !matches!(broken, Broken::NotStarted(_))
+                }
+            };
+            warn!(target: "resource", "{label}: stop, attempt {attempt}: {why}");
+            let limit = end.max(Instant::now() + STOP_PAUSE);
+            match self.status(label, &program, limit, abort) {
+                Ok(State::Stopped) => {
+                    warn!(target: "resource", "{label}: counts as stopped, its status says so, \
+                        though its stop failed; the script should end with 0 when there is nothing \
+                        to stop");
+                    return self.end_rest(label, index, last);
+                }
+                Ok(State::Unknown) if !started => {
+                    warn!(target: "resource", "{label}: counts as stopped: it was not started \
+                        here");
+                    return self.end_rest(label, index, last);
+                }
+                _ => {}
+            }
+            if hung || Instant::now() + STOP_PAUSE >= last || self.slots.quits() {
+                break;
+            }
+            self.pause(STOP_PAUSE);
+        }
+        if self.is_killed(index) || self.kill_one(label, index) {
+            let limit = Instant::now() + STOP_PAUSE;
+            if let Ok(State::Stopped) = self.status(label, &program, limit, abort) {
+                return Ok(());
+            }
+        }
+        Err(why)
+    }
+
+    /// Waits, unless the daemon ends.
+    fn pause(&mut self, span: Duration) {
+        let end = Instant::now() + span;
+        while !self.slots.quits() && self.kill_due().is_none_or(|at| Instant::now() < at) {
+            let left = end.saturating_duration_since(Instant::now());
+            if left.is_zero() {
+                return;
+            }
+            self.wait(Some(left));
+        }
+    }
+
+    pub(super) fn probe_script(
+        &mut self,
+        label: &str,
+        resource: &Resource,
+    ) -> Result<State, String> {
+        let ran = self.has_run(resource);
+        let program = match self.program(resource) {
+            Ok(program) => program,
+            Err(why) if ran => return Err(why),
+            Err(why) => {
+                warn!(target: "resource", "{label}: counts as stopped: {why}");
+                return Ok(State::Stopped);
+            }
+        };
+        let limit = Instant::now() + resource.start_timeout.min(STATUS_LIMIT);
+        let state = self.status(label, &program, limit, Abort::OnStop);
+        let state = state.map_err(|why| format!("its status {why}"))?;
+        match state {
+            State::Unknown if !ran => return Ok(State::Stopped),
+            State::Unknown | State::Failed => {}
+            State::Running => self.note_running(resource, true),
+            State::Stopped | State::Unpromoted => self.note_running(resource, false),
+        }
+        Ok(state)
+    }
+
+    pub(super) fn status(
+        &mut self,
+        label: &str,
+        program: &Program,
+        deadline: Instant,
+        abort: Abort,
+    ) -> Result<State, Broken> {
+        let ran = self.act(label, None, program, "status", deadline, abort)?;
+        Ok(program.state(ran.end, &ran.head))
+    }
+
+    /// Runs one action of a script until it ends, its time is over or it is broken off. `index`: of
+    /// the resource whose processes it starts.
+    pub(super) fn act(
+        &mut self,
+        label: &str,
+        index: Option<usize>,
+        program: &Program,
+        action: &str,
+        deadline: Instant,
+        abort: Abort,
+    ) -> Result<Ran, Broken> {
+        let limit = deadline.saturating_duration_since(Instant::now());
+        let (mut child, pipe) = self
+            .launch(index, program, action, limit)
+            .map_err(|error| Broken::NotStarted(error.to_string()))?;
+        self.shared.scripts[self.id.index()].set(&child);
+        // From the beginning: we may die while the script is at work.
+        let mut reader = if action == "start" { self.reader(label, &pipe) } else { None };
+        let level = if matches!(action, "status" | "notify") { Level::Debug } else { Level::Info };
+        let mut output = Output::new(pipe, "resource", label.into(), level);
+        let end = loop {
+            // In this order: what it printed before its end is in the pipe when the end is seen.
+            let end = child.ended();
+            output.read();
+            if let Some(end) = end {
+                break Ok(end);
+            }
+            if abort.is_due(&self.slots) {
+                child.kill(GRACE);
+                break Err(Broken::Aborted);
+            }
+            let now = Instant::now();
+            let kill = self.kill_due().filter(|_| action != "start" && action != "promote");
+            if kill.is_some_and(|at| now >= at) && !self.killed {
+                child.kill(Duration::ZERO);
+                self.kill_all();
+                break Err(Broken::LeaseOver);
+            }
+            let left = deadline.saturating_duration_since(now);
+            if left.is_zero() {
+                child.kill(GRACE);
+                output.read();
+                break Err(Broken::TimedOut(String::new()));
+            }
+            let kill = kill.filter(|_| !self.killed);
+            let left = kill.map_or(left, |at| left.min(at.saturating_duration_since(now)));
+            child.wait_for_news(output.fd(), &self.slots.wake, left);
+            self.slots.wake.clear();
+            self.pump();
+        };
+        self.shared.scripts[self.id.index()].clear();
+        output.finish();
+        let (head, last) = (output.head().to_vec(), output.last().to_string());
+        if let Some(pipe) = output.pipe()
+            && reader.is_none()
+        {
+            reader = self.reader(label, pipe);
+        }
+        self.readers.extend(reader.map(OutputReader::take_over));
+        match end {
+            Ok(end) => Ok(Ran { end, head, last: program.explain(end, &last) }),
+            Err(Broken::TimedOut(_)) => Err(Broken::TimedOut(last)),
+            Err(broken) => Err(broken),
+        }
+    }
+
+    /// Starts an action. What it starts itself belongs to the resource `index`.
+    pub(super) fn launch(
+        &self,
+        index: Option<usize>,
+        program: &Program,
+        action: &str,
+        limit: Duration,
+    ) -> io::Result<(Child, OwnedFd)> {
+        let limit = match self.lease_left() {
+            Some(left) if action == "stop" => limit.min(left),
+            _ => limit,
+        };
+        let starts = matches!(action, "start" | "promote");
+        let watched = index.filter(|_| starts).and_then(|index| self.watched.get(index));
+        let family = watched.map(|watched| &watched.family);
+        family.iter().for_each(|family| family.enter());
+        let launch = Launch { family, ..Launch::default() };
+        let spawn = |command| {
+            let command = self.prepare(command, action, limit);
+            // Of a resource that runs: a status is asked again and again.
+            let watched = index.filter(|_| action == "status");
+            spawn_as(self.tell_agent(command, program, watched, limit), &launch)
+        };
+        spawn(program.command(action)).or_else(|error| match program.shell_command(action) {
+            Some(shell) if error.raw_os_error() == Some(Errno::NOEXEC.raw_os_error()) => {
+                spawn(shell)
+            }
+            _ => Err(error),
+        })
+    }
+
+    /// Starts a process that goes on reading `pipe` when we stop: a service whose output is closed
+    /// is killed at its next line.
+    pub(super) fn reader(&self, label: &str, pipe: &OwnedFd) -> Option<OutputReader> {
+        let dir = self.shared.outputs.get()?;
+        OutputReader::appoint(dir, (&self.group.name, label), pipe)
+            .inspect_err(|error| {
+                warn!(target: "resource", "{label}: cannot start the process that reads its output \
+                    after the script has ended: {error}. A service that the script starts may be \
+                    killed by SIGPIPE when it prints something: start its group anew at a quiet \
+                    moment");
+            })
+            .ok()
+    }
+
+    /// Adds the environment: Heartbeat's, and ours.
+    pub(super) fn prepare(&self, mut command: Command, action: &str, limit: Duration) -> Command {
+        command
+            .envs(super::environment(&self.node, self.ha_dir.as_deref()))
+            .env("LATIDO_NODE", &self.node)
+            .env("LATIDO_GROUP", &self.group.name)
+            .env("LATIDO_ACTION", action)
+            .env("LATIDO_TIMEOUT", limit.as_secs().max(1).to_string())
+            .envs(self.shared.environment.get().into_iter().flatten().cloned());
+        command
+    }
+}

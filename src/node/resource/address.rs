@@ -1,0 +1,227 @@
+//! Where an address goes, and whether it is there.
+
+use latido_platform::netlink::{Address, Flags, Ipv4Setting, Lifetime, Link, Socket};
+use latido_platform::virtual_mac;
+use std::net::{IpAddr, Ipv4Addr};
+
+/// The loopback interface of every namespace. An address there is none of ours unless the
+/// configuration says so: real servers behind a load balancer keep their service address on it.
+const LOOPBACK: u32 = 1;
+
+/// An address as the kernel gets it, and the interfaces it goes on.
+#[derive(Clone, Debug)]
+pub(super) struct Plan {
+    pub(super) address: Address,
+    /// The interface that has it.
+    pub(super) link: Link,
+    /// The interface by which it is reached: the same, but for a virtual MAC.
+    pub(super) lan: Link,
+    pub(super) wanted: latido_config::Address,
+    /// The interface was made just now.
+    pub(super) fresh: bool,
+}
+
+impl Plan {
+    /// The interface that has the address, on `lan`: that itself, or the one with the virtual MAC,
+    /// which is made if it is not there (then true). `former`: the one that had it before.
+    pub(super) fn carrier_on(
+        socket: &mut Socket,
+        wanted: &latido_config::Address,
+        lan: &Link,
+        former: Option<&Link>,
+    ) -> Result<(Link, bool), String> {
+        match wanted.virtual_mac {
+            Some(mac) => virtual_mac::ensure(socket, lan, mac, wanted.address, former),
+            None => {
+                keep_others(socket, lan, wanted.address);
+                Ok((lan.clone(), false))
+            }
+        }
+    }
+}
+
+/// Lifetime of an address in the kernel; it is renewed four times a second. One second is the
+/// shortest that the kernel offers.
+///
+/// IPv6 addresses are deprecated from the start, so that connections which this machine opens
+/// take an address that stays (RFC 6724, rule 3); they are still used when there is no other, and
+/// for everything that arrives. IPv4 knows no such preference — a second address of a network is
+/// never chosen — and some tools take a deprecated one for unusable, so there both are equal.
+pub(super) fn lifetime(address: IpAddr) -> Lifetime {
+    Lifetime { preferred: if address.is_ipv4() { 1 } else { 0 }, valid: 1 }
+}
+
+/// Sees to it that the machine's own address stays when ours goes. Whichever was there first is the
+/// network's first one, and the kernel removes the others with it unless it is told not to.
+fn keep_others(socket: &mut Socket, lan: &Link, address: IpAddr) {
+    const STAY: u32 = 1;
+    let setting = Ipv4Setting::PromoteSecondaries;
+    if address.is_ipv6() || socket.ipv4_setting(lan.index, setting) == Ok(Some(STAY)) {
+        return;
+    }
+    if let Err(error) = socket.set_ipv4(lan.index, &[(setting, STAY)]) {
+        log::warn!(
+            target: "resource",
+            "{name}: cannot set promote_secondaries ({error}): when {address} is removed, the \
+             kernel may remove the machine's own address there, too. Set it by hand: \
+             `echo 1 >/proc/sys/net/ipv4/conf/{name}/promote_secondaries`",
+            name = lan.name
+        );
+    }
+}
+
+/// The first of these places that the machine itself has the address at.
+pub(super) fn machines(places: &[Address]) -> Option<&Address> {
+    places.iter().find(|place| place.is_the_machines())
+}
+
+/// Why an address that the machine itself has is left alone, and what to do.
+pub(super) fn own(socket: &mut Socket, place: &Address) -> String {
+    let address = place.address;
+    let what = format!("{address} is this machine's own address, not one that moves");
+    if place.lifetime != Lifetime::FOREVER {
+        return format!(
+            "{what}: it came by DHCP or from a router. Give the group an address that no machine \
+             has, outside of what DHCP gives out"
+        );
+    }
+    let link = socket.link_by_index(place.index).ok().flatten();
+    let name = link.map_or_else(|| "INTERFACE".to_owned(), |link| link.name);
+    format!(
+        "{what}: give the group an address that no machine has, or take it out of this machine's \
+         network configuration. If somebody has set it by hand, or Heartbeat or keepalived has \
+         left it: end that program, then `ip address del {address}/{} dev {name}`",
+        place.prefix
+    )
+}
+
+/// Every place where the address is now.
+pub(super) fn places(
+    socket: &mut Socket,
+    wanted: &latido_config::Address,
+) -> Result<Vec<Address>, String> {
+    let all = socket.addresses().map_err(|error| error.to_string())?;
+    Ok(among(&all, wanted))
+}
+
+/// The same among `all` that there are.
+pub(super) fn among(all: &[Address], wanted: &latido_config::Address) -> Vec<Address> {
+    let on_loopback = wanted.interface.as_deref() == Some("lo");
+    let is_it = |address: &&Address| {
+        address.address == wanted.address && (address.index == LOOPBACK) == on_loopback
+    };
+    all.iter().filter(is_it).cloned().collect()
+}
+
+/// Finds interface and prefix: as configured, else where the address is already, else from the
+/// routing table.
+pub(super) fn resolve(
+    socket: &mut Socket,
+    wanted: &latido_config::Address,
+    places: &[Address],
+) -> Result<Plan, String> {
+    let ip = wanted.address;
+    let lan = find_link(socket, wanted, places)?;
+    if !lan.up {
+        return Err(format!(
+            "the interface {name} is switched off; switch it on (ip link set {name} up), and see \
+             that it is on after a restart of the machine",
+            name = lan.name
+        ));
+    }
+    let bits = if ip.is_ipv4() { 32 } else { 128 };
+    let (link, fresh) = Plan::carrier_on(socket, wanted, &lan, None)?;
+    let there = places.iter().find(|place| place.index == link.index);
+    // Where the interface itself leads to that network a second way would only confuse.
+    let beside = wanted.virtual_mac.is_some() && leads_to(socket, ip, lan.index);
+    let prefix = match (wanted.prefix, there) {
+        _ if beside => bits,
+        (Some(prefix), _) => prefix,
+        (None, Some(there)) => there.prefix,
+        (None, None) => match socket.route_to(ip, Some(lan.index)) {
+            Ok(Some(route)) if on_link(&route, lan.index) => route.prefix,
+            Ok(_) => bits,
+            Err(error) => return Err(error.to_string()),
+        },
+    };
+    let broadcast = match (ip, wanted.broadcast) {
+        (_, Some(broadcast)) => Some(broadcast),
+        (IpAddr::V4(v4), None) if prefix < 31 => Some(usual_broadcast(v4, prefix).into()),
+        _ => None,
+    };
+    let address = Address {
+        broadcast,
+        label: wanted.label.clone(),
+        flags: if ip.is_ipv6() { Flags::NODAD } else { Flags::NONE },
+        lifetime: lifetime(ip),
+        ..Address::new(link.index, ip, prefix)
+    };
+    Ok(Plan { address, link, lan, wanted: wanted.clone(), fresh })
+}
+
+fn find_link(
+    socket: &mut Socket,
+    wanted: &latido_config::Address,
+    places: &[Address],
+) -> Result<Link, String> {
+    let ip = wanted.address;
+    if let Some(name) = &wanted.interface {
+        return match socket.link(name) {
+            Ok(Some(link)) => Ok(link),
+            Ok(None) => Err(format!("there is no interface {name} on this machine")),
+            Err(error) => Err(error.to_string()),
+        };
+    }
+    let index = match places.first() {
+        Some(place) => place.index,
+        None => match socket.route_to(ip, None).map_err(|error| error.to_string())? {
+            Some(route) => route.index,
+            None => {
+                return Err(format!(
+                    "no interface is named for {ip}, and no route leads to it; name the interface, \
+                     or give one of this machine's interfaces an address of that network"
+                ));
+            }
+        },
+    };
+    let mut found = socket.link_by_index(index);
+    if let Ok(Some(link)) = &found
+        && virtual_mac::is_ours(link)
+        && let Some(parent) = link.parent
+    {
+        found = socket.link_by_index(parent);
+    }
+    match found {
+        Ok(Some(link)) => Ok(link),
+        Ok(None) => Err(format!("the interface with index {index} has just gone")),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Whether the address belongs to a network of the interface.
+fn leads_to(socket: &mut Socket, ip: IpAddr, index: u32) -> bool {
+    socket.route_to(ip, Some(index)).is_ok_and(|found| found.is_some_and(|r| on_link(&r, index)))
+}
+
+pub(super) fn on_link(route: &latido_platform::netlink::Route, index: u32) -> bool {
+    route.index == index && route.gateway.is_none() && !route.local && route.prefix > 0
+}
+
+fn usual_broadcast(address: Ipv4Addr, prefix: u8) -> Ipv4Addr {
+    let host = u32::MAX.checked_shr(prefix.into()).unwrap_or(0);
+    Ipv4Addr::from(u32::from(address) | host)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_usual_broadcast_address() {
+        let of = |prefix| usual_broadcast(Ipv4Addr::new(192, 168, 9, 20), prefix);
+        assert_eq!(of(24), Ipv4Addr::new(192, 168, 9, 255));
+        assert_eq!(of(30), Ipv4Addr::new(192, 168, 9, 23));
+        assert_eq!(of(0), Ipv4Addr::BROADCAST);
+        assert_eq!(of(32), Ipv4Addr::new(192, 168, 9, 20));
+    }
+}

@@ -1,0 +1,225 @@
+//! DRBD resources (8.4 and 9): writable where their group runs, and only on data that is known to
+//! be the newest.
+mod state;
+
+use state::Ready;
+pub use state::{Data, Peer, Picture};
+
+use super::native::{Done, Found, Limit};
+use latido_platform::clock;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+/// In the runtime directory: where the `fence-peer` handler reaches the daemon.
+pub const HANDLER_SOCKET: &str = "drbd.sock";
+/// The handler's exit code after which DRBD changes nothing: the peer is not fenced.
+pub const UNFENCED: u8 = 1;
+/// There while the kernel has DRBD.
+const MODULE: &str = "/sys/module/drbd";
+/// The devices' major number.
+const MAJOR: u32 = 147;
+/// Between two looks, or two attempts.
+const PAUSE: Duration = Duration::from_millis(250);
+/// How long a start waits for what should come by itself: a connection, the end of a resync. DRBD
+/// looks for its peer every 10 s, unless it is told otherwise.
+const PATIENCE: Duration = Duration::from_secs(15);
+/// How long a stop waits for whoever still has the device open.
+const BUSY: Duration = Duration::from_secs(2);
+/// What is left of the time when the reason is told.
+const RESERVE: Duration = Duration::from_secs(1);
+/// For so long after the machine's start the peers may not have had the time to answer.
+const YOUNG: u64 = 120_000_000;
+
+pub(super) fn start(name: &str, limit: Limit) -> Done {
+    let was_down = look(name)?.is_none();
+    if was_down && let Err(why) = run("drbdadm", &["up", name]) {
+        // Somebody else may have been quicker.
+        look(name)?.ok_or_else(|| format!("DRBD resource {name} cannot be brought up: {why}"))?;
+    }
+    let young = was_down || clock::now().micros() < YOUNG;
+    let begun = Instant::now();
+    loop {
+        let data = look(name)?.ok_or_else(|| format!("somebody has taken {name} down"))?;
+        let obstacle = data.obstacle();
+        if data.primary && obstacle.is_none() {
+            return Ok(());
+        }
+        let waited = begun.elapsed() >= PATIENCE;
+        let (why, lasts) = match data.ready(young && !waited) {
+            // The advice for old data does not apply.
+            _ if obstacle.is_some() && (data.primary || data.is_up_to_date()) => {
+                (unwritable(name, &obstacle.unwrap_or_default()), waited)
+            }
+            Ready::Yes => match run("drbdadm", &["primary", name]) {
+                Ok(_) => return Ok(()),
+                Err(why) => (format!("{name} cannot be made writable here: {why}"), false),
+            },
+            Ready::Taken(peer) => {
+                let why = format!("{name} is still writable on its peer ({peer})");
+                if allows_two(name) {
+                    (
+                        format!("{why}; {name} allows two primaries: set `allow-two-primaries no`"),
+                        false,
+                    )
+                } else if run("drbdadm", &["primary", name]).is_ok() {
+                    // Asked for this, DRBD finds out at once whether a silent peer lives.
+                    return Ok(());
+                } else {
+                    (why, false)
+                }
+            }
+            Ready::Soon(why) => (refusal(name, &why), waited),
+            Ready::No(why) => (refusal(name, &why), true),
+        };
+        if lasts || limit.left() <= RESERVE {
+            return Err(why);
+        }
+        std::thread::sleep(PAUSE);
+    }
+}
+
+/// Why nothing is started on this data, and what there is to do.
+fn refusal(name: &str, why: &str) -> String {
+    format!(
+        "{name} is not made writable here: {why}. Start the node that has the newest data, and \
+         DRBD copies it by itself. Only if that node is lost for good, go on with the data of this \
+         one: `drbdadm primary --force {name}`"
+    )
+}
+
+pub(super) fn stop(name: &str, limit: Limit) -> Done {
+    let begun = Instant::now();
+    loop {
+        let Some(data) = look(name)?.filter(|data| data.primary) else { return Ok(()) };
+        let Err(why) = run("drbdadm", &["secondary", name]) else { return Ok(()) };
+        if begun.elapsed() >= BUSY || limit.left() <= RESERVE {
+            let users: Vec<String> =
+                data.volumes.iter().flat_map(|volume| users(&volume.minor)).collect();
+            let by =
+                if users.is_empty() { "nobody that can be seen".into() } else { users.join(", ") };
+            return Err(format!("{name} cannot be given up: {why}; it is used by {by}"));
+        }
+        std::thread::sleep(PAUSE);
+    }
+}
+
+fn unwritable(name: &str, why: &str) -> String {
+    format!("{name} cannot be written here: {why}")
+}
+
+pub(super) fn status(name: &str, limit: Limit) -> Result<Found, String> {
+    loop {
+        let Some(data) = look(name)?.filter(|data| data.primary) else { return Ok(Found::Stopped) };
+        // With `fencing resource-and-stonith` that is so until the fence-peer handler has answered.
+        if data.suspended.as_deref() != Some("fencing") || limit.left() <= RESERVE {
+            return judge(&data);
+        }
+        std::thread::sleep(PAUSE);
+    }
+}
+
+/// Whether a primary works.
+fn judge(data: &Data) -> Result<Found, String> {
+    let name = &data.name;
+    if !data.is_usable() {
+        return Err(format!("{name} has lost its disk, and no peer with its data answers"));
+    }
+    data.obstacle().map_or(Ok(Found::Running), |why| Err(unwritable(name, &why)))
+}
+
+/// A resource as it is now; `None`: it is down.
+fn look(name: &str) -> Result<Option<Data>, String> {
+    Ok(picture()?.of(name))
+}
+
+/// Everything that is up.
+pub fn picture() -> Result<Picture, String> {
+    let mut picture = Picture::default();
+    if is_loaded() {
+        let text = run("drbdsetup", &["events2", "--now", "--statistics"])?;
+        text.lines().for_each(|line| picture.read(line));
+    }
+    Ok(picture)
+}
+
+/// Whether the kernel has DRBD. To ask its programs would load it.
+pub fn is_loaded() -> bool {
+    Path::new(MODULE).exists()
+}
+
+/// Whether the configuration in force lets both nodes write at the same time.
+fn allows_two(name: &str) -> bool {
+    let shown = run("drbdsetup", &["show", name]).unwrap_or_default();
+    let mut lines = shown.lines().map(str::trim);
+    lines.any(|line| line.starts_with("allow-two-primaries") && line.contains("yes"))
+}
+
+/// Runs one of DRBD's programs: what it prints, or why it failed.
+pub fn run(program: &str, args: &[&str]) -> Result<String, String> {
+    let output = Command::new(program)
+        .args(args)
+        .env("DRBD_DONT_WARN_ON_VERSION_MISMATCH", "1")
+        .stdin(Stdio::null())
+        .output()
+        .map_err(|error| match error.kind() {
+            std::io::ErrorKind::NotFound => {
+                format!("there is no {program} here: install the package drbd-utils")
+            }
+            _ => format!("{program}: {error}"),
+        })?;
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    if output.status.success() {
+        return Ok(text(&output.stdout));
+    }
+    Err(reason(&text(&output.stderr)).unwrap_or_else(|| format!("{program}: {}", output.status)))
+}
+
+/// What DRBD's programs say of a failure, without the commands that they have run themselves.
+fn reason(printed: &str) -> Option<String> {
+    let lines = printed.lines().map(str::trim);
+    let lines = lines.filter(|line| !line.is_empty() && !line.starts_with("Command '"));
+    let lines: Vec<&str> = lines.take(4).collect();
+    (!lines.is_empty()).then(|| lines.join("; "))
+}
+
+/// Who uses a device: file systems, other devices on top of it, processes.
+fn users(minor: &str) -> Vec<String> {
+    let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
+    let device = format!("{MAJOR}:{minor}");
+    let mounted = mounts.lines().filter_map(|line| {
+        let fields: Vec<&str> = line.split(' ').collect();
+        (fields.get(2) == Some(&device.as_str())).then(|| format!("the mount {}", fields[4]))
+    });
+    let entries = |path: String| {
+        let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
+        entries.map(|entry| entry.file_name().to_string_lossy().into_owned())
+    };
+    let above = entries(format!("/sys/block/drbd{minor}/holders"));
+    let path = Path::new("/dev").join(format!("drbd{minor}"));
+    let opened = |pid: &String| {
+        let mut files =
+            std::fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
+        files.any(|file| std::fs::read_link(file.path()).is_ok_and(|target| target == path))
+    };
+    let processes = entries("/proc".to_owned()).filter(|name| name.parse::<u32>().is_ok());
+    let processes = processes.filter(opened).map(|pid| {
+        let name = std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
+        format!("{} (process {pid})", name.trim())
+    });
+    mounted.chain(above.map(|name| format!("the device {name}"))).chain(processes).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_is_told_without_the_commands_behind_it() {
+        let printed = "0: State change failed: (-12) Device is held open by someone\n\
+                       Command 'drbdsetup-84 secondary 0' terminated with exit code 11\n";
+        let said = "0: State change failed: (-12) Device is held open by someone";
+        assert_eq!(reason(printed).as_deref(), Some(said));
+        assert_eq!(reason("Command 'drbdsetup-84 down r0' terminated with exit code 10\n"), None);
+    }
+}

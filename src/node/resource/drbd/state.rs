@@ -1,0 +1,316 @@
+//! What the kernel says of DRBD resources: the lines of `drbdsetup events2`, which DRBD 8.4 and 9
+//! write alike, and what follows from them.
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Its connection to a peer is being made, or nobody answers.
+const WAITING: [&str; 2] = ["Connecting", "Unconnected"];
+
+/// All resources of this machine, as the lines read so far have them. A line tells only what has
+/// changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Picture {
+    objects: BTreeMap<Place, BTreeMap<String, String>>,
+    /// Both sides of these were written without each other.
+    split: BTreeSet<String>,
+    /// The state at the beginning was told to its end.
+    complete: bool,
+}
+
+/// What a line is about: resource, kind, peer and volume, as far as it has them.
+type Place = [String; 4];
+
+/// One resource on this node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Data {
+    /// The name of the DRBD resource.
+    pub name: String,
+    /// It can be written here, and nowhere else.
+    /// It is Primary.
+    pub primary: bool,
+    /// Both sides were written without each other, and DRBD keeps them apart.
+    pub split: bool,
+    /// Why DRBD has frozen all I/O: `quorum`, `fencing`, `no-data`, `user`, or several of them.
+    pub suspended: Option<String>,
+    /// DRBD 9: a volume has lost its quorum.
+    no_quorum: bool,
+    /// DRBD 9: all I/O fails, since a forced demotion.
+    fails_io: bool,
+    /// Its volumes on this node.
+    pub volumes: Vec<Volume>,
+    /// Its connections.
+    pub peers: Vec<Peer>,
+}
+
+/// One of its disks here.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Volume {
+    /// The device is `/dev/drbd` with this number.
+    pub minor: String,
+    /// `UpToDate`, `Outdated`, `Inconsistent`, `Consistent`, `Diskless` …
+    pub disk: String,
+    /// A peer that is connected has the newest data of it.
+    there: bool,
+}
+
+/// Another node with the same data.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Peer {
+    /// As DRBD 9 calls it; 8.4 has one peer, and says `peer`.
+    pub name: String,
+    /// `Connected`, `Connecting`, `StandAlone` …
+    pub connection: String,
+    /// It is Primary.
+    pub primary: bool,
+    /// Of each volume: `Established`, `SyncSource`, `SyncTarget`, `Off` …
+    replication: Vec<String>,
+    /// Its disks.
+    pub disks: Vec<String>,
+    /// So many KiB are not the same on both.
+    pub behind: u64,
+}
+
+/// Whether the data here may be written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Ready {
+    Yes,
+    /// A peer still has it, or had it when it was last heard.
+    Taken(String),
+    /// Most likely it will be in a moment.
+    Soon(String),
+    /// Not before somebody does something.
+    No(String),
+}
+
+impl Picture {
+    /// Takes over what a line tells; others, such as an error of the program, tell nothing.
+    pub fn read(&mut self, line: &str) {
+        let mut words = line.split_whitespace();
+        let (Some(what), Some(kind)) = (words.next(), words.next()) else { return };
+        let fields: BTreeMap<&str, &str> = words.filter_map(|word| word.split_once(':')).collect();
+        let field = |key| fields.get(key).copied().unwrap_or_default().to_owned();
+        let place = [field("name"), kind.to_owned(), field("peer-node-id"), field("volume")];
+        let name = &place[0];
+        match what {
+            "exists" if kind == "-" => self.complete = true,
+            "call" if field("helper").ends_with("split-brain") => {
+                self.split.insert(name.clone());
+            }
+            "destroy" if kind == "resource" => {
+                self.split.remove(name);
+                self.objects.retain(|[resource, ..], _| resource != name);
+            }
+            "destroy" => _ = self.objects.remove(&place),
+            "exists" | "create" | "change" => {
+                if fields.get("connection") == Some(&"Connected") {
+                    self.split.remove(name);
+                }
+                let known = self.objects.entry(place).or_default();
+                known.extend(fields.iter().map(|(key, is)| ((*key).to_owned(), (*is).to_owned())));
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether the state at the beginning was told to its end.
+    pub fn is_complete(&self) -> bool {
+        self.complete
+    }
+
+    /// The resources that are up.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        let resources = self.objects.keys().filter(|[_, kind, ..]| kind == "resource");
+        resources.map(|[name, ..]| name.as_str())
+    }
+
+    /// A resource; `None`: it is down.
+    pub fn of(&self, name: &str) -> Option<Data> {
+        let is = |place: [&str; 4], key: &str| {
+            let object = self.objects.get(&place.map(str::to_owned));
+            object.and_then(|object| object.get(key)).cloned().unwrap_or_default()
+        };
+        self.names().find(|known| *known == name)?;
+        let all = |wanted: &'static str| {
+            let fits = move |place: &&Place| place[0] == name && place[1] == wanted;
+            self.objects.keys().filter(fits)
+        };
+        let peer = |[_, _, id, _]: &Place| {
+            let place = [name, "connection", id, ""];
+            let devices = || all("peer-device").filter(|device| device[2] == *id);
+            let each = |key| {
+                devices().map(|[_, kind, id, volume]| is([name, kind, id, volume], key)).collect()
+            };
+            let behind: Vec<String> = each("out-of-sync");
+            Peer {
+                name: is(place, "conn-name"),
+                connection: is(place, "connection"),
+                primary: is(place, "role") == "Primary",
+                replication: each("replication"),
+                disks: each("peer-disk"),
+                behind: behind.iter().filter_map(|text| text.parse::<u64>().ok()).sum(),
+            }
+        };
+        let volume = |[_, _, _, volume]: &Place| {
+            let there = all("peer-device").filter(|device| device[3] == *volume);
+            let newest = |[_, kind, id, volume]: &Place| {
+                let connected = is([name, "connection", id, ""], "connection") == "Connected";
+                connected && is([name, kind, id, volume], "peer-disk") == "UpToDate"
+            };
+            Volume {
+                minor: is([name, "device", "", volume], "minor"),
+                disk: is([name, "device", "", volume], "disk"),
+                there: there.into_iter().any(newest),
+            }
+        };
+        let suspended = is([name, "resource", "", ""], "suspended");
+        let lacks_quorum =
+            |[_, kind, _, volume]: &Place| is([name, kind, "", volume], "quorum") == "no";
+        Some(Data {
+            suspended: Some(suspended).filter(|why| !why.is_empty() && why != "no"),
+            no_quorum: all("device").any(lacks_quorum),
+            fails_io: is([name, "resource", "", ""], "force-io-failures") == "yes",
+            name: name.to_owned(),
+            primary: is([name, "resource", "", ""], "role") == "Primary",
+            split: self.split.contains(name),
+            volumes: all("device").map(volume).collect(),
+            peers: all("connection").map(peer).collect(),
+        })
+    }
+}
+
+impl Peer {
+    /// Whether it answers.
+    pub fn is_connected(&self) -> bool {
+        self.connection == "Connected"
+    }
+
+    /// Whether DRBD knows that it lacks what was written here.
+    pub fn is_outdated(&self) -> bool {
+        self.disks.iter().any(|disk| disk == "Outdated")
+    }
+}
+
+impl Data {
+    /// Whether a peer answers.
+    pub fn is_connected(&self) -> bool {
+        self.peers.iter().any(Peer::is_connected)
+    }
+
+    /// Whether DRBD has given up looking for any peer: by hand, or because both sides were written.
+    pub fn is_alone(&self) -> bool {
+        self.peers.iter().all(|peer| peer.connection == "StandAlone")
+    }
+
+    /// Whether DRBD knows that a peer lacks what was written here.
+    pub fn has_outdated_peer(&self) -> bool {
+        self.peers.iter().any(Peer::is_outdated)
+    }
+
+    /// Whether all of it is here, as new as anybody knows.
+    pub fn is_up_to_date(&self) -> bool {
+        !self.volumes.is_empty() && self.volumes.iter().all(|volume| volume.disk == "UpToDate")
+    }
+
+    /// Whether a disk is here that may have data of its own.
+    pub fn has_disk(&self) -> bool {
+        self.volumes.iter().any(|volume| !["Diskless", "Failed"].contains(&&*volume.disk))
+    }
+
+    /// Whether what is here or at a peer that answers can be worked with.
+    pub(crate) fn is_usable(&self) -> bool {
+        self.volumes.iter().all(|volume| volume.disk == "UpToDate" || volume.there)
+    }
+
+    /// Why writes hang or fail, whatever the role and the disks are.
+    pub fn obstacle(&self) -> Option<String> {
+        let name = &self.name;
+        if self.no_quorum {
+            return Some(format!(
+                "it has no quorum, so that writes hang or fail: `drbdadm status {name}` shows \
+                 which peers are missing"
+            ));
+        }
+        if let Some(why) = &self.suspended {
+            return Some(format!(
+                "DRBD has suspended its I/O (`suspended:{why}`), so that writes hang: restore the \
+                 connection to its peer, or `drbdadm resume-io {name}`"
+            ));
+        }
+        self.fails_io.then(|| {
+            "DRBD fails all its I/O (`force-io-failures`): end what still has the device open"
+                .to_owned()
+        })
+    }
+
+    /// Whether it may be written here. `young`: its peers may not have had the time to answer.
+    pub(crate) fn ready(&self, young: bool) -> Ready {
+        if let Some(peer) = self.peers.iter().find(|peer| peer.primary) {
+            return Ready::Taken(peer.name.clone());
+        }
+        let mut disks = self.volumes.iter().filter(|volume| volume.disk != "UpToDate");
+        let waits = self.peers.iter().any(|peer| WAITING.contains(&peer.connection.as_str()));
+        // A peer whose disk is outdated has nothing newer.
+        let old = |peer: &Peer| peer.disks.iter().all(|disk| disk == "Outdated");
+        let Some(volume) = disks.next() else {
+            return match self.volumes.is_empty() {
+                true => Ready::Soon("it has no disk yet".to_owned()),
+                false if young && waits && !self.peers.iter().all(old) => {
+                    Ready::Soon("its peer has not answered yet, and may have newer data".to_owned())
+                }
+                false => self.obstacle().map_or(Ready::Yes, Ready::Soon),
+            };
+        };
+        let syncs = self.peers.iter().flat_map(|peer| &peer.replication).any(|state| {
+            ["WFBitMapT", "WFSyncUUID", "SyncTarget", "PausedSyncT"].contains(&state.as_str())
+        });
+        match volume.disk.as_str() {
+            "Diskless" | "Failed" | "Detaching" if self.is_usable() => Ready::Yes,
+            "Diskless" | "Failed" | "Detaching" => Ready::No(format!(
+                "its disk is missing here. `drbdadm adjust {0}` joins it again, or tells why not; \
+                 a disk that is new to DRBD needs `drbdadm create-md {0}` before",
+                self.name
+            )),
+            "Attaching" | "Negotiating" => Ready::Soon("its disk is being attached".to_owned()),
+            "Outdated" | "Inconsistent" if syncs => {
+                Ready::Soon("its data is still being brought up to date".to_owned())
+            }
+            "Outdated" => Ready::No(
+                "its data is outdated: another node went on writing without this one".to_owned(),
+            ),
+            "Inconsistent" => Ready::No(
+                "its data is inconsistent: it was never completely copied to this node".to_owned(),
+            ),
+            "Consistent" => Ready::Soon(
+                "nobody knows whether its data is the newest: no peer has answered since it is up"
+                    .to_owned(),
+            ),
+            other => Ready::No(format!("nobody knows how its data is (DRBD says `{other}`)")),
+        }
+    }
+
+    /// Why another node is a better place for it; `None`: this one is as good as any.
+    pub fn flaw(&self) -> Option<String> {
+        if let Some(why) = self.obstacle() {
+            return Some(why);
+        }
+        if self.primary && self.is_up_to_date() {
+            return None;
+        }
+        if let Some(volume) = self.volumes.iter().find(|volume| volume.disk != "UpToDate") {
+            let how = match volume.disk.as_str() {
+                "Inconsistent" => "is being copied or incomplete",
+                "Outdated" => "is outdated",
+                "Diskless" | "Failed" => "is missing: look at the disk",
+                _ => "may be old",
+            };
+            return Some(format!("its data here {how} ({})", volume.disk));
+        }
+        if self.volumes.is_empty() {
+            return Some("it has no disk here".to_owned());
+        }
+        let alone = "it is not connected: its peer may have newer data";
+        (!self.is_connected()).then(|| alone.to_owned())
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,221 @@
+//! The sockets that listen on the interfaces: one for each kind of frame and interface, for all the
+//! addresses there.
+//!
+//! Closing a packet socket takes the kernel 13 ms and more. So none is closed while the engine
+//! runs: one that is not needed lets no frame through, and is used again later.
+use latido_platform::neighbour::{
+    self, ADVERTISEMENT, ARP_SENDER_AT, ETHERTYPE_ARP, ETHERTYPE_IPV6, Holder, TARGET_END_AT,
+};
+use latido_platform::packet;
+use std::io;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+/// After a rival was heard its interface is not listened to for so long, in microseconds: a flood
+/// of claims costs next to nothing.
+const DEAF: u64 = 50_000;
+/// How often it is tried to listen where that has failed, in microseconds.
+const AGAIN: u64 = 1_000_000;
+/// Frames taken at once: more than a socket's buffer holds.
+const FRAMES_PER_TURN: usize = 512;
+const FRAME_MAX: usize = 128;
+const ETHERTYPE_IPV4: u16 = 0x0800;
+/// Places and values of the bytes by which an ICMP echo reply (without IP options) is recognised:
+/// the protocol and the type.
+const ECHO_REPLY: [(u32, u8); 2] = [(23, 1), (34, 0)];
+const IPV4_FROM_AT: u32 = 26;
+
+/// A kind of frames.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Kind {
+    /// ARP packets that name an address as their sender's.
+    Arp,
+    /// Neighbour advertisements of an address.
+    Advertisement,
+    /// Answers to pings, from an address.
+    Echo,
+}
+
+/// What is to be heard: frames about this address on this interface.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Wanted {
+    place: (u32, Kind),
+    /// The address, or its last four bytes.
+    value: u32,
+}
+
+impl Wanted {
+    /// Frames of machines that say to have `address`.
+    pub(super) fn holder(index: u32, address: IpAddr) -> Wanted {
+        match address {
+            IpAddr::V4(v4) => Wanted { place: (index, Kind::Arp), value: v4.into() },
+            IpAddr::V6(v6) => {
+                let end = (u128::from(v6) & u128::from(u32::MAX)) as u32;
+                Wanted { place: (index, Kind::Advertisement), value: end }
+            }
+        }
+    }
+
+    /// Answers to pings.
+    pub(super) fn echo(index: u32, from: std::net::Ipv4Addr) -> Wanted {
+        Wanted { place: (index, Kind::Echo), value: from.into() }
+    }
+}
+
+/// What was heard on an interface.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Heard {
+    /// A machine says to have an address.
+    Holder(u32, Holder),
+    /// A frame with the answer to a ping.
+    Echo(u32, Vec<u8>),
+}
+
+/// The sockets that listen on all the interfaces.
+#[derive(Default)]
+pub(super) struct Listeners {
+    all: Vec<Listener>,
+    /// When what could not be opened is tried again.
+    again: Option<u64>,
+}
+
+struct Listener {
+    place: (u32, Kind),
+    /// The addresses that are listened for, sorted.
+    values: Vec<u32>,
+    socket: Arc<packet::Socket>,
+    /// Nothing is read before this moment, in microseconds.
+    deaf_until: u64,
+}
+
+impl Listeners {
+    /// What has come.
+    pub(super) fn read(&mut self, now: u64) -> Vec<Heard> {
+        let mut heard = Vec::new();
+        for listener in self.all.iter().filter(|listener| listener.listens(now)) {
+            listener.read(&mut heard);
+        }
+        heard
+    }
+
+    /// Does not listen on this interface for [`DEAF`]: another machine claims an address there.
+    pub(super) fn rest(&mut self, index: u32, now: u64) {
+        let there =
+            |listener: &&mut Listener| listener.place.0 == index && listener.place.1 != Kind::Echo;
+        self.all.iter_mut().filter(there).for_each(|listener| listener.deaf_until = now + DEAF);
+    }
+
+    /// Hears this and nothing else from now on.
+    pub(super) fn listen(&mut self, mut wanted: Vec<Wanted>, now: u64) {
+        wanted.sort_unstable();
+        wanted.dedup();
+        let unwanted = |listener: &Listener| !wanted.iter().any(|one| one.place == listener.place);
+        for listener in &mut self.all {
+            if unwanted(listener) && !listener.values.is_empty() {
+                listener.values.clear();
+                let _ = listener.filter();
+            }
+        }
+        let late = self.again.is_none_or(|again| now >= again);
+        for part in wanted.chunk_by(|a, b| a.place == b.place) {
+            let Some(place) = part.first().map(|one| one.place) else { continue };
+            let there = self.all.iter().position(|listener| listener.place == place);
+            let same =
+                |listener: &Listener| listener.values.iter().eq(part.iter().map(|one| &one.value));
+            if there.is_some_and(|at| same(&self.all[at])) || there.is_none() && !late {
+                continue;
+            }
+            let values = part.iter().map(|one| one.value).collect();
+            let done = match there {
+                Some(at) => self.all[at].change(values),
+                None => self.open(place, values),
+            };
+            self.again = done.err().map(|_| now + AGAIN);
+        }
+    }
+
+    /// A socket for this place: one that is not needed elsewhere, or a new one.
+    fn open(&mut self, place: (u32, Kind), values: Vec<u32>) -> io::Result<()> {
+        let idle = self
+            .all
+            .iter()
+            .position(|listener| listener.place.1 == place.1 && listener.values.is_empty());
+        let mut listener = match idle {
+            Some(at) => self.all.swap_remove(at),
+            None => {
+                let socket = Arc::new(packet::Socket::sender()?);
+                Listener { place, values: Vec::new(), socket, deaf_until: 0 }
+            }
+        };
+        (listener.place, listener.deaf_until) = (place, 0);
+        // The filter first: nothing else ever comes in.
+        listener.change(values)?;
+        listener.socket.listen(place.0, place.1.ethertype())?;
+        self.all.push(listener);
+        Ok(())
+    }
+
+    /// What to wait for.
+    pub(super) fn sockets(&self, now: u64) -> Vec<Arc<packet::Socket>> {
+        self.all
+            .iter()
+            .filter(|listener| listener.listens(now))
+            .map(|listener| Arc::clone(&listener.socket))
+            .collect()
+    }
+
+    /// When there is something to do that no socket tells.
+    pub(super) fn next(&self, now: u64) -> u64 {
+        let deaf = self.all.iter().map(|listener| listener.deaf_until).filter(|until| *until > now);
+        deaf.chain(self.again).min().unwrap_or(u64::MAX)
+    }
+}
+
+impl Kind {
+    fn ethertype(self) -> u16 {
+        match self {
+            Kind::Arp => ETHERTYPE_ARP,
+            Kind::Advertisement => ETHERTYPE_IPV6,
+            Kind::Echo => ETHERTYPE_IPV4,
+        }
+    }
+}
+
+impl Listener {
+    fn listens(&self, now: u64) -> bool {
+        !self.values.is_empty() && now >= self.deaf_until
+    }
+
+    fn change(&mut self, values: Vec<u32>) -> io::Result<()> {
+        if self.values.is_empty() {
+            // What came before anybody wanted to hear it means nothing now.
+            self.read(&mut Vec::new());
+        }
+        self.values = values;
+        self.filter().inspect_err(|_| self.values.clear())
+    }
+
+    fn filter(&self) -> io::Result<()> {
+        let (also, at) = match self.place.1 {
+            Kind::Arp => (&[][..], ARP_SENDER_AT),
+            Kind::Advertisement => (&ADVERTISEMENT[..], TARGET_END_AT),
+            Kind::Echo => (&ECHO_REPLY[..], IPV4_FROM_AT),
+        };
+        self.socket.only(also, at, &self.values)
+    }
+
+    fn read(&self, heard: &mut Vec<Heard>) {
+        let mut buffer = [0; FRAME_MAX];
+        let (index, kind) = self.place;
+        for _ in 0..FRAMES_PER_TURN {
+            // An error tells of an interface that was switched off; what comes later counts.
+            let Ok(Some(frame)) = self.socket.receive(&mut buffer) else { break };
+            match kind {
+                Kind::Echo => heard.push(Heard::Echo(index, frame.to_vec())),
+                Kind::Arp | Kind::Advertisement => {
+                    heard.extend(neighbour::holder(frame).map(|it| Heard::Holder(index, it)));
+                }
+            }
+        }
+    }
+}

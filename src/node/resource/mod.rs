@@ -1,0 +1,361 @@
+//! Starts, stops and probes resources, outside the engine's thread.
+//!
+//! Every group has a worker thread that does its jobs one after the other; a stop aborts a start
+//! or a probe that is under way, and is never called off itself. One more thread, the keeper,
+//! renews the lifetimes of the addresses, repeats their announcements and withdraws them when the
+//! engine no longer vouches for their group.
+mod action;
+mod address;
+mod announce;
+mod board;
+mod claim;
+mod data;
+pub mod drbd;
+mod environment;
+mod held;
+mod keeper;
+mod kill;
+mod learn;
+mod leftover;
+mod listeners;
+mod mount;
+mod native;
+mod ocf;
+mod orders;
+mod pacemaker;
+mod part;
+mod promotable;
+mod ran;
+mod reader;
+mod recover;
+mod route;
+mod run;
+mod script;
+mod source;
+mod survey;
+mod watch;
+mod worker;
+
+#[cfg(test)]
+mod tests;
+
+pub use announce::send as announce;
+pub use board::{Board, Health, Known};
+pub use data::Moment;
+pub use environment::environment;
+pub use keeper::Contest;
+pub use leftover::{Leftovers, is_same};
+pub use native::act;
+pub use ocf::described;
+pub use orders::Orders;
+pub use pacemaker::{Seen, answer};
+pub use part::{Parts, Step};
+pub use promotable::Roles;
+pub use reader::read_on;
+pub use recover::Trouble;
+pub use survey::{missing, own_address, processes_of, refuse_own, started_at_boot};
+
+use latido_core::id::{GroupId, JobId};
+use latido_core::io::Outcome;
+use latido_core::time::Instant;
+use latido_platform::gate::{Cover, Tag};
+use latido_platform::process::Wake;
+use latido_platform::sched;
+use latido_platform::thread::lock;
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::thread::JoinHandle;
+
+/// Bytes of a thread's stack. Small, because all of it is locked into memory.
+const STACK: usize = 128 * 1024;
+/// Marks a slot that holds a job.
+const TAKEN: u64 = 1 << 63;
+const KIND_SHIFT: u32 = 32;
+
+/// What a job came to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct JobResult {
+    /// The group.
+    pub group: GroupId,
+    /// The number given with the job.
+    pub job: JobId,
+    /// What it came to.
+    pub outcome: Outcome,
+}
+
+/// Whose resources they are.
+#[derive(Clone, Copy, Debug)]
+pub struct Who<'a> {
+    /// This node's name, for the scripts' environment.
+    pub node: &'a str,
+    /// Heartbeat's directory, for the same.
+    pub ha_dir: Option<&'a Path>,
+    /// What ownership rests on: it tells what somebody else's claim of an address may mean.
+    pub rule: latido_config::Rule,
+}
+
+/// Owns the threads that start, stop and probe the groups.
+pub struct Resources {
+    slots: Vec<Arc<Slots>>,
+    shared: Arc<keeper::Shared>,
+    threads: Vec<JoinHandle<()>>,
+}
+
+/// A job of a group's worker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Job {
+    Start(JobId),
+    Stop(JobId),
+    Probe(JobId),
+}
+
+/// What the engine wants of a worker: a stop, and the newest start or probe. Written without
+/// locks, so that no worker can ever hold up the engine.
+struct Slots {
+    stop: AtomicU64,
+    next: AtomicU64,
+    quit: AtomicBool,
+    wake: Wake,
+    /// How a reload changes the group.
+    part: part::Desk,
+    /// What people and checks have to say of its resources.
+    orders: orders::Desk,
+}
+
+impl Slots {
+    fn new() -> io::Result<Self> {
+        Ok(Slots {
+            stop: AtomicU64::new(0),
+            next: AtomicU64::new(0),
+            quit: AtomicBool::new(false),
+            wake: Wake::new()?,
+            part: part::Desk::default(),
+            orders: orders::Desk::default(),
+        })
+    }
+
+    fn put(&self, slot: &AtomicU64, kind: u64, job: JobId) {
+        slot.store(TAKEN | kind << KIND_SHIFT | u64::from(job.0), Ordering::Release);
+        self.wake.set();
+    }
+
+    /// The job to do next; a stop comes first.
+    fn take(&self) -> Option<Job> {
+        let job = |word: u64| JobId(word as u32);
+        match self.stop.swap(0, Ordering::Acquire) {
+            0 => {}
+            word => return Some(Job::Stop(job(word))),
+        }
+        match self.next.swap(0, Ordering::Acquire) {
+            0 => None,
+            word if word >> KIND_SHIFT & 1 == 0 => Some(Job::Start(job(word))),
+            word => Some(Job::Probe(job(word))),
+        }
+    }
+
+    fn job_waits(&self) -> bool {
+        [&self.stop, &self.next].iter().any(|slot| slot.load(Ordering::Acquire) != 0)
+    }
+
+    fn stop_waits(&self) -> bool {
+        self.stop.load(Ordering::Acquire) != 0 || self.quits()
+    }
+
+    fn quits(&self) -> bool {
+        self.quit.load(Ordering::Acquire)
+    }
+}
+
+impl Resources {
+    /// Starts the threads. `vouch[g]`: until when (µs of CLOCK_BOOTTIME) the engine vouches for
+    /// group g; addresses of a group that it does not vouch for are withdrawn. `report` is called
+    /// by the workers. All of it acts in the network namespace of the calling thread.
+    ///
+    /// # Errors
+    /// No sockets, descriptors or threads to be had.
+    pub fn new(
+        groups: &[latido_config::Group],
+        who: Who<'_>,
+        vouch: Arc<[AtomicU64]>,
+        report: impl Fn(JobResult) + Send + Sync + Clone + 'static,
+    ) -> io::Result<Self> {
+        Self::with_priority(groups, who, vouch, report, None)
+    }
+
+    /// As [`new`](Self::new), with real-time priority (SCHED_RR, 1 to 99) for the threads; the
+    /// scripts run without it. Refused priority is a warning, not an error.
+    ///
+    /// # Errors
+    /// As [`new`](Self::new).
+    pub fn with_priority(
+        groups: &[latido_config::Group],
+        who: Who<'_>,
+        vouch: Arc<[AtomicU64]>,
+        report: impl Fn(JobResult) + Send + Sync + Clone + 'static,
+        priority: Option<u8>,
+    ) -> io::Result<Self> {
+        if vouch.len() < groups.len() {
+            return Err(io::Error::new(
+                io::ErrorKind::InvalidInput,
+                format!("{} groups, but only {} vouchers", groups.len(), vouch.len()),
+            ));
+        }
+        let shared = Arc::new(keeper::Shared::new(groups, who.rule, vouch)?);
+        let mut all =
+            Resources { slots: Vec::new(), shared: Arc::clone(&shared), threads: Vec::new() };
+        let mut keeper = keeper::Keeper::new(shared)?;
+        all.spawn("keeper".into(), priority, move || keeper.run())?;
+        for (group, id) in groups.iter().zip(GroupId::all()) {
+            let slots = Arc::new(Slots::new()?);
+            let mut worker = worker::Worker::new(
+                group.clone(),
+                id,
+                (who.node, who.ha_dir),
+                Arc::clone(&slots),
+                Arc::clone(&all.shared),
+                report.clone(),
+            )?;
+            all.slots.push(slots);
+            all.spawn(format!("group-{}", group.name), priority, move || worker.run())?;
+        }
+        Ok(all)
+    }
+
+    fn spawn(
+        &mut self,
+        name: String,
+        priority: Option<u8>,
+        run: impl FnOnce() + Send + 'static,
+    ) -> io::Result<()> {
+        let name = name.replace('\0', "");
+        let thread = latido_platform::thread::start(name, STACK, move || {
+            if let Some(Err(error)) = priority.map(sched::realtime) {
+                log::warn!(target: "resource", "for the resources' threads: {error}");
+            }
+            run();
+        })?;
+        self.threads.push(thread);
+        Ok(())
+    }
+
+    /// Starts everything of the group, first resource first; what runs already is adopted. Never
+    /// blocks, never allocates; a newer start or probe replaces one that has not begun.
+    pub fn start(&self, group: GroupId, job: JobId) {
+        if let Some(slots) = self.slots.get(group.index()) {
+            slots.put(&slots.next, 0, job);
+        }
+    }
+
+    /// Stops everything of the group, last resource first, even when one fails; aborts a start
+    /// that is under way. Never blocks, never allocates.
+    pub fn stop(&self, group: GroupId, job: JobId) {
+        if let Some(slots) = self.slots.get(group.index()) {
+            slots.next.store(0, Ordering::Release);
+            slots.put(&slots.stop, 0, job);
+            // After that: whoever clears it looks for a waiting stop next.
+            self.shared.set_stopping(group.index(), true);
+        }
+    }
+
+    /// Finds out what of the group runs. Never blocks, never allocates. A group that is found
+    /// running and is wanted here is then adopted by [`start`](Self::start).
+    pub fn probe(&self, group: GroupId, job: JobId) {
+        if let Some(slots) = self.slots.get(group.index()) {
+            slots.put(&slots.next, 1, job);
+        }
+    }
+
+    /// Announces the group's addresses again, at once and three times more. Never blocks.
+    pub fn announce(&self, group: GroupId) {
+        self.shared.announce_again(group.index());
+    }
+
+    /// Whether the other node of a pair is heard both ways: what somebody else's claim to an
+    /// address means depends on it.
+    pub fn set_heard(&self, heard: bool) {
+        self.shared.set_heard(heard);
+    }
+
+    /// Whoever decides which of two machines keeps an address that both have is told from now on.
+    pub fn tell_contests(&self, referee: impl Fn(Contest) + Send + Sync + 'static) {
+        // The first one stays: an engine has one.
+        let _ = self.shared.referee.set(Box::new(referee));
+    }
+
+    /// From now on no address appears on a new interface before the lease gate stands there.
+    pub fn wait_for(&self, cover: Cover) {
+        // The first one stays: an engine has one gate.
+        let _ = self.shared.cover.set(cover);
+    }
+
+    /// From now on a process of its own reads what a service prints after its script has ended,
+    /// even when this engine dies, and keeps the latest part in this directory. The running program
+    /// must know the command `output` (see [`read_on`]).
+    pub fn keep_output(&self, dir: &Path) {
+        // The first one stays: an engine has one runtime directory.
+        let _ = self.shared.outputs.set(dir.to_owned());
+        let runtime = dir.parent().unwrap_or(dir);
+        self.shared.set_tag(Tag::of_directory(runtime).to_string());
+    }
+
+    /// What scripts are told besides what every script is told.
+    pub fn tell_scripts(&self, environment: &[(String, String)]) {
+        // The first one stays: an engine has one configuration.
+        let _ = self.shared.environment.set(environment.to_vec());
+    }
+
+    /// Whoever moves groups hears from now on of resources that fail again and again.
+    pub fn tell_troubles(&self, listener: impl Fn(Trouble) + Send + Sync + 'static) {
+        // The first one stays: an engine has one core.
+        let _ = self.shared.listener.set(Box::new(listener));
+    }
+
+    /// When the lease of a group ends: what is left of it then is killed. `None`: there is none.
+    /// Never blocks.
+    pub fn set_lease(&self, group: GroupId, until: Option<Instant>) {
+        self.shared.set_lease(group.index(), until.map_or(u64::MAX, Instant::micros));
+    }
+
+    /// What people are told of each resource.
+    pub fn board(&self) -> Board {
+        self.shared.board.clone()
+    }
+
+    /// What a former configuration has left here is stopped from now on. Before the first job.
+    pub fn clear_up(&self, leftovers: &Arc<Leftovers>) {
+        // The first one stays: an engine has one configuration.
+        let _ = self.shared.leftovers.set(Arc::clone(leftovers));
+    }
+
+    /// Ends the scripts that run now, for a process that ends without waiting for anything: they
+    /// would go on beside those of its successor.
+    pub fn cut_off(&self) {
+        self.shared.scripts.iter().for_each(|script| script.cut_off());
+    }
+
+    /// Ends the threads; a script that runs is killed. Addresses that were not stopped vanish
+    /// within a second.
+    pub fn shutdown(mut self) {
+        self.end();
+    }
+
+    fn end(&mut self) {
+        for slots in &self.slots {
+            slots.quit.store(true, Ordering::Release);
+            slots.wake.set();
+        }
+        self.shared.quit();
+        for thread in self.threads.drain(..) {
+            // A panic of it was printed by itself; there is nothing more to do about it here.
+            let _ = thread.join();
+        }
+    }
+}
+
+impl Drop for Resources {
+    fn drop(&mut self) {
+        self.end();
+    }
+}

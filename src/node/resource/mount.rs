@@ -1,0 +1,381 @@
+//! File systems: mounted by mount(2), or by the program `mount` where that does more; unmounted
+//! together with whatever keeps them busy.
+mod disk;
+mod holders;
+mod options;
+mod removal;
+mod table;
+
+use super::native::{Done, Found, Limit, Setting};
+use disk::Device;
+use latido_config::Mount;
+use rustix::io::Errno;
+use rustix::mount::MountFlags;
+use std::ffi::CStr;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+use table::{Mounted, Table};
+
+/// How long a disk may take to appear: udev gives it its names a moment after DRBD has promoted it.
+const APPEARS: Duration = Duration::from_secs(5);
+/// How long a mount may take to show after `mount` has ended.
+const SHOWS: Duration = Duration::from_secs(2);
+const LOOK: Duration = Duration::from_millis(50);
+/// File systems that nobody can write to.
+const ONLY_READ: [&str; 4] = ["squashfs", "erofs", "iso9660", "cramfs"];
+/// What a file system answers that has broken down, or whose server has gone.
+const BROKEN: [Errno; 8] = [
+    Errno::IO,
+    Errno::NOTCONN,
+    Errno::CONNABORTED,
+    Errno::STALE,
+    Errno::NXIO,
+    Errno::NODEV,
+    Errno::UCLEAN,
+    Errno::BADMSG,
+];
+
+pub(super) fn start(it: &Mount, setting: &Setting, limit: Limit) -> Done {
+    let device = wait_for(&it.device, limit)?;
+    let table = Table::read()?;
+    let place = Place::new(it, Some(device), &table);
+    if place.find(&table).is_some() {
+        println!("{} is mounted on {} already", it.device, it.directory.display());
+        return place.check(&table);
+    }
+    let there = place.directory.display();
+    if let Some(other) = table.at(&place.directory).find(|one| table.is_bare(one)) {
+        return Err(format!(
+            "{} is mounted on {there}, and not {}: `umount {there}`, and see to it that nothing \
+             mounts it again: /etc/fstab, a systemd unit",
+            other.source, it.device
+        ));
+    }
+    if !place.directory.is_dir() {
+        std::fs::create_dir_all(&place.directory)
+            .map_err(|error| format!("the directory {there} cannot be made: {error}"))?;
+        println!("made the directory {there}");
+    }
+    match &place.device {
+        Some(Device::Disk(disk)) => {
+            if !place.is_part_of_another(setting, &table) {
+                refuse_shared(disk, &table)?;
+                prepare(disk, it)?;
+            }
+            mount_disk(disk, it, &place.directory)
+        }
+        _ => mount_by_program(it, &place.directory),
+    }
+}
+
+pub(super) fn stop(it: &Mount, setting: &Setting, limit: Limit) -> Done {
+    let table = Table::read()?;
+    let place = Place::new(it, disk::find(&it.device), &table);
+    let whole = place.whole(setting, &table);
+    removal::Removal::new(place, whole, limit).run()
+}
+
+pub(super) fn status(it: &Mount, setting: &Setting) -> Result<Found, String> {
+    let table = Table::read()?;
+    if !setting.ran && table.at(&table.name(&it.directory)).next().is_none() {
+        return Ok(Found::Stopped);
+    }
+    let place = Place::new(it, disk::find(&it.device), &table);
+    if place.find(&table).is_some() {
+        return place.check(&table).map(|()| Found::Running);
+    }
+    match place.whole(setting, &table) {
+        None => Ok(Found::Stopped),
+        Some(one) => Err(format!(
+            "{} is still mounted on {}, here or in a container",
+            it.device,
+            one.directory.display()
+        )),
+    }
+}
+
+/// What is to be mounted, and where.
+struct Place<'a> {
+    wanted: &'a Mount,
+    /// Without links on the way, as the kernel lists it.
+    directory: PathBuf,
+    /// `None`: a disk that is not there.
+    device: Option<Device>,
+}
+
+impl<'a> Place<'a> {
+    fn new(wanted: &'a Mount, device: Option<Device>, table: &Table) -> Place<'a> {
+        Place { wanted, directory: table.name(&wanted.directory), device }
+    }
+
+    fn find<'t>(&self, table: &'t Table) -> Option<&'t Mounted> {
+        table.iter().find(|one| self.is_it(one, table))
+    }
+
+    fn is_it(&self, one: &Mounted, table: &Table) -> bool {
+        if one.directory != self.directory {
+            return false;
+        }
+        let shown = Path::new(&one.source);
+        if one.source.trim_end_matches('/') == self.wanted.device.trim_end_matches('/') {
+            return true;
+        }
+        match &self.device {
+            Some(Device::Disk(path)) => is_of(one, path),
+            Some(Device::File(path)) => {
+                let (major, minor) = source_of(one).and_then(disk::number).unwrap_or(one.disk);
+                let file = format!("/sys/dev/block/{major}:{minor}/loop/backing_file");
+                let image = std::fs::read_to_string(file).unwrap_or_default();
+                std::fs::canonicalize(path).is_ok_and(|path| path == Path::new(image.trim_end()))
+            }
+            Some(Device::Directory(path)) => {
+                part_shown_by(path, table) == Some((one.disk, one.root.clone()))
+            }
+            // Those show what their program likes.
+            Some(Device::Elsewhere) => one.fs.starts_with("fuse"),
+            // It has gone while it was mounted.
+            None => shown.starts_with("/dev") && !shown.exists(),
+        }
+    }
+
+    /// Whether its disk is mounted for the machine itself, or by an earlier mount of the group.
+    /// Then this is one more part of it, such as a subvolume of btrfs, and the rest is not its own.
+    fn is_part_of_another(&self, setting: &Setting, table: &Table) -> bool {
+        let Some(Device::Disk(disk)) = &self.device else { return false };
+        let earlier: Vec<PathBuf> = setting.before.iter().map(|dir| table.name(dir)).collect();
+        table.iter().any(|one| {
+            let system = one.is_anonymous() && one.directory == Path::new("/");
+            (system || earlier.contains(&one.directory)) && is_of(one, disk)
+        })
+    }
+
+    /// A mount of the file system, if a stop must unmount all of them: the disk may belong to
+    /// another node next. That still holds when its own directory is unmounted already.
+    fn whole(&self, setting: &Setting, table: &Table) -> Option<Mounted> {
+        if self.is_part_of_another(setting, table) {
+            return None;
+        }
+        let one = match (self.find(table), &self.device) {
+            (_, Some(Device::Directory(_) | Device::Elsewhere)) => return None,
+            (Some(one), _) => one.clone(),
+            (None, Some(Device::Disk(disk))) if setting.ran => {
+                let first = |table: &Table| table.iter().find(|one| is_of(one, disk)).cloned();
+                first(table).or_else(|| first(&holders::elsewhere(|one| is_of(one, disk))?.1))?
+            }
+            (None, _) => return None,
+        };
+        let of_system = table.at(Path::new("/")).any(|root| root.is_same_disk(&one));
+        let on_disk = !one.is_anonymous() || source_of(&one).is_some();
+        (on_disk && !of_system).then_some(one)
+    }
+
+    /// Whether what is mounted there can be used.
+    fn check(&self, table: &Table) -> Done {
+        let Some(one) = self.find(table) else { return Ok(()) };
+        let (there, source) = (self.directory.display(), &one.source);
+        if let Some(over) = table.at(&self.directory).find(|over| over.is_on(one)) {
+            return Err(format!(
+                "{} is mounted over {source} on {there}: `umount {there}`, and see to it that \
+                 nothing mounts it again",
+                over.source
+            ));
+        }
+        let stopped = ["ro", "emergency_ro", "shutdown"].iter().any(|word| one.has(word));
+        let expected =
+            options::only_read(&self.wanted.options) || ONLY_READ.contains(&one.fs.as_str());
+        if stopped && !expected {
+            return Err(format!(
+                "{source}, mounted on {there}, has become read-only: the kernel does that when \
+                 it finds errors on a disk; `dmesg` says which. `fsck = true` has them repaired \
+                 before the next mount"
+            ));
+        }
+        let looked = std::fs::read_dir(&self.directory)
+            .and_then(|mut entries| entries.next().transpose().map(drop));
+        match looked {
+            Err(error)
+                if BROKEN.iter().any(|no| error.raw_os_error() == Some(no.raw_os_error())) =>
+            {
+                Err(format!(
+                    "{source}, mounted on {there}, cannot be read: {error}; `dmesg` may say why"
+                ))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The device that a mount names as its source.
+fn source_of(one: &Mounted) -> Option<&Path> {
+    Some(Path::new(&one.source)).filter(|path| path.starts_with("/dev"))
+}
+
+/// Whether a mount shows a disk. btrfs and FUSE have anonymous numbers, never the disk's: only
+/// their source tells.
+fn is_of(one: &Mounted, path: &Path) -> bool {
+    let Some(number) = disk::number(path) else { return false };
+    let is_it = |source: &Path| {
+        disk::number(source) == Some(number) || one.fs == "btrfs" && disk::are_one(path, source)
+    };
+    one.disk == number || source_of(one).is_some_and(is_it)
+}
+
+/// Which part of which disk a directory is: a mount by `bind` shows the same.
+fn part_shown_by(path: &Path, table: &Table) -> Option<((u32, u32), PathBuf)> {
+    let path = std::fs::canonicalize(path).ok()?;
+    let id = holders::mount_of(&path)?;
+    let below = table.iter().find(|one| one.id == id)?;
+    let rest = path.strip_prefix(&below.directory).ok()?;
+    Some((below.disk, below.root.join(rest)))
+}
+
+fn wait_for(name: &str, limit: Limit) -> Result<Device, String> {
+    let end = Instant::now() + APPEARS.min(limit.left() / 2);
+    loop {
+        if let Some(device) = disk::find(name) {
+            return Ok(device);
+        }
+        if Instant::now() >= end {
+            return Err(format!(
+                "there is no {name} on this machine; `lsblk -f` lists its disks and their names"
+            ));
+        }
+        std::thread::sleep(LOOK);
+    }
+}
+
+/// Two mounts of one disk would be two lives of it: the one that Latido does not know goes on when
+/// the disk belongs to another node.
+fn refuse_shared(disk: &Path, table: &Table) -> Done {
+    match table.iter().find(|one| is_of(one, disk)) {
+        None => Ok(()),
+        Some(one) => Err(format!(
+            "{} is mounted on {there} already. Latido alone may mount a disk that moves: `umount \
+             {there}`, and take it out of /etc/fstab; for a second place use `options = \"bind\"`",
+            disk.display(),
+            there = one.directory.display()
+        )),
+    }
+}
+
+/// Checks the disk if that is wanted.
+fn prepare(disk: &Path, it: &Mount) -> Done {
+    if it.fsck {
+        return disk::check(disk, it.fs.as_deref());
+    }
+    if disk::is_damaged(disk) {
+        println!(
+            "{} is marked as damaged: `fsck = true` has it repaired before it is mounted",
+            disk.display()
+        );
+    }
+    Ok(())
+}
+
+fn mount_disk(disk: &Path, it: &Mount, directory: &Path) -> Done {
+    let found = match &it.fs {
+        Some(fs) => Some(fs.as_str()),
+        None => disk::type_of(disk).map_err(|error| refusal(disk, "file system", &error))?,
+    };
+    let has_program = |fs: &str| {
+        let file = format!("mount.{fs}");
+        ["/sbin", "/usr/sbin"].iter().any(|dir| Path::new(dir).join(&file).exists())
+    };
+    let plain = |fs: &&str| *fs != "auto" && !fs.contains(',') && !has_program(fs);
+    let call = found.filter(plain).zip(options::for_the_call(&it.options));
+    let Some((fs, (flags, data))) = call else { return mount_by_program(it, directory) };
+    call_mount(disk, directory, fs, flags, &data)
+        .map_err(|errno| refusal(disk, fs, &errno.into()))?;
+    println!("mounted {} on {} as {fs}", disk.display(), directory.display());
+    Ok(())
+}
+
+fn call_mount(
+    disk: &Path,
+    directory: &Path,
+    fs: &str,
+    flags: MountFlags,
+    data: &CStr,
+) -> rustix::io::Result<()> {
+    rustix::mount::mount(disk, directory, fs, flags, data)
+}
+
+/// Why the kernel does not mount a disk, and what to do.
+fn refusal(disk: &Path, fs: &str, error: &io::Error) -> String {
+    let disk = disk.display();
+    let cure = match error.raw_os_error().map(Errno::from_raw_os_error) {
+        Some(Errno::MEDIUMTYPE) => {
+            "DRBD has not promoted it on this node. Write `{ drbd = \"…\" }` before the mount, in \
+             the same group"
+                .to_owned()
+        }
+        Some(Errno::INVAL) => format!(
+            "there is no {fs} on it, it is damaged, or one of the options is unknown; `dmesg` says \
+             which, and `blkid {disk}` what is on it"
+        ),
+        Some(Errno::NODEV) => format!("this kernel does not know {fs}: /proc/filesystems"),
+        Some(Errno::BUSY) => {
+            format!("something else uses it: `lsblk {disk}` shows LVM, RAID and DRBD")
+        }
+        Some(Errno::ACCESS | Errno::ROFS) => {
+            "it can only be read; if that is enough, `options = \"ro\"`".to_owned()
+        }
+        Some(Errno::UCLEAN | Errno::BADMSG) => {
+            format!("it must be repaired: `fsck {disk}`, or `fsck = true`")
+        }
+        _ => format!("{error}; `dmesg` may say more"),
+    };
+    format!("{disk} cannot be mounted: {cure}")
+}
+
+/// Whether anything is mounted in a directory. Some FUSE programs return a moment too early.
+fn is_mounted_soon(directory: &Path) -> Result<bool, String> {
+    let end = Instant::now() + SHOWS;
+    loop {
+        let table = Table::read()?;
+        // An automount point is not the file system itself.
+        let mounted = table.at(&table.name(directory)).any(|one| one.fs != "autofs");
+        if mounted || Instant::now() >= end {
+            return Ok(mounted);
+        }
+        std::thread::sleep(LOOK);
+    }
+}
+
+/// For servers, images, directories, and types with a program of their own.
+fn mount_by_program(it: &Mount, directory: &Path) -> Done {
+    let mut command = Command::new("mount");
+    if let Some(fs) = &it.fs {
+        command.args(["-t", fs]);
+    }
+    if !it.options.is_empty() {
+        command.args(["-o", &options::in_foreground(&it.options)]);
+    }
+    // Its words go to the log, as ours do. It may leave a process behind, which is not waited for.
+    let status = command.arg("--").arg(&it.device).arg(directory).status();
+    match status.map(|status| status.code()) {
+        Ok(Some(0)) if !is_mounted_soon(directory)? => Err(format!(
+            "{} cannot be mounted on {}: `mount` ended with exit code 0, but nothing is mounted \
+             there; remove options that hide a failure or mount in the background, such as \
+             `nofail`",
+            it.device,
+            directory.display()
+        )),
+        Ok(Some(0)) => {
+            println!("mounted {} on {}", it.device, directory.display());
+            Ok(())
+        }
+        Ok(code) => {
+            let code =
+                code.map_or("by a signal".to_owned(), |code| format!("with exit code {code}"));
+            Err(format!(
+                "{} cannot be mounted on {}: `mount` ended {code}; it says why in the line above",
+                it.device,
+                directory.display()
+            ))
+        }
+        Err(error) => Err(format!("{} cannot be mounted: the program `mount`: {error}", it.device)),
+    }
+}

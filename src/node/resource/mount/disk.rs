@@ -1,0 +1,138 @@
+//! Finds a disk by its name, and what is on it; has it checked.
+use latido_platform::process::printed_by;
+use std::fs::File;
+use std::os::unix::fs::{FileExt, FileTypeExt, MetadataExt};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+/// How long `findfs` may look at the disks.
+const LOOK_UP: Duration = Duration::from_secs(5);
+/// `KEY=` in front of a name, and where udev lists such names.
+const NAMES: [(&str, &str); 4] = [
+    ("UUID=", "by-uuid"),
+    ("LABEL=", "by-label"),
+    ("PARTUUID=", "by-partuuid"),
+    ("PARTLABEL=", "by-partlabel"),
+];
+/// File systems by what stands at a fixed place of the disk. ext4 takes ext2 and ext3, too.
+const KNOWN: [(u64, &[u8], &str); 5] = [
+    (EXT + 0x38, b"\x53\xef", "ext4"),
+    (0, b"XFSB", "xfs"),
+    (BTRFS + 0x40, b"_BHRfS_M", "btrfs"),
+    (1024, b"\x10\x20\xf5\xf2", "f2fs"),
+    (0, b"hsqs", "squashfs"),
+];
+/// Where the description of an ext and of a btrfs file system begins.
+const EXT: u64 = 1024;
+const BTRFS: u64 = 65536;
+
+/// What a name of a device leads to.
+pub(super) enum Device {
+    Disk(PathBuf),
+    /// An image of a disk, in a file.
+    File(PathBuf),
+    Directory(PathBuf),
+    /// Nothing that this machine has: a name for a server, or for the file system itself.
+    Elsewhere,
+}
+
+/// `None`: it is the name of a disk, and there is no such disk.
+pub(super) fn find(name: &str) -> Option<Device> {
+    let path = match NAMES.iter().find_map(|(key, list)| Some((name.strip_prefix(key)?, list))) {
+        Some((value, list)) => by_name(name, value.trim_matches('"'), list)?,
+        None if name.starts_with('/') => PathBuf::from(name),
+        None => return Some(Device::Elsewhere),
+    };
+    let kind = path.metadata().ok()?.file_type();
+    Some(match () {
+        () if kind.is_block_device() => Device::Disk(path),
+        () if kind.is_dir() => Device::Directory(path),
+        () => Device::File(path),
+    })
+}
+
+fn by_name(name: &str, value: &str, list: &str) -> Option<PathBuf> {
+    let path = Path::new("/dev/disk").join(list).join(escaped(value));
+    std::fs::canonicalize(path).ok().or_else(|| {
+        // Without udev, or before it has seen the disk.
+        let mut command = Command::new("findfs");
+        command.arg(name);
+        let found = printed_by(command, LOOK_UP)?;
+        Some(found.trim()).filter(|path| path.starts_with('/')).map(PathBuf::from)
+    })
+}
+
+/// As udev writes a name into a path.
+fn escaped(name: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "#+-.:=@_".contains(c) || !c.is_ascii();
+    let write = |c: char| if plain(c) { c.to_string() } else { format!("\\x{:02x}", c as u32) };
+    name.chars().map(write).collect()
+}
+
+/// The number of a disk.
+pub(super) fn number(path: &Path) -> Option<(u32, u32)> {
+    let meta = path.metadata().ok().filter(|meta| meta.file_type().is_block_device())?;
+    Some((rustix::fs::major(meta.rdev()), rustix::fs::minor(meta.rdev())))
+}
+
+/// Whether two disks belong to one file system: a btrfs may have several.
+pub(super) fn are_one(one: &Path, other: &Path) -> bool {
+    let id = |path| {
+        let disk = File::open(path).ok()?;
+        if type_on(&disk)? == "btrfs" { part::<16>(&disk, BTRFS + 0x20) } else { None }
+    };
+    let id_of_one = id(one);
+    id_of_one.is_some() && id_of_one == id(other)
+}
+
+fn part<const LENGTH: usize>(disk: &File, place: u64) -> Option<[u8; LENGTH]> {
+    let mut bytes = [0; LENGTH];
+    disk.read_exact_at(&mut bytes, place).ok()?;
+    Some(bytes)
+}
+
+fn type_on(disk: &File) -> Option<&'static str> {
+    let is = |(place, mark, _): &&(u64, &[u8], &str)| {
+        part::<8>(disk, *place).is_some_and(|bytes| bytes.starts_with(mark))
+    };
+    KNOWN.iter().find(is).map(|(.., fs)| *fs)
+}
+
+/// The type of the file system on a disk, if it is one of the usual ones.
+pub(super) fn type_of(path: &Path) -> std::io::Result<Option<&'static str>> {
+    Ok(type_on(&File::open(path)?))
+}
+
+/// Whether a file system of the ext family is marked as damaged.
+pub(super) fn is_damaged(path: &Path) -> bool {
+    const ERRORS: u8 = 2;
+    let Ok(disk) = File::open(path) else { return false };
+    type_on(&disk) == Some("ext4")
+        && part::<1>(&disk, EXT + 0x3a).is_some_and(|[state]| state & ERRORS != 0)
+}
+
+/// Checks a file system and repairs what can be repaired without questions.
+pub(super) fn check(path: &Path, fs: Option<&str>) -> Result<(), String> {
+    // The exit code of fsck(8) is a sum.
+    const LEFT: i32 = 4;
+    let disk = path.display();
+    let mut command = Command::new("fsck");
+    command.args(["-T", "-a"]);
+    if let Some(fs) = fs {
+        command.args(["-t", fs]);
+    }
+    let status = command.arg(path).status().map_err(|error| {
+        format!("{disk} cannot be checked: fsck: {error}; install it, or leave out `fsck = true`")
+    })?;
+    match status.code() {
+        Some(code) if code < LEFT => Ok(()),
+        Some(code) if code & LEFT != 0 => Err(format!(
+            "{disk} is damaged, and fsck does not repair that without questions: run `fsck {disk}`"
+        )),
+        code => {
+            let code = code.map_or("a signal".to_owned(), |code| format!("exit code {code}"));
+            Err(format!("{disk} could not be checked: fsck ended with {code}; it says why above"))
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! Unmounts a file system, with all that stands on it and all that keeps it busy.
+use super::super::native::{Done, Limit};
+use super::Place;
+use super::holders::{self, Holder};
+use super::table::{Mounted, Table};
+use latido_platform::namespace::in_mounts_of;
+use rustix::io::Errno;
+use rustix::mount::{UnmountFlags, unmount};
+use rustix::process::Signal;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+/// How long processes may take to end when they are asked to.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// Between two attempts: the first pause, and the longest.
+const PAUSES: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
+/// Of the stop's time so much is kept to say what has gone wrong.
+const RESERVE: Duration = Duration::from_millis(500);
+
+/// What is under way.
+pub(super) struct Removal<'a> {
+    place: Place<'a>,
+    /// All of this disk must go, wherever it is mounted: it may belong to another node next.
+    disk: Option<Mounted>,
+    /// When those that do not end are killed.
+    kill: Instant,
+    end: Instant,
+    asked: BTreeSet<i32>,
+    killed: BTreeSet<i32>,
+}
+
+impl<'a> Removal<'a> {
+    pub(super) fn new(place: Place<'a>, disk: Option<Mounted>, limit: Limit) -> Removal<'a> {
+        let (now, left) = (Instant::now(), limit.left());
+        let (kill, end) = (now + PATIENCE.min(left / 2), now + left - RESERVE.min(left / 4));
+        Removal { place, disk, kill, end, asked: BTreeSet::new(), killed: BTreeSet::new() }
+    }
+
+    pub(super) fn run(mut self) -> Done {
+        let mut pause = PAUSES.0;
+        loop {
+            let mut table = Table::read()?;
+            let mut mounts = self.mounts(&table);
+            let mut space = None;
+            if mounts.is_empty() {
+                // A container keeps the disk, too, and nobody but its processes sees it there.
+                let Some(disk) = &self.disk else { return Ok(()) };
+                let is_it = |one: &Mounted| one.is_same_disk(disk);
+                let Some((pid, other)) = holders::elsewhere(is_it) else { return Ok(()) };
+                (table, space) = (other, Some(pid));
+                mounts = table.with_all_above(is_it);
+            }
+            let holders = match unmount_one(&mounts, &table, space) {
+                Ok(()) => continue,
+                Err(Errno::BUSY) => holders::of(&mounts),
+                // It has just gone, or its namespace has.
+                Err(Errno::INVAL | Errno::NOENT) => Vec::new(),
+                Err(errno) => {
+                    let there = self.place.directory.display();
+                    let error = std::io::Error::from(errno);
+                    return Err(format!("{there} cannot be unmounted: {error}"));
+                }
+            };
+            if Instant::now() >= self.end {
+                return Err(stays_busy(&self.place.directory, &holders));
+            }
+            self.end_holders(&holders);
+            std::thread::sleep(pause);
+            pause = (pause * 2).min(PAUSES.1);
+        }
+    }
+
+    /// What is to be unmounted.
+    fn mounts<'t>(&self, table: &'t Table) -> Vec<&'t Mounted> {
+        let of_disk = |one: &Mounted| self.disk.as_ref().is_some_and(|disk| disk.is_same_disk(one));
+        table.with_all_above(|one| of_disk(one) || self.place.is_it(one, table))
+    }
+
+    /// Names those that keep it busy, asks them to end, and kills them when their time is over.
+    fn end_holders(&mut self, holders: &[Holder]) {
+        let kill = Instant::now() >= self.kill;
+        let (signal, known, what) = match kill {
+            true => (Signal::KILL, &mut self.killed, "killed"),
+            false => (Signal::TERM, &mut self.asked, "asked to end"),
+        };
+        let new = |holder: &&Holder| !holder.spared && known.insert(holder.pid);
+        let new: Vec<&Holder> = holders.iter().filter(new).collect();
+        if !new.is_empty() {
+            println!("{} is busy; {what}: {}", self.place.directory.display(), list(&new));
+        }
+        new.iter().for_each(|holder| holder.signal(signal));
+    }
+}
+
+fn list(holders: &[&Holder]) -> String {
+    const NAMED: usize = 8;
+    let mut names: Vec<String> = holders.iter().take(NAMED).map(ToString::to_string).collect();
+    if holders.len() > NAMED {
+        names.push(format!("and {} more", holders.len() - NAMED));
+    }
+    names.join(", ")
+}
+
+/// Unmounts one that nothing stands on, in the namespace of a process or in ours.
+fn unmount_one(mounts: &[&Mounted], table: &Table, space: Option<i32>) -> Result<(), Errno> {
+    let unmount_last = || {
+        // A path leads to what was mounted there last: that may be something else.
+        let is_there = |one: &&&Mounted| {
+            table.is_bare(one) && holders::mount_of(&one.directory).is_none_or(|id| id == one.id)
+        };
+        let one = mounts.iter().rev().find(is_there).ok_or(Errno::INVAL)?;
+        unmount(&one.directory, UnmountFlags::NOFOLLOW)?;
+        println!("unmounted {}", one.directory.display());
+        Ok(())
+    };
+    match space {
+        None => unmount_last(),
+        Some(pid) => in_mounts_of(pid, unmount_last).unwrap_or(Err(Errno::NOENT)),
+    }
+}
+
+fn stays_busy(directory: &Path, holders: &[Holder]) -> String {
+    let there = directory.display();
+    let all: Vec<&Holder> = holders.iter().collect();
+    if holders.is_empty() {
+        return format!(
+            "{there} stays busy, and no process keeps it so: see whether it is exported \
+             (`exportfs`), or a file of it is a loop device (`losetup -a`) or swap (`swapon`)"
+        );
+    }
+    let why = match holders.iter().all(|holder| holder.spared) {
+        true => "Latido does not end itself, nor the first process: nothing of theirs may be there",
+        false => "they do not end, though they were killed: `dmesg` may say why",
+    };
+    format!("{there} stays busy: {}; {why}", list(&all))
+}

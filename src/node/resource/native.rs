@@ -1,0 +1,126 @@
+//! Disks, DRBD, routes and source addresses: kinds of resources that need no script of others.
+//!
+//! Each of their actions runs in a process of its own, because the kernel may take its time for it:
+//! a disk that hangs must not hold up the worker, which has to notice that the time is over. So to
+//! the worker they are programs like any other, and what they print goes to the log.
+use super::{drbd, mount, route, source};
+use latido_config::{Kind, Mount, Route};
+use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// The variable by which the process is told what it is about: a command line is for all to see.
+const VARIABLE: &str = "LATIDO_RESOURCE";
+/// Exit codes, as LSB has them for `status`.
+const DONE: u8 = 0;
+const FAILED: u8 = 1;
+const STOPPED: u8 = 3;
+
+/// What the process is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Native {
+    Mount(Mount, Setting),
+    Drbd(String),
+    Route(Route),
+    Source(IpAddr),
+}
+
+/// What a mount must know besides its own keys.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Setting {
+    /// The directories of the mounts that stand before it in its group.
+    pub(super) before: Vec<PathBuf>,
+    /// It was mounted here, and no stop has succeeded since.
+    pub(super) ran: bool,
+}
+
+/// Whether it is there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Found {
+    Running,
+    Stopped,
+}
+
+/// What came of an action; the text says what is wrong, and what to do.
+pub(super) type Done = Result<(), String>;
+
+/// When an action must have ended.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Limit(Instant);
+
+impl Limit {
+    /// So long from now.
+    pub(super) fn within(span: Duration) -> Limit {
+        Limit(Instant::now() + span)
+    }
+
+    /// What is left until then.
+    pub(super) fn left(self) -> Duration {
+        self.0.saturating_duration_since(Instant::now())
+    }
+}
+
+impl Native {
+    /// Of a kind that needs no script.
+    pub(super) fn of(kind: &Kind) -> Option<Native> {
+        Some(match kind {
+            Kind::Mount(mount) => Native::Mount(mount.clone(), Setting::default()),
+            Kind::Drbd(name) => Native::Drbd(name.clone()),
+            Kind::Route(route) => Native::Route(route.clone()),
+            Kind::Source(address) => Native::Source(*address),
+            _ => return None,
+        })
+    }
+
+    /// The process for an action.
+    pub(super) fn command(&self, action: &str) -> Command {
+        // Not the path: a package upgrade may have replaced the file.
+        let mut command = Command::new("/proc/self/exe");
+        let told = serde_json::to_string(self).unwrap_or_default();
+        command.args(["resource-action", action]).env(VARIABLE, told);
+        command
+    }
+
+    fn act(&self, action: &str, limit: Limit) -> Result<u8, String> {
+        let done = |done: Done| done.map(|()| DONE);
+        match (action, self) {
+            ("start", Native::Mount(it, setting)) => done(mount::start(it, setting, limit)),
+            ("start", Native::Drbd(name)) => done(drbd::start(name, limit)),
+            ("start", Native::Route(route)) => done(route::start(route)),
+            ("start", Native::Source(address)) => done(source::start(*address)),
+            ("stop", Native::Mount(it, setting)) => done(mount::stop(it, setting, limit)),
+            ("stop", Native::Drbd(name)) => done(drbd::stop(name, limit)),
+            ("stop", Native::Route(route)) => done(route::stop(route)),
+            ("stop", Native::Source(address)) => done(source::stop(*address)),
+            ("status", native) => {
+                let found = match native {
+                    Native::Mount(it, setting) => mount::status(it, setting),
+                    Native::Drbd(name) => drbd::status(name, limit),
+                    Native::Route(route) => route::status(route),
+                    Native::Source(address) => source::status(*address),
+                };
+                found.map(|found| if found == Found::Running { DONE } else { STOPPED })
+            }
+            (other, _) => Err(format!("there is no action {other}")),
+        }
+    }
+}
+
+/// The process itself: does what its environment says, and tells why it could not. Returns the exit
+/// code.
+pub fn act(action: &str) -> u8 {
+    let text = std::env::var(VARIABLE).unwrap_or_default();
+    let seconds = std::env::var("LATIDO_TIMEOUT").ok().and_then(|text| text.parse().ok());
+    let limit = Limit::within(Duration::from_secs(seconds.unwrap_or(60)));
+    let native: Result<Native, String> = serde_json::from_str(&text)
+        .map_err(|_| "this command is for Latido's own use: see `latido --help`".to_owned());
+    match native.and_then(|native| native.act(action, limit)) {
+        Ok(code) => code,
+        Err(why) => {
+            println!("{why}");
+            FAILED
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! OCF resource agents: how they are called, and what their exit codes mean.
+//!
+//! The resource agent API 1.1 (github.com/ClusterLabs/OCF-spec), and what Pacemaker tells agents
+//! besides: those of Debian's `resource-agents` rely on both.
+use super::JobResult;
+use super::script::{Program, State};
+use super::worker::Worker;
+use latido_config::{Ocf, name_hash, suggest};
+use latido_platform::process::{End, printed_by};
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+/// Where agents live, a directory for each provider.
+const ROOT: &str = "/usr/lib/ocf";
+/// Where agents keep their state until the next boot; their package makes it when the machine
+/// starts.
+const STATE: &str = "/run/resource-agents";
+/// A parameter that Pacemaker gives to `monitor` under this very name: how closely it looks.
+const LEVEL: &str = "OCF_CHECK_LEVEL";
+/// Stands before the reason of a failure where an agent prints it.
+const REASON: &str = "ERROR: ";
+/// The version of Pacemaker's interface that agents find: they choose their way by it.
+const FEATURES: &str = "3.16.2";
+/// An agent prints its own description within this time.
+const DESCRIBED: Duration = Duration::from_secs(5);
+
+/// Exit codes. Those of 190 and more are Pacemaker's: it works, and will not for long.
+const NOT_INSTALLED: i32 = 5;
+const NOT_RUNNING: i32 = 7;
+const PROMOTED: i32 = 8;
+const DEGRADED: i32 = 190;
+const DEGRADED_PROMOTED: i32 = 191;
+
+/// An agent on this machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Agent {
+    path: PathBuf,
+    ocf: Ocf,
+}
+
+impl Agent {
+    /// Finds it.
+    pub(super) fn locate(ocf: &Ocf) -> Result<Agent, String> {
+        let path = Path::new(ROOT).join("resource.d").join(&ocf.provider).join(&ocf.agent);
+        super::script::executable(&path)
+            .map(|()| Agent { path: path.clone(), ocf: ocf.clone() })
+            .map_err(|why| {
+                let entries = path.parent().and_then(|dir| std::fs::read_dir(dir).ok());
+                let names = entries.into_iter().flatten().flatten().map(|entry| entry.file_name());
+                let names: Vec<String> = names.filter_map(|name| name.into_string().ok()).collect();
+                let meant = suggest(&ocf.agent, names.iter().map(String::as_str));
+                let cure = match meant.filter(|meant| *meant != ocf.agent) {
+                    Some(meant) => format!("did you mean {}:{meant}?", ocf.provider),
+                    None => "Debian's package resource-agents has most".to_owned(),
+                };
+                format!("the OCF agent {} {why}: {} ({cure})", ocf.title(), path.display())
+            })
+    }
+
+    pub(super) fn is_promotable(&self) -> bool {
+        self.ocf.promotable
+    }
+
+    pub(super) fn command(&self, action: &str) -> Command {
+        let action = if action == "status" { "monitor" } else { action };
+        let mut command = Command::new(&self.path);
+        command
+            .arg(action)
+            .env("OCF_ROOT", ROOT)
+            .env("OCF_RA_VERSION_MAJOR", "1")
+            .env("OCF_RA_VERSION_MINOR", "1")
+            .env("OCF_RESOURCE_TYPE", &self.ocf.agent)
+            .env("OCF_RESOURCE_PROVIDER", &self.ocf.provider)
+            .env("OCF_EXIT_REASON_PREFIX", REASON)
+            .env("OCF_RESKEY_CRM_meta_name", action)
+            .env("OCF_RESKEY_crm_feature_set", FEATURES)
+            .env("HA_RSCTMP", STATE)
+            // The log has the time already. Empty would be their own default.
+            .env("HA_DATEFMT", " ");
+        for (name, value) in &self.ocf.params {
+            match name.as_str() {
+                LEVEL => command.env(LEVEL, value),
+                name => command.env(format!("OCF_RESKEY_{name}"), value),
+            };
+        }
+        command
+    }
+
+    /// What a status means. Only 7 says that it is stopped. An agent that misses a tool ends with 5
+    /// without looking at its resource.
+    pub(super) fn state(&self, end: End) -> State {
+        match end {
+            End::Exited(0 | DEGRADED) if self.ocf.promotable => State::Unpromoted,
+            End::Exited(0 | DEGRADED | PROMOTED | DEGRADED_PROMOTED) => State::Running,
+            End::Exited(NOT_RUNNING) => State::Stopped,
+            End::Exited(NOT_INSTALLED) => State::Unknown,
+            End::Exited(_) | End::Signalled(_) => State::Failed,
+        }
+    }
+
+    /// `OCF_RESOURCE_INSTANCE`. Agents name their files after it, so it is the same after a restart
+    /// of Latido, and another one for each resource: its parameters have a part in it.
+    fn instance(&self, group: &str) -> String {
+        let usual = |c: char| if c.is_ascii_alphanumeric() || "-_.".contains(c) { c } else { '_' };
+        let mut name = format!("{group}.{}", self.ocf.agent).replace(|c| usual(c) != c, "_");
+        if !self.ocf.params.is_empty() {
+            let params = self.ocf.params.iter().map(|(name, value)| format!("{name}={value}\n"));
+            name.push_str(&format!("-{:08x}", name_hash(&params.collect::<String>())));
+        }
+        name
+    }
+}
+
+/// The end of an agent in words, and what it printed last.
+pub(super) fn explain(end: End, last: &str) -> String {
+    let End::Exited(code) = end else { return last.to_owned() };
+    let words = match code {
+        2 => "its parameters make no sense to it",
+        3 => "it does not know this action",
+        4 => "it may not do that",
+        NOT_INSTALLED => "something that it needs is not installed here",
+        6 => "it is not configured correctly",
+        NOT_RUNNING => "it does not run",
+        PROMOTED => "it is promoted",
+        9 => "it is promoted and does not work",
+        _ => return last.strip_prefix(REASON).unwrap_or(last).to_owned(),
+    };
+    match last.strip_prefix(REASON).unwrap_or(last) {
+        "" => words.to_owned(),
+        last => format!("{words}: {last}"),
+    }
+}
+
+/// What an agent prints about itself (`meta-data`); `None`: it is not here, or does not answer.
+pub fn described(ocf: &Ocf) -> Option<String> {
+    let agent = Agent::locate(ocf).ok()?;
+    printed_by(agent.command("meta-data"), DESCRIBED)
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    /// Adds what an agent finds in its environment besides its parameters. Other programs get
+    /// nothing of it. `watched`: the resource that is asked again and again whether it runs. An
+    /// agent that hears of no interval takes the question for the first one, whether anything of it
+    /// is there at all.
+    pub(super) fn tell_agent(
+        &self,
+        mut command: Command,
+        program: &Program,
+        watched: Option<usize>,
+        limit: Duration,
+    ) -> Command {
+        let Program::Agent(agent) = program else { return command };
+        // It is there since the boot, except where the agents were installed just now.
+        let _ = std::fs::create_dir_all(STATE);
+        let instance = agent.instance(&self.group.name);
+        let watched = watched.and_then(|index| self.group.resources.get(index));
+        let every = watched.and_then(|resource| resource.monitoring.every).unwrap_or_default();
+        command
+            .env("HA_LOGTAG", format!("{}({instance})", agent.ocf.agent))
+            .env("OCF_RESOURCE_INSTANCE", instance)
+            .env("OCF_RESKEY_CRM_meta_timeout", limit.as_millis().to_string())
+            .env("OCF_RESKEY_CRM_meta_interval", every.as_millis().to_string())
+            .env("OCF_RESKEY_CRM_meta_on_node", &self.node);
+        if std::env::var_os("SHELL").is_none() {
+            // Some have it run what only this one understands.
+            command.env("SHELL", "/bin/bash");
+        }
+        let Some((tools, (variable, place))) = self.shared.tools() else { return command };
+        let known = command.get_envs().find(|(name, _)| *name == "PATH");
+        let known = known.and_then(|(_, path)| path.map(OsString::from));
+        let mut path = OsString::from(&tools);
+        path.push(":");
+        path.push(known.or_else(|| std::env::var_os("PATH")).unwrap_or_default());
+        command.env("PATH", path).env(variable, place);
+        if agent.is_promotable() {
+            self.tell_promotable(&mut command);
+            // Where they look for Pacemaker's commands; some others look for a server there.
+            command.env("HA_SBIN_DIR", &tools);
+        }
+        command
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn agent(params: &[(&str, &str)], promotable: bool) -> Agent {
+        let params = params.iter().map(|(name, value)| ((*name).into(), (*value).into()));
+        let ocf = Ocf {
+            provider: "heartbeat".into(),
+            agent: "Dummy".into(),
+            params: params.collect(),
+            promotable,
+        };
+        Agent { path: "/usr/lib/ocf/resource.d/heartbeat/Dummy".into(), ocf }
+    }
+
+    #[test]
+    fn an_exit_code_says_how_it_is() {
+        let (plain, promotable) = (agent(&[], false), agent(&[], true));
+        for (code, alone, promoted) in [
+            (0, State::Running, State::Unpromoted),
+            (8, State::Running, State::Running),
+            (9, State::Failed, State::Failed),
+            (7, State::Stopped, State::Stopped),
+            (5, State::Unknown, State::Unknown),
+            (1, State::Failed, State::Failed),
+            (190, State::Running, State::Unpromoted),
+            (191, State::Running, State::Running),
+        ] {
+            assert_eq!(plain.state(End::Exited(code)), alone, "{code}");
+            assert_eq!(promotable.state(End::Exited(code)), promoted, "{code}, promotable");
+        }
+        let why = explain(End::Exited(5), "ERROR: couldn't find command: nginx");
+        assert!(why.contains("not installed") && why.ends_with("couldn't find command: nginx"));
+        assert_eq!(explain(End::Exited(1), "ERROR: no"), "no");
+    }
+
+    #[test]
+    fn each_resource_has_a_name_of_its_own() {
+        let one = agent(&[("state", "/run/a")], false).instance("web site");
+        let two = agent(&[("state", "/run/b")], false).instance("web site");
+        assert!(one.starts_with("web_site.Dummy-") && one != two, "{one} {two}");
+        assert_eq!(one, agent(&[("state", "/run/a")], false).instance("web site"));
+        assert_eq!(agent(&[], false).instance("web"), "web.Dummy");
+    }
+
+    #[test]
+    fn how_closely_it_looks_is_no_parameter_like_others() {
+        let command = agent(&[(LEVEL, "10"), ("fake", "x")], false).command("status");
+        let has = |name: &str, value: &str| {
+            command.get_envs().any(|(one, is)| one == name && is.is_some_and(|is| is == value))
+        };
+        assert!(has(LEVEL, "10") && has("OCF_RESKEY_fake", "x"));
+        assert!(has("OCF_RESKEY_CRM_meta_name", "monitor"));
+    }
+}

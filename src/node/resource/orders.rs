@@ -1,0 +1,152 @@
+//! What people and checks have to say of single resources, handed to the group's worker.
+use super::board::Health;
+use super::keeper::Shared;
+use super::worker::Worker;
+use super::{JobResult, Resources, Slots};
+use latido_core::id::GroupId;
+use latido_platform::thread::lock;
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+
+/// More of them than this wait for no worker: the oldest are of no use any more.
+const WAITING_MAX: usize = 64;
+
+/// One of them. The numbers are those of resources in their group.
+pub(super) enum Order {
+    Restart(usize),
+    Clear(usize),
+    /// A check has failed, for this reason, or is well again.
+    Checked {
+        resource: usize,
+        run: u64,
+        check: usize,
+        failed: Option<String>,
+    },
+    /// Where the promotable ones run.
+    Roles(super::promotable::Roles),
+}
+
+/// Where a worker finds them. The engine never looks here, so a lock will do.
+pub(super) type Desk = Mutex<VecDeque<Order>>;
+
+/// Hands them over; not for the engine's thread.
+#[derive(Clone)]
+pub struct Orders {
+    slots: Vec<Arc<Slots>>,
+    shared: Arc<Shared>,
+}
+
+impl std::fmt::Debug for Orders {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Orders").field("groups", &self.slots.len()).finish()
+    }
+}
+
+impl Resources {
+    /// For whoever asks for something of a single resource.
+    pub fn orders(&self) -> Orders {
+        Orders { slots: self.slots.clone(), shared: Arc::clone(&self.shared) }
+    }
+}
+
+impl Orders {
+    /// Stops a resource that runs here, with what depends on it, and starts it again.
+    pub fn restart(&self, group: GroupId, resource: usize) {
+        self.give(group, Order::Restart(resource));
+    }
+
+    /// Forgets how often it has failed.
+    pub fn clear(&self, group: GroupId, resource: usize) {
+        self.give(group, Order::Clear(resource));
+    }
+
+    /// A check of a resource has failed so often that it counts, for this reason; or is well again.
+    /// `run`: when it was asked ([`Known::run`](super::Known::run)).
+    pub fn checked(
+        &self,
+        group: GroupId,
+        (resource, run): (usize, u64),
+        check: usize,
+        failed: Option<String>,
+    ) {
+        self.give(group, Order::Checked { resource, run, check, failed });
+    }
+
+    /// Whether nothing is to be done about what fails.
+    pub fn maintain(&self, on: bool) {
+        self.shared.set_maintained(on);
+        self.slots.iter().for_each(|slots| slots.wake.set());
+    }
+
+    pub(super) fn give(&self, group: GroupId, order: Order) {
+        let Some(slots) = self.slots.get(group.index()) else { return };
+        let mut waiting = lock(&slots.orders);
+        if waiting.len() >= WAITING_MAX {
+            waiting.pop_front();
+        }
+        waiting.push_back(order);
+        drop(waiting);
+        slots.wake.set();
+    }
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    /// Does what is asked for.
+    pub(super) fn serve_orders(&mut self) {
+        loop {
+            let order = lock(&self.slots.orders).pop_front();
+            let Some(order) = order else { return };
+            match order {
+                Order::Restart(index) if self.up && index < self.watched.len() => {
+                    let label = self.label(&self.group.resources[index]);
+                    log::info!(target: "resource", "{label}: somebody wants it started again");
+                    let first = self.waits(index).unwrap_or(index);
+                    match self.restart_on_request(first) {
+                        Ok(()) => {}
+                        // The engine's job comes first.
+                        Err(_) if self.slots.job_waits() || self.slots.quits() => {}
+                        Err(why) => self.failed(first, &why),
+                    }
+                }
+                Order::Clear(index) if index < self.watched.len() => {
+                    self.watched[index].restarts = Default::default();
+                    self.shared.board.clear((self.id.index(), index));
+                    if self.up && self.waits(index).is_none() {
+                        // What stands behind it was not watched, either, while it had failed.
+                        for place in index..self.watched.len() {
+                            self.watched[place].begin(&self.group.resources[place].monitoring);
+                            self.board(place, Health::Runs);
+                        }
+                    }
+                }
+                Order::Checked { resource, run, check, failed }
+                    if self.watched.get(resource).is_some_and(|watched| watched.run == run) =>
+                {
+                    self.take_check(resource, check, failed);
+                }
+                Order::Roles(roles) => self.take_roles(roles),
+                // It does not run here, is not there any more, or was started anew meanwhile.
+                Order::Restart(_) | Order::Clear(_) | Order::Checked { .. } => {}
+            }
+        }
+    }
+
+    /// A failed check is as good as a status that says so.
+    fn take_check(&mut self, index: usize, check: usize, failed: Option<String>) {
+        let watched = &mut self.watched[index];
+        if watched.failed_checks.len() <= check {
+            watched.failed_checks.resize(check + 1, None);
+        }
+        let before = std::mem::replace(&mut watched.failed_checks[check], failed.clone());
+        let answers = watched.answers();
+        if !self.up || self.waits(index).is_some() {
+            return;
+        }
+        match failed {
+            Some(why) => self.failed(index, &why),
+            // It was left alone because of a maintenance, and has recovered.
+            None if before.is_some() && answers => self.board(index, Health::Runs),
+            None => {}
+        }
+    }
+}

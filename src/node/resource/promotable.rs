@@ -1,0 +1,334 @@
+//! Agents that run on every node, and are promoted where their group is: databases with replicas,
+//! DRBD.
+//!
+//! To the group such a resource runs where it is promoted. When the group leaves it is demoted, and
+//! goes on. This file keeps it running on the nodes without the group, and stops it there when the
+//! daemon ends in order, or the group is stopped on all nodes.
+use super::JobResult;
+use super::action::Broken;
+use super::board::Health;
+use super::orders::{Order, Orders};
+use super::script::{Program, State};
+use super::watch::News;
+use super::worker::{Abort, Worker};
+use latido_config::{Kind, Resource};
+use latido_core::id::GroupId;
+use latido_platform::process::End;
+use log::{error, info, warn};
+use std::collections::BTreeSet;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// OCF: the agent does not know the action; it does not run.
+const UNKNOWN_ACTION: i32 = 3;
+const NOT_RUNNING: i32 = 7;
+/// A status may take so long.
+const STATUS_LIMIT: Duration = Duration::from_secs(20);
+
+/// Where the promotable resources of a group run, and whether they are wanted here.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Roles {
+    /// They are to run here while the group does not.
+    pub wanted: bool,
+    /// The node where the group runs, and they are promoted.
+    pub promoted: Option<String>,
+    /// The other nodes that are there.
+    pub others: Vec<String>,
+}
+
+/// What a worker knows of those that are not promoted.
+#[derive(Default)]
+pub(super) struct Unpromoted {
+    told: Option<Roles>,
+    /// Those that are as they should be, since the group was started or stopped here.
+    settled: BTreeSet<usize>,
+    /// While agents are told that it was promoted: the node.
+    notice: Option<String>,
+    /// Those that want to hear of no promotion.
+    deaf: BTreeSet<usize>,
+}
+
+impl Unpromoted {
+    /// Whether it runs here without the group.
+    pub(super) fn stands(&self, index: usize) -> bool {
+        self.settled.contains(&index) && self.told.as_ref().is_some_and(|roles| roles.wanted)
+    }
+}
+
+impl Orders {
+    /// Where the promotable resources of a group run.
+    pub fn tell_roles(&self, group: GroupId, roles: Roles) {
+        self.give(group, Order::Roles(roles));
+    }
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    /// The group is started, stopped or asked for: how they are is found out anew after that.
+    pub(super) fn unsettle(&mut self) {
+        self.unpromoted.settled.clear();
+        for index in 0..self.watched.len() {
+            if self.is_promotable(index) {
+                self.watched[index].restarts.succeeded();
+            }
+        }
+    }
+
+    /// What runs on every node is told that it is the one that serves.
+    pub(super) fn promote(
+        &mut self,
+        label: &str,
+        index: usize,
+        program: &Program,
+        end: Instant,
+    ) -> Result<(), String> {
+        if !program.is_promotable() {
+            return Ok(());
+        }
+        match self.act(label, Some(index), program, "promote", end, Abort::OnStop) {
+            Ok(ran) if ran.end == End::Exited(0) => {
+                info!(target: "resource", "{label}: promoted");
+                Ok(())
+            }
+            Ok(ran) => Err(format!("its promotion {ran}")),
+            Err(why) => Err(format!("its promotion {why}")),
+        }
+    }
+
+    /// Ends that. Whether no more is to be done, because the group leaves and the resource stays.
+    pub(super) fn demote(
+        &mut self,
+        label: &str,
+        index: Option<usize>,
+        program: &Program,
+        end: Instant,
+        abort: Abort,
+    ) -> bool {
+        match self.act(label, index, program, "demote", end, abort) {
+            Ok(ran) if ran.end == End::Exited(0) => info!(target: "resource", "{label}: demoted"),
+            Ok(ran) if ran.end == End::Exited(NOT_RUNNING) => {}
+            Ok(ran) => {
+                warn!(target: "resource", "{label}: is stopped: its demotion {ran}");
+                return false;
+            }
+            Err(broken) => {
+                warn!(target: "resource", "{label}: is stopped: its demotion {broken}");
+                return false;
+            }
+        }
+        // One that has failed is started anew, and what is no part of the group any more goes.
+        index.is_some() && !self.up && !self.killed
+    }
+
+    /// What agents of this sort are told besides, in Pacemaker's words.
+    pub(super) fn tell_promotable(&self, command: &mut Command) {
+        let count = self.group.prefer.len().max(1).to_string();
+        let roles = self.unpromoted.told.as_ref();
+        let promoted = roles.and_then(|roles| roles.promoted.as_deref()).unwrap_or_default();
+        let others = roles.map(|roles| roles.others.join(" ")).unwrap_or_default();
+        let notice = self.unpromoted.notice.as_deref();
+        let mut tell = |name: &str, value: &str| {
+            command.env(format!("OCF_RESKEY_CRM_meta_{name}"), value);
+        };
+        for name in ["master_max", "master_node_max", "promoted_max", "promoted_node_max"] {
+            tell(name, "1");
+        }
+        tell("promotable", "true");
+        tell("clone", "0");
+        tell("clone_max", &count);
+        tell("clone_node_max", "1");
+        tell("globally_unique", "false");
+        tell("notify", "true");
+        for name in ["start", "stop", "demote", "active", "inactive"] {
+            tell(&format!("notify_{name}_uname"), "");
+        }
+        tell("notify_master_uname", promoted);
+        tell("notify_slave_uname", &others);
+        tell("notify_promote_uname", notice.unwrap_or_default());
+        if notice.is_some() {
+            tell("notify_type", "post");
+            tell("notify_operation", "promote");
+        }
+    }
+
+    /// Takes to heart where the group runs.
+    pub(super) fn take_roles(&mut self, roles: Roles) {
+        let before = self.unpromoted.told.replace(roles.clone());
+        if before.as_ref().is_none_or(|before| before.wanted != roles.wanted) {
+            self.unsettle();
+        }
+        let news = before.and_then(|before| before.promoted) != roles.promoted;
+        let Some(node) = roles.promoted.filter(|_| news) else { return };
+        for index in 0..self.group.resources.len() {
+            let runs = self.up || self.unpromoted.stands(index);
+            if runs && self.is_promotable(index) && !self.unpromoted.deaf.contains(&index) {
+                self.notify(index, &node);
+            }
+        }
+    }
+
+    /// A replica learns whom it follows from now on.
+    fn notify(&mut self, index: usize, node: &str) {
+        let resource = self.group.resources[index].clone();
+        let label = self.label(&resource);
+        let Ok(program) = Program::locate(&resource.kind) else { return };
+        let end = Instant::now() + resource.start_timeout;
+        self.unpromoted.notice = Some(node.to_owned());
+        let ran = self.act(&label, Some(index), &program, "notify", end, Abort::OnJob);
+        self.unpromoted.notice = None;
+        match ran {
+            Ok(ran) if ran.end == End::Exited(0) => {}
+            Ok(ran) if ran.end == End::Exited(UNKNOWN_ACTION) => {
+                self.unpromoted.deaf.insert(index);
+            }
+            Err(Broken::Aborted) => {}
+            Ok(ran) => warn!(target: "resource", "{label}: told that {node} has it: {ran}"),
+            Err(why) => warn!(target: "resource", "{label}: told that {node} has it: {why}"),
+        }
+    }
+
+    pub(super) fn is_promotable(&self, index: usize) -> bool {
+        let kind = self.group.resources.get(index).map(|resource| &resource.kind);
+        matches!(kind, Some(Kind::Ocf(ocf)) if ocf.promotable)
+    }
+
+    /// Looks after one while its group does not run here.
+    pub(super) fn watch_unpromoted(&mut self, index: usize) {
+        let watched = &mut self.watched[index];
+        let Some(wanted) = self.unpromoted.told.as_ref().map(|roles| roles.wanted) else {
+            return watched.rest();
+        };
+        if !self.unpromoted.settled.contains(&index) {
+            if self.shared.is_maintained() {
+                watched.restarts.succeeded();
+                return watched.rest();
+            }
+            if watched.restarts.due().is_none() || watched.restarts.is_due() {
+                self.settle_unpromoted(index, wanted);
+            }
+            return;
+        }
+        let why = match self.news(index) {
+            None => return,
+            Some(News::Unpromoted) => {
+                self.watched[index].restarts.settle();
+                self.look_for_heads(index);
+                return self.board(index, Health::Unpromoted);
+            }
+            Some(News::Runs) => "it is promoted, and its group does not run here".to_owned(),
+            Some(News::Stopped(why) | News::Failed(why)) => why,
+        };
+        self.unpromoted_failed(index, &why);
+    }
+
+    fn unpromoted_failed(&mut self, index: usize, why: &str) {
+        let resource = &self.group.resources[index];
+        let (label, monitoring) = (self.label(resource), resource.monitoring.clone());
+        warn!(target: "resource", "{label}, which waits here for its promotion: {why}");
+        self.unpromoted.settled.remove(&index);
+        self.watched[index].rest();
+        self.watched[index].restarts.next(&monitoring, Instant::now());
+        self.board(index, Health::Failed(why.to_owned()));
+    }
+
+    /// Has it run here, or not.
+    fn settle_unpromoted(&mut self, index: usize, wanted: bool) {
+        let resource = self.group.resources[index].clone();
+        let label = self.label(&resource);
+        let done = if wanted {
+            self.start_unpromoted(&label, index, &resource)
+        } else {
+            self.stop_unpromoted(&label, index, &resource, Abort::OnJob)
+        };
+        match done {
+            Ok(()) => {
+                self.unpromoted.settled.insert(index);
+                self.watched[index].restarts.succeeded();
+                if !wanted {
+                    self.watched[index].rest();
+                    return self.board(index, Health::Stopped);
+                }
+                self.watched[index].begin(&resource.monitoring);
+                self.board(index, Health::Unpromoted);
+                let promoted = self.unpromoted.told.as_ref().and_then(|it| it.promoted.clone());
+                if let Some(node) = promoted {
+                    self.notify(index, &node);
+                }
+            }
+            // The engine's job comes first.
+            Err(_) if self.slots.job_waits() || self.slots.quits() => {}
+            Err(why) => self.unpromoted_failed(index, &why),
+        }
+    }
+
+    fn start_unpromoted(
+        &mut self,
+        label: &str,
+        index: usize,
+        resource: &Resource,
+    ) -> Result<(), String> {
+        let program = Program::locate(&resource.kind)?;
+        let end = Instant::now() + resource.start_timeout;
+        match self.unpromoted_state(label, &program)? {
+            State::Unpromoted => return Ok(()),
+            State::Running | State::Failed => {
+                self.stop_unpromoted(label, index, resource, Abort::OnJob)?;
+            }
+            State::Stopped | State::Unknown => {}
+        }
+        match self.act(label, Some(index), &program, "start", end, Abort::OnJob) {
+            Ok(ran) if ran.end == End::Exited(0) => {
+                info!(target: "resource", "{label}: started, and waits for its promotion");
+                Ok(())
+            }
+            Ok(ran) => Err(format!("its start {ran}")),
+            Err(why) => Err(format!("its start {why}")),
+        }
+    }
+
+    fn stop_unpromoted(
+        &mut self,
+        label: &str,
+        index: usize,
+        resource: &Resource,
+        abort: Abort,
+    ) -> Result<(), String> {
+        let program = Program::locate(&resource.kind)?;
+        let end = Instant::now() + resource.stop_timeout;
+        let state = self.status(label, &program, Instant::now() + STATUS_LIMIT, abort);
+        match state {
+            Ok(State::Stopped) => return Ok(()),
+            Ok(State::Unknown) if !self.has_run(resource) => return Ok(()),
+            Ok(State::Running) => _ = self.demote(label, None, &program, end, abort),
+            Ok(State::Unpromoted | State::Failed | State::Unknown) | Err(_) => {}
+        }
+        match self.act(label, Some(index), &program, "stop", end, abort) {
+            Ok(ran) if ran.end == End::Exited(0) => {
+                info!(target: "resource", "{label}: stopped");
+                Ok(())
+            }
+            Ok(ran) => Err(format!("its stop {ran}")),
+            Err(why) => Err(format!("its stop {why}")),
+        }
+    }
+
+    fn unpromoted_state(&mut self, label: &str, program: &Program) -> Result<State, String> {
+        let limit = Instant::now() + STATUS_LIMIT;
+        self.status(label, program, limit, Abort::OnJob).map_err(|why| format!("its status {why}"))
+    }
+
+    /// The daemon ends in order: nobody would look after them any more.
+    pub(super) fn end_unpromoted(&mut self) {
+        if self.up {
+            return;
+        }
+        for index in (0..self.group.resources.len()).rev() {
+            let resource = self.group.resources[index].clone();
+            let label = self.label(&resource);
+            if self.is_promotable(index)
+                && let Err(why) = self.stop_unpromoted(&label, index, &resource, Abort::Never)
+            {
+                error!(target: "resource", "{label}: may go on here without Latido: {why}");
+            }
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! Routes that exist where their group is.
+use super::native::{Done, Found};
+use latido_config::Route;
+use latido_platform::netlink::{Socket, TableRoute};
+use rustix::io::Errno;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+pub(super) fn start(it: &Route) -> Done {
+    let mut socket = Socket::open().map_err(|error| error.to_string())?;
+    let text = it.text();
+    let wanted = build(&mut socket, it).map_err(|why| format!("{text}: {why}"))?;
+    let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
+    if routes.iter().any(|route| is_it(route, &wanted)) {
+        println!("{text}: is there already");
+        return Ok(());
+    }
+    match socket.add_table_route(&wanted) {
+        Ok(()) => {
+            println!("{text}: added");
+            Ok(())
+        }
+        Err(error) if error.errno() == Errno::EXIST => {
+            let other = routes.iter().find(|route| is_beside(route, &wanted));
+            let other = other.map(|other| describe(&mut socket, other)).unwrap_or_default();
+            let metric = wanted.metric();
+            Err(format!(
+                "{text}: there is another route to the same place with the same metric \
+                 ({metric}){other}. Give this one a `metric` of its own; the lowest one counts"
+            ))
+        }
+        Err(error) => Err(format!("{text}: {error}{}", cure(error.errno(), it))),
+    }
+}
+
+pub(super) fn stop(it: &Route) -> Done {
+    let mut socket = Socket::open().map_err(|error| error.to_string())?;
+    // With its interface the route has gone, too.
+    let Ok(wanted) = build(&mut socket, it) else { return Ok(()) };
+    let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
+    // The machine may have the very same one by itself: that stays.
+    for route in routes.iter().filter(|route| is_it(route, &wanted) && route.is_ours()) {
+        if socket.delete_route(route).map_err(|error| error.to_string())? {
+            println!("{}: removed", it.text());
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn status(it: &Route) -> Result<Found, String> {
+    let mut socket = Socket::open().map_err(|error| error.to_string())?;
+    let Ok(wanted) = build(&mut socket, it) else { return Ok(Found::Stopped) };
+    let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
+    let found = routes.iter().any(|route| is_it(route, &wanted));
+    Ok(if found { Found::Running } else { Found::Stopped })
+}
+
+fn is_ipv4(it: &Route) -> bool {
+    it.to.map(|(network, _)| network).or(it.via).or(it.src).is_none_or(|address| address.is_ipv4())
+}
+
+/// The route as the kernel gets it. An error: its interface is not there.
+fn build(socket: &mut Socket, it: &Route) -> Result<TableRoute, String> {
+    let any: IpAddr = match is_ipv4(it) {
+        true => Ipv4Addr::UNSPECIFIED.into(),
+        false => Ipv6Addr::UNSPECIFIED.into(),
+    };
+    let (network, prefix) = it.to.unwrap_or((any, 0));
+    if [it.via, it.src].iter().flatten().any(|address| address.is_ipv4() != network.is_ipv4()) {
+        return Err("all addresses of a route are IPv4, or all are IPv6".to_owned());
+    }
+    let mut route = TableRoute::new(network, prefix);
+    if let Some(name) = &it.dev {
+        let link = socket.link(name).map_err(|error| error.to_string())?;
+        let link = link.ok_or_else(|| format!("there is no interface {name} on this machine"))?;
+        route.set_index(link.index);
+    }
+    it.via.into_iter().for_each(|via| route.set_gateway(via));
+    route.set_source(it.src);
+    it.metric.into_iter().for_each(|metric| route.set_metric(metric));
+    it.table.into_iter().for_each(|table| route.set_table(table));
+    Ok(route)
+}
+
+/// Whether two routes cannot both be there.
+fn is_beside(route: &TableRoute, wanted: &TableRoute) -> bool {
+    route.to() == wanted.to()
+        && route.table() == wanted.table()
+        && route.metric() == wanted.metric()
+}
+
+/// Whether a route is the wanted one; the kernel finds out itself what is not said.
+fn is_it(route: &TableRoute, wanted: &TableRoute) -> bool {
+    is_beside(route, wanted)
+        && route.gateway() == wanted.gateway()
+        && (wanted.index().is_none() || route.index() == wanted.index())
+        && (wanted.source().is_none() || route.source() == wanted.source())
+}
+
+/// Where another route leads.
+fn describe(socket: &mut Socket, route: &TableRoute) -> String {
+    let link = route.index().and_then(|index| socket.link_by_index(index).ok().flatten());
+    let via = route.gateway().map(|via| format!(" via {via}")).unwrap_or_default();
+    let dev = link.map(|link| format!(" dev {}", link.name)).unwrap_or_default();
+    if via.is_empty() && dev.is_empty() { String::new() } else { format!(":{via}{dev}") }
+}
+
+/// What to do about a refusal.
+fn cure(errno: Errno, it: &Route) -> &'static str {
+    match errno {
+        Errno::NETUNREACH | Errno::HOSTUNREACH => {
+            "; the machine after `via` must be on a network of this one: give the interface an \
+             address of it"
+        }
+        Errno::NETDOWN => "; switch the interface on: `ip link set INTERFACE up`",
+        Errno::INVAL if it.src.is_some() => {
+            "; the address after `src` must be one of this machine, started before"
+        }
+        _ => "",
+    }
+}

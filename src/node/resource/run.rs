@@ -1,0 +1,183 @@
+//! Programs in the foreground: started, watched and ended without a script.
+use super::JobResult;
+use super::reader::OutputReader;
+use super::worker::{Abort, Worker};
+use latido_config::{Resource, Run};
+use latido_platform::output::Output;
+use latido_platform::process::{Child, End, Launch, spawn_as, wait_readable};
+use latido_platform::user::User;
+use log::{Level, info, warn};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// What ends so soon after its start has not started.
+const SETTLED: Duration = Duration::from_millis(100);
+/// The last part of a stop's time, in which what ignores SIGTERM is killed.
+const KILL_RESERVE: Duration = Duration::from_secs(1);
+
+/// A limit's number for setrlimit(2).
+fn limit_number(name: &str) -> Option<u32> {
+    let number = match name {
+        "nofile" => libc::RLIMIT_NOFILE,
+        "nproc" => libc::RLIMIT_NPROC,
+        "core" => libc::RLIMIT_CORE,
+        "memlock" => libc::RLIMIT_MEMLOCK,
+        "as" => libc::RLIMIT_AS,
+        "stack" => libc::RLIMIT_STACK,
+        "fsize" => libc::RLIMIT_FSIZE,
+        "cpu" => libc::RLIMIT_CPU,
+        _ => return None,
+    };
+    // Its type differs between C libraries.
+    #[allow(clippy::unnecessary_cast)]
+    Some(number as u32)
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    pub(super) fn start_program(
+        &mut self,
+        label: &str,
+        index: usize,
+        run: &Run,
+    ) -> Result<(), String> {
+        self.started[index] = true;
+        if !self.watched[index].family.is_empty() {
+            info!(target: "resource", "{label}: runs already");
+            return Ok(());
+        }
+        let (mut child, pipe) = self.spawn_program(index, run)?;
+        self.watched[index].family.begins_with(child.id());
+        // It reads on when this process has ended.
+        let reader = self.reader(label, &pipe);
+        let mut output = Output::new(pipe, "resource", label.to_owned(), Level::Info);
+        let end = Instant::now() + SETTLED;
+        while child.ended().is_none() && !self.slots.stop_waits() {
+            let left = end.saturating_duration_since(Instant::now());
+            if left.is_zero() {
+                break;
+            }
+            wait_readable(&[child.fd(), output.fd()], Some(left));
+            output.read();
+        }
+        output.read();
+        let ended = child.ended();
+        if ended.is_some() {
+            self.watched[index].family.begins_with(0);
+        }
+        let background = ended == Some(End::Exited(0)) && !self.watched[index].family.is_empty();
+        if background {
+            warn!(target: "resource", "{label}: it has gone into the background; its end is \
+                noticed sooner, and with its exit code, if it is told to stay in the foreground");
+        } else if let Some(end) = ended {
+            output.finish();
+            self.readers.extend(reader.map(OutputReader::take_over));
+            return Err(describe(end, output.last()));
+        }
+        let watched = &mut self.watched[index];
+        (watched.main, watched.output, watched.reader) = (Some(child), Some(output), reader);
+        watched.has_spoken();
+        info!(target: "resource", "{label}: started");
+        Ok(())
+    }
+
+    fn spawn_program(
+        &self,
+        index: usize,
+        run: &Run,
+    ) -> Result<(Child, rustix::fd::OwnedFd), String> {
+        let user = match (&run.user, &run.group) {
+            (None, None) => None,
+            (user, group) => Some(User::find(user.as_deref().unwrap_or("root"), group.as_deref())?),
+        };
+        let program = run.command.first().map_or("", String::as_str);
+        latido_platform::permissions::refuse_strangers(std::path::Path::new(program))?;
+        let mut command = Command::new(program);
+        command.args(run.command.iter().skip(1));
+        let mut command = self.prepare(command, "start", Duration::ZERO);
+        if let Some(user) = &user {
+            command.env("USER", &user.name).env("LOGNAME", &user.name).env("HOME", &user.home);
+        }
+        command.envs(run.env.iter().cloned());
+        let limit = |(name, value): &(String, u64)| Some((limit_number(name)?, *value));
+        let limits: Vec<(u32, u64)> = run.limits.iter().filter_map(limit).collect();
+        let family = &self.watched[index].family;
+        family.enter();
+        let launch = Launch {
+            family: Some(family),
+            user: user.as_ref(),
+            raw_sockets: false,
+            routes: false,
+            directory: run.directory.as_deref(),
+            limits: &limits,
+            outlives: true,
+            asked: false,
+            errors: None,
+        };
+        spawn_as(command, &launch).map_err(|error| format!("{program} cannot be run: {error}"))
+    }
+
+    /// SIGTERM, and SIGKILL when the time is over.
+    pub(super) fn stop_program(
+        &mut self,
+        label: &str,
+        index: Option<usize>,
+        resource: &Resource,
+        abort: Abort,
+    ) -> Result<(), String> {
+        let own = || super::watch::Watched::new(self.shared.tag(), resource).family;
+        let family = match index.and_then(|index| self.watched.get(index)) {
+            Some(watched) => watched.family.clone(),
+            None => own(),
+        };
+        let end = Instant::now() + resource.stop_timeout.saturating_sub(KILL_RESERVE);
+        family.terminate();
+        while !family.is_empty() {
+            let now = Instant::now();
+            let due = self.kill_due().is_some_and(|at| now >= at);
+            if !due && abort == Abort::OnStop && abort.is_due(&self.slots) {
+                // That one waits for its end.
+                return Err("a stop of the whole group is wanted".to_owned());
+            }
+            if now >= end || due || abort.is_due(&self.slots) {
+                if !self.kill_family(label, &family) {
+                    return Err("it cannot be killed".to_owned());
+                }
+                break;
+            }
+            let main = index.and_then(|index| self.watched[index].main.as_ref());
+            let left = end.saturating_duration_since(now).min(Duration::from_millis(20));
+            wait_readable(&[main.and_then(Child::fd)], Some(left));
+            if let Some(main) = index.and_then(|index| self.watched[index].main.as_mut()) {
+                main.ended();
+            }
+            self.pump();
+        }
+        if let Some(watched) = index.and_then(|index| self.watched.get_mut(index)) {
+            // Reaped.
+            watched.family.begins_with(0);
+            watched.main.take().iter_mut().for_each(|main| _ = main.ended());
+            watched.output.take().iter_mut().for_each(Output::finish);
+            self.readers.extend(watched.reader.take().map(OutputReader::take_over));
+        }
+        family.leave();
+        info!(target: "resource", "{label}: stopped");
+        Ok(())
+    }
+
+    /// How a program has ended, as far as this process has seen it.
+    pub(super) fn how_it_ended(&mut self, index: usize) -> Option<String> {
+        self.pump();
+        let watched = &mut self.watched[index];
+        let end = watched.main.as_mut()?.ended()?;
+        let last = watched.output.as_ref().map_or("", Output::last).to_owned();
+        Some(describe(end, &last))
+    }
+}
+
+fn describe(end: End, last: &str) -> String {
+    let how = match end {
+        End::Exited(code) => format!("it ended with exit code {code}"),
+        End::Signalled(signal) => format!("it was killed by signal {signal}"),
+    };
+    if last.is_empty() { how } else { format!("{how}; it had printed last: {last}") }
+}

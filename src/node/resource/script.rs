@@ -1,0 +1,385 @@
+//! Which program stands for a service or script, how it is called and what its answer means.
+use super::native::Native;
+use super::ocf::Agent;
+use latido_config::Kind;
+use latido_platform::permissions::refuse_strangers;
+use latido_platform::process::{End, printed_by};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+const INIT_D: &str = "/etc/init.d";
+/// systemd is the running init system if this exists (sd_booted(3)).
+const SYSTEMD_RUNS: &str = "/run/systemd/system";
+/// The service manager tells of a unit within this time.
+pub(super) const LOOK_UP: Duration = Duration::from_secs(2);
+
+/// What is called.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Program {
+    /// A script, called as `script args… action`.
+    Script {
+        path: PathBuf,
+        args: Vec<String>,
+        /// Written for Heartbeat: the exit code of `status` says nothing.
+        heartbeat: bool,
+    },
+    /// A systemd unit.
+    Unit(String),
+    /// An OCF agent.
+    Agent(Agent),
+    /// One of Latido's own.
+    Native(Native),
+}
+
+/// What a status says.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum State {
+    Running,
+    /// It runs, and waits for its promotion: to its group it is stopped.
+    Unpromoted,
+    Stopped,
+    /// It does not work, and some of it may run.
+    Failed,
+    /// The program cannot tell. That counts as stopped only for what has not run here.
+    Unknown,
+}
+
+/// The service manager's unit behind a resource: also behind an init script, which hands over to
+/// it.
+pub(super) fn unit_of(kind: &Kind) -> Option<String> {
+    match kind {
+        Kind::Service { .. } => match Program::locate(kind) {
+            Ok(Program::Unit(name)) => Some(name),
+            _ => None,
+        },
+        Kind::Script { script, .. } => {
+            let name = script.strip_prefix(INIT_D).ok()?.to_str()?;
+            Path::new(SYSTEMD_RUNS).exists().then(|| name.to_owned())
+        }
+        _ => None,
+    }
+}
+
+impl Program {
+    /// Finds the program of a service or script.
+    pub(super) fn locate(kind: &Kind) -> Result<Program, String> {
+        Self::locate_with(kind, Path::new(SYSTEMD_RUNS), Path::new(INIT_D))
+    }
+
+    fn locate_with(kind: &Kind, systemd: &Path, init_d: &Path) -> Result<Program, String> {
+        match kind {
+            Kind::Address(_) | Kind::Run(_) => Err("it has no script".into()),
+            Kind::Ocf(ocf) => Agent::locate(ocf).map(Program::Agent),
+            Kind::Mount(_) | Kind::Drbd(_) | Kind::Route(_) | Kind::Source(_) => {
+                Native::of(kind).map(Program::Native).ok_or_else(|| "it has no program".into())
+            }
+            Kind::Service { name, script_dirs } => {
+                if let Some(path) = search(Path::new(name), script_dirs)? {
+                    return Ok(Program::script(path, &[]));
+                }
+                if systemd.exists() {
+                    return Ok(Program::Unit(name.clone()));
+                }
+                let mut dirs = script_dirs.clone();
+                if !dirs.iter().any(|dir| dir == init_d) {
+                    dirs.push(init_d.into());
+                }
+                match search(Path::new(name), &dirs)? {
+                    Some(path) => Ok(Program::script(path, &[])),
+                    None => Err(format!(
+                        "there is no service {name}: no executable of that name in {}, and systemd \
+                         does not run here",
+                        list(&dirs)
+                    )),
+                }
+            }
+            Kind::Script { script, args, script_dirs } => {
+                if script.components().count() > 1 || script.is_absolute() {
+                    return match executable(script) {
+                        Ok(()) => Ok(Program::script(script.clone(), args)),
+                        Err(why) => Err(format!("the script {} {why}", script.display())),
+                    };
+                }
+                match search(script, script_dirs)? {
+                    Some(path) => Ok(Program::script(path, args)),
+                    None => Err(format!(
+                        "there is no executable script {} in {}",
+                        script.display(),
+                        list(script_dirs)
+                    )),
+                }
+            }
+        }
+    }
+
+    fn script(path: PathBuf, args: &[String]) -> Self {
+        let heartbeat = path.parent().is_some_and(|dir| dir.ends_with("resource.d"));
+        Program::Script { path, args: args.to_vec(), heartbeat }
+    }
+
+    /// The command for an action (`start`, `stop`, `status`).
+    pub(super) fn command(&self, action: &str) -> Command {
+        match self {
+            Program::Script { path, args, .. } => {
+                let mut command = Command::new(path);
+                command.args(args).arg(action);
+                command
+            }
+            Program::Unit(name) => {
+                let mut command = Command::new("systemctl");
+                let action = if action == "status" { "is-active" } else { action };
+                command.args([action, "--", name]);
+                command
+            }
+            Program::Agent(agent) => agent.command(action),
+            Program::Native(native) => native.command(action),
+        }
+    }
+
+    /// The command of a script without a `#!` line: a shell runs it.
+    pub(super) fn shell_command(&self, action: &str) -> Option<Command> {
+        match self {
+            Program::Script { path, args, .. } => {
+                let mut command = Command::new("/bin/sh");
+                command.arg(path).args(args).arg(action);
+                Some(command)
+            }
+            Program::Unit(_) | Program::Agent(_) | Program::Native(_) => None,
+        }
+    }
+
+    /// Whether it runs on every node, and is promoted on the group's owner.
+    pub(super) fn is_promotable(&self) -> bool {
+        matches!(self, Program::Agent(agent) if agent.is_promotable())
+    }
+
+    /// What it printed last, with what its end means.
+    pub(super) fn explain(&self, end: End, last: &str) -> String {
+        match self {
+            Program::Agent(_) => super::ocf::explain(end, last),
+            _ => last.to_owned(),
+        }
+    }
+
+    /// After a start that has done its work: why nothing runs all the same, if that is certain.
+    pub(super) fn skipped(&self) -> Option<String> {
+        let Program::Unit(name) = self else { return None };
+        let mut command = Command::new("systemctl");
+        command.args(["show", "--property=ConditionResult", "--value", "--", name]);
+        // systemd calls it a success.
+        (printed_by(command, LOOK_UP)?.trim() == "no").then(|| {
+            format!(
+                "systemd has left it out, because a condition of its unit is not met here: \
+                 `systemctl status {name}` names it"
+            )
+        })
+    }
+
+    /// What is said when its status is that it does not run.
+    pub(super) fn denial(&self) -> String {
+        match self {
+            Program::Unit(name) => {
+                format!("systemd says that it does not run; `journalctl -u {name}` tells why")
+            }
+            _ => "its status says that it does not run".to_owned(),
+        }
+    }
+
+    /// What a status means. Heartbeat's rule (`we_own_resource` of its ResourceManager): the exit
+    /// code says nothing; `*[Nn][Oo][Tt]\ *[Rr]unning*` is stopped, also with words between the
+    /// two, else `running`, `Running` or `OK` is running, else stopped. Scripts from elsewhere also
+    /// have an exit code (LSB): 3 is stopped whatever they print — some print a journal, where any
+    /// word may occur — and 0 is running unless they say `stopped`. A script that says none of
+    /// these words and has itself failed ([`cannot_tell`]) has not said that it is stopped.
+    pub(super) fn state(&self, end: End, printed: &[u8]) -> State {
+        let has = |word: &str| printed.windows(word.len()).any(|part| part == word.as_bytes());
+        match self {
+            Program::Unit(_) => {
+                // Warnings may come first. Without a state it has not reached the service manager.
+                let state = |line: &str| match line.trim() {
+                    "active" | "activating" | "reloading" | "deactivating" | "refreshing" => {
+                        Some(State::Running)
+                    }
+                    "inactive" | "failed" | "maintenance" | "unknown" => Some(State::Stopped),
+                    _ => None,
+                };
+                String::from_utf8_lossy(printed).lines().find_map(state).unwrap_or(State::Unknown)
+            }
+            Program::Agent(agent) => agent.state(end),
+            Program::Native(_) => match end {
+                End::Exited(0) => State::Running,
+                End::Exited(3) => State::Stopped,
+                End::Exited(_) | End::Signalled(_) => State::Failed,
+            },
+            Program::Script { heartbeat: false, .. } if end == End::Exited(3) => State::Stopped,
+            Program::Script { heartbeat, .. } => {
+                // Of other scripts only the words side by side: some print a whole report.
+                let beside = ["not running", "Not running", "not Running", "Not Running"];
+                let denied = *heartbeat && denies(printed) || beside.iter().any(|words| has(words));
+                if denied {
+                    State::Stopped
+                } else if has("running") || has("Running") || has("OK") {
+                    State::Running
+                } else if has("stopped") || has("Stopped") {
+                    State::Stopped
+                } else if cannot_tell(end, *heartbeat && has("ERROR:")) {
+                    State::Unknown
+                } else if *heartbeat || end != End::Exited(0) {
+                    State::Stopped
+                } else {
+                    State::Running
+                }
+            }
+        }
+    }
+}
+
+/// Whether a script's status has failed, and says nothing of its resource. In LSB 1 to 3 are kinds
+/// of "not running" and 4 is "unknown"; the shell ends with 126 and 127 when a command is missing.
+/// Heartbeat's scripts pass on the codes of OCF agents, where 7 is "not running", and print
+/// `ERROR:` (`error`) with the others.
+fn cannot_tell(end: End, error: bool) -> bool {
+    match end {
+        End::Exited(0 | 7) => false,
+        End::Exited(1..=3) => error,
+        End::Exited(_) | End::Signalled(_) => true,
+    }
+}
+
+/// Whether a status matches the shell's `*[Nn][Oo][Tt]\ *[Rr]unning*`.
+fn denies(printed: &[u8]) -> bool {
+    let not = printed.windows(4).position(|part| part.eq_ignore_ascii_case(b"not "));
+    let rest = not.and_then(|at| printed.get(at + 4..)).unwrap_or_default();
+    rest.windows(7).any(|part| matches!(part, b"running" | b"Running"))
+}
+
+/// An executable regular file of this name in the first directory that has one; or why that one
+/// must not be run.
+fn search(name: &Path, dirs: &[PathBuf]) -> Result<Option<PathBuf>, String> {
+    let found = dirs.iter().map(|dir| dir.join(name)).find(|path| can_run(path).is_ok());
+    found.map(|path| refuse_strangers(&path).map(|()| path)).transpose()
+}
+
+/// Whether it may be run, or why not.
+pub(super) fn executable(path: &Path) -> Result<(), String> {
+    can_run(path).and_then(|()| refuse_strangers(path))
+}
+
+fn can_run(path: &Path) -> Result<(), String> {
+    match path.metadata() {
+        Err(error) => Err(format!("cannot be run: {error}")),
+        Ok(meta) if !meta.is_file() => Err("is no regular file".into()),
+        Ok(meta) if meta.permissions().mode() & 0o111 == 0 => {
+            Err(format!("is not executable; chmod +x {}", path.display()))
+        }
+        Ok(_) => Ok(()),
+    }
+}
+
+fn list(dirs: &[PathBuf]) -> String {
+    let names: Vec<String> = dirs.iter().map(|dir| dir.display().to_string()).collect();
+    if names.is_empty() { "any directory (none is configured)".into() } else { names.join(", ") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn program(path: &str) -> Program {
+        Program::script(path.into(), &[])
+    }
+
+    #[test]
+    fn heartbeat_scripts_are_judged_by_their_words_alone() {
+        let script = program("/etc/ha.d/resource.d/apache");
+        for (printed, code, state) in [
+            ("INFO:  Running OK", 7, State::Running),
+            ("apache is not running", 0, State::Stopped),
+            ("apache is Not Running (OK)", 0, State::Stopped),
+            ("apache is NOT running", 0, State::Stopped),
+            ("apache is not currently\nrunning", 0, State::Stopped),
+            ("apache is NOT RUNNING", 0, State::Stopped),
+            ("notably, it is running", 0, State::Running),
+            ("OK", 1, State::Running),
+            ("running (Primary)", 3, State::Running),
+            ("", 0, State::Stopped),
+            ("stopped", 0, State::Stopped),
+            ("INFO:  Resource is stopped", 7, State::Stopped),
+            ("", 1, State::Stopped),
+            ("ERROR:  Program is not installed", 5, State::Unknown),
+            ("ERROR:  Generic error", 1, State::Unknown),
+        ] {
+            assert_eq!(script.state(End::Exited(code), printed.as_bytes()), state, "{printed}");
+        }
+    }
+
+    #[test]
+    fn other_scripts_have_an_exit_code_too() {
+        let script = program("/etc/init.d/vsftpd");
+        for (printed, code, state) in [
+            ("", 0, State::Running),
+            ("", 3, State::Stopped),
+            ("", 1, State::Stopped),
+            ("journal: everything OK, running", 3, State::Stopped),
+            ("vsftpd is not running", 0, State::Stopped),
+            ("vsftpd is running", 0, State::Running),
+            ("stopped", 0, State::Stopped),
+            ("vsftpd is up", 0, State::Running),
+            ("could not access PID file for vsftpd", 4, State::Unknown),
+            ("vsftpd is not running", 4, State::Stopped),
+            ("pidof: not found", 127, State::Unknown),
+            ("nfsd is running, replication not set up, mountd is running", 0, State::Running),
+        ] {
+            assert_eq!(script.state(End::Exited(code), printed.as_bytes()), state, "{printed}");
+        }
+        assert_eq!(script.state(End::Signalled(9), b""), State::Unknown);
+    }
+
+    #[test]
+    fn units_are_asked_whether_they_are_active() {
+        let unit = Program::Unit("vsftpd".into());
+        assert_eq!(unit.state(End::Exited(0), b"active\n"), State::Running);
+        assert_eq!(unit.state(End::Exited(3), b"activating\n"), State::Running);
+        assert_eq!(unit.state(End::Exited(3), b"inactive\n"), State::Stopped);
+        assert_eq!(unit.state(End::Exited(3), b"failed\n"), State::Stopped);
+        let lost = b"Failed to connect to bus: Connection refused\n";
+        assert_eq!(unit.state(End::Exited(1), lost), State::Unknown);
+        let command = unit.command("status");
+        let args: Vec<_> = command.get_args().collect();
+        assert_eq!(args, ["is-active", "--", "vsftpd"]);
+    }
+
+    #[test]
+    fn services_are_looked_for_in_order() {
+        let root = std::env::temp_dir().join(format!("latido-locate-{}", std::process::id()));
+        let (first, second) = (root.join("resource.d"), root.join("init.d"));
+        for dir in [&first, &second] {
+            std::fs::create_dir_all(dir).expect("a directory");
+        }
+        let put = |path: &Path, mode| {
+            std::fs::write(path, "#!/bin/sh\n").expect("written");
+            std::fs::set_permissions(path, PermissionsExt::from_mode(mode)).expect("mode");
+        };
+        put(&first.join("web"), 0o644);
+        put(&second.join("web"), 0o755);
+        let none = root.join("none");
+        let kind = |name: &str| Kind::Service {
+            name: name.into(),
+            script_dirs: vec![first.clone(), second.clone()],
+        };
+        let found = Program::locate_with(&kind("web"), &root, &none);
+        assert_eq!(found, Ok(program(second.join("web").to_str().expect("text"))));
+        let found = Program::locate_with(&kind("mail"), &root, &none);
+        assert_eq!(found, Ok(Program::Unit("mail".into())), "systemd runs");
+        let why = Program::locate_with(&kind("mail"), &none, &none).expect_err("nothing there");
+        for words in ["mail", "resource.d", "init.d", "systemd"] {
+            assert!(why.contains(words), "{why}");
+        }
+        let kind = Kind::Script { script: first.join("web"), args: vec![], script_dirs: vec![] };
+        let why = Program::locate_with(&kind, &none, &none).expect_err("not executable");
+        assert!(why.contains("chmod +x"), "{why}");
+        std::fs::remove_dir_all(&root).expect("removed");
+    }
+}

@@ -1,0 +1,408 @@
+//! Mounts, routes and source addresses: each test in namespaces of its own.
+use super::*;
+use crate::resource::native::{Found, Limit, Setting};
+use crate::resource::{mount, route, source};
+use latido_config::{Mount, Route};
+use latido_platform::namespace::new_machine;
+use rustix::mount::{MountFlags, MountPropagationFlags, mount_change, mount_remount};
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::net::UdpSocket;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+/// The first mount of its group, before its first start.
+const ALONE: &Setting = &Setting { before: Vec::new(), ran: false };
+
+/// A directory, a disk with a file system on it, and mounts that only this thread sees.
+struct Disk {
+    dir: PathBuf,
+    device: String,
+}
+
+fn run(command: &str) -> String {
+    let done = Command::new("/bin/sh").args(["-c", command]).output().expect("a shell");
+    assert!(done.status.success(), "{command}: {done:?}");
+    String::from_utf8_lossy(&done.stdout).trim().to_owned()
+}
+
+impl Disk {
+    fn new(name: &str) -> Disk {
+        Disk::with(name, "mkfs.ext4 -q -F", 8 << 20)
+    }
+
+    fn btrfs(name: &str) -> Disk {
+        Disk::with(name, "mkfs.btrfs -q --mixed", 32 << 20)
+    }
+
+    fn with(name: &str, mkfs: &str, size: u64) -> Disk {
+        new_machine().expect("these tests need root: run them as root");
+        let alone = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
+        mount_change("/", alone).expect("mounts that nobody else sees");
+        let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
+        fs::create_dir_all(&dir).expect("a directory");
+        let image = dir.join("image");
+        fs::File::create(&image).and_then(|file| file.set_len(size)).expect("an image");
+        let image = image.display();
+        run(&format!("{mkfs} -L latido-{name} {image}"));
+        Disk { device: run(&format!("losetup --find --show {image}")), dir }
+    }
+
+    /// It goes to `data`, which is not there yet.
+    fn mount(&self) -> Mount {
+        let (directory, device) = (self.dir.join("data"), self.device.clone());
+        Mount { directory, device, options: "noatime".into(), ..Mount::default() }
+    }
+
+    /// Whether nobody has it mounted, in whatever namespace: the kernel gives it to one alone.
+    fn is_free(&self) -> bool {
+        use rustix::fs::{Mode, OFlags, open};
+        open(&*self.device, OFlags::RDONLY | OFlags::EXCL | OFlags::CLOEXEC, Mode::empty()).is_ok()
+    }
+}
+
+impl Drop for Disk {
+    fn drop(&mut self) {
+        let (data, device) = (self.dir.join("data"), &self.device);
+        let script = format!("umount -Rl {}; losetup -d {device}", data.display());
+        let _ = Command::new("/bin/sh").args(["-c", &script]).output();
+        let _ = fs::remove_dir_all(&self.dir);
+    }
+}
+
+fn soon() -> Limit {
+    Limit::within(Duration::from_secs(3))
+}
+
+/// A process that has said that it is ready, and ends with the test.
+struct Holder(Child);
+
+impl Holder {
+    fn new(program: &str, args: &[&str]) -> Holder {
+        let command = Command::new(program).args(args).stdout(Stdio::piped()).spawn();
+        let mut child = command.expect("a process");
+        let mut line = String::new();
+        let output = child.stdout.take().expect("its output");
+        BufReader::new(output).read_line(&mut line).expect("its first line");
+        assert_eq!(line, "ready\n");
+        Holder(child)
+    }
+
+    fn signal_that_ended_it(&mut self) -> Option<i32> {
+        std::os::unix::process::ExitStatusExt::signal(&self.0.wait().expect("its end"))
+    }
+}
+
+impl Drop for Holder {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+#[test]
+fn a_disk_is_mounted_watched_and_unmounted() {
+    let disk = Disk::new("disk");
+    let it = disk.mount();
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
+    mount::start(&it, ALONE, soon()).expect("its type is found, and its directory made");
+    fs::write(it.directory.join("file"), "data").expect("written");
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Running));
+    mount::start(&it, ALONE, soon()).expect("a second start is no error");
+    let by_name = Mount { device: "LABEL=latido-disk".into(), ..it.clone() };
+    assert_eq!(mount::status(&by_name, ALONE), Ok(Found::Running), "the same disk");
+
+    let other = Mount { device: "tmpfs".into(), fs: Some("tmpfs".into()), ..it.clone() };
+    let why = mount::start(&other, ALONE, soon()).expect_err("another one is there");
+    assert!(why.contains(&disk.device) && why.contains("umount"), "{why}");
+    assert_eq!(mount::status(&other, ALONE), Ok(Found::Stopped));
+    mount::stop(&other, ALONE, soon()).expect("it is not there");
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Running), "and the other one stays");
+    let twice = Mount { directory: disk.dir.join("twice"), ..it.clone() };
+    let why = mount::start(&twice, ALONE, soon()).expect_err("it is mounted elsewhere");
+    assert!(why.contains("data") && why.contains("bind"), "{why}");
+
+    // As the kernel does it with a damaged disk.
+    mount_remount(&it.directory, MountFlags::RDONLY, "").expect("read-only");
+    let why = mount::status(&it, ALONE).expect_err("nobody can write to it");
+    assert!(why.contains(&disk.device) && why.contains("read-only"), "{why}");
+    let meant = Mount { options: "ro".into(), ..it.clone() };
+    assert_eq!(mount::status(&meant, ALONE), Ok(Found::Running), "so it is meant to be");
+
+    mount::stop(&it, ALONE, soon()).expect("unmounted");
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
+    assert!(disk.is_free() && !it.directory.join("file").exists());
+    mount::stop(&it, ALONE, soon()).expect("a second stop is no error");
+}
+
+#[test]
+fn a_damaged_disk_is_repaired_before_it_is_mounted_or_refused() {
+    let disk = Disk::new("fsck");
+    let it = Mount { fsck: true, ..disk.mount() };
+    run(&format!("debugfs -w -R 'set_super_value state 2' {}", disk.device));
+    mount::start(&it, ALONE, soon()).expect("repaired: exit code 1 of fsck");
+    mount::stop(&it, ALONE, soon()).expect("unmounted");
+    let state = run(&format!("dumpe2fs -h {} 2>/dev/null | grep state", disk.device));
+    assert!(state.ends_with(" clean"), "{state}");
+    // The first directory has lost its type: that is no question for a program.
+    run(&format!("debugfs -w -R 'set_inode_field <2> mode 0' {}", disk.device));
+    run(&format!("debugfs -w -R 'set_super_value state 2' {}", disk.device));
+    let why = mount::start(&it, ALONE, soon()).expect_err("fsck needs a person");
+    assert!(why.contains(&format!("fsck {}", disk.device)), "{why}");
+    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
+}
+
+#[test]
+fn whatever_keeps_a_disk_busy_is_ended() {
+    let disk = Disk::new("busy");
+    let it = disk.mount();
+    mount::start(&it, ALONE, soon()).expect("mounted");
+    let data = it.directory.display().to_string();
+    // Another one below it, one on top of it, and a second place that shows a part of it.
+    fs::create_dir_all(format!("{data}/below")).expect("made");
+    fs::create_dir_all(disk.dir.join("part")).expect("made");
+    let part = disk.dir.join("part").display().to_string();
+    run(&format!("mount -t tmpfs none {data}/below && mount --bind {data}/below/.. {part}"));
+    let deaf = format!("trap '' TERM; cd {data}/below; echo ready; while :; do sleep 0.05; done");
+    let mut deaf = Holder::new("/bin/sh", &["-c", &deaf]);
+    let open = format!("exec 5>{part}/open; echo ready; exec sleep 60");
+    let mut open = Holder::new("/bin/sh", &["-c", &open]);
+    // A container keeps its copies of the mounts when ours have gone.
+    let apart = ["--mount", "--propagation", "private", "sh", "-c", "echo ready; sleep 60"];
+    let mut apart = Holder::new("unshare", &apart);
+    run(&format!("mount -t tmpfs over {data}"));
+    let why = mount::status(&it, ALONE).expect_err("it is hidden");
+    assert!(why.contains("mounted over"), "{why}");
+
+    let begin = Instant::now();
+    mount::stop(&it, ALONE, soon()).expect("unmounted in time");
+    assert!(begin.elapsed() < Duration::from_secs(3));
+    assert!(disk.is_free(), "also in the container");
+    assert_eq!(deaf.signal_that_ended_it(), Some(libc::SIGKILL), "it did not listen");
+    assert_eq!(open.signal_that_ended_it(), Some(libc::SIGTERM), "it was asked first");
+    assert_eq!(apart.0.try_wait().expect("asked"), None, "it had nothing open there");
+    let left = fs::read_to_string("/proc/thread-self/mountinfo").expect("the mounts");
+    assert!(!left.contains(&data) && !left.contains(&part), "{left}");
+}
+
+#[test]
+fn a_directory_is_shown_elsewhere_and_its_disk_stays() {
+    let disk = Disk::new("bind");
+    let first = disk.mount();
+    mount::start(&first, ALONE, soon()).expect("mounted");
+    let www = first.directory.join("www");
+    fs::create_dir(&www).expect("made");
+    fs::write(www.join("index"), "hello").expect("written");
+    let second = Mount {
+        directory: disk.dir.join("www"),
+        device: www.display().to_string(),
+        options: "bind".into(),
+        ..Mount::default()
+    };
+    assert_eq!(mount::status(&second, ALONE), Ok(Found::Stopped));
+    mount::start(&second, ALONE, soon()).expect("shown");
+    assert_eq!(mount::status(&second, ALONE), Ok(Found::Running));
+    assert!(Path::new(&second.directory).join("index").exists());
+    mount::stop(&second, ALONE, soon()).expect("unmounted");
+    assert_eq!(mount::status(&second, ALONE), Ok(Found::Stopped));
+    assert_eq!(mount::status(&first, ALONE), Ok(Found::Running));
+    mount::stop(&first, ALONE, soon()).expect("unmounted");
+}
+
+/// A container: it keeps its copies of the mounts when ours have gone.
+fn container() -> Holder {
+    let apart = ["--mount", "--propagation", "private", "sh", "-c", "echo ready; exec sleep 60"];
+    Holder::new("unshare", &apart)
+}
+
+#[test]
+fn btrfs_is_refused_when_mounted_elsewhere_and_unmounted_everywhere() {
+    let disk = Disk::btrfs("btrfs");
+    let it = disk.mount();
+    let other = disk.dir.join("other").display().to_string();
+    let mount_other = format!("mkdir -p {other} && mount {} {other}", disk.device);
+    run(&mount_other);
+    let why = mount::start(&it, ALONE, soon()).expect_err("it is mounted elsewhere");
+    assert!(why.contains(&other), "{why}");
+    mount::stop(&it, ALONE, soon()).expect("it was not mounted");
+    run(&format!("umount {other}"));
+
+    mount::start(&it, ALONE, soon()).expect("mounted");
+    run(&mount_other);
+    let _container = container();
+    mount::stop(&it, ALONE, soon()).expect("unmounted");
+    assert!(disk.is_free());
+}
+
+#[test]
+fn a_group_mounts_several_subvolumes_of_its_disk() {
+    let disk = Disk::btrfs("subvolumes");
+    let first = disk.mount();
+    mount::start(&first, ALONE, soon()).expect("mounted");
+    run(&format!("btrfs subvolume create {}/mail", first.directory.display()));
+    let (directory, options) = (disk.dir.join("mail"), "subvol=mail".to_owned());
+    let second = Mount { directory, options, ..first.clone() };
+    let after = &Setting { before: vec![first.directory.clone()], ran: true };
+    mount::start(&second, after, soon()).expect("the group has the disk");
+    mount::stop(&second, after, soon()).expect("unmounted");
+    assert_eq!(mount::status(&second, after), Ok(Found::Stopped));
+    assert_eq!(mount::status(&first, ALONE), Ok(Found::Running), "its restart leaves that alone");
+    mount::stop(&first, ALONE, soon()).expect("unmounted");
+    assert!(disk.is_free());
+}
+
+#[test]
+fn a_disk_is_not_stopped_while_a_container_has_it() {
+    for disk in [Disk::new as fn(&str) -> Disk, Disk::btrfs] {
+        let disk = disk("container");
+        let it = disk.mount();
+        mount::start(&it, ALONE, soon()).expect("mounted");
+        let _container = container();
+        // By hand, or by a stop that has failed halfway.
+        run(&format!("umount {}", it.directory.display()));
+        let ran = &Setting { ran: true, ..Setting::default() };
+        let why = mount::status(&it, ran).expect_err("the kernel still writes to it");
+        assert!(why.contains("still mounted"), "{why}");
+        mount::stop(&it, ran, soon()).expect("unmounted");
+        assert!(disk.is_free());
+        assert_eq!(mount::status(&it, ran), Ok(Found::Stopped));
+    }
+}
+
+#[test]
+fn a_mount_that_only_reports_success_has_failed() {
+    let disk = Disk::new("nofail");
+    // As mount.nfs with `bg` when its server does not answer.
+    let (helper, told) = (disk.dir.join("mount.away"), disk.dir.join("told"));
+    fs::write(&helper, format!("#!/bin/sh\necho \"$@\" >{}\n", told.display())).expect("written");
+    fs::set_permissions(&helper, PermissionsExt::from_mode(0o755)).expect("executable");
+    run(&format!("mount -t tmpfs none /sbin && cp {} /sbin", helper.display()));
+    let (device, options) = ("nas:/export".to_owned(), "bg,hard".to_owned());
+    let it = Mount { device, fs: Some("away".into()), options, ..disk.mount() };
+    let started = mount::start(&it, ALONE, soon());
+    run("umount /sbin");
+    assert!(started.as_ref().is_err_and(|why| why.contains("nothing is mounted")), "{started:?}");
+    let told = fs::read_to_string(told).expect("the helper was called");
+    assert!(told.contains("fg,hard") && !told.contains("bg"), "{told}");
+}
+
+fn to(text: &str) -> Route {
+    let mut words = text.split(' ');
+    let network = words.next().and_then(|network| network.split_once('/'));
+    let to = network.map(|(network, bits)| (ip(network), bits.parse().expect("a number")));
+    let mut route = Route { to, via: None, dev: None, metric: None, src: None, table: None };
+    while let (Some(word), Some(value)) = (words.next(), words.next()) {
+        match word {
+            "via" => route.via = Some(ip(value)),
+            "dev" => route.dev = Some(value.to_owned()),
+            "metric" => route.metric = value.parse().ok(),
+            "src" => route.src = Some(ip(value)),
+            "table" => route.table = value.parse().ok(),
+            other => panic!("{other}"),
+        }
+    }
+    assert_eq!(route.text(), text);
+    route
+}
+
+#[test]
+fn a_route_is_there_while_its_group_is() {
+    let mut lab = Lab::new("route");
+    for (text, towards, gateway) in [
+        ("10.8.0.0/24 via 192.168.7.2", "10.8.0.9", Some("192.168.7.2")),
+        (
+            "default via 192.168.7.3 dev veth0 src 192.168.7.1 metric 50",
+            "9.9.9.9",
+            Some("192.168.7.3"),
+        ),
+        ("10.9.0.0/16 dev veth0", "10.9.9.9", None),
+        ("fd00:9::/64 via fd00:7::2 dev veth0", "fd00:9::9", Some("fd00:7::2")),
+    ] {
+        let it = to(text);
+        assert_eq!(route::status(&it), Ok(Found::Stopped), "{text}");
+        route::stop(&it).expect("not there is no error");
+        route::start(&it).expect("added");
+        route::start(&it).expect("twice is no error");
+        assert_eq!(route::status(&it), Ok(Found::Running), "{text}");
+        let way = lab.socket.route_to(ip(towards), None).expect("asked").expect("there");
+        assert_eq!((way.index, way.gateway), (lab.veth, gateway.map(ip)), "{text}");
+        route::stop(&it).expect("removed");
+        assert_eq!(route::status(&it), Ok(Found::Stopped), "{text}");
+        assert_eq!(lab.socket.route_to(ip(towards), None).expect("asked"), None, "{text}");
+    }
+    // In a table of its own it leads nobody who is not sent there.
+    let it = to("10.8.0.0/24 via 192.168.7.2 table 1000");
+    route::start(&it).expect("added");
+    assert_eq!(route::status(&it), Ok(Found::Running));
+    assert_eq!(lab.socket.route_to(ip("10.8.0.9"), None).expect("asked"), None);
+
+    // The machine's own is left alone, and so is one that somebody else has put in its place.
+    lab.socket.add_default_route(ip("192.168.7.254"), lab.veth).expect("added");
+    let it = to("default via 192.168.7.3");
+    let why = route::start(&it).expect_err("there is one");
+    assert!(why.contains("via 192.168.7.254 dev veth0") && why.contains("metric"), "{why}");
+    assert_eq!(route::status(&it), Ok(Found::Stopped));
+    route::stop(&it).expect("not ours");
+    let way = lab.socket.route_to(ip("9.9.9.9"), None).expect("asked").expect("there");
+    assert_eq!(way.gateway, Some(ip("192.168.7.254")));
+    let why = route::start(&to("10.8.0.0/24 via 172.16.0.1")).expect_err("not on a network");
+    assert!(why.contains("must be on a network"), "{why}");
+}
+
+/// The address that a connection to `towards` would come from.
+fn source_to(towards: &str) -> IpAddr {
+    let any = if ip(towards).is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
+    let socket = UdpSocket::bind(any).expect("a socket");
+    socket.connect((ip(towards), 9)).expect("a route");
+    socket.local_addr().expect("bound").ip()
+}
+
+#[test]
+fn connections_come_from_the_groups_address_while_the_group_is_here() {
+    let mut lab = Lab::new("source");
+    for (own, moves, gateway, towards) in [
+        ("192.168.7.1", "192.168.7.20", "192.168.7.254", "9.9.9.9"),
+        ("fd00:7::1", "fd00:7::20", "fd00:7::254", "2001:db8::9"),
+    ] {
+        let it = ip(moves);
+        let why = source::start(it).expect_err("there is no default route");
+        assert!(why.contains("no default route"), "{why}");
+        lab.socket.add_default_route(ip(gateway), lab.veth).expect("added");
+        let why = source::start(it).expect_err("there is no such address");
+        assert!(why.contains(&format!("address = \"{moves}\"")), "{why}");
+        assert_eq!(source::status(it), Ok(Found::Stopped));
+        let mut address = netlink::Address::new(lab.veth, it, if it.is_ipv4() { 24 } else { 64 });
+        address.flags = netlink::Flags::NODAD;
+        lab.socket.add_address(&address).expect("added");
+        let usual = source_to(towards);
+        let before = lab.socket.routes(it.is_ipv4()).expect("a list");
+
+        source::start(it).expect("set");
+        source::start(it).expect("twice is no error");
+        assert_eq!((source::status(it), source_to(towards)), (Ok(Found::Running), it));
+        source::stop(it).expect("put back");
+        source::stop(it).expect("twice is no error");
+        assert_eq!((source::status(it), source_to(towards)), (Ok(Found::Stopped), usual));
+        assert_eq!(lab.socket.routes(it.is_ipv4()).expect("a list"), before, "all as it was");
+
+        // A DHCP client sets its route anew: nobody may believe that all is well.
+        source::start(it).expect("set");
+        let mut renewed = before.iter().find(|route| route.to().1 == 0).expect("there").clone();
+        renewed.set_source(Some(ip(own)));
+        lab.socket.replace_route(&renewed).expect("changed");
+        let why = source::status(it).expect_err("it has lost its source");
+        assert!(why.contains(moves), "{why}");
+        source::start(it).expect("set again");
+        assert_eq!((source::status(it), source_to(towards)), (Ok(Found::Running), it));
+
+        // The lease ends, and the address goes first: the machine still finds its way.
+        assert!(lab.socket.delete_address(&address).expect("removed"));
+        let way = lab.socket.route_to(ip(towards), None).expect("asked").expect("a default route");
+        assert_eq!((way.gateway, source_to(towards)), (Some(ip(gateway)), ip(own)));
+        assert!(source::status(it).is_err());
+        source::stop(it).expect("put back");
+        let after = lab.socket.routes(it.is_ipv4()).expect("a list");
+        assert!(after.contains(&renewed), "{renewed:?} is not in {after:?}");
+        assert_eq!(source::status(it), Ok(Found::Stopped));
+    }
+}

@@ -1,0 +1,155 @@
+//! What fails while its group runs, and what stands behind it.
+use super::*;
+use latido_config::Run;
+use latido_platform::family::Family;
+use latido_platform::process::{Launch, spawn_as};
+
+/// A program in the foreground that writes its process id to `file`, unless `{file}.broken` exists.
+fn program(lab: &Lab, file: &str) -> Resource {
+    let path = lab.dir.join(file).display().to_string();
+    // Whoever sees that it was tried finds the process of that time.
+    let line = format!(
+        "test -e {path}.broken || echo $$ >{path}; echo x >>{path}.tries; \
+         test ! -e {path}.broken || exit 1; exec sleep 60"
+    );
+    let command = ["/bin/sh", "-c", &line].map(str::to_owned);
+    let kind = Kind::Run(Run { command: command.into(), ..Run::default() });
+    resource("sh", kind, Duration::from_secs(10))
+}
+
+impl Lab {
+    fn tries(&self, file: &str) -> usize {
+        let tries = std::fs::read(self.dir.join(format!("{file}.tries"))).unwrap_or_default();
+        tries.len() / 2
+    }
+
+    /// Ends a program, and has none of that name start again.
+    fn break_down(&self, file: &str) {
+        std::fs::write(self.dir.join(format!("{file}.broken")), "").expect("written");
+        kill(self.pid(file));
+    }
+
+    fn mend(&self, file: &str) {
+        std::fs::remove_file(self.dir.join(format!("{file}.broken"))).expect("removed");
+    }
+}
+
+fn kill(pid: i32) {
+    let pid = rustix::process::Pid::from_raw(pid).expect("a process");
+    rustix::process::kill_process(pid, rustix::process::Signal::KILL).expect("killed");
+}
+
+#[test]
+fn two_of_one_name_run_beside_each_other_and_end_one_by_one() {
+    let mut lab = Lab::new("twins");
+    let (one, other) = (program(&lab, "one"), program(&lab, "other"));
+    lab.run(vec![one, other]);
+    assert_eq!(lab.start(), Outcome::Running);
+    let [one, other] = ["one", "other"].map(|file| lab.pid(file));
+    kill(other);
+    wait_until("the killed one runs again", || lab.tries("other") == 2);
+    assert!(runs(one) && lab.tries("one") == 1, "the one before it was left alone");
+    assert_eq!(lab.stop(), Outcome::Stopped);
+    assert!(!runs(one) && !runs(lab.pid("other")));
+}
+
+#[test]
+fn what_stands_behind_a_failed_one_waits_for_it() {
+    let mut lab = Lab::new("behind");
+    let (disk, server) = (program(&lab, "disk"), program(&lab, "server"));
+    lab.run(vec![disk, server]);
+    assert_eq!(lab.start(), Outcome::Running);
+    let server = lab.pid("server");
+    lab.break_down("disk");
+    wait_until("it was tried three times", || lab.tries("disk") >= 4);
+    assert!(!runs(server) && lab.tries("server") == 1, "nothing serves without its disk");
+    lab.mend("disk");
+    wait_until("both run again", || lab.tries("server") == 2);
+    assert!(runs(lab.pid("disk")));
+}
+
+#[test]
+fn what_is_being_mended_is_not_started_in_between() {
+    let mut lab = Lab::new("maintained");
+    let server = program(&lab, "server");
+    lab.run(vec![server]);
+    assert_eq!(lab.start(), Outcome::Running);
+    lab.break_down("server");
+    wait_until("it was tried again", || lab.tries("server") >= 3);
+    let orders = lab.resources.as_ref().expect("running").orders();
+    orders.maintain(true);
+    // One may be under way.
+    std::thread::sleep(Duration::from_millis(200));
+    let tries = lab.tries("server");
+    // Longer than the longest pause so far.
+    std::thread::sleep(Duration::from_secs(3));
+    assert_eq!(lab.tries("server"), tries, "nothing is touched");
+    lab.mend("server");
+    orders.maintain(false);
+    wait_until("it runs again", || lab.tries("server") == tries + 1);
+}
+
+/// Its end is noticed by its processes, but nobody has looked for them yet.
+#[test]
+fn what_ends_right_after_it_has_said_that_it_runs_is_started_again() {
+    let mut lab = Lab::new("moment");
+    // Its first status ends it, and says what was true before.
+    let body = "case $action in
+start) echo x >>$state.tries; setsid sleep 60 >/dev/null 2>&1 & echo $! >$state;;
+stop) kill $(cat $state) 2>/dev/null; rm -f $state;;
+status) [ -e $state ] || { echo stopped; exit 3; }
+    [ -e $state.asked ] || { touch $state.asked; kill -9 $(cat $state); rm $state; }
+    echo running;;
+esac";
+    let mut server = lab.script("server", body, Duration::from_secs(10));
+    server.monitoring.every = Some(Duration::from_secs(60));
+    lab.run(vec![server]);
+    assert_eq!(lab.start(), Outcome::Running);
+    wait_until("it was started again", || lab.tries("server.state") == 2);
+    assert!(runs(lab.pid("server.state")));
+}
+
+/// As systemd's units and virtual machines are: no process of theirs is our child's.
+#[test]
+fn what_others_run_for_a_script_is_stopped_by_it_at_the_end_of_the_lease() {
+    let mut lab = Lab::new("elsewhere");
+    let family = Family::new("test", &format!("elsewhere-{}", std::process::id()));
+    let mut command = std::process::Command::new("/bin/sleep");
+    command.arg("60");
+    let launch = Launch { family: Some(&family), ..Launch::default() };
+    let (mut machine, _output) = spawn_as(command, &launch).expect("started");
+    let pid = machine.pid();
+    let slow = format!(
+        "case $action in\nstart) touch $state;;\nstop) sleep 1; kill {pid}; rm -f $state;;\n\
+         status) if [ -e $state ]; then echo running; else echo stopped; fi;;\nesac"
+    );
+    let machine_script = lab.script("machine", &slow, Duration::from_secs(10));
+    lab.run(vec![machine_script]);
+    assert_eq!(lab.start(), Outcome::Running);
+    let over = latido_platform::clock::now();
+    lab.resources.as_ref().expect("running").set_lease(group(), Some(over));
+    assert_eq!(lab.stop(), Outcome::Stopped);
+    wait_until("it has really ended", || machine.ended().is_some());
+    family.leave();
+}
+
+/// To give its group away would need the same stop.
+#[test]
+fn what_does_not_stop_for_a_restart_is_left_as_it_is() {
+    let mut lab = Lab::new("stuck");
+    let stuck = GOOD.replace("stop) ", "stop) [ ! -e $state.stuck ] || exit 1; ");
+    let database = lab.script("database", &stuck, Duration::from_secs(1));
+    let server = program(&lab, "server");
+    lab.run(vec![database, server]);
+    assert_eq!(lab.start(), Outcome::Running);
+    let stuck = lab.dir.join("database.state.stuck");
+    std::fs::write(&stuck, "").expect("written");
+    let resources = lab.resources.as_ref().expect("running");
+    resources.orders().restart(group(), 0);
+    let board = resources.board();
+    wait_until("its stop has failed", || board.of(0)[0].last.is_some());
+    wait_until("what depends on it runs again", || lab.tries("server") == 2);
+    assert_eq!(board.of(0)[0].health, Health::Runs);
+    std::fs::remove_file(stuck).expect("removed");
+    assert_eq!(lab.stop(), Outcome::Stopped);
+}

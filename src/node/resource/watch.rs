@@ -1,0 +1,510 @@
+//! Watches the resources of a group while it runs here, each by what tells soonest: the end of its
+//! processes, else its status at an interval.
+//!
+//! Nothing here waits: the worker sleeps until a process ends, an answer comes, or something is
+//! due, and a job of the engine's always comes first.
+use super::JobResult;
+use super::board::Health;
+use super::reader::OutputReader;
+use super::recover::Restarts;
+use super::script::{LOOK_UP, Program, State, unit_of};
+use super::survey::family_name;
+use super::worker::{Abort, Worker};
+use latido_config::{Kind, Monitoring, Resource, Stray};
+use latido_platform::clock;
+use latido_platform::family::{Family, Head};
+use latido_platform::output::Output;
+use latido_platform::process::{Child, End, printed_by};
+use log::{Level, warn};
+use rustix::fd::{AsFd, BorrowedFd};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// What says that it does not run is asked once more after so long: somebody may be restarting it.
+const CONFIRM: Duration = Duration::from_millis(150);
+/// What has just been started is asked again and again until it says that it runs, so often at
+/// most: some need a moment. The first pause; each is twice as long as the one before.
+const EARLY: (u32, Duration) = (8, Duration::from_millis(50));
+/// The same for what has said it before, and was started again.
+const EARLY_AGAIN: u32 = 6;
+/// Where a group does not run its resources are asked no more often than this.
+const STRAYS: Duration = Duration::from_secs(60);
+
+/// What is known of a resource while its group runs here.
+pub(super) struct Watched {
+    /// What its start has started.
+    pub(super) family: Family,
+    /// The processes of its unit; they are the service manager's.
+    pub(super) unit: Option<Family>,
+    /// Processes whose end is news.
+    heads: Vec<Head>,
+    /// It has said that it runs, and none of its processes was found.
+    headless: bool,
+    /// When it is asked next.
+    next: Option<Instant>,
+    asking: Option<Asking>,
+    /// Its status has said that it runs, since its group was started here.
+    spoke: bool,
+    /// The same, since its own last start.
+    ready: bool,
+    /// It has just said that it does not run.
+    doubtful: bool,
+    /// So often it has not yet said that it runs, since it was started.
+    silent: u32,
+    /// Its status has said that it does not run, since it was stopped.
+    denied: bool,
+    /// It runs although its group does not.
+    stray: bool,
+    pub(super) restarts: Restarts,
+    /// The program in the foreground, and what it prints.
+    pub(super) main: Option<Child>,
+    pub(super) output: Option<Output>,
+    /// Goes on reading that when this process has ended.
+    pub(super) reader: Option<OutputReader>,
+    /// It had processes when its group was killed.
+    pub(super) hit: bool,
+    /// Another number after each start: what was asked of an earlier one says nothing.
+    pub(super) run: u64,
+    /// Checks that have failed, by their place: why.
+    pub(super) failed_checks: Vec<Option<String>>,
+}
+
+/// A status that was asked for and has not come yet.
+struct Asking {
+    child: Child,
+    output: Output,
+    program: Program,
+    deadline: Instant,
+}
+
+impl Watched {
+    pub(super) fn new(tag: &str, resource: &Resource) -> Watched {
+        Watched {
+            family: Family::new(tag, &family_name(resource)),
+            unit: None,
+            heads: Vec::new(),
+            headless: false,
+            next: None,
+            asking: None,
+            spoke: false,
+            ready: false,
+            doubtful: false,
+            silent: 0,
+            denied: false,
+            stray: false,
+            restarts: Restarts::default(),
+            main: None,
+            output: None,
+            reader: None,
+            hit: false,
+            run: 0,
+            failed_checks: Vec::new(),
+        }
+    }
+
+    /// Its status has said that it runs.
+    pub(super) fn has_spoken(&mut self) {
+        self.spoke = true;
+    }
+
+    /// None of its checks has failed.
+    pub(super) fn answers(&self) -> bool {
+        self.failed_checks.iter().all(Option::is_none)
+    }
+
+    /// It has been started, or found running: it is watched from now on.
+    pub(super) fn begin(&mut self, monitoring: &Monitoring) {
+        self.rest();
+        (self.ready, self.doubtful, self.silent) = (false, false, 0);
+        self.headless = false;
+        (self.stray, self.denied, self.hit) = (false, false, false);
+        self.next = monitoring.every.map(|_| Instant::now());
+        (self.run, self.failed_checks) = (clock::now().micros(), Vec::new());
+    }
+
+    /// It has been stopped.
+    pub(super) fn end(&mut self, monitoring: &Monitoring) {
+        self.rest();
+        (self.spoke, self.doubtful) = (false, false);
+        (self.stray, self.denied, self.unit) = (false, false, None);
+        self.restarts.rest();
+        self.failed_checks = Vec::new();
+        // Soon for once: what starts with the machine does so in these seconds.
+        self.next = monitoring.every.map(|every| Instant::now() + every);
+    }
+
+    /// It was just asked, and has said that it does not run.
+    pub(super) fn deny(&mut self) {
+        self.denied = true;
+    }
+
+    /// Nothing is asked of it, until it is begun with again.
+    pub(super) fn rest(&mut self) {
+        (self.heads, self.next) = (Vec::new(), None);
+        if let Some(mut asking) = self.asking.take() {
+            // Else nobody would ever reap it.
+            asking.child.kill(Duration::ZERO);
+        }
+    }
+
+    /// Descriptors that become readable when there is news.
+    pub(super) fn fds(&self) -> impl Iterator<Item = Option<BorrowedFd<'_>>> {
+        let asking = self.asking.iter().flat_map(|it| [it.child.fd(), it.output.fd()]);
+        let printed = self.output.as_ref().map(Output::fd);
+        self.heads.iter().map(|head| Some(head.as_fd())).chain(asking).chain(printed)
+    }
+
+    /// When something is due without news.
+    pub(super) fn due(&self) -> Option<Instant> {
+        let asking = self.asking.as_ref().map(|asking| asking.deadline);
+        [asking.or(self.next), self.restarts.due()].into_iter().flatten().min()
+    }
+
+    /// Kills what runs of it, as far as it is known.
+    pub(super) fn kill(&mut self) {
+        let runs = self.families().any(|family| !family.is_empty());
+        self.hit |= runs;
+        self.families().for_each(Family::kill);
+    }
+
+    /// What runs of it, whoever has started it.
+    pub(super) fn families(&self) -> impl Iterator<Item = &Family> {
+        std::iter::once(&self.family).chain(&self.unit)
+    }
+
+    /// In how many words: by what its end is noticed.
+    pub(super) fn means(&self, resource: &Resource) -> &'static str {
+        match (resource.monitoring.every, self.heads.is_empty(), self.spoke) {
+            _ if resource.is_address() => "Latido itself, which puts it back",
+            (None, ..) => "nothing: `monitor = false`",
+            (_, false, true) => "its processes and its status",
+            (_, false, false) => "its processes",
+            (_, true, true) => "its status",
+            (_, true, false) if self.silent < EARLY.0 => "its status, once that says that it runs",
+            (_, true, false) => "nothing: its status has never said that it runs",
+        }
+    }
+}
+
+/// What was found out.
+pub(super) enum News {
+    Runs,
+    /// It runs, and waits for its promotion.
+    Unpromoted,
+    /// It does not run, for this reason as far as it is known.
+    Stopped(String),
+    /// It runs, or hangs, and does not work.
+    Failed(String),
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    /// Does what is due for each resource; when to look again at the latest.
+    pub(super) fn watch(&mut self) -> Option<Duration> {
+        self.pump();
+        if self.up && self.ends_with_lease() {
+            return Some(CONFIRM);
+        }
+        for index in 0..self.watched.len() {
+            if self.slots.job_waits() {
+                return Some(Duration::ZERO);
+            }
+            if !self.up {
+                self.watch_stray(index);
+                continue;
+            }
+            self.watch_one(index);
+            if self.watched[index].restarts.due().is_some() {
+                // Whatever stands behind it needs it, and is started again after it.
+                break;
+            }
+        }
+        let lease = self.kill_due().filter(|_| self.up);
+        let due = self.watched.iter().filter_map(Watched::due).chain(lease).min()?;
+        Some(due.saturating_duration_since(Instant::now()))
+    }
+
+    fn watch_one(&mut self, index: usize) {
+        if self.watched[index].restarts.is_due() {
+            if self.shared.is_maintained() {
+                return self.watched[index].restarts.postpone();
+            }
+            return self.try_again(index);
+        }
+        if self.watched[index].restarts.due().is_some() {
+            // It is down, and waits for its next start.
+            return;
+        }
+        let Watched { spoke, ready, silent, .. } = self.watched[index];
+        let is_program = matches!(self.group.resources[index].kind, Kind::Run(_));
+        let starting = !ready && !is_program && (!spoke || silent < EARLY_AGAIN);
+        let why = match self.news(index) {
+            None => return,
+            Some(News::Runs) => {
+                let watched = &mut self.watched[index];
+                (watched.spoke, watched.ready, watched.doubtful) = (true, true, false);
+                watched.restarts.settle();
+                let answers = watched.answers();
+                self.look_for_heads(index);
+                if answers {
+                    self.board(index, Health::Runs);
+                }
+                return;
+            }
+            // Some never say that it runs: then nothing follows from it.
+            Some(News::Stopped(_) | News::Failed(_) | News::Unpromoted) if starting => {
+                let watched = &mut self.watched[index];
+                if watched.silent < EARLY.0 {
+                    watched.next = Some(Instant::now() + EARLY.1 * (1 << watched.silent));
+                    watched.silent += 1;
+                    if watched.silent == EARLY.0 {
+                        // People are told that nothing watches it.
+                        self.board(index, Health::Runs);
+                    }
+                }
+                return;
+            }
+            Some(News::Stopped(why) | News::Failed(why)) => why,
+            Some(News::Unpromoted) => "it runs, and is not promoted any more".to_owned(),
+        };
+        if self.puts_back(index) {
+            return;
+        }
+        // Ours alone: nobody else can be restarting it.
+        let kind = &self.group.resources[index].kind;
+        let certain = matches!(kind, Kind::Run(_) | Kind::Ocf(_));
+        let watched = &mut self.watched[index];
+        if certain || std::mem::take(&mut watched.doubtful) {
+            self.failed(index, &why);
+        } else {
+            (watched.doubtful, watched.next) = (true, Some(Instant::now() + CONFIRM));
+        }
+    }
+
+    /// A route or a source address that somebody has taken away is put back at once. What stands
+    /// behind it goes on, as it does with an address. False: it is something else, or cannot be.
+    fn puts_back(&mut self, index: usize) -> bool {
+        let resource = self.group.resources[index].clone();
+        if !matches!(resource.kind, Kind::Route(_) | Kind::Source(_)) || self.shared.is_maintained()
+        {
+            return false;
+        }
+        let label = self.label(&resource);
+        let done = self.start_resource(&label, index, &resource).is_ok();
+        if done {
+            warn!(target: "resource", "{label}: somebody has taken it away: it is put back");
+            self.watched[index].begin(&resource.monitoring);
+        }
+        done
+    }
+
+    /// What has come in of one resource; asks it if that is due.
+    pub(super) fn news(&mut self, index: usize) -> Option<News> {
+        let monitoring = &self.group.resources[index].monitoring;
+        let (every, limit) = (monitoring.every?, monitoring.timeout);
+        let every =
+            if self.up || self.unpromoted.stands(index) { every } else { every.max(STRAYS) };
+        let watched = &mut self.watched[index];
+        if watched.heads.iter().any(Head::has_ended) {
+            watched.heads.retain(|head| !head.has_ended());
+            watched.next = Some(Instant::now());
+        }
+        if let Some(news) = self.answer(index) {
+            return Some(news);
+        }
+        let now = Instant::now();
+        let watched = &mut self.watched[index];
+        if watched.asking.is_some() || watched.next.is_none_or(|at| now < at) {
+            return None;
+        }
+        watched.next = Some(now + every);
+        match &self.group.resources[index].kind {
+            Kind::Address(address) if address.spare && self.up => {
+                let address = address.clone();
+                self.bring(index, &address);
+                None
+            }
+            Kind::Address(_) => None,
+            Kind::Run(_) => Some(self.look_at_program(index)),
+            // The service manager has nothing to say that its processes do not.
+            Kind::Service { .. } if !watched.heads.is_empty() && watched.unit.is_some() => {
+                Some(News::Runs)
+            }
+            _ => {
+                self.ask(index, limit);
+                None
+            }
+        }
+    }
+
+    /// The program that runs in the foreground, or what is left of it.
+    fn look_at_program(&mut self, index: usize) -> News {
+        let watched = &mut self.watched[index];
+        let end = watched.main.as_mut().and_then(Child::ended);
+        if end.is_some() {
+            watched.family.begins_with(0);
+        }
+        // One that has gone into the background has ended well. What another one has left behind
+        // may hold its port and answers nobody.
+        if !watched.family.is_empty() && end.is_none_or(|end| end == End::Exited(0)) {
+            return News::Runs;
+        }
+        News::Stopped(self.how_it_ended(index).unwrap_or_else(|| "it has ended".to_owned()))
+    }
+
+    /// Asks for the status of a resource.
+    fn ask(&mut self, index: usize, limit: Duration) {
+        let resource = &self.group.resources[index];
+        let label = self.label(resource);
+        let asked = Program::locate(&resource.kind).and_then(|program| {
+            let (child, pipe) = self
+                .launch(Some(index), &program, "status", limit)
+                .map_err(|error| format!("its status could not be asked: {error}"))?;
+            let output = Output::new(pipe, "resource", label.clone(), Level::Debug);
+            Ok(Asking { child, output, program, deadline: Instant::now() + limit })
+        });
+        match asked {
+            Ok(asking) => self.watched[index].asking = Some(asking),
+            // It may run all the same: nothing is done about it.
+            Err(why) => {
+                warn!(target: "resource", "{label}: {why}");
+                self.board(index, Health::Unknown(why));
+            }
+        }
+    }
+
+    /// The answer to such a question, if it has come, or its time is over.
+    fn answer(&mut self, index: usize) -> Option<News> {
+        let watched = &mut self.watched[index];
+        let asking = watched.asking.as_mut()?;
+        let end = asking.child.ended();
+        asking.output.read();
+        if end.is_none() && Instant::now() < asking.deadline {
+            return None;
+        }
+        let mut asking = watched.asking.take()?;
+        let Some(end) = end else {
+            asking.child.kill(Duration::ZERO);
+            return Some(News::Failed("its status does not answer in time".to_owned()));
+        };
+        asking.output.finish();
+        let last = asking.program.explain(end, asking.output.last());
+        Some(match asking.program.state(end, asking.output.head()) {
+            State::Running => News::Runs,
+            State::Unpromoted => News::Unpromoted,
+            State::Stopped => News::Stopped(asking.program.denial()),
+            State::Unknown if last.is_empty() => {
+                News::Failed("its status cannot tell whether it runs".to_owned())
+            }
+            State::Unknown => {
+                News::Failed(format!("its status cannot tell whether it runs: {last}"))
+            }
+            State::Failed if last.is_empty() => {
+                News::Failed("its status says that it does not work".to_owned())
+            }
+            State::Failed => News::Failed(format!("its status says that it does not work: {last}")),
+        })
+    }
+
+    /// Finds out whose end would be news.
+    pub(super) fn look_for_heads(&mut self, index: usize) {
+        if !self.watched[index].heads.is_empty() {
+            return;
+        }
+        if self.watched[index].unit.is_none() {
+            self.watched[index].unit = self.unit_family(index);
+        }
+        let watched = &mut self.watched[index];
+        watched.heads = watched.families().flat_map(Family::heads).collect();
+        // Some have none. Others have ended since they said that they run, and nothing else would
+        // tell that before the next regular question.
+        let before = std::mem::replace(&mut watched.headless, watched.heads.is_empty());
+        if watched.headless && !before {
+            watched.next = watched.next.map(|next| next.min(Instant::now() + CONFIRM));
+        }
+    }
+
+    /// Where the service manager keeps the processes of a unit.
+    pub(super) fn unit_family(&self, index: usize) -> Option<Family> {
+        let name = unit_of(&self.group.resources.get(index)?.kind)?;
+        let mut command = Command::new("systemctl");
+        command.args(["show", "--property=ControlGroup", "--value", "--", &name]);
+        Family::at(&printed_by(command, LOOK_UP)?)
+    }
+
+    /// Looks whether a resource runs here although its group does not.
+    fn watch_stray(&mut self, index: usize) {
+        if self.is_promotable(index) {
+            return self.watch_unpromoted(index);
+        }
+        match self.news(index) {
+            // What does not work may run all the same: nobody knows.
+            None | Some(News::Failed(_) | News::Unpromoted) => {}
+            Some(News::Stopped(_)) => {
+                self.watched[index].denied = true;
+                if std::mem::take(&mut self.watched[index].stray) {
+                    self.board(index, Health::Stopped);
+                }
+            }
+            // What always says that it runs says nothing.
+            Some(News::Runs) if self.watched[index].denied => self.found_stray(index),
+            Some(News::Runs) => {}
+        }
+    }
+
+    fn found_stray(&mut self, index: usize) {
+        let resource = self.group.resources[index].clone();
+        let label = self.label(&resource);
+        if resource.monitoring.stray == Stray::Stop && !self.shared.is_maintained() {
+            warn!(target: "resource", "{label}: runs here although its group does not: stopped");
+            let stopped = self.stop_resource(&label, Some(index), &resource, false, Abort::OnStop);
+            if stopped.is_ok() {
+                return;
+            }
+        }
+        if !std::mem::replace(&mut self.watched[index].stray, true) {
+            warn!(target: "resource", "{label}: runs here although its group does not. Only Latido \
+                may start it: `systemctl disable` it, if it starts with the machine");
+            self.board(index, Health::Stray);
+        }
+    }
+
+    /// Passes on what programs in the foreground print, and notices when they have ended.
+    pub(super) fn pump(&mut self) {
+        for watched in &mut self.watched {
+            if let Some(output) = &mut watched.output {
+                output.read();
+                if output.fd().is_none() {
+                    output.finish();
+                    watched.output = None;
+                }
+            }
+        }
+    }
+
+    /// Its group runs here from now on.
+    pub(super) fn begin_watching(&mut self) {
+        for index in 0..self.watched.len() {
+            self.watched[index].begin(&self.group.resources[index].monitoring);
+            self.board(index, Health::Runs);
+        }
+    }
+
+    /// It does not any more.
+    pub(super) fn end_watching(&mut self, stopped: bool) {
+        for index in 0..self.watched.len() {
+            self.watched[index].end(&self.group.resources[index].monitoring);
+            if stopped {
+                self.board(index, Health::Stopped);
+            }
+        }
+    }
+
+    /// Tells people about it.
+    pub(super) fn board(&self, index: usize, health: Health) {
+        let Some(resource) = self.group.resources.get(index) else { return };
+        let Some(watched) = self.watched.get(index) else { return };
+        let counts = (watched.run, watched.restarts.count());
+        let means = if self.up { watched.means(resource) } else { "" };
+        self.shared.board.note((self.id.index(), index), health, counts, means);
+    }
+}

@@ -1,0 +1,484 @@
+//! The thread of one group: does its jobs, one after the other.
+use super::address::{among, machines, own, places, resolve};
+use super::board::Health;
+use super::held::Held;
+use super::keeper::{Shared, give_way};
+use super::promotable::Unpromoted;
+use super::script::State;
+use super::watch::Watched;
+use super::{Job, JobResult, Slots, announce};
+use latido_config::{Group, Kind, Resource};
+use latido_core::id::GroupId;
+use latido_core::io::Outcome;
+use latido_platform::netlink::{Address, Socket};
+use latido_platform::process::{Child, wait_readable};
+use latido_platform::thread::lock;
+use latido_platform::virtual_mac;
+use log::{debug, error, info, warn};
+use rustix::fd::AsFd;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a new interface waits for the lease gate.
+const GATE_WAIT: Duration = Duration::from_secs(2);
+
+/// What may break off a script.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Abort {
+    /// A waiting stop.
+    OnStop,
+    /// Only the end of the daemon.
+    OnQuit,
+    /// Any waiting job.
+    OnJob,
+    /// Nothing.
+    Never,
+}
+
+impl Abort {
+    /// Whether it does so now.
+    pub(super) fn is_due(self, slots: &Slots) -> bool {
+        match self {
+            Abort::OnStop => slots.stop_waits(),
+            Abort::OnQuit => slots.quits(),
+            Abort::OnJob => slots.job_waits() || slots.quits(),
+            Abort::Never => false,
+        }
+    }
+}
+
+/// A group's worker.
+pub(super) struct Worker<R> {
+    pub(super) group: Group,
+    pub(super) id: GroupId,
+    pub(super) node: String,
+    pub(super) ha_dir: Option<PathBuf>,
+    pub(super) slots: Arc<Slots>,
+    pub(super) shared: Arc<Shared>,
+    socket: Socket,
+    /// Processes that read what services go on printing.
+    pub(super) readers: Vec<Child>,
+    /// Which resources were started by us and not stopped since.
+    pub(super) started: Vec<bool>,
+    /// All of it was started, and not stopped since.
+    pub(super) up: bool,
+    /// Whether `up` is certain. It is not at first, nor after a probe that did not find everything
+    /// stopped: then the engine orders a start or a stop next.
+    settled: bool,
+    /// What is known of each resource while it is watched.
+    pub(super) watched: Vec<Watched>,
+    /// What runs here without the group.
+    pub(super) unpromoted: Unpromoted,
+    /// A resource fails again and again, and the engine was told.
+    pub(super) failing: bool,
+    /// The lease was over before the group was stopped: its processes were killed.
+    pub(super) killed: bool,
+    /// The last change of what belongs to the group.
+    pub(super) changed: Option<super::part::Done>,
+    report: R,
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    pub(super) fn new(
+        group: Group,
+        id: GroupId,
+        (node, ha_dir): (&str, Option<&Path>),
+        slots: Arc<Slots>,
+        shared: Arc<Shared>,
+        report: R,
+    ) -> io::Result<Self> {
+        Ok(Worker {
+            started: vec![false; group.resources.len()],
+            up: false,
+            settled: false,
+            changed: None,
+            watched: Vec::new(),
+            unpromoted: Unpromoted::default(),
+            failing: false,
+            killed: false,
+            group,
+            id,
+            node: node.into(),
+            ha_dir: ha_dir.map(Into::into),
+            slots,
+            shared,
+            socket: Socket::open()?,
+            readers: Vec::new(),
+            report,
+        })
+    }
+
+    pub(super) fn run(&mut self) {
+        while !self.slots.quits() {
+            let job = self.slots.take();
+            if job.is_some() {
+                // What a reload did before this cannot be taken back after it.
+                self.changed = None;
+                self.meet_families();
+                (self.failing, self.killed) = (false, false);
+                self.unsettle();
+            }
+            let (job, outcome) = match job {
+                Some(Job::Start(job)) => {
+                    self.begin();
+                    self.data_begins();
+                    let outcome = self.start();
+                    self.up = outcome == Outcome::Running;
+                    if self.up {
+                        self.begin_watching();
+                    }
+                    (job, outcome)
+                }
+                Some(Job::Stop(job)) => {
+                    let ran = std::mem::take(&mut self.up);
+                    let outcome = self.stop();
+                    self.data_ended(ran);
+                    self.end_watching(outcome == Outcome::Stopped);
+                    (job, outcome)
+                }
+                Some(Job::Probe(job)) => {
+                    self.begin();
+                    let outcome = self.probe();
+                    // Else a start or a stop follows.
+                    self.settled = outcome == Outcome::Stopped;
+                    if self.settled {
+                        self.end_watching(true);
+                        self.watched.iter_mut().for_each(Watched::deny);
+                    }
+                    (self.report)(JobResult { group: self.id, job, outcome });
+                    continue;
+                }
+                None => {
+                    if !(self.settled && self.change_part()) {
+                        let next = if self.settled { self.serve() } else { None };
+                        self.wait(next);
+                    }
+                    continue;
+                }
+            };
+            self.settled = true;
+            (self.report)(JobResult { group: self.id, job, outcome });
+        }
+        self.refuse_changes();
+        self.end_unpromoted();
+    }
+
+    /// While there is no job: does what people ask for, and looks after what runs. When there is
+    /// more to do.
+    fn serve(&mut self) -> Option<Duration> {
+        self.meet_families();
+        self.serve_orders();
+        self.watch()
+    }
+
+    /// Finds the processes of each resource, also those that an earlier engine has started.
+    fn meet_families(&mut self) {
+        if self.watched.len() != self.group.resources.len() {
+            let watched = |one: &Resource| Watched::new(self.shared.tag(), one);
+            self.watched = self.group.resources.iter().map(watched).collect();
+            self.shared.board.resize(self.id.index(), self.watched.len());
+        }
+    }
+
+    /// Waits for a job or for news, and meanwhile reaps the readers whose services have ended.
+    pub(super) fn wait(&mut self, limit: Option<Duration>) {
+        let mut fds = vec![Some(self.slots.wake.as_fd())];
+        fds.extend(self.readers.iter().map(Child::fd));
+        fds.extend(self.watched.iter().flat_map(Watched::fds));
+        wait_readable(&fds, limit);
+        self.slots.wake.clear();
+        self.readers.retain_mut(|reader| reader.ended().is_none());
+    }
+
+    pub(super) fn label(&self, resource: &Resource) -> String {
+        format!("{}/{}", self.group.name, resource.name)
+    }
+
+    /// A start after a stop: the group's addresses are looked after again.
+    fn begin(&self) {
+        self.shared.set_stopping(self.id.index(), false);
+        if self.slots.stop_waits() {
+            self.shared.set_stopping(self.id.index(), true);
+        }
+    }
+
+    fn start(&mut self) -> Outcome {
+        let resources = self.group.resources.clone();
+        for (index, resource) in resources.iter().enumerate() {
+            give_way();
+            let label = self.label(resource);
+            if self.slots.stop_waits() {
+                info!(target: "resource", "{}: the start is broken off", self.group.name);
+                return Outcome::Failed;
+            }
+            if let Err(why) = self.start_resource(&label, index, resource) {
+                error!(target: "resource", "{label}: start failed: {why}");
+                self.board(index, Health::Failed(why));
+                return Outcome::Failed;
+            }
+        }
+        Outcome::Running
+    }
+
+    pub(super) fn start_resource(
+        &mut self,
+        label: &str,
+        index: usize,
+        resource: &Resource,
+    ) -> Result<(), String> {
+        match &resource.kind {
+            Kind::Address(address) if address.spare => {
+                if let Err(why) = self.start_address(label, address) {
+                    warn!(target: "resource", "{label}: left out: {why}; it comes as soon as it \
+                        can");
+                }
+                Ok(())
+            }
+            Kind::Address(address) => self.start_address(label, address),
+            Kind::Run(run) => self.start_program(label, index, run),
+            _ => self.start_script(label, index, resource),
+        }
+    }
+
+    fn start_address(
+        &mut self,
+        label: &str,
+        wanted: &latido_config::Address,
+    ) -> Result<(), String> {
+        let there = places(&mut self.socket, wanted)?;
+        if let Some(place) = machines(&there) {
+            return Err(own(&mut self.socket, place));
+        }
+        let plan = resolve(&mut self.socket, wanted, &there)?;
+        if plan.fresh && self.shared.cover.get().is_some_and(|cover| !cover.wait(GATE_WAIT)) {
+            return Err(format!(
+                "the lease gate has not covered the new interface {} in time: see what the log \
+                 says of the lease gate",
+                plan.link.name
+            ));
+        }
+        let (index, ip, prefix) = (plan.address.index, wanted.address, plan.address.prefix);
+        let same = |a: &&_| {
+            let a: &Address = a;
+            a.index == index && a.prefix == prefix
+        };
+        let adopted = there.iter().any(|place| same(&place));
+        {
+            let mut held = lock(&self.shared.groups[self.id.index()]);
+            self.socket.replace_address(&plan.address).map_err(|error| error.to_string())?;
+            let mac = plan.link.mac.filter(|_| !plan.link.no_arp && !plan.link.loopback);
+            let mut announced = false;
+            if let (Some(mac), Some(packets)) = (mac, &self.shared.packets) {
+                match announce::send(packets, index, mac, ip, &mut self.socket) {
+                    Ok(()) => announced = true,
+                    Err(error) => warn!(target: "resource", "{label}: not announced: {error}"),
+                }
+            }
+            held.retain(|held| held.plan.address.address != ip);
+            let mut new = Held::new(plan.clone(), announced);
+            // Who has it already has told its neighbours.
+            new.check_wanted = !adopted;
+            held.push(new);
+        }
+        self.shared.kick();
+        let name = &plan.link.name;
+        let how = if adopted { "adopted" } else { "added" };
+        info!(target: "resource", "{label}: {how} on {name} as {ip}/{prefix}");
+        if !plan.lan.carrier {
+            let name = &plan.lan.name;
+            warn!(target: "resource", "{label}: {name} has no carrier: nobody can reach it there");
+        }
+        for other in there.iter().filter(|place| !same(place)) {
+            match remove(&mut self.socket, other) {
+                Ok(_) => warn!(target: "resource", "{label}: removed a second copy: {other}"),
+                Err(why) => warn!(target: "resource", "{label}: {why}"),
+            }
+        }
+        Ok(())
+    }
+
+    /// Brings an address that could not come when its group started.
+    pub(super) fn bring(&mut self, index: usize, address: &latido_config::Address) {
+        let held = lock(&self.shared.groups[self.id.index()]);
+        let is_here = held.iter().any(|held| held.plan.address.address == address.address);
+        drop(held);
+        let label = self.label(&self.group.resources[index]);
+        let came = is_here || self.start_address(&label, address).is_ok();
+        self.board(index, if came { Health::Runs } else { Health::Stopped });
+    }
+
+    fn stop(&mut self) -> Outcome {
+        let mut outcome = Outcome::Stopped;
+        let resources = self.group.resources.clone();
+        for (index, resource) in resources.iter().enumerate().rev() {
+            give_way();
+            let label = self.label(resource);
+            let started = self.started[index];
+            match self.stop_resource(&label, Some(index), resource, started, Abort::OnQuit) {
+                Ok(()) => self.started[index] = false,
+                Err(why) => {
+                    error!(target: "resource", "{label}: stop failed: {why}");
+                    self.started[index] = true;
+                    outcome = Outcome::Failed;
+                }
+            }
+        }
+        if self.clear_up(Abort::OnQuit) { outcome } else { Outcome::Failed }
+    }
+
+    /// `started`: it certainly was, so a script that is not there is a failure. `index`: its place
+    /// in the group; `None`: it is none of the group's any more.
+    pub(super) fn stop_resource(
+        &mut self,
+        label: &str,
+        index: Option<usize>,
+        resource: &Resource,
+        started: bool,
+        abort: Abort,
+    ) -> Result<(), String> {
+        match &resource.kind {
+            Kind::Address(address) => self.stop_address(label, address),
+            Kind::Run(_) => self.stop_program(label, index, resource, abort),
+            _ => self.stop_script(label, index, resource, started, abort),
+        }
+    }
+
+    fn stop_address(&mut self, label: &str, wanted: &latido_config::Address) -> Result<(), String> {
+        let mut held = lock(&self.shared.groups[self.id.index()]);
+        let known = held.iter().find(|held| held.plan.address.address == wanted.address);
+        let known = known.map(|held| held.plan.link.clone()).filter(virtual_mac::is_ours);
+        held.retain(|held| held.plan.address.address != wanted.address);
+        let mut failure = None;
+        // Somebody has removed its virtual MAC: what that took is left to undo.
+        if let Some(link) = known
+            && matches!(self.socket.link_by_index(link.index), Ok(None))
+        {
+            failure = virtual_mac::set_back(&mut self.socket, &link).err();
+        }
+        let there = places(&mut self.socket, wanted)?;
+        for place in there.iter().filter(|place| !place.is_the_machines()) {
+            match remove(&mut self.socket, place) {
+                Ok(true) => info!(target: "resource", "{label}: removed"),
+                Ok(false) => {}
+                Err(why) => failure = Some(why),
+            }
+        }
+        if let Some(mac) = wanted.virtual_mac
+            && let Err(why) = virtual_mac::remove(&mut self.socket, mac)
+        {
+            failure.get_or_insert(why);
+        }
+        failure.map_or(Ok(()), Err)
+    }
+
+    fn probe(&mut self) -> Outcome {
+        let resources = self.group.resources.clone();
+        let mut states = Vec::with_capacity(resources.len());
+        let mut found = vec![false; resources.len()];
+        // Addresses that may be missing, and are.
+        let mut spare = 0;
+        // The addresses first: what is found of them is kept alive while scripts take their time.
+        // One list serves all: with hundreds of them a new one for each would take longer than a
+        // short lease.
+        let all = self.socket.addresses().map_err(|error| error.to_string());
+        for resource in &resources {
+            if let Kind::Address(address) = &resource.kind {
+                give_way();
+                let label = self.label(resource);
+                let there = all.as_ref().map(|all| among(all, address)).map_err(Clone::clone);
+                let state = there.and_then(|there| self.probe_address(&label, address, there));
+                spare += usize::from(address.spare && state == Ok(State::Stopped));
+                states.push((label, state));
+            }
+        }
+        // A script with other arguments may say that it runs when the former one does.
+        let cleared = self.clear_up(Abort::OnStop);
+        for (index, resource) in resources.iter().enumerate() {
+            let state = match &resource.kind {
+                Kind::Address(_) => continue,
+                Kind::Run(_) if self.watched[index].family.is_empty() => Ok(State::Stopped),
+                Kind::Run(_) => Ok(State::Running),
+                _ => self.probe_script(&self.label(resource), resource),
+            };
+            give_way();
+            found[index] = matches!(state, Ok(State::Running | State::Failed | State::Unknown));
+            states.push((self.label(resource), state));
+        }
+        // Not before all were asked: a lease that is over ends them, and the questions with them.
+        self.started.iter_mut().zip(found).for_each(|(started, found)| *started |= found);
+        let (mut running, mut stopped) = (0, 0);
+        for (label, state) in states {
+            debug!(target: "resource", "{label}: probe: {state:?}");
+            match state {
+                Ok(State::Running) => running += 1,
+                Ok(State::Stopped | State::Unpromoted) => stopped += 1,
+                Ok(State::Failed) => warn!(target: "resource", "{label}: does not work"),
+                Ok(State::Unknown) => {
+                    warn!(target: "resource", "{label}: its status cannot tell whether it runs")
+                }
+                Err(why) => {
+                    warn!(target: "resource", "{label}: nobody knows whether it runs: {why}")
+                }
+            }
+        }
+        match resources.len() {
+            // Once this node reports that the group is stopped, another node may start it.
+            all if all == stopped && cleared => Outcome::Stopped,
+            all if all == running + spare => Outcome::Running,
+            _ => Outcome::Partial,
+        }
+    }
+
+    /// An address of ours that is still there, and that the engine vouches for, is kept alive from
+    /// now on: it would vanish while the scripts are probed.
+    fn probe_address(
+        &mut self,
+        label: &str,
+        wanted: &latido_config::Address,
+        mut there: Vec<Address>,
+    ) -> Result<State, String> {
+        if let Some(place) = machines(&there) {
+            warn!(target: "resource", "{label}: left alone: {}", own(&mut self.socket, place));
+            there.retain(|place| !place.is_the_machines());
+        }
+        if there.is_empty() {
+            // A crash may have left its interface, which must not take what is for another node.
+            if let Some(mac) = wanted.virtual_mac
+                && virtual_mac::remove(&mut self.socket, mac)?
+            {
+                info!(target: "resource", "{label}: removed the virtual MAC that was left");
+            }
+            return Ok(State::Stopped);
+        }
+        if self.shared.vouched(self.id.index()) {
+            match resolve(&mut self.socket, wanted, &there) {
+                Ok(plan) => {
+                    let mut held = lock(&self.shared.groups[self.id.index()]);
+                    if !held.iter().any(|held| held.plan.address.address == wanted.address) {
+                        match self.socket.replace_address(&plan.address) {
+                            Ok(()) => held.push(Held::new(plan, false)),
+                            Err(error) => warn!(target: "resource", "{label}: {error}"),
+                        }
+                    }
+                }
+                Err(why) => warn!(target: "resource", "{label}: {why}"),
+            }
+            self.shared.kick();
+        }
+        Ok(State::Running)
+    }
+}
+
+/// Removes an address, and the interface that was made for it: also one of a former configuration.
+/// False: it was not there any more.
+fn remove(socket: &mut Socket, place: &Address) -> Result<bool, String> {
+    let text = |error: latido_platform::netlink::Error| error.to_string();
+    let link = socket.link_by_index(place.index).map_err(text)?;
+    let removed = socket.delete_address(place).map_err(text)?;
+    if let Some(link) = link.filter(virtual_mac::is_ours) {
+        virtual_mac::remove_link(socket, &link)?;
+    }
+    Ok(removed)
+}

@@ -1,0 +1,93 @@
+//! What the supervisor ends when a lease is over and the engine hangs. The engine notes it, because
+//! the supervisor reads no configuration.
+use super::{Error, RuntimeDir, Vouch};
+use latido_config::{Outlives, replace_file};
+use std::path::Path;
+use std::time::Duration;
+
+const FILE: &str = "services";
+
+/// A service of a group that runs only during its lease.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NotedService {
+    /// The place of its group: that of its word in [`Vouch`].
+    pub group: usize,
+    /// How long its group's lease is.
+    pub lease: Duration,
+    /// So long before the end of the lease it is killed.
+    pub ahead: Duration,
+    /// Whose processes those are.
+    pub whose: Whose,
+}
+
+/// Whose processes a service has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Whose {
+    /// Ours: the family with this name ([`latido_platform::family`]).
+    Family(String),
+    /// The service manager's: the unit with this name.
+    Unit(String),
+}
+
+impl RuntimeDir {
+    /// Notes the services of all groups, for [`noted_services`]; none where there are no leases.
+    /// Not for the real-time loop.
+    ///
+    /// # Errors
+    /// The file cannot be written.
+    pub fn note_services(&self, services: &[NotedService]) -> Result<(), Error> {
+        let line = |service: &NotedService| {
+            let (kind, name) = match &service.whose {
+                Whose::Family(name) => ("family", name),
+                Whose::Unit(name) => ("unit", name),
+            };
+            let (lease, ahead) = (service.lease.as_micros(), service.ahead.as_micros());
+            format!("{} {lease} {ahead} {kind} {name}\n", service.group)
+        };
+        let (path, text) = (self.path().join(FILE), services.iter().map(line).collect::<String>());
+        replace_file(&path, text.as_bytes(), 0o644, Outlives::Process)
+            .map_err(|error| Error::new(&path, error, "make the runtime directory writable"))
+    }
+}
+
+/// The services noted by the last engine on this directory.
+pub fn noted_services(dir: &Path) -> Vec<NotedService> {
+    let text = std::fs::read_to_string(dir.join(FILE)).unwrap_or_default();
+    let read = |line: &str| {
+        let mut words = line.splitn(5, ' ');
+        let group = words.next()?.parse().ok().filter(|group| *group < Vouch::WORDS)?;
+        let mut span = || Some(Duration::from_micros(words.next()?.parse().ok()?));
+        let (lease, ahead) = (span()?, span()?);
+        let (kind, name) = (words.next()?, words.next()?.to_owned());
+        let whose = match kind {
+            "family" => Whose::Family(name),
+            "unit" => Whose::Unit(name),
+            _ => return None,
+        };
+        Some(NotedService { group, lease, ahead, whose })
+    };
+    text.lines().filter_map(read).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn services_are_read_as_they_were_noted() {
+        let dir = std::env::temp_dir().join(format!("latido-services-{}", std::process::id()));
+        let runtime = RuntimeDir::open(&dir).expect("directory");
+        assert_eq!(noted_services(&dir), []);
+        let (lease, ahead) = (Duration::from_secs(3), Duration::from_millis(250));
+        let noted = |group, whose| NotedService { group, lease, ahead, whose };
+        let services = [
+            noted(0, Whose::Family("web.my own server".into())),
+            noted(31, Whose::Unit("nginx".into())),
+        ];
+        runtime.note_services(&services).expect("noted");
+        assert_eq!(noted_services(&dir), services);
+        runtime.note_services(&[]).expect("noted");
+        assert_eq!(noted_services(&dir), []);
+        std::fs::remove_dir_all(&dir).expect("removed");
+    }
+}

@@ -1,0 +1,64 @@
+//! One address, asked as often as its caller wants.
+use super::echo::{self, MESSAGE_MAX, Mark, Reply};
+use crate::icmp::Echo;
+use std::io;
+use std::net::IpAddr;
+use std::os::fd::{AsFd, BorrowedFd};
+
+/// Bytes of a reply that matter: IP header with all options, and the message.
+const PACKET_MAX: usize = 60 + MESSAGE_MAX;
+
+/// Sends echo requests (ICMP) to one address, and hears its replies.
+pub struct Echoes {
+    socket: Echo,
+    address: IpAddr,
+    mark: Mark,
+    sequence: u16,
+}
+
+impl Echoes {
+    /// Asks nothing yet.
+    ///
+    /// # Errors
+    /// `PERM` without CAP_NET_RAW; no random numbers.
+    pub fn open(address: IpAddr) -> io::Result<Echoes> {
+        let mut random = [0; 10];
+        rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
+        let [a, b, cookie @ ..] = random;
+        let mark = Mark { identifier: u16::from_be_bytes([a, b]), cookie };
+        let socket = Echo::open(address.is_ipv6(), mark.identifier)?;
+        Ok(Echoes { socket, address, mark, sequence: 0 })
+    }
+
+    /// Asks once; never waits. What cannot be sent now (no route, nobody there) is not answered.
+    pub fn ask(&mut self) {
+        self.sequence = self.sequence.wrapping_add(1);
+        let mut buffer = [0; MESSAGE_MAX];
+        let number = Reply { sequence: self.sequence, sent: 0 };
+        let request = echo::request(&mut buffer, self.address, self.mark, number);
+        let _ = self.socket.send(self.address, request);
+    }
+
+    /// Whether a reply has come since the last call; never waits.
+    pub fn answered(&self) -> bool {
+        let mut buffer = [0; PACKET_MAX];
+        let mut answered = false;
+        loop {
+            match self.socket.receive(&mut buffer) {
+                Ok(Some((from, packet))) => {
+                    answered |= echo::reply(from, packet, self.mark).is_some();
+                }
+                Ok(None) => return answered,
+                // An earlier request's error; reading has cleared it.
+                Err(_) => {}
+            }
+        }
+    }
+}
+
+/// Readable when something has come back.
+impl AsFd for Echoes {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.socket.as_fd()
+    }
+}

@@ -1,0 +1,246 @@
+//! Whether the firewall of this machine drops heartbeats, what the nodes' pages tell each other, or
+//! the files that are copied between them, and the line that it lacks.
+//!
+//! Only what is surely dropped is told: a false alarm would send somebody to open a firewall that
+//! is in order. Raw Ethernet passes the rules for IP, and serial lines know none.
+mod iptables;
+mod nft;
+mod rules;
+
+#[cfg(test)]
+mod tests;
+
+use super::{Level, Patient};
+use latido_config::{Config, Link, Medium, PAGE_PORT, SYNC_PORT};
+use rules::{Cast, Packet, Table};
+use std::net::IpAddr;
+use std::process::{Command, Stdio};
+
+/// Who writes the rules.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Manager {
+    Ufw,
+    Firewalld,
+    /// Somebody, with this program.
+    Nft,
+    Iptables,
+}
+
+pub(super) fn look(patient: &mut Patient<'_>) {
+    // Another system's rules are not in the kernel.
+    if !patient.running() {
+        return;
+    }
+    let tables = read();
+    if tables.is_empty() {
+        let ufw = patient.read("etc/ufw/ufw.conf").is_some_and(|text| text.contains("ENABLED=yes"));
+        if ufw || patient.exists("run/firewalld") {
+            let who = if ufw { "ufw is active" } else { "firewalld is active" };
+            let cure = "as root the doctor looks whether it lets the heartbeats through";
+            patient.say("firewall", Level::Note, who, cure);
+        }
+        return;
+    }
+    let manager = manager(&tables);
+    let complaints = patient.config.map(|config| complaints(config, &tables, manager));
+    let complaints = complaints.unwrap_or_default();
+    let found = !complaints.is_empty();
+    for (what, cure) in complaints {
+        patient.say("firewall", Level::Warning, what, cure);
+    }
+    let who = match manager {
+        Some(Manager::Ufw) => "ufw is active",
+        Some(Manager::Firewalld) => "firewalld is active",
+        _ => "there are rules",
+    };
+    match patient.config {
+        Some(_) if !found => {
+            patient.good("firewall", format!("{who}; no heartbeat is surely dropped"))
+        }
+        None if manager.is_some() => {
+            let cure = "heartbeats need UDP port 694 between the nodes";
+            patient.say("firewall", Level::Note, who, cure);
+        }
+        _ => {}
+    }
+}
+
+/// All rules for packets of IP; none without the permission to read them.
+fn read() -> Vec<Table> {
+    let mut tables = nft::read(&output("nft", &["-j", "list", "ruleset"]));
+    tables.extend(iptables::read(&output("iptables-save", &[]), false));
+    tables.extend(iptables::read(&output("ip6tables-save", &[]), true));
+    tables
+}
+
+/// What a program prints; nothing if it is not there, or fails.
+fn output(program: &str, args: &[&str]) -> String {
+    // Not everybody who may read the rules has these directories in the path.
+    let places = ["/usr/sbin/", "/sbin/", "/usr/bin/", ""];
+    let run = |place: &&str| {
+        let mut command = Command::new(format!("{place}{program}"));
+        command.args(args).stdin(Stdio::null()).stderr(Stdio::null()).output().ok()
+    };
+    let found = places.iter().find_map(run).filter(|output| output.status.success());
+    found.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
+}
+
+fn manager(tables: &[Table]) -> Option<Manager> {
+    let chain = |beginning: &str| {
+        tables.iter().flat_map(|table| &table.chains).any(|chain| chain.name.starts_with(beginning))
+    };
+    if chain("ufw-") {
+        return Some(Manager::Ufw);
+    }
+    if tables.iter().any(|table| table.name.ends_with(" firewalld")) || chain("IN_public") {
+        return Some(Manager::Firewalld);
+    }
+    None
+}
+
+/// What each link loses, and the cure. A link is named once.
+fn complaints(
+    config: &Config,
+    tables: &[Table],
+    manager: Option<Manager>,
+) -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    for link in &config.links {
+        let dropped = packets(link).into_iter().find_map(|packet| {
+            tables.iter().find_map(|table| Some((table, table.dropped(&packet)?, packet.clone())))
+        });
+        if let Some((table, chain, packet)) = dropped {
+            let way = if packet.input { "that arrive" } else { "that leave" };
+            let what = format!(
+                "heartbeats {way} over {} may be dropped: no rule lets UDP port {} through (chain \
+                 {} of {})",
+                link.name, packet.port, chain.name, table.name
+            );
+            found.push((what, cure(manager, &table.name, &chain.name, &packet)));
+        }
+    }
+    if config.desk.is_wanted() {
+        let what = "the nodes' pages, histories and notifications may not know of each other";
+        found.extend(connections(config, (PAGE_PORT, what), tables, manager));
+    }
+    if !config.syncs.is_empty() {
+        let what = "files may not be copied between the nodes";
+        found.extend(connections(config, (SYNC_PORT, what), tables, manager));
+    }
+    if config.monitor.is_wanted() {
+        let what = "each node may send the alerts of watched services";
+        found.extend(connections(
+            config,
+            (latido_config::monitor::WATCH_PORT, what),
+            tables,
+            manager,
+        ));
+    }
+    found.extend(references(config, tables));
+    found
+}
+
+/// What does not work if the nodes cannot connect to each other at a port.
+fn connections(
+    config: &Config,
+    (port, follows): (u16, &str),
+    tables: &[Table],
+    manager: Option<Manager>,
+) -> Option<(String, String)> {
+    let packet = |packet| Packet { protocol: "tcp", port, cast: Cast::One, ..packet };
+    let mut packets = config.links.iter().flat_map(packets).map(packet);
+    packets.find_map(|packet| {
+        let dropped = |table: &'_ Table| Some(table.dropped(&packet)?.name.clone());
+        let (table, chain) = tables.iter().find_map(|table| Some((table, dropped(table)?)))?;
+        let what = format!(
+            "{follows}: no rule lets TCP port {port} through (chain {chain} of {})",
+            table.name
+        );
+        Some((what, cure(manager, &table.name, &chain, &packet)))
+    })
+}
+
+/// Both ways of a link's datagrams; none for one without IP.
+fn packets(link: &Link) -> Vec<Packet> {
+    let (interface, port, cast, v6) = match &link.medium {
+        Medium::Broadcast { interface, port } => (interface, port, Cast::All, false),
+        Medium::Multicast { interface, port, group, .. } => {
+            (interface, port, Cast::Group, group.is_ipv6())
+        }
+        Medium::Unicast { interface, port, peers } => {
+            let v6 = |peer: &String| matches!(peer.parse(), Ok(IpAddr::V6(_)));
+            (interface, port, Cast::One, peers.iter().all(v6))
+        }
+        Medium::Ethernet { .. } | Medium::Serial { .. } => return Vec::new(),
+    };
+    let packet = |input| Packet {
+        v6,
+        input,
+        interface: interface.clone(),
+        protocol: "udp",
+        port: *port,
+        cast,
+        answer: false,
+    };
+    vec![packet(true), packet(false)]
+}
+
+/// The line that is missing, for whoever writes the rules.
+fn cure(manager: Option<Manager>, table: &str, chain: &str, packet: &Packet) -> String {
+    let Packet { interface, port, input, protocol, .. } = packet;
+    let by = if table.starts_with("iptables") || table.starts_with("ip6tables") {
+        Manager::Iptables
+    } else {
+        Manager::Nft
+    };
+    // What somebody has written beside a manager's rules, that manager does not open.
+    let its_own = |manager: &Manager| match manager {
+        Manager::Firewalld if by == Manager::Nft => table.ends_with(" firewalld"),
+        _ => {
+            let filter = table.ends_with(" filter") || !table.contains(' ');
+            matches!(chain, "INPUT" | "OUTPUT") && filter
+        }
+    };
+    match manager.filter(its_own).unwrap_or(by) {
+        Manager::Ufw => {
+            let way = if *input { "in" } else { "out" };
+            format!("ufw allow {way} on {interface} to any port {port} proto {protocol}")
+        }
+        Manager::Firewalld => format!(
+            "firewall-cmd --permanent --add-port={port}/{protocol} && firewall-cmd --reload (with \
+             --zone=… if {interface} is not in the default zone)"
+        ),
+        // In the file the rule stands without the command: with it the file would not load, and
+        // the machine would start without any firewall.
+        Manager::Nft => format!(
+            "`nft insert rule {table} {chain} {protocol} dport {port} accept`; to keep it, write \
+             `{protocol} dport {port} accept` into /etc/nftables.conf: as a line of its own in \
+             `table {table}`, `chain {chain}`, right below its line `type … hook …`. `nft -c -f \
+             /etc/nftables.conf` tells whether the file is in order"
+        ),
+        Manager::Iptables => format!(
+            "{table} -I {chain} -p {protocol} --dport {port} -j ACCEPT; and keep it: \
+             netfilter-persistent save"
+        ),
+    }
+}
+
+/// References that cannot answer make a node believe that it is cut off.
+fn references(config: &Config, tables: &[Table]) -> Option<(String, String)> {
+    let host = config.references.hosts.iter().flatten().next()?;
+    let v6 = matches!(host.parse(), Ok(IpAddr::V6(_)));
+    let packet = |input| Packet {
+        v6,
+        input,
+        interface: String::new(),
+        protocol: if v6 { "ipv6-icmp" } else { "icmp" },
+        port: 0,
+        cast: Cast::One,
+        answer: input,
+    };
+    let dropped = |packet: Packet| tables.iter().any(|table| table.dropped(&packet).is_some());
+    [true, false].into_iter().any(|input| dropped(packet(input))).then(|| {
+        let what = format!("ping to the references ({host}) may be dropped");
+        (what, "let ICMP out, and answers in (ct state established,related accept)".to_owned())
+    })
+}

@@ -1,0 +1,40 @@
+//! The simulator: real [`Cluster`](latido_core::Cluster)s, simulated machines, clocks and cables.
+//!
+//! Everything follows from one seed. Virtual time jumps to the next event; after each one the
+//! invariants of `checker` are looked at, and a violation comes with the trace that led to it.
+//!
+//! * [`world`]: the machines, what happens next, the engine's contract with the core;
+//! * [`fault`]: what can go wrong, and how it is put right;
+//! * [`network`], [`clock`], [`machine`]: the parts;
+//! * [`swarm`]: each seed draws its own settings and its own mix of faults;
+//! * [`data_swarm`]: the same for a group with files.
+
+mod checker;
+pub mod clock;
+mod data;
+mod data_checker;
+pub mod data_swarm;
+mod engine;
+pub mod fault;
+mod files;
+mod fingerprint;
+pub mod harsh;
+pub mod machine;
+pub mod network;
+mod power;
+pub mod random;
+mod script;
+mod setup;
+pub mod swarm;
+mod trace;
+mod witness;
+mod worker;
+pub mod world;
+
+pub use data::DataFault;
+pub use fault::Fault;
+pub use files::Files;
+pub use fingerprint::Fingerprint;
+pub use power::Device;
+pub use setup::Setup;
+pub use world::{Violation, World};

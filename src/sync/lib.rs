@@ -1,0 +1,190 @@
+//! The companion `sync`: the same files on all nodes of a group.
+//!
+//! The owner of a group watches the files; the other nodes fetch what has changed, by the system's
+//! rsync over ssh. So the direction follows the ownership: a node takes files only from the one
+//! that its own engine knows as the owner (or, while there is none, as the one with the best copy),
+//! and never while it owns the group itself. Each node records how far its copy has got
+//! (`latido_api::replica`), and the core places the group by that.
+mod apply;
+mod ask;
+mod complaints;
+mod decide;
+mod differences;
+mod door;
+mod duplicate;
+mod groups;
+mod identity;
+mod kept;
+mod known;
+mod lines;
+mod meddling;
+mod outbox;
+mod pattern;
+mod port;
+mod programs;
+mod receive;
+mod record;
+mod recover;
+mod restore;
+mod rsync;
+#[cfg(test)]
+mod scratch;
+mod serve;
+mod setup;
+mod ssh;
+mod standing;
+mod survey;
+mod words;
+
+pub use ask::Step;
+pub use decide::{Conflicts, Files};
+pub use programs::missing as missing_programs;
+pub use recover::{KeptFile, each_kept, last_kept, remove_kept, restore_kept, review_kept};
+pub use serve::serve;
+pub use setup::set_up;
+
+use groups::{Groups, Note};
+use latido_api::history::Record;
+use latido_api::{Client, ClientError, Order, Request, SyncReport};
+use latido_config::SYNC_DOOR;
+use latido_platform::thread;
+use port::Port;
+use rustix::process::{Signal, set_parent_process_death_signal};
+use std::io::Write as _;
+use std::os::fd::AsFd;
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, sync_channel};
+use std::time::{Duration, Instant};
+
+const STACK: usize = 256 << 10;
+/// Between two looks at who owns what, when no event has told of a change.
+const LOOK: Duration = Duration::from_secs(5);
+/// Between two looks at how far the files are.
+const TICK: Duration = Duration::from_secs(1);
+/// What has not changed is told again after this time: the engine forgets it after 30 s.
+const REMIND: Duration = Duration::from_secs(10);
+
+/// The process itself. Returns the exit code.
+pub fn run() -> u8 {
+    // It was started as /proc/self/exe, and `top` would know it as "exe".
+    let _ = rustix::thread::set_name(c"latido-sync");
+    let _ = set_parent_process_death_signal(Some(Signal::KILL));
+    let Ok(input) = std::io::stdin().as_fd().try_clone_to_owned() else { return 1 };
+    let mut client = Client::inherited(UnixStream::from(input));
+    let settings = match client.sync_settings() {
+        Ok(settings) => settings,
+        Err(ClientError::Refused(answer)) => {
+            println!("the engine refuses: {}", answer.why.unwrap_or_default());
+            return 1;
+        }
+        Err(_) => {
+            println!("this command is for Latido's own use: see `latido --help`");
+            return 1;
+        }
+    };
+    let groups = Arc::new(Groups::new(settings.clone()));
+    let door = settings.runtime.join(SYNC_DOOR);
+    let opened = door::open(&door, groups.clone())
+        .map_err(|error| format!("{}: {error}", door.display()))
+        .and_then(|()| {
+            let none = |error| format!("no thread is to be had: {error}");
+            Ok((follow(&settings.runtime).map_err(none)?, Port::open(settings).map_err(none)?))
+        });
+    match opened {
+        Ok((news, port)) => {
+            Course { client, groups, port, told: Vec::new(), looked: None }.run(&news)
+        }
+        Err(why) => {
+            println!("{why}");
+            1
+        }
+    }
+}
+
+/// Rings whenever something has happened.
+fn follow(runtime: &Path) -> std::io::Result<Receiver<()>> {
+    let (ring, news) = sync_channel(1);
+    let runtime = runtime.to_owned();
+    thread::start("events", STACK, move || {
+        // The connection ends with the engine, and so does this process.
+        let Ok(mut client) = Client::connect(&runtime) else { return };
+        let last = client.events(u64::MAX, false).map_or(0, |report| report.last);
+        let mut next = client.events(last, true);
+        while let Ok(report) = next {
+            if !report.events.is_empty() {
+                let _ = ring.try_send(());
+            }
+            next = client.next_events();
+        }
+    })?;
+    Ok(news)
+}
+
+struct Course {
+    client: Client,
+    groups: Arc<Groups>,
+    port: Port,
+    /// What the engine has heard, and when.
+    told: Vec<(SyncReport, Instant)>,
+    /// When it was last looked at who owns what.
+    looked: Option<Instant>,
+}
+
+impl Course {
+    fn run(&mut self, news: &Receiver<()>) -> u8 {
+        let mut fresh = true;
+        loop {
+            // The engine takes a companion that prints nothing for a dead one. It logs no empty
+            // lines.
+            let _ = std::io::stdout().write_all(b"\n").and_then(|()| std::io::stdout().flush());
+            match self.turn(fresh) {
+                Ok(()) => {}
+                Err(ClientError::Refused(answer)) => {
+                    println!("the engine refuses: {}", answer.why.unwrap_or_default());
+                    return 1;
+                }
+                // The engine has ended.
+                Err(_) => return 0,
+            }
+            let waited = news.recv_timeout(TICK);
+            fresh = waited.is_ok();
+            if waited == Err(std::sync::mpsc::RecvTimeoutError::Disconnected) {
+                std::thread::sleep(TICK);
+            }
+        }
+    }
+
+    fn turn(&mut self, fresh: bool) -> Result<(), ClientError> {
+        let soon = if self.groups.is_waiting() { TICK } else { LOOK };
+        if fresh || self.looked.is_none_or(|at| at.elapsed() >= soon) {
+            let report = self.client.status()?;
+            self.groups.follow(&report);
+            self.looked = Some(Instant::now());
+        }
+        self.groups.look_after();
+        for mut report in self.groups.reports() {
+            report.troubles.extend(self.port.troubles());
+            let told = self.told.iter().position(|(known, _)| known.group == report.group);
+            let known = told.map(|place| &self.told[place]);
+            if known.is_some_and(|(known, at)| *known == report && at.elapsed() < REMIND) {
+                continue;
+            }
+            let sync = Some(report.clone());
+            self.client.send(&Request { sync, ..Request::of(Order::Told) })?;
+            let now = (report, Instant::now());
+            match told {
+                Some(place) => self.told[place] = now,
+                None => self.told.push(now),
+            }
+        }
+        for Note { group, cause, text } in self.groups.notes() {
+            println!("{text}");
+            let cause = cause.map(str::to_owned);
+            let event = Record { group: Some(group), cause, ..Record::new("data", "notice", text) };
+            self.client.send(&Request { event: Some(event), ..Request::of(Order::Note) })?;
+        }
+        Ok(())
+    }
+}

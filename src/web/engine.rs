@@ -1,0 +1,131 @@
+//! The connection to the engine's control socket: questions and their answers, and events in
+//! between.
+use latido_api::{Answer, EventsReport, Request};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use std::io;
+use std::os::unix::net::UnixStream;
+use std::time::Duration;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::sync::{Mutex, mpsc};
+
+/// The engine answers within two seconds, even if it hangs.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// The engine hangs up on whoever sends a longer line, in bytes.
+const LONGEST: usize = 4096;
+/// Longest line of an answer, in bytes.
+const LINE_MAX: u64 = 1 << 20;
+
+/// Who asks; one question at a time.
+pub(super) struct Engine {
+    connection: Mutex<Talk>,
+}
+
+struct Talk {
+    writer: OwnedWriteHalf,
+    answers: mpsc::Receiver<String>,
+    /// Answers that will still come: some belong to questions that were given up.
+    owed: u32,
+}
+
+/// Tells news from answers: only those have this field.
+#[derive(Deserialize)]
+struct News {
+    more: Option<bool>,
+}
+
+impl Engine {
+    /// Over an open connection. The second value gets the events that are asked for.
+    ///
+    /// # Errors
+    /// The connection is none.
+    pub(super) fn connect(
+        connection: UnixStream,
+    ) -> io::Result<(Engine, mpsc::Receiver<EventsReport>)> {
+        connection.set_nonblocking(true)?;
+        let (reader, writer) = tokio::net::UnixStream::from_std(connection)?.into_split();
+        let (answers, answered) = mpsc::channel(4);
+        let (news, events) = mpsc::channel(64);
+        tokio::spawn(read(reader, answers, news));
+        Ok((Engine { connection: Mutex::new(Talk { writer, answers: answered, owed: 0 }) }, events))
+    }
+
+    /// Asks, and reads the answer.
+    ///
+    /// # Errors
+    /// It was refused, or the engine has ended: why, and what to do.
+    pub(super) async fn ask<T: DeserializeOwned>(&self, request: &Request) -> Result<T, String> {
+        let line = self.send(request).await?;
+        let line = match line {
+            Some(line) => line,
+            None => return Err("the engine does not answer: see its log".to_owned()),
+        };
+        let answer: Answer = serde_json::from_str(&line).map_err(|error| error.to_string())?;
+        if !answer.ok {
+            let (why, cure) = (answer.why.unwrap_or_default(), answer.cure.unwrap_or_default());
+            return Err(format!("{why}; {cure}"));
+        }
+        serde_json::from_str(&line).map_err(|error| error.to_string())
+    }
+
+    /// Has events told from now on.
+    ///
+    /// # Errors
+    /// The engine has ended.
+    pub(super) async fn follow(&self, request: &Request) -> Result<(), String> {
+        write(&mut self.connection.lock().await.writer, request).await
+    }
+
+    async fn send(&self, request: &Request) -> Result<Option<String>, String> {
+        let mut talk = self.connection.lock().await;
+        write(&mut talk.writer, request).await?;
+        talk.owed += 1;
+        let answer = async {
+            loop {
+                let line = talk.answers.recv().await?;
+                talk.owed = talk.owed.saturating_sub(1);
+                if talk.owed == 0 {
+                    return Some(line);
+                }
+            }
+        };
+        Ok(tokio::time::timeout(PATIENCE, answer).await.ok().flatten())
+    }
+}
+
+async fn write(writer: &mut OwnedWriteHalf, request: &Request) -> Result<(), String> {
+    let mut line = serde_json::to_vec(request).map_err(|error| error.to_string())?;
+    line.push(b'\n');
+    if line.len() > LONGEST {
+        return Err("that is too long; use shorter names".to_owned());
+    }
+    let written = writer.write_all(&line).await;
+    written.map_err(|_| "the engine has ended".to_owned())
+}
+
+/// Ends with the connection, and with it both channels.
+async fn read(
+    reader: OwnedReadHalf,
+    answers: mpsc::Sender<String>,
+    news: mpsc::Sender<EventsReport>,
+) {
+    let mut reader = BufReader::new(reader);
+    loop {
+        let mut line = String::new();
+        let read = (&mut reader).take(LINE_MAX).read_line(&mut line).await;
+        if !matches!(read, Ok(1..)) {
+            return;
+        }
+        let is_news = serde_json::from_str::<News>(&line).is_ok_and(|news| news.more.is_some());
+        if is_news {
+            if let Ok(events) = serde_json::from_str(&line)
+                && news.send(events).await.is_err()
+            {
+                return;
+            }
+        } else if answers.send(line).await.is_err() {
+            return;
+        }
+    }
+}

@@ -1,0 +1,388 @@
+//! The desks of a cluster tell each other what their nodes see.
+//!
+//! Each one asks every other one by HTTP, again and again: the answer comes as soon as there is
+//! news, or after [`HOLD`]. Questions and answers are sealed by a key that follows from the
+//! cluster's, so that they need no TLS. A recorded question, sent again, is answered with what its
+//! sender cannot read. An order (somebody has logged in here and moves a group there) is carried
+//! out once: it bears a word that the other desk has given out for one order.
+use super::names;
+use super::notify::Told;
+use super::state::Desk;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Bytes;
+use hyper::client::conn::http1::{SendRequest, handshake};
+use hyper_util::rt::TokioIo;
+use latido_api::history::{self, Record, Ring};
+use latido_api::report::Report;
+use latido_api::{Answer, Request};
+use latido_config::PAGE_PORT;
+use latido_platform::seal::{random, seal, to_hex};
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+use tokio::net::TcpStream;
+use tokio::sync::mpsc;
+use tokio::time::{sleep, timeout};
+
+/// Where questions go.
+pub(super) const PATH: &str = "/exchange";
+/// A desk that was not heard for so long is not there.
+pub(super) const SILENT: Duration = Duration::from_secs(5);
+/// An answer waits so long for news.
+const HOLD: Duration = Duration::from_secs(2);
+/// Between two tries to reach a desk.
+const AGAIN: Duration = Duration::from_secs(1);
+/// Longest question and longest answer, in bytes.
+pub(super) const WORDS_MAX: usize = 2 << 20;
+/// Records in one answer.
+const BATCH: usize = 300;
+/// Bytes that are kept of another node's history, twice.
+const KEPT: u64 = 512 << 10;
+/// Words for orders that may be out at once.
+const TICKETS: usize = 64;
+
+/// A question.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+struct Question {
+    /// Who asks.
+    node: String,
+    /// The number of the last event that it has of us.
+    since: u64,
+    /// The last news that it has of us.
+    seen: u64,
+    /// What somebody wants done here, and the word that permits it.
+    order: Option<(String, Request)>,
+}
+
+/// What one desk tells another.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Words {
+    /// Who says it.
+    pub(super) node: String,
+    /// Its clock, in seconds since 1970.
+    pub(super) time: f64,
+    /// Counts its news.
+    pub(super) news: u64,
+    /// The cluster as that node sees it.
+    pub(super) status: Option<Report>,
+    /// So old is that, in seconds: its engine may hang.
+    pub(super) age: f64,
+    /// What it has noted since the last time.
+    pub(super) events: Vec<Record>,
+    /// The number of its last event.
+    pub(super) last: u64,
+    /// What people were told by it, or are being told.
+    pub(super) told: Vec<Told>,
+    /// What those who answer for names were told by it.
+    pub(super) names: Vec<names::Told>,
+    /// Permits one order.
+    pub(super) ticket: String,
+    /// What came of an order.
+    pub(super) done: Option<Answer>,
+}
+
+/// Words that permit an order, each once.
+#[derive(Default)]
+pub(super) struct Tickets(std::sync::Mutex<VecDeque<String>>);
+
+impl Tickets {
+    fn give(&self) -> String {
+        let mut tickets = latido_platform::thread::lock(&self.0);
+        if tickets.len() == TICKETS {
+            tickets.pop_front();
+        }
+        let ticket = to_hex(&random::<16>());
+        tickets.push_back(ticket.clone());
+        ticket
+    }
+
+    fn take(&self, ticket: &str) -> bool {
+        let mut tickets = latido_platform::thread::lock(&self.0);
+        let at = tickets.iter().position(|known| known == ticket);
+        at.is_some_and(|at| tickets.remove(at).is_some())
+    }
+}
+
+/// Answers a question of another desk; `None`: it is from none.
+pub(super) async fn answer(desk: &Arc<Desk>, sealed: &[u8]) -> Option<Vec<u8>> {
+    let text = desk.open(b"question", sealed).await?;
+    let question: Question = serde_json::from_slice(&text).ok()?;
+    let mut words = Words::default();
+    if let Some((ticket, order)) = &question.order {
+        words.done = Some(match desk.tickets.take(ticket) {
+            true => desk.order(order).await,
+            false => Answer::no("the order came too late, or twice", "try again"),
+        });
+    } else {
+        let mut news = desk.own_news();
+        let fresh = news.wait_for(|now| *now != question.seen);
+        let _ = timeout(HOLD, fresh).await;
+    }
+    words.node = desk.node().to_owned();
+    words.news = *desk.own_news().borrow();
+    // Until the engine has said it, as far as it is known there.
+    words.last = desk.noted().unwrap_or(question.since);
+    // Its own count may be that of a history that was removed since.
+    let since = if question.since > words.last { 0 } else { question.since };
+    words.events = desk.own_since(since, BATCH);
+    if let Some((report, age)) = desk.status() {
+        (words.status, words.age) = (Some((*report).clone()), age.as_secs_f64());
+    }
+    words.told = desk.notices.told();
+    words.names = desk.names.told();
+    words.ticket = desk.tickets.give();
+    words.time = now();
+    // Bound to the question: nobody can send an older answer in its place.
+    Some(seal(&desk.keys(), &purpose(sealed), &serde_json::to_vec(&words).ok()?))
+}
+
+/// What an answer to this question is sealed for.
+fn purpose(question: &[u8]) -> Vec<u8> {
+    [b"answer", question.get(..41).unwrap_or(question)].concat()
+}
+
+fn now() -> f64 {
+    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    since.as_secs_f64()
+}
+
+/// Asks every other node's desk until the end.
+pub(super) async fn run(desk: Arc<Desk>) {
+    for node in desk.others().into_keys() {
+        tokio::spawn(ask(desk.clone(), node));
+    }
+}
+
+async fn ask(desk: Arc<Desk>, node: String) {
+    let ring = Ring::new(kept(&desk, &node), KEPT);
+    let mut known = ring.read();
+    history::settle_times(&mut known);
+    desk.with_other(&node, |other| other.records = known);
+    let (writes, waiting) = mpsc::channel(16);
+    tokio::spawn(keep(ring, kept(&desk, &node), waiting));
+    loop {
+        let why = match talk(&desk, &node, &writes).await {
+            Ok(()) => String::new(),
+            Err(why) => why,
+        };
+        desk.with_other(&node, |other| other.trouble = Some(why));
+        sleep(AGAIN).await;
+    }
+}
+
+/// Where another node's records are kept: `latido events` reads them there.
+fn kept(desk: &Desk, node: &str) -> PathBuf {
+    history::place(&desk.known.place, &desk.known.cluster, node).join(history::ELSEWHERE)
+}
+
+/// Writes another node's records. Nobody waits for that: a disk may hang.
+async fn keep(ring: Ring, place: PathBuf, mut waiting: mpsc::Receiver<Vec<Record>>) {
+    while let Some(events) = waiting.recv().await {
+        let (ring, place) = (ring.clone(), place.clone());
+        let write = move || {
+            let made = place.parent().map_or(Ok(()), std::fs::create_dir_all);
+            if let Err(error) = made.and_then(|()| ring.append(&events)) {
+                println!("the other node's history is not kept: {}: {error}", place.display());
+            }
+        };
+        let _ = tokio::task::spawn_blocking(write).await;
+    }
+}
+
+type Connection = SendRequest<Full<Bytes>>;
+
+async fn connect(desk: &Desk, node: &str) -> Result<(Connection, SocketAddr), String> {
+    let mut why = "its address is not known: name it in `nodes` of [page]".to_owned();
+    for address in addresses(desk, node).await {
+        match timeout(Duration::from_secs(2), TcpStream::connect(address)).await {
+            Ok(Ok(stream)) => {
+                let _ = stream.set_nodelay(true);
+                let shaken = handshake(TokioIo::new(stream)).await;
+                let (sender, connection) = shaken.map_err(|error| error.to_string())?;
+                tokio::spawn(connection);
+                return Ok((sender, address));
+            }
+            Ok(Err(error)) => why = format!("{address}: {error}"),
+            Err(_) => {
+                why = format!("{address}: no answer: does a firewall drop TCP port {PAGE_PORT}?")
+            }
+        }
+    }
+    Err(why)
+}
+
+/// Where a node's desk may be: where it was, from where its heartbeats come, then what the
+/// configuration names.
+async fn addresses(desk: &Desk, node: &str) -> Vec<SocketAddr> {
+    let status = desk.status();
+    let known = status.iter().flat_map(|(report, _)| &report.nodes);
+    let heard = known.filter(|one| one.name == node).filter_map(|one| one.address.clone());
+    let named = desk.known.desk.page.iter().flat_map(|page| page.nodes.iter().cloned());
+    let mut found = Vec::new();
+    for name in heard.chain(named) {
+        let whole = match name.contains(':') && !name.contains('[') {
+            true => format!("[{name}]:{PAGE_PORT}"),
+            false => format!("{name}:{PAGE_PORT}"),
+        };
+        match whole.parse() {
+            Ok(address) => found.push(address),
+            Err(_) => found.extend(tokio::net::lookup_host(whole).await.into_iter().flatten()),
+        }
+    }
+    desk.with_other(node, |other| {
+        found.retain(|address| Some(*address) != other.place);
+        found.splice(0..0, other.place);
+        // Once all were strangers everything may have changed.
+        if found.iter().all(|address| other.strangers.contains(address)) {
+            other.strangers.clear();
+        }
+        found.retain(|address| !other.strangers.contains(address));
+    });
+    found
+}
+
+async fn talk(
+    desk: &Arc<Desk>,
+    node: &str,
+    writes: &mpsc::Sender<Vec<Record>>,
+) -> Result<(), String> {
+    let (mut connection, address) = connect(desk, node).await?;
+    loop {
+        let (since, seen) = desk
+            .with_other(node, |other| {
+                let said = other.said.as_ref();
+                let last = other.records.last().map_or(0, |record| record.number);
+                (last, said.map_or(0, |(words, _)| words.news))
+            })
+            .unwrap_or_default();
+        let node_here = desk.node().to_owned();
+        let question = Question { node: node_here, since, seen, order: None };
+        let words = send(desk, &mut connection, &question).await?;
+        let right = words.node == node;
+        desk.with_other(node, |other| match right {
+            true => other.place = Some(address),
+            false => {
+                other.place = None;
+                other.strangers.push(address);
+            }
+        });
+        if !right {
+            return Err(format!("the desk at {address} is that of {}", words.node));
+        }
+        take(desk, node, words, writes);
+    }
+}
+
+async fn send(
+    desk: &Desk,
+    connection: &mut Connection,
+    question: &Question,
+) -> Result<Words, String> {
+    let text = serde_json::to_vec(question).map_err(|error| error.to_string())?;
+    let sealed = seal(&desk.keys(), b"question", &text);
+    let purpose = purpose(&sealed);
+    let request = hyper::Request::post(PATH).header("host", "desk");
+    let request =
+        request.body(Full::new(Bytes::from(sealed))).map_err(|error| error.to_string())?;
+    let say = |error: &dyn std::fmt::Display| error.to_string();
+    connection.ready().await.map_err(|error| say(&error))?;
+    let work = async {
+        let response = connection.send_request(request).await.map_err(|error| say(&error))?;
+        let status = response.status();
+        let body = Limited::new(response.into_body(), WORDS_MAX).collect().await;
+        let body = body.map_err(|error| say(&error))?.to_bytes();
+        let text = desk.open(&purpose, &body).await;
+        let text = text.ok_or_else(|| match status.is_success() {
+            true => "its answer is not sealed by a key of this cluster".to_owned(),
+            false => format!("it refuses our questions ({status}): is the key file the same?"),
+        })?;
+        serde_json::from_slice(&text).map_err(|error| say(&error))
+    };
+    timeout(SILENT, work).await.map_err(|_| "it has stopped answering".to_owned())?
+}
+
+/// Notes what another desk has said.
+fn take(desk: &Arc<Desk>, node: &str, mut words: Words, writes: &mpsc::Sender<Vec<Record>>) {
+    // By our clock: only then the records of both can be put into one order.
+    let late = now() - words.time;
+    let mut events = std::mem::take(&mut words.events);
+    events.retain(|record| record.node == node);
+    events.iter_mut().filter(|record| record.time > 0.0).for_each(|record| record.time += late);
+    let fresh = desk
+        .with_other(node, |other| {
+            let first = other.said.is_none();
+            if words.last < other.records.last().map_or(0, |record| record.number) {
+                other.records.clear();
+            }
+            other.records.extend(events.iter().cloned());
+            history::settle_times(&mut other.records);
+            let excess = other.records.len().saturating_sub(super::state::RECORDS_MAX);
+            other.records.drain(..excess);
+            other.trouble = None;
+            other.said = Some((Arc::new(words), Instant::now()));
+            !first
+        })
+        .unwrap_or(false);
+    if events.is_empty() {
+        return desk.changed_elsewhere();
+    }
+    // What had happened before the two met is no news.
+    if fresh {
+        desk.tell(&events);
+    }
+    desk.changed_elsewhere();
+    let _ = writes.try_send(events);
+}
+
+/// Has another node's desk carry out an order.
+///
+/// # Errors
+/// Why not, and what to do.
+pub(super) async fn order(desk: &Desk, node: &str, order: Request) -> Answer {
+    let ticket =
+        desk.with_other(node, |other| other.said.as_ref().map(|(words, _)| words.ticket.clone()));
+    let Some(Some(ticket)) = ticket else {
+        return Answer::no(format!("the desk of {node} is not reached"), "give the command there");
+    };
+    let sent = async {
+        let (mut connection, _) = connect(desk, node).await?;
+        let order = Some((ticket, order));
+        let question = Question { node: desk.node().to_owned(), order, ..Question::default() };
+        send(desk, &mut connection, &question).await
+    };
+    match sent.await {
+        Ok(words) => words.done.unwrap_or_default(),
+        Err(why) => Answer::no(format!("{node}: {why}"), "give the command there"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_platform::seal::{self, open};
+
+    #[test]
+    fn a_ticket_permits_one_order() {
+        let tickets = Tickets::default();
+        let ticket = tickets.give();
+        assert!(tickets.take(&ticket) && !tickets.take(&ticket) && !tickets.take(""));
+        let first = tickets.give();
+        (0..TICKETS).for_each(|_| _ = tickets.give());
+        assert!(!tickets.take(&first), "too old");
+    }
+
+    #[test]
+    fn an_answer_belongs_to_its_question() {
+        let keys = [(1, [5; 32])];
+        let ask = |text: &[u8]| seal::seal(&keys, b"question", text);
+        let (first, second) = (ask(b"same"), ask(b"same"));
+        let answer = seal(&keys, &purpose(&first), b"words");
+        assert!(open(&keys, &purpose(&first), &answer).is_some());
+        assert!(open(&keys, &purpose(&second), &answer).is_none());
+    }
+}

@@ -1,0 +1,248 @@
+//! A small client for web servers: one request, one connection.
+use super::notify::clean;
+use super::{resolve, trust};
+use http_body_util::{BodyExt, Full};
+use hyper::body::Bytes;
+use hyper::client::conn::http1;
+use hyper::{Request, StatusCode, Uri};
+use hyper_util::rt::TokioIo;
+use latido_config::Enclosed;
+use rustls::pki_types::ServerName;
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+
+/// A host has several addresses, and some may lead nowhere.
+const CONNECT: Duration = Duration::from_secs(8);
+/// More than this of an answer is not read, in bytes.
+const ANSWER: usize = 64 << 10;
+
+/// Why a server does not do what it is asked for, and what to do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Failure {
+    /// It may work in a while: nobody answers.
+    Later(String),
+    /// It works only after somebody has changed something.
+    Refused(String),
+}
+
+impl Failure {
+    /// In words.
+    pub(super) fn why(&self) -> &str {
+        let (Failure::Later(why) | Failure::Refused(why)) = self;
+        why
+    }
+}
+
+/// What is sent.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Call {
+    pub(super) url: String,
+    pub(super) head: Vec<(String, String)>,
+    /// `None`: nothing is sent, only fetched.
+    pub(super) body: Option<String>,
+    /// `None`: POST with a body, GET without.
+    pub(super) method: Option<&'static str>,
+    /// Whether it goes by IPv6; `None`: by whatever leads there.
+    pub(super) by_ipv6: Option<bool>,
+}
+
+/// What a server has answered.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Answer {
+    pub(super) status: u16,
+    /// The same in words: `404 Not Found`.
+    pub(super) said: String,
+    /// Where it sends whoever asks.
+    pub(super) location: Option<String>,
+    /// So long it wants to be left alone.
+    pub(super) wait: Option<Duration>,
+    /// The beginning of the rest.
+    pub(super) text: String,
+}
+
+/// The host of an address, for people.
+pub(super) fn host(url: &str) -> &str {
+    let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
+    let rest = rest.split(['/', '?', '#']).next().unwrap_or_default();
+    rest.rsplit_once('@').map_or(rest, |(_, host)| host)
+}
+
+/// Calls an address; it answers that all is well.
+///
+/// # Errors
+/// It does not.
+pub(super) async fn ping(url: &str) -> Result<(), Failure> {
+    send(&Call { url: url.to_owned(), ..Call::default() }, &None).await
+}
+
+/// Sends a request. The server says that it has taken it.
+///
+/// # Errors
+/// It does not: why, and what to do.
+pub(super) async fn send(call: &Call, ca: &Option<Enclosed>) -> Result<(), Failure> {
+    // What it says besides that all is well, nobody reads, or waits for.
+    judge(&ask(call, ca, |status| !status.is_success()).await?)
+}
+
+/// Sends a request; what the server answers.
+///
+/// # Errors
+/// It is not reached, or does not answer.
+pub(super) async fn fetch(call: &Call, ca: &Option<Enclosed>) -> Result<Answer, Failure> {
+    ask(call, ca, |_| true).await
+}
+
+/// Whether the rest of an answer is read.
+type Reads = fn(StatusCode) -> bool;
+
+async fn ask(call: &Call, ca: &Option<Enclosed>, reads: Reads) -> Result<Answer, Failure> {
+    let url: Uri = call.url.parse().map_err(|_| {
+        let why = "its address is none that a web server has; write odd characters as %20";
+        Failure::Refused(why.to_owned())
+    })?;
+    let (Some(host), Some(scheme)) = (url.host(), url.scheme_str()) else {
+        let why = "its address has no host; it begins with https:// or http://";
+        return Err(Failure::Refused(why.to_owned()));
+    };
+    let host = host.trim_start_matches('[').trim_end_matches(']');
+    let is_tls = scheme == "https";
+    let port = url.port_u16().unwrap_or(if is_tls { 443 } else { 80 });
+    let stream = connect(host, port, call.by_ipv6).await?;
+    let request = request(call, &url)?;
+    if !is_tls {
+        return exchange(stream, request, reads).await;
+    }
+    let name = ServerName::try_from(host.to_owned())
+        .map_err(|_| Failure::Refused(format!("{host} is no name that a certificate can have")))?;
+    let connector = tokio_rustls::TlsConnector::from(trust::client(ca)?);
+    let stream = connector.connect(name, stream).await.map_err(|error| {
+        trust::refusal(&error).unwrap_or_else(|| Failure::Later(format!("{host}: {error}")))
+    })?;
+    exchange(stream, request, reads).await
+}
+
+/// A connection to the first address of a host that answers.
+///
+/// # Errors
+/// None does, or the name is not known.
+pub(super) async fn connect(
+    host: &str,
+    port: u16,
+    by_ipv6: Option<bool>,
+) -> Result<TcpStream, Failure> {
+    let addresses = resolve::addresses(host, port).await.map_err(|error| {
+        Failure::Later(format!("{host}: {error}; look at this machine's name server"))
+    })?;
+    let mut last = match by_ipv6 {
+        None => "it has no address".to_owned(),
+        Some(ipv6) => format!("{host} has no IPv{} address", if ipv6 { 6 } else { 4 }),
+    };
+    for address in
+        addresses.into_iter().filter(|it| by_ipv6.is_none_or(|ipv6| it.is_ipv6() == ipv6))
+    {
+        match tokio::time::timeout(CONNECT, TcpStream::connect(address)).await {
+            Ok(Ok(stream)) => return Ok(stream),
+            Ok(Err(error)) => last = format!("{address}: {error}"),
+            Err(_) => last = format!("{address}: no answer"),
+        }
+    }
+    Err(Failure::Later(format!("{last}; is it reached from this machine?")))
+}
+
+fn request(call: &Call, url: &Uri) -> Result<Request<Full<Bytes>>, Failure> {
+    let path = url.path_and_query().map_or("/", |path| path.as_str());
+    let authority = url.authority().map_or("", |authority| authority.as_str());
+    let host = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
+    let usual = if call.body.is_some() { "POST" } else { "GET" };
+    let method = call.method.unwrap_or(usual);
+    let agent = concat!("latido/", env!("CARGO_PKG_VERSION"));
+    let mut request = Request::builder().method(method).uri(path);
+    request = request.header("host", host).header("connection", "close");
+    if !call.head.iter().any(|(name, _)| name.eq_ignore_ascii_case("user-agent")) {
+        request = request.header("user-agent", agent);
+    }
+    for (name, value) in &call.head {
+        // Whatever it says, it stays one line.
+        let value: String = value.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
+        request = request.header(name.as_str(), value.into_bytes());
+    }
+    let body = Bytes::from(call.body.clone().unwrap_or_default());
+    request.body(Full::new(body)).map_err(|_| {
+        let why = "a line of its `headers` has a name that none can have";
+        Failure::Refused(why.to_owned())
+    })
+}
+
+async fn exchange<S>(
+    stream: S,
+    request: Request<Full<Bytes>>,
+    reads: Reads,
+) -> Result<Answer, Failure>
+where
+    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+{
+    let lost = |error: hyper::Error| {
+        Failure::Later(format!("it has closed the connection without an answer: {error}"))
+    };
+    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(lost)?;
+    let connection = tokio::spawn(connection);
+    let answer = sender.send_request(request).await.map_err(lost);
+    let outcome = match answer {
+        Ok(answer) => Ok(read(answer, reads).await),
+        Err(failure) => Err(failure),
+    };
+    connection.abort();
+    outcome
+}
+
+async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: Reads) -> Answer {
+    let status = answer.status();
+    let line = |name: &str| answer.headers().get(name)?.to_str().ok().map(str::to_owned);
+    let (location, wait) = (line("location"), line("retry-after"));
+    let mut body = answer.into_body();
+    let mut text = Vec::new();
+    while reads(status)
+        && text.len() < ANSWER
+        && let Some(Ok(frame)) = body.frame().await
+    {
+        text.extend(frame.data_ref().into_iter().flatten());
+    }
+    text.truncate(ANSWER);
+    Answer {
+        status: status.as_u16(),
+        said: status.to_string(),
+        location,
+        wait: wait.and_then(|seconds| seconds.trim().parse().ok()).map(Duration::from_secs),
+        text: String::from_utf8_lossy(&text).into_owned(),
+    }
+}
+
+/// Whether a server has taken what it was sent.
+fn judge(answer: &Answer) -> Result<(), Failure> {
+    if (200..300).contains(&answer.status) {
+        return Ok(());
+    }
+    let text = answer.text.trim();
+    // A page for people would fill the log.
+    let said: String = match text.starts_with('<') {
+        true => String::new(),
+        false => clean(text).chars().take(200).collect(),
+    };
+    let said = if said.is_empty() { String::new() } else { format!(": {said}") };
+    let why = format!("it answers {}{said}", answer.said);
+    Err(match answer.status {
+        300..400 => match &answer.location {
+            // The rest of that address may be a secret.
+            Some(to) => {
+                let to = clean(host(to));
+                Failure::Refused(format!("{why}; write the address it leads to, at {to}"))
+            }
+            None => Failure::Refused(format!("{why}; look at the address")),
+        },
+        401 | 403 => Failure::Refused(format!("{why}; look at the secret and at who may do this")),
+        408 | 425 | 429 => Failure::Later(format!("{why}; it is tried again")),
+        400..500 => Failure::Refused(format!("{why}; look at the address and the template")),
+        _ => Failure::Later(format!("{why}; look at that server, it is tried again")),
+    })
+}

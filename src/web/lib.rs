@@ -1,0 +1,116 @@
+//! The companion `desk`: looks outward for the engine. It serves the page and the metrics, and
+//! tells people what happens, and the Internet where to find whoever serves.
+//!
+//! A process of its own, because it faces the network, needs large libraries, and may wait for
+//! anybody. The engine starts it ([`run`]) as a user without rights. Its standard input is a
+//! connection to the control socket that may do no more than what the page offers. When that
+//! connection ends it ends.
+//!
+//! One thread does everything, as tasks that wait for each other's news:
+//!
+//! ```text
+//!  engine ──events, status──► Desk ◄──what they see── exchange ◄──► the other nodes' desks
+//!                              │
+//!            page, metrics ◄───┼───► notify ──► mail, webhooks, brokers, programs
+//!                              └───► names ──► who answers for names in the Internet
+//! ```
+mod body;
+mod engine;
+mod exchange;
+mod guests;
+mod http;
+mod login;
+mod metrics;
+mod names;
+mod notify;
+mod orders;
+mod page;
+mod past;
+mod resolve;
+mod routes;
+mod server;
+mod settings;
+mod spanish;
+mod state;
+mod tls;
+mod trust;
+mod view;
+mod watches;
+
+pub use login::hash;
+pub use names::{ASKED_AGAIN, NameReport, names_told};
+pub use notify::{Open, open_notices, way_labels};
+
+use engine::Engine;
+use latido_api::DeskReport;
+use rustix::process::{Signal, set_parent_process_death_signal};
+use state::Desk;
+use std::io::Write as _;
+use std::os::fd::AsFd;
+use std::os::unix::net::UnixStream;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The engine takes a companion that prints nothing for so long for a dead one.
+const ALIVE: Duration = Duration::from_secs(2);
+
+/// The files of the page in every situation that it must tell at a glance: for a browser's eyes.
+#[doc(hidden)]
+pub fn sample_pages() -> Vec<(String, String)> {
+    page::sample_pages()
+}
+
+/// The process itself. Returns the exit code.
+pub fn run() -> u8 {
+    // It was started as /proc/self/exe, and `top` would know it as "exe".
+    let _ = rustix::thread::set_name(c"latido-desk");
+    // A companion that is stopped would outlive its engine.
+    let _ = set_parent_process_death_signal(Some(Signal::KILL));
+    let Ok(input) = std::io::stdin().as_fd().try_clone_to_owned() else { return 1 };
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = match runtime {
+        Ok(runtime) => runtime,
+        Err(error) => {
+            println!("no event loop is to be had: {error}");
+            return 1;
+        }
+    };
+    runtime.block_on(serve(UnixStream::from(input)))
+}
+
+async fn serve(connection: UnixStream) -> u8 {
+    let (engine, events) = match Engine::connect(connection) {
+        Ok(connected) => connected,
+        Err(error) => {
+            println!("the connection to the engine cannot be used: {error}");
+            return 1;
+        }
+    };
+    let known: DeskReport = match engine.ask(&settings::request()).await {
+        Ok(known) => known,
+        Err(why) => {
+            println!("the engine does not say what to do: {why}");
+            return 1;
+        }
+    };
+    for trouble in &known.troubles {
+        println!("{trouble}");
+    }
+    let desk = Arc::new(Desk::new(known, engine));
+    tokio::spawn(exchange::run(desk.clone()));
+    tokio::spawn(names::run(desk.clone()));
+    tokio::spawn(notify::run(desk.clone()));
+    tokio::spawn(server::run(desk.clone()));
+    tokio::spawn(live());
+    // Ends when the engine does.
+    state::follow(desk, events).await;
+    0
+}
+
+/// Says that this process does its work. The engine logs no empty lines.
+async fn live() {
+    loop {
+        let _ = std::io::stdout().write_all(b"\n").and_then(|()| std::io::stdout().flush());
+        tokio::time::sleep(ALIVE).await;
+    }
+}

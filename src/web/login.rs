@@ -1,0 +1,227 @@
+//! Who has logged in: names and passwords, cookies, and patience with those who guess.
+use argon2::password_hash::phc::PasswordHash;
+use argon2::password_hash::{PasswordHasher, PasswordVerifier};
+use argon2::{Algorithm, Argon2, Params, Version};
+use latido_platform::seal::{Keys, from_hex, open, random, seal, to_hex};
+use latido_platform::thread::lock;
+use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
+use std::sync::Mutex;
+use std::time::{Duration, Instant, SystemTime};
+
+/// How long a login lasts.
+const LASTS: Duration = Duration::from_secs(12 * 3600);
+/// Wrong passwords in a row that cost nothing: a typing mistake.
+const FREE: u32 = 3;
+/// Addresses whose mistakes are counted; the one that was quiet longest makes room.
+const COUNTED: usize = 256;
+/// The longest pause for those who guess.
+const PAUSE_MAX: Duration = Duration::from_secs(300);
+/// Passwords that are looked at or wait for that: each takes memory and a good part of a second.
+const WAITING: usize = 4;
+
+/// What a hash costs: OWASP's recommendation with the least memory.
+fn hasher() -> Argon2<'static> {
+    let params = Params::new(7 << 10, 5, 1, None).unwrap_or_default();
+    Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
+}
+
+/// The hash of a password, for the file of users.
+///
+/// # Errors
+/// It cannot be hashed.
+pub fn hash(password: &str) -> Result<String, String> {
+    let hash = hasher().hash_password_with_salt(password.as_bytes(), &random::<16>());
+    hash.map(|hash| hash.to_string()).map_err(|error| error.to_string())
+}
+
+/// Who has logged in, as a cookie says it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Session {
+    pub(super) user: String,
+    /// It ends then, in seconds since 1970.
+    until: u64,
+    /// What forms must bring back.
+    pub(super) token: String,
+    /// The beginning of the password's hash: another password ends what was begun by the old one.
+    hash: String,
+}
+
+impl Session {
+    /// The session of a cookie; `None`: it is none, or over, or its user is gone.
+    ///
+    /// Every node of the cluster opens it: after a takeover nobody has to log in again.
+    pub(super) fn read(cookie: &str, keys: &Keys, users: &[(String, String)]) -> Option<Session> {
+        let text = open(keys, b"session", &from_hex(cookie)?)?;
+        let session: Session = serde_json::from_slice(&text).ok()?;
+        let (_, hash) = users.iter().find(|(name, _)| *name == session.user)?;
+        // One from a time when the clock was far ahead would never end.
+        let lasts = now()..now() + LASTS.as_secs() + 3600;
+        (lasts.contains(&session.until) && mark(hash) == session.hash).then_some(session)
+    }
+
+    /// The cookie's value.
+    pub(super) fn cookie(&self, keys: &Keys) -> String {
+        to_hex(&seal(keys, b"session", &serde_json::to_vec(self).unwrap_or_default()))
+    }
+}
+
+fn now() -> u64 {
+    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    since.as_secs()
+}
+
+/// Tells one hash from another, and nothing of the password: its salt.
+fn mark(hash: &str) -> String {
+    hash.split('$').nth(4).unwrap_or_default().to_owned()
+}
+
+/// The wrong passwords that came from an address.
+struct Guesses {
+    from: IpAddr,
+    count: u32,
+    last: Instant,
+}
+
+/// Lets people in.
+pub(super) struct Door {
+    guesses: Mutex<Vec<Guesses>>,
+    /// One at a time: hashes take memory.
+    turn: tokio::sync::Semaphore,
+    waiting: tokio::sync::Semaphore,
+}
+
+/// Why somebody does not come in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Refused {
+    /// The name or the password is wrong.
+    Wrong,
+    /// Too many wrong ones came from there: so long nobody is asked.
+    Wait(Duration),
+}
+
+impl Default for Door {
+    fn default() -> Door {
+        let turn = tokio::sync::Semaphore::new(1);
+        Door { guesses: Mutex::default(), turn, waiting: tokio::sync::Semaphore::new(WAITING) }
+    }
+}
+
+impl Door {
+    /// Looks at a name and a password that came from an address.
+    pub(super) async fn enter(
+        &self,
+        (name, password): (&str, String),
+        from: IpAddr,
+        users: &[(String, String)],
+    ) -> Result<Session, Refused> {
+        if let Some(left) = self.pause(from) {
+            return Err(Refused::Wait(left));
+        }
+        let Ok(_place) = self.waiting.try_acquire() else {
+            return Err(Refused::Wait(Duration::from_secs(2)));
+        };
+        let Ok(_turn) = self.turn.acquire().await else { return Err(Refused::Wrong) };
+        let known = users.iter().find(|(user, _)| user == name).map(|(_, hash)| hash.clone());
+        // Who does not exist takes as long as who does.
+        let hash = known.clone().unwrap_or_else(|| NOBODY.to_owned());
+        let looked = tokio::task::spawn_blocking(move || fits(&password, &hash)).await;
+        let hash = known.filter(|_| looked.unwrap_or(false));
+        let Some(hash) = hash else {
+            self.note(from);
+            return Err(Refused::Wrong);
+        };
+        lock(&self.guesses).retain(|one| one.from != from);
+        let (user, token) = (name.to_owned(), to_hex(&random::<16>()));
+        Ok(Session { user, until: now() + LASTS.as_secs(), token, hash: mark(&hash) })
+    }
+
+    /// How long nobody from there is asked.
+    fn pause(&self, from: IpAddr) -> Option<Duration> {
+        let guesses = lock(&self.guesses);
+        let one = guesses.iter().find(|one| one.from == from)?;
+        let excess = one.count.checked_sub(FREE)?;
+        let pause = Duration::from_secs(1 << excess.min(16)).min(PAUSE_MAX);
+        pause.checked_sub(one.last.elapsed()).filter(|left| !left.is_zero())
+    }
+
+    fn note(&self, from: IpAddr) {
+        let mut guesses = lock(&self.guesses);
+        let last = Instant::now();
+        if let Some(one) = guesses.iter_mut().find(|one| one.from == from) {
+            (one.count, one.last) = (one.count.saturating_add(1), last);
+            if one.count > FREE && one.count.is_power_of_two() {
+                println!(
+                    "page: {} wrong passwords from {from}; it has to wait longer now",
+                    one.count
+                );
+            }
+            return;
+        }
+        if guesses.len() == COUNTED {
+            let quiet = guesses.iter().enumerate().min_by_key(|(_, one)| one.last);
+            let quiet = quiet.map_or(0, |(at, _)| at);
+            guesses.swap_remove(quiet);
+        }
+        guesses.push(Guesses { from, count: 1, last });
+    }
+}
+
+/// A hash that no password has.
+const NOBODY: &str = "$argon2id$v=19$m=7168,t=5,p=1$AAAAAAAAAAAAAAAAAAAAAA$\
+                      AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+
+fn fits(password: &str, hash: &str) -> bool {
+    let hash = PasswordHash::new(hash);
+    hash.is_ok_and(|hash| hasher().verify_password(password.as_bytes(), &hash).is_ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const KEYS: [(u8, [u8; 32]); 1] = [(1, [5; 32])];
+
+    fn run<T>(work: impl Future<Output = T>) -> T {
+        tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work)
+    }
+
+    #[test]
+    fn who_knows_the_password_comes_in_until_it_is_changed() {
+        let users = [("ana".to_owned(), hash("correct horse").expect("hashed"))];
+        let from = IpAddr::from([192, 0, 2, 1]);
+        let door = Door::default();
+        run(async {
+            let session = door.enter(("ana", "correct horse".into()), from, &users).await;
+            let session = session.expect("let in");
+            let cookie = session.cookie(&KEYS);
+            assert_eq!(Session::read(&cookie, &KEYS, &users), Some(session));
+            assert_eq!(Session::read(&cookie, &[(1, [6; 32])], &users), None);
+            assert_eq!(Session::read(&cookie[2..], &KEYS, &users), None);
+            let changed = [("ana".to_owned(), hash("another one").expect("hashed"))];
+            assert_eq!(Session::read(&cookie, &KEYS, &changed), None);
+            let refused = door.enter(("ana", "wrong".into()), from, &users).await;
+            assert_eq!(refused, Err(Refused::Wrong));
+            assert_eq!(door.enter(("eve", "".into()), from, &users).await, Err(Refused::Wrong));
+        });
+    }
+
+    #[test]
+    fn guessing_takes_longer_and_longer_and_keeps_nobody_else_out() {
+        let users = [("ana".to_owned(), hash("secret").expect("hashed"))];
+        let (eve, ana) = (IpAddr::from([192, 0, 2, 6]), IpAddr::from([192, 0, 2, 1]));
+        let door = Door::default();
+        (0..10).for_each(|_| door.note(eve));
+        run(async {
+            let refused = door.enter(("ana", "secret".into()), eve, &users).await;
+            assert!(matches!(refused, Err(Refused::Wait(left)) if left > Duration::from_secs(60)));
+            assert!(door.enter(("ana", "secret".into()), ana, &users).await.is_ok());
+        });
+        for last in 0..=255 {
+            for second in 0..8 {
+                door.note(IpAddr::from([10, 0, second, last]));
+            }
+        }
+        assert_eq!(lock(&door.guesses).len(), COUNTED);
+    }
+}

@@ -1,0 +1,380 @@
+//! Figures for Prometheus and for whatever else reads its format. docs/metrics.md lists them all.
+use super::state::Desk;
+use latido_api::report::{GroupReport, NodeReport, Report, ResourceReport};
+use latido_api::words::{ResourceState, SelfTest, WatchdogKind, Word, Worded};
+use latido_api::{Quality, SyncPeerReport, SyncRole, UplinkReport, UplinkState};
+use latido_core::io::{LinkState, NodeState, Phase};
+use std::fmt::Write;
+
+/// Families of series: each with its type and its help once.
+struct Figures {
+    text: String,
+    /// As OpenMetrics has it: a counter's family lacks the `_total` of its series.
+    open: bool,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Kind {
+    Gauge,
+    Counter,
+}
+
+type Labels<'a> = [(&'a str, &'a str)];
+
+impl Figures {
+    /// Begins a family.
+    fn family(&mut self, name: &str, kind: Kind, help: &str) {
+        let word = if kind == Kind::Gauge { "gauge" } else { "counter" };
+        let name = if self.open { name.strip_suffix("_total").unwrap_or(name) } else { name };
+        let _ = write!(self.text, "# HELP {name} {help}\n# TYPE {name} {word}\n");
+    }
+
+    fn put(&mut self, name: &str, labels: &Labels<'_>, value: f64) {
+        self.text.push_str(name);
+        for (place, (label, text)) in labels.iter().enumerate() {
+            let before = if place == 0 { '{' } else { ',' };
+            let _ = write!(self.text, "{before}{label}=\"{}\"", escape(text));
+        }
+        let end = if labels.is_empty() { "" } else { "}" };
+        let _ = writeln!(self.text, "{end} {value}");
+    }
+
+    /// One series for each state, of which one is 1.
+    fn states<T: Worded>(&mut self, name: &str, labels: &Labels<'_>, state: &Word<T>) {
+        for one in T::ALL {
+            let labels = [labels, &[("state", one.word())]].concat();
+            self.put(name, &labels, truth(state.known() == Some(*one)));
+        }
+    }
+}
+
+fn truth(yes: bool) -> f64 {
+    f64::from(u8::from(yes))
+}
+
+/// Names may have anything in them.
+fn escape(text: &str) -> String {
+    text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
+}
+
+/// Everything, in the format that is asked for.
+pub(super) fn text(desk: &Desk, open: bool) -> String {
+    let mut figures = Figures { text: String::new(), open };
+    figures.family("latido_build_info", Kind::Gauge, "The version of Latido on this node.");
+    let build = [("version", env!("CARGO_PKG_VERSION")), ("node", desk.node())];
+    figures.put("latido_build_info", &build, 1.0);
+    let status = desk.status().filter(|(_, age)| age.as_secs() < 30);
+    figures.family("latido_engine_up", Kind::Gauge, "Whether the engine of this node answers.");
+    figures.put("latido_engine_up", &[], truth(status.is_some()));
+    if let Some((report, _)) = &status {
+        own(&mut figures, report);
+        nodes(&mut figures, report);
+        groups(&mut figures, report);
+        resources(&mut figures, report);
+        around(&mut figures, report);
+        files(&mut figures, report);
+        uplinks(&mut figures, report);
+        served(&mut figures, desk, report);
+    }
+    figures.family("latido_desk_up", Kind::Gauge, "Whether the page of another node is reached.");
+    for (name, other) in desk.others() {
+        figures.put("latido_desk_up", &[("node", &name)], truth(other.is_there()));
+    }
+    happened(&mut figures, desk);
+    if open {
+        figures.text.push_str("# EOF\n");
+    }
+    figures.text
+}
+
+fn own(figures: &mut Figures, report: &Report) {
+    let mut gauge = |name: &str, help: &str, value: f64| {
+        figures.family(name, Kind::Gauge, help);
+        figures.put(name, &[], value);
+    };
+    let problems = report.problems.len() as f64;
+    gauge("latido_problems", "What needs somebody: the sentences in `latido status`.", problems);
+    gauge("latido_ready", "Whether this node may claim groups.", truth(report.ready));
+    let uptime = report.uptime_s as f64;
+    gauge("latido_engine_uptime_seconds", "Time since the engine was started.", uptime);
+    let safe = truth(report.quorum.safe);
+    gauge("latido_quorum_safe", "Whether no two nodes can own one group.", safe);
+    let maintenance = truth(report.maintenance.is_some());
+    gauge("latido_maintenance", "Whether people are at work on this node.", maintenance);
+    let unfit = truth(!report.unfit.is_empty());
+    gauge("latido_unfit", "Whether this machine is not fit to serve: heat, voltage, disk.", unfit);
+    let gate = truth(report.gate.active);
+    gauge(
+        "latido_lease_gate_active",
+        "Whether the kernel silences addresses without a lease.",
+        gate,
+    );
+    let armed = report.watchdog.kind.known().is_some_and(|kind| kind != WatchdogKind::None);
+    gauge(
+        "latido_watchdog_armed",
+        "Whether something resets this machine when it hangs.",
+        truth(armed),
+    );
+    let counters = &report.counters;
+    figures.family("latido_frames_sent_total", Kind::Counter, "Heartbeats sent.");
+    figures.put("latido_frames_sent_total", &[], counters.sent as f64);
+    figures.family(
+        "latido_frames_received_total",
+        Kind::Counter,
+        "Frames that came, by what they were.",
+    );
+    for (result, count) in [
+        ("fresh", counters.fresh),
+        ("doubled", counters.doubled),
+        ("stale", counters.stale),
+        ("malformed", counters.malformed),
+        ("foreign", counters.foreign),
+        ("unsealed", counters.unsealed),
+    ] {
+        figures.put("latido_frames_received_total", &[("result", result)], count as f64);
+    }
+}
+
+fn nodes(figures: &mut Figures, report: &Report) {
+    let voters = || {
+        let kind = |kind| move |node| (node, kind);
+        let nodes = report.nodes.iter().map(kind("node"));
+        nodes.chain(report.witnesses.iter().map(kind("witness")))
+    };
+    figures.family("latido_node_state", Kind::Gauge, "The state of each node and witness.");
+    for (node, kind) in voters() {
+        // It reports, so it lives.
+        let state = if node.me { Word::Known(NodeState::Alive) } else { node.state.clone() };
+        figures.states("latido_node_state", &[("node", &node.name), ("type", kind)], &state);
+    }
+    figures.family("latido_node_standby", Kind::Gauge, "Whether a node takes nothing, on purpose.");
+    for node in &report.nodes {
+        figures.put("latido_node_standby", &[("node", &node.name)], truth(node.standby));
+    }
+    figures.family("latido_node_silence_seconds", Kind::Gauge, "Time since a node was heard.");
+    for node in voters().map(|(node, _)| node) {
+        if let Some(ms) = node.silence_ms {
+            let labels = [("node", node.name.as_str())];
+            figures.put("latido_node_silence_seconds", &labels, ms as f64 / 1e3);
+        }
+    }
+    figures.family("latido_link_up", Kind::Gauge, "Whether a link of this node can carry frames.");
+    for link in &report.links {
+        figures.put("latido_link_up", &[("link", &link.name)], truth(link.up));
+    }
+    paths(figures, &report.nodes);
+}
+
+/// Links to other nodes.
+fn paths(figures: &mut Figures, nodes: &[NodeReport]) {
+    type Value = fn(&latido_api::report::PeerLinkReport) -> Option<f64>;
+    let families: [(&str, Kind, &str, Value); 6] = [
+        ("latido_path_up", Kind::Gauge, "Whether a link to a node works both ways.", |link| {
+            Some(truth(link.state == LinkState::Up))
+        }),
+        ("latido_path_rtt_seconds", Kind::Gauge, "Round trip on a link, smoothed.", |link| {
+            link.rtt_mean_us.map(|us| us as f64 / 1e6)
+        }),
+        (
+            "latido_path_jitter_seconds",
+            Kind::Gauge,
+            "How much the travelling time varies.",
+            |link| link.jitter_us.map(|us| us as f64 / 1e6),
+        ),
+        ("latido_path_loss_ratio", Kind::Gauge, "Frames lost within the last minute.", |link| {
+            link.loss_ppm.map(|ppm| f64::from(ppm) / 1e6)
+        }),
+        ("latido_path_frames_total", Kind::Counter, "Frames that the node has sent.", |link| {
+            Some(link.sent as f64)
+        }),
+        ("latido_path_frames_lost_total", Kind::Counter, "Those that did not come.", |link| {
+            Some(link.lost as f64)
+        }),
+    ];
+    for (name, kind, help, value) in families {
+        figures.family(name, kind, help);
+        for node in nodes {
+            for link in &node.links {
+                if let Some(value) = value(link) {
+                    figures.put(name, &[("node", &node.name), ("link", &link.name)], value);
+                }
+            }
+        }
+    }
+}
+
+fn groups(figures: &mut Figures, report: &Report) {
+    figures.family("latido_group_owner", Kind::Gauge, "Which node owns a group.");
+    for group in &report.groups {
+        for node in &report.nodes {
+            let owns = group.owner.as_ref() == Some(&node.name);
+            let labels = [("group", group.name.as_str()), ("node", &node.name)];
+            figures.put("latido_group_owner", &labels, truth(owns));
+        }
+    }
+    figures.family("latido_group_state", Kind::Gauge, "What the owner of a group does with it.");
+    for group in &report.groups {
+        figures.states::<Phase>("latido_group_state", &[("group", &group.name)], &group.state);
+    }
+    type Value = fn(&GroupReport) -> Option<f64>;
+    let families: [(&str, &str, Value); 5] = [
+        ("latido_group_able", "Whether this node could run a group.", |group| {
+            Some(truth(group.able && !group.failed_here))
+        }),
+        ("latido_group_candidates", "How many nodes could own a group now.", |group| {
+            Some(group.candidates.len() as f64)
+        }),
+        ("latido_group_stopped_by_hand", "Whether a group was stopped on purpose.", |group| {
+            Some(truth(group.stopped_by_hand))
+        }),
+        ("latido_group_term", "How often a group has changed its owner.", |group| {
+            Some(f64::from(group.term.count))
+        }),
+        ("latido_lease_remaining_seconds", "What is left of this node's lease.", |group| {
+            group.lease_left_ms.map(|ms| ms as f64 / 1e3)
+        }),
+    ];
+    for (name, help, value) in families {
+        figures.family(name, Kind::Gauge, help);
+        for group in &report.groups {
+            if let Some(value) = value(group) {
+                figures.put(name, &[("group", &group.name)], value);
+            }
+        }
+    }
+}
+
+fn resources(figures: &mut Figures, report: &Report) {
+    let all = || {
+        report.groups.iter().flat_map(|group| group.resources.iter().map(move |one| (group, one)))
+    };
+    figures.family("latido_resource_state", Kind::Gauge, "How a resource is on this node.");
+    for (group, one) in all().filter(|(_, one)| !one.state.is_unsaid()) {
+        let kind = one.kind.as_str();
+        let labels = [("group", group.name.as_str()), ("resource", &one.name), ("kind", kind)];
+        figures.states::<ResourceState>("latido_resource_state", &labels, &one.state);
+    }
+    figures.family(
+        "latido_resource_restarts",
+        Kind::Gauge,
+        "How often it was started again lately.",
+    );
+    let names = |group: &GroupReport, one: &ResourceReport| {
+        [("group", group.name.clone()), ("resource", one.name.clone())]
+    };
+    for (group, one) in all() {
+        let [a, b] = names(group, one);
+        let labels = [(a.0, a.1.as_str()), (b.0, b.1.as_str())];
+        figures.put("latido_resource_restarts", &labels, f64::from(one.restarts));
+    }
+    figures.family(
+        "latido_check_well",
+        Kind::Gauge,
+        "Whether the last answer to a check was good.",
+    );
+    for (group, one) in all() {
+        for (number, check) in one.checks.iter().enumerate() {
+            let number = number.to_string();
+            let labels =
+                [("group", group.name.as_str()), ("resource", &one.name), ("check", &number)];
+            figures.put("latido_check_well", &labels, truth(check.ok));
+        }
+    }
+}
+
+fn around(figures: &mut Figures, report: &Report) {
+    figures.family("latido_condition", Kind::Gauge, "What is told of this node from outside.");
+    for condition in &report.conditions {
+        let labels = [("condition", condition.name.as_str())];
+        figures.states::<Quality>("latido_condition", &labels, &condition.state);
+    }
+    figures.family("latido_reference_reached", Kind::Gauge, "Whether a reference answers.");
+    for reference in &report.references {
+        let labels = [("reference", reference.name.as_str())];
+        figures.put("latido_reference_reached", &labels, truth(reference.reached == Some(true)));
+    }
+    figures.family(
+        "latido_fence_ready",
+        Kind::Gauge,
+        "Whether a fence device has passed its test.",
+    );
+    for node in &report.nodes {
+        for device in &node.fence.devices {
+            let labels = [("node", node.name.as_str()), ("device", &device.name)];
+            let ready = device.test == SelfTest::Passed;
+            figures.put("latido_fence_ready", &labels, truth(ready));
+        }
+    }
+}
+
+/// How far the copies of each group's files are behind. The owner tells it of all others, each of
+/// these of itself.
+fn files(figures: &mut Figures, report: &Report) {
+    type Value = fn(&SyncPeerReport) -> u64;
+    let families: [(&str, &str, Value); 2] = [
+        ("latido_files_lag_seconds", "How old the files of a node are.", |peer| peer.lag_s),
+        ("latido_files_missing", "How many files a node lacks.", |peer| peer.files),
+    ];
+    for (name, help, value) in families {
+        figures.family(name, Kind::Gauge, help);
+        for sync in &report.syncs {
+            for peer in &sync.peers {
+                let ours = sync.role == SyncRole::Receives;
+                let node = if ours { &report.node } else { &peer.node };
+                let labels = [("group", sync.group.as_str()), ("node", node.as_str())];
+                figures.put(name, &labels, value(peer) as f64);
+            }
+        }
+    }
+    let name = "latido_files_put_aside";
+    figures.family(name, Kind::Gauge, "Files that the owner has never had, kept on this node.");
+    for sync in &report.syncs {
+        figures.put(name, &[("group", &sync.group)], sync.kept as f64);
+    }
+}
+
+fn uplinks(figures: &mut Figures, report: &Report) {
+    type Value = fn(&UplinkReport) -> bool;
+    let families: [(&str, &str, Value); 2] = [
+        ("latido_uplink_up", "Whether the Internet answers by a way out.", |way| {
+            way.state == UplinkState::Up
+        }),
+        ("latido_uplink_used", "Whether packets leave by it.", |way| way.used),
+    ];
+    for (name, help, value) in families {
+        figures.family(name, Kind::Gauge, help);
+        for way in report.uplinks.iter().flat_map(|uplinks| &uplinks.ways) {
+            figures.put(name, &[("uplink", &way.name)], truth(value(way)));
+        }
+    }
+}
+
+/// The availability of each group, by the history of all nodes.
+fn served(figures: &mut Figures, desk: &Desk, report: &Report) {
+    let name = "latido_availability_ratio";
+    figures.family(name, Kind::Gauge, "The part of the time in which a group was served.");
+    for (group, window, ratio) in &desk.past().ratios {
+        figures.put(name, &[("group", group), ("window", window)], *ratio);
+    }
+    let name = "latido_availability_objective";
+    figures.family(name, Kind::Gauge, "The part that is to be reached.");
+    for group in &report.groups {
+        if let Some(objective) = group.objective {
+            figures.put(name, &[("group", &group.name)], objective);
+        }
+    }
+}
+
+/// What has happened since this process was started.
+fn happened(figures: &mut Figures, desk: &Desk) {
+    let name = "latido_events_total";
+    figures.family(name, Kind::Counter, "What has happened on this node, by kind and group.");
+    for ((event, group), count) in desk.happened() {
+        figures.put(name, &[("event", &event), ("group", &group)], count as f64);
+    }
+    let name = "latido_outage_seconds_total";
+    figures.family(name, Kind::Counter, "For so long nobody served a group that this node took.");
+    for (group, seconds) in desk.lost() {
+        figures.put(name, &[("group", &group)], seconds);
+    }
+}

@@ -1,0 +1,334 @@
+//! Tells people what happens: mail, webhooks, brokers, programs.
+//!
+//! What the nodes note opens and ends *incidents* ([`book`]), which have the same names on all
+//! nodes. For each way to tell people [`news`] says what they do not know yet, and [`turn`] which
+//! node tells them. What they were told the desks tell each other ([`Told`]), and each keeps it on
+//! disk ([`store`]): so people hear of everything once, whichever node dies meanwhile.
+mod book;
+mod events;
+mod home;
+mod incident;
+mod mail;
+mod message;
+mod mqtt;
+mod news;
+mod program;
+mod scene;
+mod store;
+#[cfg(test)]
+mod tests;
+mod turn;
+mod watch;
+mod ways;
+mod webhook;
+mod words;
+
+pub(super) use incident::clean;
+pub(super) use watch::run;
+
+use super::http::Failure;
+use super::state::Desk;
+use book::Book;
+use latido_api::history::Record;
+use latido_api::report::Report;
+use latido_api::{Answer, DeskReport, Order, Request};
+use latido_config::Way as Kind;
+use latido_platform::calendar::{self, Calendar};
+use latido_platform::thread::lock;
+use message::{From, Message};
+use scene::Scene;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::time::{Duration, Instant, SystemTime};
+use turn::Peer;
+use ways::Way;
+use words::Language;
+
+/// Between two tries by a way that does not answer, in seconds; then always the last one.
+const PAUSES: [f64; 5] = [5.0, 10.0, 20.0, 40.0, 60.0];
+/// The same for one that refuses: somebody has to change something first.
+const REFUSED_PAUSES: [f64; 4] = [30.0, 60.0, 300.0, 900.0];
+/// Who does not answer for so long is a trouble, in seconds.
+const TROUBLE: f64 = 300.0;
+
+/// What one way has told people; for the other desks.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Told {
+    /// Which way: the same word on all nodes that have it.
+    pub(super) way: String,
+    /// It is telling somebody at this moment, or is about to.
+    pub(super) busy: bool,
+    /// Its last try has failed.
+    pub(super) failing: bool,
+    /// What people know by it.
+    pub(super) said: Vec<Said>,
+}
+
+/// What people know of one incident. Times are ages: clocks differ.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Said {
+    /// What it is about, by the same word on all nodes.
+    pub(super) subject: String,
+    /// So many seconds ago it began.
+    pub(super) age: f64,
+    /// So many seconds ago they were told last.
+    pub(super) ago: f64,
+    /// What they know of it.
+    pub(super) points: Vec<String>,
+    /// They know that it is over.
+    pub(super) over: bool,
+}
+
+/// What people were told, and what they have acknowledged.
+pub(super) struct Notices {
+    ways: Vec<Way>,
+    cluster: String,
+    node: String,
+    nodes: Vec<String>,
+    place: PathBuf,
+    /// The desk's clock: what it read at its start, and when that was.
+    clock: (f64, Instant),
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    book: Book,
+    scene: Scene,
+    peers: Vec<Peer>,
+    /// Somebody has asked for a test of all ways.
+    test: bool,
+    /// It differs from what is kept on disk.
+    changed: bool,
+}
+
+impl Notices {
+    pub(super) fn new(known: &DeskReport) -> Notices {
+        let mut book = store::read(&known.place);
+        // What is wrong is said again by whoever finds it.
+        book.courses
+            .values_mut()
+            .for_each(|course| (course.complained, course.next) = (false, 0.0));
+        let ways = Way::all(&known.desk.notify);
+        book.welcome(&ways.iter().map(|way| way.id.clone()).collect::<Vec<_>>());
+        let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        // It never goes back, even if the machine has forgotten the time.
+        let start = wall.as_secs_f64().max(book.written);
+        Notices {
+            ways,
+            cluster: known.cluster.clone(),
+            node: known.node.clone(),
+            nodes: known.nodes.clone(),
+            place: known.place.clone(),
+            clock: (start, Instant::now()),
+            state: Mutex::new(State { book, ..State::default() }),
+        }
+    }
+
+    /// What was told, for the other desks.
+    pub(super) fn told(&self) -> Vec<Told> {
+        let (state, now) = (lock(&self.state), self.now());
+        self.ways.iter().map(|way| state.book.told(&way.id, now)).collect()
+    }
+
+    /// What nobody has acknowledged yet: its subject, and in words.
+    pub(super) fn open(&self) -> Vec<(String, String)> {
+        let state = lock(&self.state);
+        let all = message::summaries(&state.book, &state.scene);
+        let all = all.into_iter().filter(|(incident, _)| incident.acknowledged.is_none());
+        all.map(|(incident, text)| (incident.subject.clone(), text)).collect()
+    }
+
+    /// In seconds; it only goes forward.
+    fn now(&self) -> f64 {
+        self.clock.0 + self.clock.1.elapsed().as_secs_f64()
+    }
+
+    /// The present moment, as far as clocks tell.
+    fn moment(&self, scene: &mut Scene) {
+        let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        scene.now = self.now();
+        scene.wall = calendar::is_set(wall).then_some(wall.as_secs_f64() - scene.now);
+        let local = Calendar::local(SystemTime::now());
+        scene.minute = local.and_then(|at| u16::try_from(at.hour * 60 + at.minute).ok());
+    }
+
+    /// Whether this is the first of the nodes that have this way and whose desks are there: it
+    /// speaks for all where one is enough.
+    fn is_first(&self, way: &Way) -> bool {
+        !turn::announces(&self.node, &self.nodes, &lock(&self.state).peers, &way.id)
+    }
+
+    fn from(&self) -> From<'_> {
+        From { cluster: &self.cluster, node: &self.node }
+    }
+
+    /// What this way has to tell at this moment, if this node is to tell it.
+    fn due(&self, state: &State, way: &Way) -> Option<Vec<news::Part>> {
+        let now = state.scene.now;
+        let course = state.book.courses.get(&way.id);
+        if course.is_some_and(|course| now < course.next) {
+            return None;
+        }
+        let news = news::news(&state.book, way, &state.scene);
+        let late = news.due.map(|due| now - due).filter(|late| *late >= 0.0)?;
+        let ours = turn::is_ours(&self.node, &self.nodes, &state.peers, &way.id, late);
+        ours.then_some(news.parts)
+    }
+
+    /// Begins to tell people; whether another desk must hear of that first. `None`: there is
+    /// nothing to do.
+    fn begin(&self, way: &Way) -> Option<bool> {
+        let mut state = lock(&self.state);
+        let busy = state.book.courses.get(&way.id).is_some_and(|course| course.busy.is_some());
+        if busy || self.due(&state, way).is_none() {
+            return None;
+        }
+        let now = state.scene.now;
+        state.book.courses.entry(way.id.clone()).or_default().busy = Some(now);
+        Some(turn::announces(&self.node, &self.nodes, &state.peers, &way.id))
+    }
+
+    /// What is to be told now, in words; `None`: another desk has told it meanwhile.
+    fn compose(&self, way: &Way) -> Option<(Vec<news::Part>, Message)> {
+        let mut state = lock(&self.state);
+        self.moment(&mut state.scene);
+        let parts = self.due(&state, way);
+        if parts.is_none() {
+            state.book.courses.entry(way.id.clone()).or_default().busy = None;
+        }
+        let parts = parts?;
+        let message = message::write(&parts, way, &state.scene, self.from());
+        Some((parts, message))
+    }
+
+    /// People know these things.
+    fn learnt(&self, way: &Way, parts: &[news::Part]) {
+        let now = self.now();
+        let mut state = lock(&self.state);
+        for part in parts {
+            let (subject, began) = (&part.incident.subject, part.incident.began);
+            state.book.know(&way.id, subject, began, &message::learnt(part, now));
+        }
+        state.changed = true;
+    }
+
+    /// Nothing is under way by this way any more.
+    fn done(&self, way: &Way) {
+        lock(&self.state).book.courses.entry(way.id.clone()).or_default().busy = None;
+    }
+
+    /// Notes how a way has fared. Whoever does not get through for a while is a trouble.
+    async fn fared(&self, desk: &Desk, way: &Way, outcome: Result<(), Failure>) {
+        let complaint = self.judge(way, outcome);
+        desk.changed();
+        if let Some((cause, text)) = complaint {
+            note(desk, cause, text).await;
+        }
+    }
+
+    /// What has to be said of it: `failing` or `working`, and the words.
+    fn judge(&self, way: &Way, outcome: Result<(), Failure>) -> Option<(&'static str, String)> {
+        let now = self.now();
+        let mut state = lock(&self.state);
+        let state = &mut *state;
+        let course = state.book.courses.entry(way.id.clone()).or_default();
+        // What could not be told is kept longer: a restart must not forget why.
+        state.changed |= course.failing.is_some() != outcome.is_err();
+        let news = match outcome {
+            Ok(()) => {
+                (course.failures, course.failing, course.next) = (0, None, 0.0);
+                std::mem::take(&mut course.complained)
+            }
+            Err(failure) => {
+                let refused = matches!(failure, Failure::Refused(_));
+                let pauses: &[f64] = if refused { &REFUSED_PAUSES } else { &PAUSES };
+                let at = (course.failures as usize).min(pauses.len() - 1);
+                course.failures = course.failures.saturating_add(1);
+                course.next = now + pauses[at];
+                let since = course.failing.as_ref().map_or(now, |(since, _)| *since);
+                course.failing = Some((since, failure.why().to_owned()));
+                let bad = refused || now - since >= TROUBLE;
+                bad && !std::mem::replace(&mut course.complained, bad)
+            }
+        };
+        news.then(|| {
+            let wrong = self.ways.iter().filter_map(|way| {
+                let course = state.book.courses.get(&way.id).filter(|one| one.complained)?;
+                let (_, why) = course.failing.as_ref()?;
+                Some(format!("{}: {why}", way.label))
+            });
+            let wrong: Vec<String> = wrong.collect();
+            match wrong.is_empty() {
+                true => ("working", format!("{}: people are told again", way.label)),
+                false => ("failing", format!("people cannot be told: {}", wrong.join("; "))),
+            }
+        })
+    }
+}
+
+/// Something that needs somebody.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Open {
+    /// Its name: `node:laptop`.
+    pub subject: String,
+    /// In words.
+    pub text: String,
+    /// The time of day when it began.
+    pub since: String,
+    /// Who takes care of it.
+    pub by: Option<String>,
+}
+
+/// What needs somebody, by what a desk has kept in `place` and by how everything is.
+pub fn open_notices(place: &Path, report: &Report) -> Vec<Open> {
+    let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let mut scene = Scene { now: wall.as_secs_f64(), wall: Some(0.0), ..Scene::default() };
+    scene.look(report);
+    let book = store::read(place);
+    let all = message::summaries(&book, &scene).into_iter();
+    let open = all.map(|(incident, text)| Open {
+        subject: incident.subject.clone(),
+        text,
+        since: scene.clock(incident.began, Language::English),
+        by: incident.acknowledged.clone(),
+    });
+    open.collect()
+}
+
+/// How the ways are called in the history and in the log, in the order of the configuration.
+pub fn way_labels(notify: &[latido_config::Notify]) -> Vec<String> {
+    Way::all(notify).into_iter().map(|way| way.label).collect()
+}
+
+/// Notes in the history what has come of telling people, or of serving them.
+pub(super) async fn note(desk: &Desk, cause: &str, text: String) {
+    let cause = Some(cause.to_owned());
+    let event = Record::new("notified", "info", incident::clean(&text));
+    let event = Some(Record { cause, ..event });
+    // Without an engine this process ends, too.
+    let _ = desk.engine.ask::<Answer>(&Request { event, ..Request::of(Order::Note) }).await;
+}
+
+/// Calls an address as long as the cluster lives.
+async fn ping(desk: std::sync::Arc<Desk>, way: Way, every: Duration) {
+    loop {
+        let outcome = way.tell(&Message::default()).await;
+        // A lost one is made good soon: who watches waits for little more than one.
+        let pause = if outcome.is_ok() { every } else { every.min(Duration::from_secs(30)) };
+        desk.notices.fared(&desk, &way, outcome).await;
+        tokio::time::sleep(pause).await;
+    }
+}
+
+/// Starts what a way does all the time.
+fn start(desk: &std::sync::Arc<Desk>, way: &Way) {
+    match &way.notify.way {
+        Kind::Mqtt(mqtt) => _ = tokio::spawn(mqtt::keep(desk.clone(), way.clone(), mqtt.clone())),
+        Kind::Ping { every, .. } => _ = tokio::spawn(ping(desk.clone(), way.clone(), *every)),
+        _ => {}
+    }
+}

@@ -1,0 +1,103 @@
+//! Programs that tell people: those of the configuration, and this machine's `sendmail`. They have
+//! no rights, as the desk has none.
+use super::super::http::Failure;
+use super::message::Message;
+use latido_platform::process::{self, End, Launch};
+use serde_json::{Value, json};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// Longest time for one program.
+const PATIENCE: Duration = Duration::from_secs(25);
+/// Between two looks at one whose end the kernel does not announce.
+const LOOK: Duration = Duration::from_millis(100);
+
+/// A message for programs.
+pub(super) fn json(message: &Message) -> Value {
+    json!({
+        "title": message.title,
+        "text": message.text,
+        "level": message.importance.word(),
+        "cluster": message.cluster,
+        "node": message.node,
+        "subjects": message.subjects,
+    })
+}
+
+/// Gives a program the message: the first line, an empty one, and the rest.
+///
+/// # Errors
+/// It could not be run, or did not end with 0.
+pub(super) async fn run(command: &[String], message: &Message) -> Result<(), Failure> {
+    let Some((program, arguments)) = command.split_first() else {
+        return Err(Failure::Refused("no program is named".to_owned()));
+    };
+    let mut call = Command::new(program);
+    call.args(arguments);
+    let values = [
+        ("LATIDO_TITLE", &message.title),
+        ("LATIDO_CLUSTER", &message.cluster),
+        ("LATIDO_NODE", &message.node),
+    ];
+    // A variable cannot hold a zero byte.
+    call.envs(values.map(|(name, value)| (name, value.replace('\0', " "))));
+    call.env("LATIDO_LEVEL", message.importance.word());
+    let text = format!("{}\n\n{}\n", message.title, message.text);
+    feed(call, text.into_bytes()).await
+}
+
+/// Runs a program with this input, and waits for its end.
+///
+/// # Errors
+/// As [`run`].
+pub(super) async fn feed(command: Command, input: Vec<u8>) -> Result<(), Failure> {
+    // A thread of its own: the program ends with the thread that has started it.
+    let done = tokio::task::spawn_blocking(move || wait(command, &input)).await;
+    done.unwrap_or_else(|error| Err(Failure::Later(error.to_string())))
+}
+
+fn wait(command: Command, input: &[u8]) -> Result<(), Failure> {
+    let name = command.get_program().to_string_lossy().into_owned();
+    let refused = |error: std::io::Error| {
+        let cure = "is it there, and may everybody run it?";
+        Failure::Refused(format!("{name} cannot be run: {error}; {cure}"))
+    };
+    let input = process::file_of(input).map_err(|error| Failure::Later(error.to_string()))?;
+    let (mut child, pipe) =
+        process::spawn_connected(command, input, &Launch::default()).map_err(refused)?;
+    let end = Instant::now() + PATIENCE;
+    let mut said = Vec::new();
+    let how = loop {
+        // In this order: what it printed before its end is in the pipe when the end is seen.
+        let how = child.ended();
+        let mut part = [0; 1024];
+        while let Ok(count @ 1..) = rustix::io::read(&pipe, &mut part) {
+            said.extend_from_slice(&part[..count]);
+            // Its last words say why.
+            said.drain(..said.len().saturating_sub(1024));
+        }
+        let left = end.saturating_duration_since(Instant::now());
+        if how.is_some() || left.is_zero() {
+            break how;
+        }
+        process::wait_readable(&[child.fd()], Some(left.min(LOOK)));
+    };
+    let said = String::from_utf8_lossy(&said);
+    let last = said.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
+    let last = super::incident::clean(last.trim());
+    let last = if last.is_empty() { last } else { format!(": {last}") };
+    match how {
+        Some(End::Exited(0)) => Ok(()),
+        Some(End::Exited(code)) => Err(Failure::Later(format!(
+            "{name} ended with exit code {code}{last}; try it by hand, as the user that Latido's \
+             desk runs as"
+        ))),
+        Some(End::Signalled(signal)) => {
+            Err(Failure::Later(format!("{name} was killed by signal {signal}{last}")))
+        }
+        None => {
+            child.kill(Duration::ZERO);
+            Err(Failure::Later(format!("{name} was not done after 25 s and was killed{last}")))
+        }
+    }
+}

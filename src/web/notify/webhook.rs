@@ -1,0 +1,287 @@
+//! What web servers want to have: ready-made requests for those that many people use, and a text of
+//! one's own for all others.
+use super::super::http::{self, Call, Failure};
+use super::message::{Importance, Message};
+use latido_config::Webhook;
+use serde_json::{Value, json};
+
+/// The characters of one message that each takes, with room for the first line.
+const NTFY: usize = 3000;
+const DISCORD: usize = 1800;
+const TELEGRAM: usize = 3800;
+const SLACK: usize = 10_000;
+/// Nobody reads more.
+const LONGEST: usize = 20_000;
+
+/// Sends a message.
+///
+/// # Errors
+/// The server does not take it.
+pub(super) async fn call(hook: &Webhook, message: &Message) -> Result<(), Failure> {
+    http::send(&request(hook, message)?, &hook.ca).await
+}
+
+/// What is sent.
+fn request(hook: &Webhook, message: &Message) -> Result<Call, Failure> {
+    let secret = hook.secret.as_ref().map(|secret| secret.text.as_str()).unwrap_or_default();
+    if let Some(file) = hook.secret.as_ref().filter(|secret| secret.text.is_empty()) {
+        let why = format!("no secret stands in {}; write it there", file.file.display());
+        return Err(Failure::Refused(why));
+    }
+    let fill = Fill { message, secret };
+    let url = fill.put(&hook.url, &in_url);
+    let mut head: Vec<(String, String)> = hook
+        .headers
+        .iter()
+        .map(|(name, value)| (name.clone(), fill.put(value, &str::to_owned)))
+        .collect();
+    let is_given = |name: &str| head.iter().any(|(given, _)| given.eq_ignore_ascii_case(name));
+    // Where the file does not say where the secret goes, it goes where that server looks for it.
+    let placed = hook.url.contains("{secret}")
+        || hook.headers.iter().any(|(_, value)| value.contains("{secret}"));
+    let token = match hook.template.as_str() {
+        "ntfy" => Some(("Authorization", format!("Bearer {secret}"))),
+        "gotify" => Some(("X-Gotify-Key", secret.to_owned())),
+        _ => None,
+    };
+    let token = token.filter(|(name, _)| !secret.is_empty() && !placed && !is_given(name));
+    let typed = is_given("content-type");
+    let content = head.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
+    let is_form = content.is_some_and(|(_, value)| value.contains("form-urlencoded"));
+    let (url, body, content) = ready_made(&hook.template, url, message).unwrap_or_else(|url| {
+        let (body, content) = own(&hook.template, &fill, is_form);
+        (url, body, content)
+    });
+    head.extend(token.map(|(name, value)| (name.to_owned(), value)));
+    head.extend((!typed).then(|| ("Content-Type".to_owned(), content.to_owned())));
+    Ok(Call { url, head, body: Some(body), ..Call::default() })
+}
+
+const JSON: &str = "application/json";
+
+/// The request for one of the servers that are known by name; the address as it was for others.
+fn ready_made(
+    template: &str,
+    url: String,
+    message: &Message,
+) -> Result<(String, String, &'static str), String> {
+    let Message { title, importance, .. } = message;
+    let text = |most: usize| cut(&message.text, most);
+    let (url, body) = match template {
+        "ntfy" => {
+            // As JSON, sent to the server itself: lines of the head take plain letters only.
+            let url = url.trim_end_matches('/');
+            let (server, topic) = url.rsplit_once('/').unwrap_or((url, ""));
+            let (priority, tag) = match importance {
+                Importance::News => (3, "information_source"),
+                Importance::Trouble => (4, "warning"),
+                Importance::Urgent => (5, "rotating_light"),
+            };
+            let body = json!({
+                "topic": topic, "title": title, "message": text(NTFY), "priority": priority,
+                "tags": [tag],
+            });
+            (format!("{server}/"), body)
+        }
+        "gotify" => {
+            let url = url.trim_end_matches('/');
+            let whole = url.contains("/message");
+            let url = if whole { url.to_owned() } else { format!("{url}/message") };
+            let priority = [4, 7, 10][*importance as usize];
+            let text = text(LONGEST);
+            (url, json!({ "title": title, "message": text, "priority": priority }))
+        }
+        "slack" => {
+            // https://api.slack.com/reference/surfaces/formatting#escaping
+            let plain =
+                |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+            let text = format!("*{}*\n{}", plain(title), plain(&text(SLACK)));
+            (url, json!({ "text": text }))
+        }
+        "discord" => {
+            // A name such as @everyone calls nobody.
+            let content = format!("**{title}**\n{}", text(DISCORD));
+            (url, json!({ "content": content, "allowed_mentions": { "parse": [] } }))
+        }
+        "telegram" => {
+            let (url, chat) = match url.split_once('?') {
+                Some((url, query)) => {
+                    let chat = query.split('&').find_map(|pair| pair.strip_prefix("chat_id="));
+                    (url.to_owned(), chat.unwrap_or_default().to_owned())
+                }
+                None => (url, String::new()),
+            };
+            let text = format!("{title}\n\n{}", text(TELEGRAM));
+            (url, json!({ "chat_id": chat, "text": text }))
+        }
+        "json" => (url, super::program::json(message)),
+        _ => return Err(url),
+    };
+    Ok((url, body.to_string(), JSON))
+}
+
+/// A template of one's own. JSON stays JSON whatever is put into it, and so do forms.
+fn own(template: &str, fill: &Fill<'_>, is_form: bool) -> (String, &'static str) {
+    if let Ok(mut value) = serde_json::from_str::<Value>(template) {
+        fill.put_into(&mut value);
+        return (value.to_string(), JSON);
+    }
+    if is_form {
+        return (fill.put(template, &in_url), "application/x-www-form-urlencoded");
+    }
+    (fill.put(template, &str::to_owned), "text/plain; charset=utf-8")
+}
+
+/// What can stand in a template.
+struct Fill<'a> {
+    message: &'a Message,
+    secret: &'a str,
+}
+
+impl Fill<'_> {
+    fn value(&self, name: &str) -> Option<String> {
+        let message = self.message;
+        Some(match name {
+            "title" => message.title.clone(),
+            "text" => cut(&message.text, LONGEST),
+            "level" => message.importance.word().to_owned(),
+            "cluster" => message.cluster.clone(),
+            "node" => message.node.clone(),
+            "subject" => message.subjects.join(", "),
+            "secret" => self.secret.to_owned(),
+            _ => return None,
+        })
+    }
+
+    /// Puts the values into a text, each made fit for its place. What was put in is not looked at
+    /// again.
+    fn put(&self, text: &str, fit: &dyn Fn(&str) -> String) -> String {
+        let mut filled = String::new();
+        let mut rest = text;
+        while let Some((before, after)) = rest.split_once('{') {
+            filled.push_str(before);
+            let value = after.split_once('}').and_then(|(name, after)| {
+                let value = self.value(name)?;
+                Some((value, after))
+            });
+            match value {
+                Some((value, after)) => {
+                    filled.push_str(&fit(&value));
+                    rest = after;
+                }
+                None => {
+                    filled.push('{');
+                    rest = after;
+                }
+            }
+        }
+        filled.push_str(rest);
+        filled
+    }
+
+    fn put_into(&self, value: &mut Value) {
+        match value {
+            Value::String(text) => *text = self.put(text, &str::to_owned),
+            Value::Array(all) => all.iter_mut().for_each(|one| self.put_into(one)),
+            Value::Object(all) => all.values_mut().for_each(|one| self.put_into(one)),
+            _ => {}
+        }
+    }
+}
+
+/// As a part of an address or of a form (RFC 3986). The colon stays: Telegram's secrets have one.
+fn in_url(text: &str) -> String {
+    let one = |byte: u8| match byte {
+        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' | b':' => {
+            char::from(byte).to_string()
+        }
+        _ => format!("%{byte:02X}"),
+    };
+    text.bytes().map(one).collect()
+}
+
+/// At most so many characters.
+fn cut(text: &str, most: usize) -> String {
+    match text.char_indices().nth(most) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_config::Enclosed;
+
+    /// What a script or a name may say.
+    const NASTY: &str = "a\"b\\ <!channel> @everyone {secret} 100% & ü\r\nX-Evil: 1";
+
+    fn message() -> Message {
+        Message {
+            title: NASTY.to_owned(),
+            text: format!("{NASTY}\nsecond line"),
+            importance: Importance::Urgent,
+            cluster: "home".into(),
+            node: "pi".into(),
+            subjects: vec!["node:laptop".into()],
+            id: "1".into(),
+        }
+    }
+
+    fn hook(url: &str, template: &str) -> Webhook {
+        Webhook {
+            url: url.to_owned(),
+            template: template.to_owned(),
+            headers: Vec::new(),
+            secret: None,
+            ca: None,
+        }
+    }
+
+    fn sent(hook: &Webhook) -> (String, Value, Vec<(String, String)>) {
+        let call = request(hook, &message()).expect("a request");
+        let body = serde_json::from_str(&call.body.expect("a body")).expect("JSON");
+        (call.url, body, call.head)
+    }
+
+    #[test]
+    fn whatever_a_text_says_it_stays_a_text() {
+        let (url, body, _) = sent(&hook("https://ntfy.sh/my-topic", "ntfy"));
+        assert_eq!((url.as_str(), &body["topic"]), ("https://ntfy.sh/", &json!("my-topic")));
+        assert_eq!((&body["title"], &body["priority"]), (&json!(NASTY), &json!(5)));
+
+        let (_, body, _) = sent(&hook("https://hooks.slack.com/services/x", "slack"));
+        let text = body["text"].as_str().expect("text");
+        assert!(text.contains("&lt;!channel&gt;") && !text.contains("<!"), "{text}");
+
+        let (_, body, _) = sent(&hook("https://discord.com/api/webhooks/x", "discord"));
+        assert_eq!(body["allowed_mentions"], json!({ "parse": [] }));
+
+        let (_, body, _) = sent(&hook("http://x/", r#"{"a": ["{title}", "{unknown} {level}"]}"#));
+        assert_eq!(body, json!({ "a": [NASTY, "{unknown} urgent"] }));
+    }
+
+    #[test]
+    fn a_secret_goes_where_its_server_looks_for_it() {
+        let secret = |hook| {
+            let secret = Enclosed { file: "/etc/latido/x".into(), text: "12:a/b".into() };
+            Webhook { secret: Some(secret), ..hook }
+        };
+        let telegram = "https://api.telegram.org/bot{secret}/sendMessage?chat_id=-100&x=1";
+        let (url, body, _) = sent(&secret(hook(telegram, "telegram")));
+        assert_eq!(url, "https://api.telegram.org/bot12:a%2Fb/sendMessage");
+        assert_eq!(body["chat_id"], "-100");
+
+        let (url, _, head) = sent(&secret(hook("https://push.lan/", "gotify")));
+        assert_eq!(url, "https://push.lan/message");
+        assert!(head.contains(&("X-Gotify-Key".into(), "12:a/b".into())), "{head:?}");
+
+        let mut own = secret(hook("https://x/?t={title}", "{text}"));
+        own.headers = vec![("X-Key".into(), "{secret}".into())];
+        let call = request(&own, &message()).expect("a request");
+        assert!(call.url.is_ascii() && !call.url.contains([' ', '\n', '"']), "{}", call.url);
+        assert_eq!(call.head[0].1, "12:a/b");
+        let body = call.body.expect("a body");
+        assert!(body.contains("{secret}") && !body.contains("12:a/b"), "a text fetches no secret");
+    }
+}

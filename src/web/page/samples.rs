@@ -1,0 +1,405 @@
+//! Situations that the page must tell at a glance, made as the desk makes them: from reports of the
+//! nodes and from records.
+use super::{Action, Filter, Language, Watched};
+use crate::view::{Neighbour, Served, View};
+use latido_api::ConditionReport;
+use latido_api::history::{Objective, Record, Term};
+use latido_api::report::{
+    CheckReport, GroupReport, LinkReport, MaintenanceReport, NodeReport, PeerLinkReport, Quorum,
+    Report, ResourceReport, TermReport,
+};
+use latido_api::watched::Overview;
+use latido_api::words::Word;
+use latido_core::io::{LinkState, NodeState, Phase};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Three in the morning, or near it: the page shows the machine's local time.
+pub(super) const NOW: f64 = 1_798_082_000.0;
+const DAY: f64 = 86_400.0;
+const LINKS: [&str; 3] = ["eth0 broadcast", "eth1 broadcast", "/dev/ttyUSB0"];
+
+/// Each situation, by the name of its picture.
+pub(super) fn all() -> Vec<(&'static str, View)> {
+    vec![
+        ("well", well()),
+        ("dead-node", dead_node()),
+        ("failing-service", failing_service()),
+        ("two-owners", two_owners()),
+        ("logged-in", logged_in()),
+        ("first-day", first_day()),
+        ("eight", eight(8)),
+    ]
+}
+
+/// The files that a browser needs to show all of it.
+pub(crate) fn pages() -> Vec<(String, String)> {
+    use Language::{English, Spanish};
+    let mut pages: Vec<(String, String)> = Vec::new();
+    let mut add = |name: &str, text: String| pages.push((name.to_owned(), text));
+    add("style.css", super::STYLE.to_owned());
+    add("page.js", super::SCRIPT.to_owned());
+    for (name, view) in all() {
+        for language in [English, Spanish] {
+            add(&format!("{name}.{}.html", language.code()), super::whole(&view, language));
+        }
+    }
+    let (known, filter) = (Ok(watched()), Filter::default());
+    for (view, language) in [(well(), English), (logged_in(), Spanish)] {
+        let page = Watched { view: &view, known: &known, filter: &filter };
+        add(&format!("watches.{}.html", language.code()), page.whole(language));
+    }
+    let view = logged_in();
+    let (what, node, group) = ("takeover".into(), "debian".into(), "mail".into());
+    let action = Action { what, node, group, ..Action::default() };
+    add("confirm.en.html", super::confirm(&view, English, &action));
+    add("login.en.html", super::login(&view, English, Some("wrong")));
+    add("login.es.html", super::login(&view, Spanish, None));
+    add("message.en.html", super::message(English, "No", "web does not run: `latido status`"));
+    pages
+}
+
+/// Watched services in every state.
+pub(super) fn watched() -> Overview {
+    let now = NOW as u64;
+    let well = |name: &str| {
+        serde_json::json!({
+            "name": name, "state": "well", "last": now - 20, "next_in_s": 40,
+        })
+    };
+    let past = |ago: u64, kind: &str, service: &str| {
+        serde_json::json!({
+            "kind": kind, "watch": "servers", "service": service, "time": now - ago,
+            "summary": "mail.lan",
+        })
+    };
+    let all = serde_json::json!({
+        "now": now,
+        "watches": [
+            { "name": "backup", "hosts": ["nas"],
+              "services": [{ "name": "night", "state": "untested" }] },
+            { "name": "printer", "hosts": ["printer"], "disabled": "luis: sold",
+              "services": [well("ipp")] },
+            { "name": "routers", "hosts": ["fibre", "mobile"], "services": [well("ping")] },
+            { "name": "servers", "hosts": ["www.lan", "mail.lan"], "services": [well("http"), {
+                "name": "imap", "description": "Mailboxes", "state": "failing",
+                "summary": "mail.lan",
+                "detail": "mail.lan: connection refused: nobody listens there", "last": now - 5,
+                "next_in_s": 55, "failing_since": now - 600, "acknowledged": "ana: on my way",
+            }] },
+        ],
+        "cross_views": [{ "name": "office", "description": "What people use", "services": [
+            { "name": "Mail", "failed": ["mail.lan (imap)"], "url": "javascript:alert(1)" },
+            { "name": "Shop", "url": "http://www.lan/" },
+            { "name": "Fax", "unknown": ["fax/ping"] },
+        ] }],
+        "history": [
+            past(600, "alert", "imap"),
+            past(90_000, "upalert", "http"),
+            past(90_300, "alert", "http"),
+        ],
+    });
+    Overview::read(&all.to_string()).unwrap_or_default()
+}
+
+fn texts<const N: usize>(names: [&str; N]) -> Vec<String> {
+    names.map(str::to_owned).to_vec()
+}
+
+fn resource(name: &str, kind: &str, state: &str) -> ResourceReport {
+    let since_s = Some(260_000);
+    ResourceReport {
+        name: name.into(),
+        kind: kind.into(),
+        state: state.into(),
+        since_s,
+        watched_by: if kind == "service" {
+            "its processes and its status"
+        } else {
+            "Latido itself, which puts it back"
+        }
+        .into(),
+        ..ResourceReport::default()
+    }
+}
+
+fn group(name: &str, owner: &str, me: &str, count: u32, resources: &[(&str, &str)]) -> GroupReport {
+    let runs = if owner == me { Phase::Running } else { Phase::Stopped };
+    let state = if owner == me { "running" } else { "" };
+    let resources = resources.iter().map(|(name, kind)| resource(name, kind, state)).collect();
+    GroupReport {
+        name: name.into(),
+        owner: Some(owner.into()),
+        state: Phase::Running.into(),
+        local: runs.into(),
+        term: TermReport { count, node: owner.into() },
+        able: true,
+        candidates: texts(["debian", "pi"]),
+        prefer: texts(["debian", "pi"]),
+        resources,
+        ..GroupReport::default()
+    }
+}
+
+fn node(name: &str, me: &str, links: &[&str]) -> NodeReport {
+    let link = |name: &&str| PeerLinkReport {
+        name: (*name).into(),
+        state: LinkState::Up.into(),
+        ..PeerLinkReport::default()
+    };
+    let links = if name == me { Vec::new() } else { links.iter().map(link).collect() };
+    let state = NodeState::Alive.into();
+    NodeReport { name: name.into(), state, me: name == me, links, ..NodeReport::default() }
+}
+
+/// The cluster as one of its nodes sees it while all is well.
+fn report(me: &str) -> Report {
+    let link = |name: &str| LinkReport { name: name.into(), up: true, ..LinkReport::default() };
+    let web = [("192.168.0.20/24", "address"), ("nginx", "service")];
+    let mail = [("192.168.0.25/24", "address"), ("postfix", "service"), ("dovecot", "service")];
+    let mut groups = vec![group("web", "debian", me, 7, &web), group("mail", "pi", me, 4, &mail)];
+    if me == "debian" {
+        let text = "http://192.168.0.20/: 2ms  200 OK".into();
+        groups[0].resources[1].checks = vec![CheckReport { text, ok: true }];
+    }
+    Report {
+        ok: true,
+        node: me.into(),
+        version: "0.1.0".into(),
+        ready: true,
+        authenticated: true,
+        quorum: Quorum { rule: "assume-dead".into(), ..Quorum::default() },
+        nodes: vec![node("debian", me, &LINKS), node("pi", me, &LINKS)],
+        links: LINKS.map(link).to_vec(),
+        groups,
+        ..Report::default()
+    }
+}
+
+/// A record `ago` seconds before now.
+fn record(node: &str, ago: f64, event: &str, group: &str, cause: &str) -> Record {
+    let text = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
+    Record {
+        number: 1_000_000 - ago as u64 / 10,
+        node: node.into(),
+        time: NOW - ago,
+        group: text(group),
+        cause: text(cause),
+        ..Record::new(event, "notice", format!("{event} {group}"))
+    }
+}
+
+fn term(count: u32, node: &str) -> Option<Term> {
+    Some(Term { count, node: node.into() })
+}
+
+/// A group goes from node to node: its owner was silent, or handed it over.
+fn moves(from: &str, to: &str, ago: f64, group: &str, count: u32, dead: bool) -> Vec<Record> {
+    let (event, cause) =
+        if dead { ("takeover", "owner-dead") } else { ("switchover", "handed-over") };
+    let lost_ms = Some(if dead { 1_300.0 } else { 210.0 });
+    let claim = Record {
+        peer: dead.then(|| from.to_owned()),
+        term: term(count, to),
+        ..record(to, ago - 1.0, event, group, cause)
+    };
+    let runs = record(to, ago - 1.3, "group-running", group, cause);
+    let runs = Record { term: term(count, to), lost_ms, ..runs };
+    let mut all = Vec::new();
+    if dead {
+        let silent = record(to, ago - 0.9, "node-dead", "", "silent");
+        all.push(Record { peer: Some(from.into()), ..silent });
+    } else {
+        let stopped = record(from, ago - 0.4, "group-stopped", group, "hand-over");
+        all.push(record(from, ago, "group-stopping", group, "hand-over"));
+        all.push(Record { took_ms: Some(400.0), ..stopped });
+    }
+    all.extend([claim, runs]);
+    all
+}
+
+/// What the pair has noted in the last weeks.
+fn history() -> Vec<Record> {
+    let runs = |node: &str, ago: f64, group: &str, count: u32| {
+        let first = record(node, ago, "group-running", group, "free");
+        Record { term: term(count, node), ..first }
+    };
+    let mut all = vec![
+        record("debian", 75.0 * DAY, "started", "", "boot"),
+        record("pi", 75.0 * DAY - 5.0, "started", "", "boot"),
+        runs("debian", 75.0 * DAY - 40.0, "web", 1),
+        runs("pi", 75.0 * DAY - 41.0, "mail", 1),
+    ];
+    all.extend(moves("debian", "pi", 41.3 * DAY, "web", 2, true));
+    let alive = record("pi", 41.2 * DAY, "node-alive", "", "");
+    all.push(Record { peer: Some("debian".into()), ..alive });
+    all.extend(moves("pi", "debian", 41.1 * DAY, "web", 3, false));
+    // The house had no power.
+    for (node, group, count) in [("debian", "web", 4), ("pi", "mail", 2)] {
+        let started = record(node, 12.5 * DAY, "started", "", "boot");
+        all.push(Record { lost_ms: Some(1_080_000.0), ..started });
+        all.push(runs(node, 12.5 * DAY - 31.0, group, count));
+    }
+    let by = Some("ana".to_owned());
+    let command = record("debian", 3.2 * DAY + 1.0, "command", "mail", "takeover");
+    all.push(Record { by, text: "ana: takeover mail".into(), ..command });
+    all.extend(moves("pi", "debian", 3.2 * DAY, "mail", 3, false));
+    all.extend(moves("debian", "pi", 3.1 * DAY, "mail", 4, false));
+    all
+}
+
+fn view(own: Report, others: Vec<Report>, history: &[Record]) -> View {
+    let neighbour = |report: Report| Neighbour {
+        name: report.node.clone(),
+        status: Some(Arc::new(report)),
+        age: Duration::from_millis(700),
+    };
+    let served = |group: &GroupReport| {
+        let objective = (group.name == "web").then_some(Objective(0.999));
+        Served::of(history, &group.name, objective, NOW)
+    };
+    View {
+        node: own.node.clone(),
+        cluster: "home".into(),
+        now: NOW,
+        age: Duration::from_millis(400),
+        others: others.into_iter().map(neighbour).collect(),
+        events: history.iter().rev().take(60).cloned().collect(),
+        served: own.groups.iter().map(served).collect(),
+        has_users: true,
+        status: Some(Arc::new(own)),
+        ..View::default()
+    }
+}
+
+pub(super) fn well() -> View {
+    view(report("pi"), vec![report("debian")], &history())
+}
+
+pub(super) fn dead_node() -> View {
+    let mut own = report("pi");
+    own.nodes[0].state = NodeState::Dead.into();
+    own.nodes[0].silence_ms = Some(132_000);
+    own.nodes[0].links.iter_mut().for_each(|link| link.state = LinkState::Down.into());
+    let [web, mail] = &mut own.groups[..] else { panic!("two groups") };
+    (web.owner, web.local) = (Some("pi".into()), Phase::Running.into());
+    web.resources.iter_mut().for_each(|resource| resource.state = "running".into());
+    (web.candidates, mail.candidates) = (texts(["pi"]), texts(["pi"]));
+    let mut history = history();
+    history.extend(moves("debian", "pi", 131.9, "web", 8, true));
+    View {
+        others: vec![Neighbour { name: "debian".into(), ..Neighbour::default() }],
+        ..view(own, vec![], &history)
+    }
+}
+
+pub(super) fn failing_service() -> View {
+    let mut other = report("debian");
+    let nginx = &mut other.groups[0].resources[1];
+    nginx.state = "failed".into();
+    nginx.why = Some("http://192.168.0.20/: 502 Bad Gateway".into());
+    (nginx.since_s, nginx.restarts) = (Some(260), 3);
+    nginx.checks[0] =
+        CheckReport { text: "http://192.168.0.20/: 502 Bad Gateway".into(), ok: false };
+    other.groups[0].failing = true;
+    let mut history = history();
+    let text = "web/nginx: http://192.168.0.20/: 502 Bad Gateway; it is started again";
+    history.push(Record { text: text.into(), ..record("debian", 260.0, "resource", "web", "") });
+    view(report("pi"), vec![other], &history)
+}
+
+/// Every link between them is cut, and yet the desks reach each other.
+pub(super) fn two_owners() -> View {
+    let view_of = |me: usize| {
+        let mut report = report(["debian", "pi"][me]);
+        let other = &mut report.nodes[1 - me];
+        (other.state, other.silence_ms) = (NodeState::Dead.into(), Some(95_000));
+        other.links.iter_mut().for_each(|link| link.state = LinkState::Down.into());
+        let name = report.node.clone();
+        for group in &mut report.groups {
+            (group.owner, group.local) = (Some(name.clone()), Phase::Running.into());
+            group.candidates = vec![name.clone()];
+        }
+        report
+    };
+    let mut history = history();
+    history.extend(moves("debian", "pi", 94.0, "web", 8, true));
+    history.extend(moves("pi", "debian", 93.9, "mail", 5, true));
+    view(view_of(1), vec![view_of(0)], &history)
+}
+
+/// Somebody works on a node.
+pub(super) fn logged_in() -> View {
+    let mut own = report("pi");
+    own.maintenance = Some(MaintenanceReport { left_s: Some(2_700) });
+    own.groups[1].pinned = true;
+    own.links[1].up = false;
+    own.links[1].error = Some("eth1 has no carrier".into());
+    own.nodes[0].links[1].state = LinkState::Down.into();
+    let condition = |state: &str, why: &str| ConditionReport {
+        name: "uplink".into(),
+        state: state.into(),
+        why: why.into(),
+        since_s: 5_000,
+        needed_by: texts(["web"]),
+    };
+    own.conditions = vec![condition("good", "")];
+    let mut other = report("debian");
+    other.conditions = vec![condition("bad", "8.8.8.8 does not answer")];
+    View {
+        user: Some("ana".into()),
+        token: "0123456789abcdef0123456789abcdef".into(),
+        open: vec![("link eth1".into(), "link eth1 broadcast is down on pi".into())],
+        ..view(own, vec![other], &history())
+    }
+}
+
+/// Nothing has happened yet, and there is one node.
+pub(super) fn first_day() -> View {
+    let mut own = report("pi");
+    own.nodes.remove(0);
+    own.groups.remove(0);
+    own.groups[0].candidates = texts(["pi"]);
+    own.groups[0].prefer = texts(["pi"]);
+    let first = record("pi", 40.0, "group-running", "mail", "free");
+    view(own, vec![], &[record("pi", 60.0, "started", "", "boot"), first])
+}
+
+/// As much as there can be: so many nodes, links and groups, all with a long past.
+pub(super) fn eight(most: usize) -> View {
+    let names = |what: &str| (1..=most).map(|number| format!("{what}{number}")).collect::<Vec<_>>();
+    let (nodes, links, groups) = (names("server-"), names("eth0 vlan "), names("customer-"));
+    let links_of: Vec<&str> = links.iter().map(String::as_str).collect();
+    let parts = [("192.168.0.20/24", "address"), ("nginx", "service"), ("postgresql", "service")];
+    let report = |me: &String| {
+        let pairs = groups.iter().zip(&nodes);
+        let group = |(name, owner): (&String, &String)| GroupReport {
+            candidates: nodes.clone(),
+            prefer: nodes.clone(),
+            ..group(name, owner, me, 3, &parts)
+        };
+        let link =
+            |name: &String| LinkReport { name: name.clone(), up: true, ..LinkReport::default() };
+        Report {
+            node: me.clone(),
+            nodes: nodes.iter().map(|name| node(name, me, &links_of)).collect(),
+            links: links.iter().map(link).collect(),
+            groups: pairs.map(group).collect(),
+            quorum: Quorum { rule: Word::from("majority"), safe: true, ..Quorum::default() },
+            ..report("pi")
+        }
+    };
+    let mut history = Vec::new();
+    for (group, node) in groups.iter().zip(&nodes) {
+        history.push(record(node, 89.0 * DAY, "group-running", group, "free"));
+    }
+    for day in (1..85).rev() {
+        for (number, group) in groups.iter().enumerate() {
+            let (from, to) = (&nodes[number], &nodes[(number + 1) % most]);
+            let ago = f64::from(day) * DAY + number as f64 * 60.0;
+            history.extend(moves(from, to, ago, group, 2, true));
+            history.extend(moves(to, from, ago - 30.0, group, 3, false));
+        }
+    }
+    view(report(&nodes[0]), nodes[1..].iter().map(report).collect(), &history)
+}

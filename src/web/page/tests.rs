@@ -1,0 +1,230 @@
+use super::*;
+use Language::{English, Spanish};
+use latido_api::history::Record;
+use latido_api::words::Word;
+use latido_core::io::Phase;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Everything that a browser fetches for the page, in bytes.
+const WHOLE_MAX: usize = 60_000;
+
+/// The text that a reader sees.
+fn shown(page: &str) -> String {
+    let text = page.split('<').filter_map(|piece| piece.split_once('>')).map(|(_, text)| text);
+    text.collect::<Vec<_>>().join(" ").split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn first_sentence(page: &str) -> String {
+    let (_, rest) = page.split_once("<h1").expect("a heading");
+    let heading = rest.split_once("</h1>").expect("its end").0;
+    shown(&format!("<h1{heading}"))
+}
+
+#[test]
+fn the_first_sentence_says_what_matters_most() {
+    let said = |view: &View, language| first_sentence(&whole(view, language));
+    assert_eq!(said(&samples::well(), English), "All is well.");
+    assert_eq!(said(&samples::well(), Spanish), "Todo va bien.");
+    assert_eq!(said(&samples::dead_node(), English), "Everything runs, but debian is missing.");
+    assert_eq!(said(&samples::failing_service(), English), "web has trouble: nginx does not work.");
+    assert_eq!(said(&samples::two_owners(), English), "web runs twice: on pi and debian.");
+    let mut silent = samples::well();
+    silent.age = Duration::from_secs(60);
+    assert_eq!(said(&silent, English), "The daemon on pi does not answer.");
+    silent.status = None;
+    assert_eq!(said(&silent, English), "The daemon on pi does not answer.");
+}
+
+#[test]
+fn a_report_from_before_a_takeover_is_no_second_owner() {
+    // Its node has lost its power a moment ago: what it said last is still known.
+    let mut view = samples::dead_node();
+    let mut stale = samples::well().others.remove(0);
+    stale.age = Duration::from_secs(4);
+    view.others = vec![stale];
+    Arc::make_mut(view.status.as_mut().expect("a report")).nodes[0].silence_ms = Some(5_000);
+    for served in &mut view.served {
+        served.began.insert("pi".into(), view.now - 2.0);
+    }
+    let page = whole(&view, English);
+    assert_eq!(first_sentence(&page), "Everything runs, but debian is missing.");
+    assert!(shown(&page).contains("web on pi"), "{}", shown(&page));
+
+    // Its engine hangs, while its desk goes on telling what it knew last.
+    let mut view = samples::two_owners();
+    view.others[0].age = Duration::from_secs(60);
+    assert!(!whole(&view, English).contains("twice"));
+}
+
+#[test]
+fn nobody_is_told_to_confirm_the_death_of_a_node_that_answers() {
+    let mut view = samples::two_owners();
+    let owner = Arc::make_mut(view.status.as_mut().expect("a report"));
+    (owner.groups[0].owner, owner.groups[0].local) = (None, Phase::Stopped.into());
+    owner.groups[0].held_back = Some("debian still answers for its addresses".into());
+    let text = shown(&whole(&view, English));
+    assert!(text.contains("debian runs and answers this page"), "{text}");
+    assert!(!text.contains("confirm-dead") && !text.contains("is dead"), "{text}");
+}
+
+#[test]
+fn a_missing_node_is_missing_once() {
+    let mut view = samples::dead_node();
+    let said = |view: &View| whole(view, English).matches("<li").count();
+    let before = said(&view);
+    view.troubles = vec!["the page of debian is not reached: it has stopped answering".into()];
+    assert_eq!(said(&view), before);
+    view.troubles = vec!["the page of pi has no certificate".into()];
+    assert_eq!(said(&view), before + 1);
+}
+
+#[test]
+fn what_runs_nowhere_is_down_and_what_was_stopped_on_purpose_is_not() {
+    let mut view = samples::well();
+    let change = |view: &mut View, by_hand: bool| {
+        for status in
+            view.status.iter_mut().chain(view.others.iter_mut().flat_map(|one| &mut one.status))
+        {
+            let group = &mut Arc::make_mut(status).groups[0];
+            (group.owner, group.stopped_by_hand) = (None, by_hand);
+            (group.state, group.local) = (Phase::Stopped.into(), Phase::Stopped.into());
+        }
+    };
+    change(&mut view, false);
+    assert_eq!(first_sentence(&whole(&view, English)), "web is down.");
+    change(&mut view, true);
+    assert_eq!(first_sentence(&whole(&view, English)), "All is well.");
+    assert!(shown(&whole(&view, Spanish)).contains("web detenido a propósito"));
+}
+
+#[test]
+fn everything_together_is_small() {
+    for (name, view) in samples::all() {
+        let page = whole(&View { user: Some("ana".into()), ..view }, Spanish);
+        let all = page.len() + STYLE.len() + SCRIPT.len();
+        println!("{name}: {} + {} + {}", page.len(), STYLE.len(), SCRIPT.len());
+        assert!(all < WHOLE_MAX, "{name}: {all} bytes");
+    }
+}
+
+#[test]
+fn nothing_from_outside_becomes_markup() {
+    let odd = "</p><script>alert('1')</script><img src=x onerror=\"alert(2)\">&lt;";
+    let mut view = samples::logged_in();
+    (view.cluster, view.node, view.user) = (odd.into(), odd.into(), Some(odd.into()));
+    view.open = vec![(odd.into(), odd.into())];
+    view.events.push(Record::new(odd, odd, odd));
+    let event = &mut view.events[0];
+    (event.node, event.event) = (odd.into(), "resource".into());
+    (event.text, event.group) = (odd.into(), Some(odd.into()));
+    for status in
+        view.status.iter_mut().chain(view.others.iter_mut().flat_map(|one| &mut one.status))
+    {
+        let report = Arc::make_mut(status);
+        report.defects = vec![odd.into()];
+        report.links.iter_mut().for_each(|link| link.name = odd.into());
+        report.conditions.iter_mut().for_each(|one| (one.name, one.why) = (odd.into(), odd.into()));
+        for node in &mut report.nodes {
+            (node.name, node.state) = (odd.into(), Word::from(odd));
+        }
+        for group in &mut report.groups {
+            (group.name, group.candidates) = (odd.into(), vec![odd.into()]);
+            for resource in &mut group.resources {
+                (resource.name, resource.state) = (odd.into(), "failed".into());
+                resource.why = Some(odd.into());
+            }
+        }
+    }
+    let action = Action { what: odd.into(), group: odd.into(), ..Action::default() };
+    for language in [English, Spanish] {
+        let pages = [
+            whole(&view, language),
+            part(&view, language),
+            confirm(&view, language, &action),
+            login(&view, language, Some(odd)),
+            message(language, odd, odd),
+        ];
+        for page in pages {
+            assert!(!page.contains("<script>") && !page.contains("<img"), "{page}");
+            assert!(page.contains("&lt;script&gt;"), "it is shown as text: {page}");
+        }
+    }
+}
+
+#[test]
+fn the_page_says_nothing_in_the_style_of_another_origin() {
+    for (name, view) in samples::all() {
+        let page = whole(&view, English);
+        // The server forbids them: Content-Security-Policy.
+        assert!(!page.contains(" style=") && !page.contains("<style"), "{name}");
+        assert!(!page.contains(" onclick") && !page.contains("http://www.google"), "{name}");
+        assert!(
+            page.contains(&part(&view, English)),
+            "{name}: the part is what stands in the whole"
+        );
+    }
+}
+
+#[test]
+fn a_page_without_news_stays_the_same() {
+    let mut later = samples::well();
+    let before = part(&later, English);
+    (later.now, later.age) = (later.now + 1.0, Duration::from_millis(900));
+    assert_eq!(part(&later, English), before, "it would be sent each second");
+}
+
+#[test]
+fn actions_are_for_those_who_have_logged_in() {
+    let view = samples::logged_in();
+    let page = whole(&view, English);
+    for field in ["takeover", "standby", "maintenance", "acknowledge"] {
+        assert!(page.contains(&format!("name=\"do\" value=\"{field}\"")), "{field}");
+    }
+    assert!(page.contains(&view.token));
+    let page = whole(&View { user: None, ..view }, English);
+    assert!(!page.contains("<form"), "{page}");
+}
+
+#[test]
+fn the_question_says_what_will_happen() {
+    let group = "mail".to_owned();
+    let action =
+        Action { what: "takeover".into(), node: "debian".into(), group, ..Action::default() };
+    let page = confirm(&samples::logged_in(), English, &action);
+    let text = shown(&page);
+    assert!(text.contains("Move mail to debian?"), "{text}");
+    assert!(text.contains("mail is stopped on pi and then started on debian."), "{text}");
+    assert!(text.contains("The last time that took 0.6 s."), "{text}");
+    assert!(
+        page.contains("action=\"/do?lang=en\"") && page.contains("value=\"takeover\""),
+        "{page}"
+    );
+}
+
+#[test]
+fn the_language_is_what_is_asked_for_or_what_the_browser_likes_best() {
+    let choose = Language::choose;
+    assert_eq!(choose(Some("es"), Some("en")), Spanish);
+    assert_eq!(choose(None, Some("de-DE,es-ES;q=0.9,en;q=0.8")), Spanish);
+    assert_eq!(choose(Some("ñ"), Some("fr")), English);
+    assert_eq!(choose(None, None), English);
+}
+
+#[test]
+fn watched_services_stand_in_minotaurs_order_and_can_be_filtered() {
+    let (view, known) = (samples::logged_in(), Ok(samples::watched()));
+    let page = |query: &[(&str, &str)]| {
+        let field = |name: &str| query.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
+        Watched { view: &view, known: &known, filter: &Filter::of(&field) }.part(Language::English)
+    };
+    let rows = |page: String| {
+        let names = page.split("<tr id=\"s:").skip(1).filter_map(|rest| rest.split('"').next());
+        names.collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(rows(page(&[])), "servers:imap servers:http printer:ipp backup:night routers:ping");
+    assert_eq!(rows(page(&[("only", "on")])), "servers:imap printer:ipp backup:night");
+    assert_eq!(rows(page(&[("find", "FIBRE")])), "routers:ping");
+    assert!(page(&[]).contains("well again") && !page(&[("hours", "1")]).contains("well again"));
+    assert!(page(&[]).contains("href=\"http://www.lan/\"") && !page(&[]).contains("javascript:"));
+}

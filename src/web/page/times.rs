@@ -1,0 +1,107 @@
+//! Moments and lengths of time as people say them, by the clock of the node that serves the page.
+use super::Language;
+use super::labels::Label;
+use latido_platform::calendar::{Calendar, midnight};
+use std::time::{Duration, SystemTime};
+
+const DAY: f64 = 86_400.0;
+const MONTHS: [[&str; 12]; 2] = [
+    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"],
+    ["ene", "feb", "mar", "abr", "may", "jun", "jul", "ago", "sep", "oct", "nov", "dic"],
+];
+
+fn calendar(seconds: f64) -> Option<Calendar> {
+    Calendar::local(SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.clamp(0.0, 1e11)))
+}
+
+/// `23 Dec`, and the year where it is another one.
+pub(super) fn date(seconds: f64, now: f64, language: Language) -> String {
+    let Some(day) = calendar(seconds) else { return String::new() };
+    let months = MONTHS[usize::from(language == Language::Spanish)];
+    let month = usize::try_from(day.month - 1).ok().and_then(|month| months.get(month));
+    let text = format!("{} {}", day.day, month.unwrap_or(&""));
+    let same = calendar(now).is_some_and(|now| now.year == day.year);
+    if same { text } else { format!("{text} {}", day.year) }
+}
+
+/// `03:12`
+pub(super) fn clock(seconds: f64) -> String {
+    calendar(seconds).map_or(String::new(), |at| format!("{:02}:{:02}", at.hour, at.minute))
+}
+
+/// `03:12` of today, `yesterday 23:50`, `4 Dec 12:00`. Empty: no clock was set at that moment.
+pub(super) fn moment(seconds: f64, now: f64, language: Language) -> String {
+    let (today, clock) = (midnight(now), clock(seconds));
+    if clock.is_empty() || seconds >= today && seconds < today + DAY {
+        return clock;
+    }
+    // Noon of the day before, whatever summer time has done to its length.
+    if midnight(seconds) == midnight(today - DAY / 2.0) {
+        return Label::Yesterday.with(language, &[&clock]);
+    }
+    format!("{} {clock}", date(seconds, now, language))
+}
+
+/// `4 ms`, `0.3 s`, `12 s`, `3 min 20 s`, `3 h 12 min`, `5 days`.
+pub(super) fn length(seconds: f64, language: Language) -> String {
+    let whole = seconds.max(0.0).round() as u64;
+    match whole {
+        _ if seconds < 0.095 => format!("{:.0} ms", seconds.max(0.0) * 1e3),
+        _ if seconds < 9.95 => decimal(format!("{seconds:.1} s"), language),
+        0..60 => format!("{whole} s"),
+        60..3_600 if whole.is_multiple_of(60) || whole >= 600 => format!("{} min", whole / 60),
+        60..3_600 => format!("{} min {} s", whole / 60, whole % 60),
+        3_600..172_800 if whole % 3_600 < 60 => format!("{} h", whole / 3_600),
+        3_600..172_800 => format!("{} h {} min", whole / 3_600, whole / 60 % 60),
+        _ => Label::Days.with(language, &[&(whole / 86_400).to_string()]),
+    }
+}
+
+/// `99.98 %`: as many digits as it takes to see the difference from 100 %, and never rounded up.
+pub(super) fn percent(ratio: f64, language: Language) -> String {
+    let missing = (1.0 - ratio) * 100.0;
+    if missing <= 0.0 {
+        return "100 %".to_owned();
+    }
+    let digits = (-(missing * 1.000_001).log10().floor()).clamp(1.0, 6.0);
+    let (digits, scale) = (digits as usize, 10_f64.powf(digits));
+    let shown = (ratio * 100.0 * scale + 1e-6).floor() / scale;
+    decimal(format!("{shown:.digits$} %"), language)
+}
+
+fn decimal(text: String, language: Language) -> String {
+    if language == Language::Spanish { text.replace('.', ",") } else { text }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use Language::{English, Spanish};
+
+    #[test]
+    fn lengths_and_parts_are_short_and_never_flatter() {
+        let said = [0.34, 12.4, 62.0, 200.0, 700.0, 7_200.0, 11_520.0, 200_000.0]
+            .map(|seconds| length(seconds, English));
+        let expected =
+            ["0.3 s", "12 s", "1 min 2 s", "3 min 20 s", "11 min", "2 h", "3 h 12 min", "2 days"];
+        assert_eq!(said, expected);
+        assert_eq!(
+            (length(0.004, English).as_str(), length(1.24, Spanish).as_str()),
+            ("4 ms", "1,2 s")
+        );
+        assert_eq!(percent(1.0, English), "100 %");
+        assert_eq!(percent(0.999_87, Spanish), "99,98 %");
+        assert_eq!(percent(0.999_999, English), "99.9999 %");
+        assert_eq!(percent(0.5, English), "50.0 %");
+    }
+
+    #[test]
+    fn moments_are_as_near_as_they_are() {
+        let noon = midnight(1_797_984_000.0) + DAY / 2.0;
+        assert_eq!(moment(noon - 60.0, noon, English), "11:59");
+        assert_eq!(moment(noon - DAY, noon, Spanish), "ayer 12:00");
+        let earlier = moment(noon - 20.0 * DAY, noon, English);
+        assert!(earlier.ends_with(" 12:00") && earlier.contains("Dec"), "{earlier}");
+        assert_eq!(moment(5.0, noon, English), "", "nobody had set the clock");
+    }
+}

@@ -1,0 +1,61 @@
+//! Finds the addresses of servers, also when the machine's name server has died with a way out.
+//!
+//! Mostly that name server is the first router: it fails just when a name has to be changed, and
+//! people have to be told.
+use latido_checks::Limit;
+use latido_platform::thread::lock;
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::pin::pin;
+use std::sync::Mutex;
+use std::time::Duration;
+
+/// The machine's own name server has so long to itself. A dead one would take ten seconds.
+const FIRST: Duration = Duration::from_secs(1);
+/// So long the spare one may take.
+const PATIENCE: Duration = Duration::from_secs(4);
+
+/// Like /etc/resolv.conf, it is the same for everybody in this process.
+static SPARE: Mutex<Option<Ipv4Addr>> = Mutex::new(None);
+
+/// This name server is asked for what the machine's own does not find; `None`: nobody is.
+pub(super) fn set_spare(server: Option<Ipv4Addr>) {
+    *lock(&SPARE) = server;
+}
+
+/// The addresses of a host.
+///
+/// # Errors
+/// What the machine's own name server has said.
+pub(super) async fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
+    Ok(find(host, port).await?.0)
+}
+
+/// For libraries that look a name up themselves: what to give them in its place, if only the spare
+/// name server knows it now. The ways out are IPv4.
+pub(super) async fn stand_in(host: &str) -> Option<IpAddr> {
+    (*lock(&SPARE))?;
+    let (found, by_spare) = find(host, 0).await.ok()?;
+    found.iter().map(SocketAddr::ip).find(|address| by_spare && address.is_ipv4())
+}
+
+/// The addresses, and whether it is the spare name server that has told them.
+async fn find(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, bool)> {
+    let own = async { Ok((tokio::net::lookup_host((host, port)).await?.collect(), false)) };
+    let mut own = pin!(own);
+    let Some(server) = *lock(&SPARE) else { return own.await };
+    let failed = match tokio::time::timeout(FIRST, &mut own).await {
+        Ok(Ok(found)) => return Ok(found),
+        Ok(Err(error)) => Some(error),
+        Err(_) => None,
+    };
+    let name = host.to_owned();
+    let ask = move || latido_checks::look_up(server, &name, Limit::within(PATIENCE));
+    match (tokio::task::spawn_blocking(ask).await, failed) {
+        (Ok(Ok(found)), _) => {
+            Ok((found.into_iter().map(|it| SocketAddr::new(it, port)).collect(), true))
+        }
+        (_, Some(error)) => Err(error),
+        (_, None) => own.await,
+    }
+}

@@ -1,0 +1,208 @@
+//! Listens for browsers, for Prometheus and for the other nodes' desks.
+use super::guests::{Guest, Guests};
+use super::notify::note;
+use super::routes::{self, Scope};
+use super::state::Desk;
+use super::tls;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use latido_config::{PAGE_PORT, Page};
+use socket2::{Domain, Socket, Type};
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{sleep, timeout};
+use tokio_rustls::TlsAcceptor;
+
+/// Whoever has connected has so long to ask for something.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// Between two tries to listen: an address may come later.
+const AGAIN: Duration = Duration::from_secs(3);
+/// Longest head of a request, in bytes.
+const HEAD_MAX: usize = 16 << 10;
+/// The first byte of a TLS connection.
+const HANDSHAKE: u8 = 22;
+
+/// What the listeners share.
+#[derive(Clone)]
+struct House {
+    desk: Arc<Desk>,
+    guests: Guests,
+    tls: Option<TlsAcceptor>,
+}
+
+/// Serves until the end.
+pub(super) async fn run(desk: Arc<Desk>) {
+    let tls = match tls::acceptor(&desk) {
+        Ok(tls) => tls,
+        Err(why) => {
+            // Without encryption it would show passwords.
+            let why = format!("the page is not served: {why}");
+            println!("{why}");
+            note(&desk, "unserved", why.clone()).await;
+            desk.note_trouble(why);
+            return;
+        }
+    };
+    let settings = &desk.known.desk;
+    // Figures are where they are wanted, else where the page is.
+    let figures = settings.metrics.as_ref().map(|metrics| &metrics.listen);
+    let here = |at: &SocketAddr| figures.is_some_and(|own| own.is_empty() || own.contains(at));
+    let page = |at: &SocketAddr| Scope { page: true, metrics: here(at), exchange: true };
+    let places: Vec<SocketAddr> =
+        settings.page.iter().flat_map(|page| page.listen.clone()).collect();
+    let pages = places.iter().map(|at| (*at, page(at)));
+    let alone = Scope { page: false, metrics: true, exchange: true };
+    let own = figures.into_iter().flat_map(|own| match &own[..] {
+        [] if settings.page.is_none() => Page::usual_listen(),
+        own => own.to_vec(),
+    });
+    let own = own.filter(|at| !places.contains(at));
+    let wanted: Vec<(SocketAddr, Scope)> = pages.chain(own.map(|at| (at, alone))).collect();
+    let house = House { desk: desk.clone(), guests: Guests::default(), tls };
+    for (address, scope) in &wanted {
+        let both =
+            wanted.iter().any(|(other, _)| other.is_ipv4() && other.port() == address.port());
+        tokio::spawn(listen(house.clone(), *address, *scope, both));
+    }
+    meet(house).await;
+}
+
+/// Listens for the other desks where their nodes send heartbeats to.
+async fn meet(house: House) {
+    let scope = Scope { page: false, metrics: false, exchange: true };
+    let mut known: BTreeSet<IpAddr> = BTreeSet::new();
+    loop {
+        let status = house.desk.status();
+        let nodes = status.iter().flat_map(|(report, _)| &report.nodes);
+        for peer in nodes.filter_map(|node| node.address.as_deref()) {
+            if let Some(own) = towards(peer).filter(|own| known.insert(*own)) {
+                let address = SocketAddr::new(own, PAGE_PORT);
+                // Where the page listens everywhere it serves them, too.
+                if let Ok(listener) = bind(address, true) {
+                    tokio::spawn(serve(house.clone(), listener, scope));
+                }
+            }
+        }
+        sleep(AGAIN).await;
+    }
+}
+
+/// This machine's address on the way to another one. No packet is sent.
+fn towards(peer: &str) -> Option<IpAddr> {
+    let peer: IpAddr = peer.parse().ok()?;
+    let any: SocketAddr = match peer {
+        IpAddr::V4(_) => ([0, 0, 0, 0], 0).into(),
+        IpAddr::V6(_) => ([0, 0, 0, 0, 0, 0, 0, 0], 0).into(),
+    };
+    let socket = std::net::UdpSocket::bind(any).ok()?;
+    socket.connect((peer, PAGE_PORT)).ok()?;
+    socket.local_addr().ok().map(|own| own.ip()).filter(|own| !own.is_loopback())
+}
+
+async fn listen(house: House, address: SocketAddr, scope: Scope, only_v6: bool) {
+    let mut told = false;
+    loop {
+        match bind(address, only_v6) {
+            Ok(listener) => {
+                if told {
+                    note(&house.desk, "served", format!("{address} is served now")).await;
+                }
+                return serve(house, listener, scope).await;
+            }
+            Err(error) if !told => {
+                told = true;
+                let why = format!(
+                    "nothing is served on {address}: {error}; it is tried again and again. Does \
+                     another program listen there (`ss -ltnp`), or is it no address of this \
+                     machine?"
+                );
+                println!("{why}");
+                note(&house.desk, "unserved", why).await;
+            }
+            Err(_) => {}
+        }
+        sleep(AGAIN).await;
+    }
+}
+
+fn bind(address: SocketAddr, only_v6: bool) -> io::Result<TcpListener> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+    if address.is_ipv6() {
+        socket.set_only_v6(only_v6)?;
+    }
+    socket.set_reuse_address(true)?;
+    socket.set_nonblocking(true)?;
+    socket.bind(&address.into())?;
+    socket.listen(128)?;
+    TcpListener::from_std(socket.into())
+}
+
+async fn serve(house: House, listener: TcpListener, scope: Scope) {
+    loop {
+        match listener.accept().await {
+            Ok((stream, from)) => {
+                // No room: it is closed at once.
+                if let Some(guest) = house.guests.admit(from.ip()) {
+                    tokio::spawn(attend(house.clone(), stream, Arc::new(guest), scope));
+                }
+            }
+            // No descriptor is left: some of the guests leave soon.
+            Err(_) => sleep(Duration::from_millis(100)).await,
+        }
+    }
+}
+
+async fn attend(house: House, stream: TcpStream, guest: Arc<Guest>, scope: Scope) {
+    let leaves = guest.clone();
+    let work = async {
+        let _ = stream.set_nodelay(true);
+        let mut first = [0];
+        let came = timeout(PATIENCE, stream.peek(&mut first)).await;
+        if !matches!(came, Ok(Ok(1))) {
+            return;
+        }
+        let desk = house.desk;
+        match house.tls.filter(|_| scope.page || scope.metrics) {
+            Some(tls) if first[0] == HANDSHAKE => {
+                if let Ok(Ok(stream)) = timeout(PATIENCE, tls.accept(stream)).await {
+                    answer(desk, stream, guest, scope, true).await;
+                }
+            }
+            // The other desks seal what they say by themselves.
+            Some(_) if scope.page => {
+                answer(desk, stream, guest, scope.without_tls(), false).await;
+            }
+            _ => answer(desk, stream, guest, scope, false).await,
+        }
+    };
+    tokio::select! {
+        () = work => {}
+        () = leaves.leaves() => {}
+    }
+}
+
+async fn answer(
+    desk: Arc<Desk>,
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    guest: Arc<Guest>,
+    scope: Scope,
+    secure: bool,
+) {
+    let service = service_fn(move |request| {
+        guest.asks();
+        let visitor = routes::Visitor { from: guest.from, scope, secure };
+        let desk = desk.clone();
+        async move { Ok::<_, Infallible>(routes::answer(&desk, visitor, request).await) }
+    });
+    let mut server = http1::Builder::new();
+    server.timer(TokioTimer::new()).header_read_timeout(PATIENCE).max_buf_size(HEAD_MAX);
+    // Whoever breaks off or babbles is gone: nobody is to be told.
+    let _ = server.serve_connection(TokioIo::new(stream), service).await;
+}

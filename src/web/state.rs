@@ -1,0 +1,366 @@
+//! What the desk knows: of this node by its engine, of the others by their desks.
+use super::engine::Engine;
+use super::exchange::{Tickets, Words};
+use super::login::Door;
+use super::names::Names;
+use super::notify::Notices;
+use super::past::Counted;
+use super::settings;
+use super::watches::Watches;
+use latido_api::history::{self, Record};
+use latido_api::report::Report;
+use latido_api::{Answer, DeskReport, EventsReport, Request};
+use latido_platform::seal::open;
+use latido_platform::thread::lock;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+use tokio::sync::{broadcast, mpsc, watch};
+
+/// While nobody looks, the state is asked for as seldom as this, if nothing happens.
+const IDLE: Duration = Duration::from_secs(10);
+/// While somebody does.
+const WATCHED: Duration = Duration::from_secs(1);
+/// So long the page shows what could not be done.
+const REFUSED: Duration = Duration::from_secs(60);
+/// Records of one node that are kept in memory.
+pub(super) const RECORDS_MAX: usize = 4000;
+
+/// Names, and the hashes of their passwords.
+pub(super) type Users = Arc<[(String, String)]>;
+
+/// Everything that the tasks share.
+pub(super) struct Desk {
+    /// What it works by.
+    pub(super) known: DeskReport,
+    pub(super) engine: Engine,
+    /// The cluster as this node sees it.
+    status: Mutex<Option<(Arc<Report>, Instant)>>,
+    /// What this node has noted, oldest first.
+    own: Mutex<Vec<Record>>,
+    /// The number of the last one, as the engine says it: the old ones take a moment to arrive.
+    noted: Mutex<Option<u64>>,
+    /// The other nodes, by their names.
+    others: Mutex<BTreeMap<String, Other>>,
+    /// Grows with everything that a page could show.
+    news: watch::Sender<u64>,
+    /// Grows with what the other desks do not know yet.
+    own_news: watch::Sender<u64>,
+    /// Words by which other desks give orders.
+    pub(super) tickets: Tickets,
+    /// Each event once, as soon as it is known here, whoever has noted it.
+    events: broadcast::Sender<Arc<Record>>,
+    /// What people were told, and what they have acknowledged.
+    pub(super) notices: Notices,
+    /// Names in the Internet, and who was told what of them.
+    pub(super) names: Names,
+    /// How the watched services were a moment ago.
+    pub(super) watches: Watches,
+    /// Lets people in.
+    pub(super) door: Door,
+    users: Mutex<(Users, Instant)>,
+    /// They change without a new process, and are asked for together with the users.
+    keys: Mutex<Vec<(u8, [u8; 32])>>,
+    /// What is wrong with the desk itself.
+    troubles: Mutex<Vec<String>>,
+    /// What could not be done, and when.
+    refused: Mutex<Option<(String, Instant)>>,
+    counts: Mutex<Counts>,
+    pub(super) counted: Counted,
+}
+
+/// What has happened on this node since the desk was started.
+#[derive(Default)]
+struct Counts {
+    /// By event and group.
+    events: BTreeMap<(String, String), u64>,
+    /// By group: for how many seconds nobody served it.
+    lost: BTreeMap<String, f64>,
+}
+
+/// What is known of another node by its desk.
+#[derive(Clone, Default)]
+pub(super) struct Other {
+    /// What it said last, and when.
+    pub(super) said: Option<(Arc<Words>, Instant)>,
+    /// What it has noted, by our clock, oldest first.
+    pub(super) records: Vec<Record>,
+    /// Why its desk is not reached.
+    pub(super) trouble: Option<String>,
+    /// Where it has answered.
+    pub(super) place: Option<SocketAddr>,
+    /// Where another one has answered in its place.
+    pub(super) strangers: Vec<SocketAddr>,
+}
+
+impl Other {
+    /// Whether its desk has answered lately.
+    pub(super) fn is_there(&self) -> bool {
+        let heard = self.said.as_ref().map(|(_, at)| at.elapsed());
+        heard.is_some_and(|ago| ago < super::exchange::SILENT)
+    }
+}
+
+impl Desk {
+    pub(super) fn new(known: DeskReport, engine: Engine) -> Desk {
+        let names = known.nodes.iter().filter(|node| **node != known.node);
+        let others = names.map(|node| (node.clone(), Other::default())).collect();
+        let (notices, door) = (Notices::new(&known), Door::default());
+        let names = Names::new(&known);
+        let troubles = Mutex::new(known.troubles.clone());
+        let users = Mutex::new((known.users.clone().into(), Instant::now()));
+        Desk {
+            keys: Mutex::new(known.keys.clone()),
+            known,
+            engine,
+            status: Mutex::default(),
+            own: Mutex::default(),
+            noted: Mutex::default(),
+            others: Mutex::new(others),
+            news: watch::Sender::new(0),
+            // Another number after each start of this process: the others count from it.
+            own_news: watch::Sender::new(u64::from_le_bytes(latido_platform::seal::random()) >> 16),
+            tickets: Tickets::default(),
+            events: broadcast::Sender::new(1024),
+            notices,
+            names,
+            watches: Watches::default(),
+            door,
+            users,
+            troubles,
+            refused: Mutex::default(),
+            counts: Mutex::default(),
+            counted: Counted::default(),
+        }
+    }
+
+    /// This node.
+    pub(super) fn node(&self) -> &str {
+        &self.known.node
+    }
+
+    /// Changes whenever a page could show something else.
+    pub(super) fn news(&self) -> watch::Receiver<u64> {
+        self.news.subscribe()
+    }
+
+    /// Changes when the other desks should hear of something.
+    pub(super) fn own_news(&self) -> watch::Receiver<u64> {
+        self.own_news.subscribe()
+    }
+
+    /// Something has changed here, which the other desks should know, too.
+    pub(super) fn changed(&self) {
+        self.own_news.send_modify(|count| *count += 1);
+        self.changed_elsewhere();
+    }
+
+    /// Another desk has said something.
+    pub(super) fn changed_elsewhere(&self) {
+        self.news.send_modify(|count| *count += 1);
+    }
+
+    /// Has the engine do something; what it answers.
+    pub(super) async fn order(&self, order: &Request) -> Answer {
+        let answer = self.engine.ask::<Answer>(order).await;
+        // What has changed is on the page at once.
+        self.look().await;
+        answer.unwrap_or_else(|refusal| {
+            let (why, cure) = refusal.split_once("; ").unwrap_or((&refusal, ""));
+            Answer::no(why, cure)
+        })
+    }
+
+    /// Who may log in, as it was known at most so long ago: `latido page user` changes it.
+    pub(super) async fn users(&self, oldest: Duration) -> Users {
+        let (known, at) = lock(&self.users).clone();
+        if at.elapsed() <= oldest {
+            return known;
+        }
+        let report = self.engine.ask::<DeskReport>(&settings::request()).await;
+        if let Ok(report) = &report {
+            lock(&self.keys).clone_from(&report.keys);
+        }
+        let users: Users = report.map_or(known, |report| report.users.into());
+        *lock(&self.users) = (users.clone(), Instant::now());
+        users
+    }
+
+    /// By which the desks know each other and their visitors, as of the last [`Desk::users`].
+    pub(super) fn keys(&self) -> Vec<(u8, [u8; 32])> {
+        lock(&self.keys).clone()
+    }
+
+    /// Opens what another desk has sealed, also with a key that was added a moment ago. One that
+    /// was retired opens nothing after [`IDLE`].
+    pub(super) async fn open(&self, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+        self.users(IDLE).await;
+        if let Some(text) = open(&self.keys(), purpose, sealed) {
+            return Some(text);
+        }
+        self.users(WATCHED).await;
+        open(&self.keys(), purpose, sealed)
+    }
+
+    /// The number of the last event that is known of each node.
+    pub(super) fn last_known(&self) -> Vec<u64> {
+        let last = |records: &[Record]| records.last().map_or(0, |record| record.number);
+        let others = lock(&self.others);
+        let others = others.values().map(|other| last(&other.records));
+        std::iter::once(self.last_own()).chain(others).collect()
+    }
+
+    /// Whether anybody can log in.
+    pub(super) fn has_users(&self) -> bool {
+        !lock(&self.users).0.is_empty()
+    }
+
+    /// How often each event has happened here, by its group.
+    pub(super) fn happened(&self) -> BTreeMap<(String, String), u64> {
+        lock(&self.counts).events.clone()
+    }
+
+    /// For how many seconds nobody served the groups that this node took.
+    pub(super) fn lost(&self) -> BTreeMap<String, f64> {
+        lock(&self.counts).lost.clone()
+    }
+
+    fn count(&self, records: &[Record]) {
+        let mut counts = lock(&self.counts);
+        for record in records {
+            let group = record.group.clone().unwrap_or_default();
+            if let Some(lost) = record.lost_ms.filter(|_| record.event == "group-running") {
+                *counts.lost.entry(group.clone()).or_default() += lost / 1e3;
+            }
+            *counts.events.entry((record.event.clone(), group)).or_default() += 1;
+        }
+    }
+
+    /// Something of the desk does not work; the page says so.
+    pub(super) fn note_trouble(&self, why: String) {
+        lock(&self.troubles).push(why);
+    }
+
+    /// Somebody has asked for something that cannot be done: the page says so for a while.
+    pub(super) fn refuse(&self, why: String) {
+        *lock(&self.refused) = Some((why, Instant::now()));
+        self.changed_elsewhere();
+    }
+
+    /// What is wrong with the desk itself, each with what to do.
+    pub(super) fn troubles(&self) -> Vec<String> {
+        let refused = lock(&self.refused).clone().filter(|(_, at)| at.elapsed() < REFUSED);
+        let mut all: Vec<String> = refused.map(|(why, _)| why).into_iter().collect();
+        all.extend(lock(&self.troubles).iter().cloned());
+        let others = lock(&self.others);
+        all.extend(others.iter().filter(|(_, other)| !other.is_there()).filter_map(
+            |(name, other)| {
+                let why = other.trouble.as_ref().filter(|why| !why.is_empty())?;
+                Some(format!("the page of {name} is not reached: {why}"))
+            },
+        ));
+        all
+    }
+
+    /// The number of the last event of this node's history; `None`: the engine has not said it yet.
+    pub(super) fn noted(&self) -> Option<u64> {
+        *lock(&self.noted)
+    }
+
+    /// The number of the last event of this node that is known here.
+    fn last_own(&self) -> u64 {
+        lock(&self.own).last().map_or(0, |record| record.number)
+    }
+
+    /// Events from now on, each as soon as it is known here.
+    pub(super) fn events(&self) -> broadcast::Receiver<Arc<Record>> {
+        self.events.subscribe()
+    }
+
+    /// The last status of this node, and how old it is.
+    pub(super) fn status(&self) -> Option<(Arc<Report>, Duration)> {
+        lock(&self.status).as_ref().map(|(report, at)| (report.clone(), at.elapsed()))
+    }
+
+    /// What this node has noted after this number, at most so many.
+    pub(super) fn own_since(&self, number: u64, most: usize) -> Vec<Record> {
+        let own = lock(&self.own);
+        own.iter().filter(|record| record.number > number).take(most).cloned().collect()
+    }
+
+    /// What all nodes have noted, oldest first.
+    pub(super) fn history(&self) -> Vec<Record> {
+        let own = lock(&self.own).clone();
+        let others = lock(&self.others);
+        history::merge(std::iter::once(own).chain(others.values().map(|one| one.records.clone())))
+    }
+
+    /// The other nodes.
+    pub(super) fn others(&self) -> BTreeMap<String, Other> {
+        lock(&self.others).clone()
+    }
+
+    /// Changes what is known of another node.
+    pub(super) fn with_other<T>(
+        &self,
+        node: &str,
+        work: impl FnOnce(&mut Other) -> T,
+    ) -> Option<T> {
+        lock(&self.others).get_mut(node).map(work)
+    }
+
+    /// Tells the other tasks of new records, whoever has noted them.
+    pub(super) fn tell(&self, records: &[Record]) {
+        for record in records {
+            // Nobody listens: as good.
+            let _ = self.events.send(Arc::new(record.clone()));
+        }
+    }
+
+    /// Asks the engine how everything is.
+    async fn look(&self) {
+        let Ok(report) = self.engine.ask::<Report>(&settings::status()).await else { return };
+        super::resolve::set_spare(report.uplinks.as_ref().and_then(|ways| ways.name_server));
+        *lock(&self.status) = Some((Arc::new(report), Instant::now()));
+        self.changed();
+    }
+
+    fn take(&self, events: &EventsReport) {
+        *lock(&self.noted) = Some(events.last);
+        let mut own = lock(&self.own);
+        own.extend(events.events.iter().cloned());
+        history::settle_times(&mut own);
+        let excess = own.len().saturating_sub(RECORDS_MAX);
+        own.drain(..excess);
+    }
+}
+
+/// Keeps up with the engine until it ends.
+pub(super) async fn follow(desk: Arc<Desk>, mut events: mpsc::Receiver<EventsReport>) {
+    if desk.engine.follow(&settings::events(0)).await.is_err() {
+        return;
+    }
+    let mut old = true;
+    desk.look().await;
+    loop {
+        let patience = if desk.news.receiver_count() > 0 { WATCHED } else { IDLE };
+        match tokio::time::timeout(patience, events.recv()).await {
+            Ok(None) => return,
+            Ok(Some(batch)) => {
+                desk.take(&batch);
+                // What has happened before this process began is no news.
+                if !old && !batch.events.is_empty() {
+                    desk.count(&batch.events);
+                    desk.tell(&batch.events);
+                }
+                old &= batch.more;
+                if batch.more {
+                    continue;
+                }
+            }
+            Err(_) => {}
+        }
+        desk.look().await;
+    }
+}

@@ -1,0 +1,143 @@
+//! Everything that a page shows, gathered at one moment.
+use super::state::Desk;
+use latido_api::history::{Availability, Day, Objective, Record, Span, availability};
+use latido_api::report::Report;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+/// Days of availability on the page.
+const DAYS: usize = 90;
+/// Events on the page.
+pub(super) const EVENTS: usize = 60;
+const DAY: f64 = 86_400.0;
+
+/// What a page shows.
+#[derive(Clone, Debug, Default)]
+pub(super) struct View {
+    /// The node that serves the page.
+    pub(super) node: String,
+    pub(super) cluster: String,
+    /// This moment, in seconds since 1970.
+    pub(super) now: f64,
+    /// The cluster as this node sees it. `None`: its engine has not answered yet.
+    pub(super) status: Option<Arc<Report>>,
+    /// So old is that.
+    pub(super) age: Duration,
+    /// The other nodes.
+    pub(super) others: Vec<Neighbour>,
+    /// The last events of all nodes, newest first.
+    pub(super) events: Vec<Record>,
+    /// How the groups were served.
+    pub(super) served: Vec<Served>,
+    /// Who has logged in.
+    pub(super) user: Option<String>,
+    /// What a form must bring back, so that no other page can send it.
+    pub(super) token: String,
+    /// Somebody can log in.
+    pub(super) has_users: bool,
+    /// What nobody has acknowledged yet: its subject, and in words.
+    pub(super) open: Vec<(String, String)>,
+    /// What is wrong with the desk itself, each with what to do.
+    pub(super) troubles: Vec<String>,
+}
+
+/// Another node, by its desk.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Neighbour {
+    pub(super) name: String,
+    /// The cluster as it sees it. `None`: its desk does not answer.
+    pub(super) status: Option<Arc<Report>>,
+    /// So old is that.
+    pub(super) age: Duration,
+}
+
+/// How a group was served.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Served {
+    pub(super) group: String,
+    pub(super) objective: Option<Objective>,
+    /// The last 90 days, oldest first.
+    pub(super) days: Vec<Day>,
+    /// Of all these days together.
+    pub(super) whole: Availability,
+    /// Since when it has run on each node on which it was not stopped since, in seconds since 1970.
+    pub(super) began: BTreeMap<String, f64>,
+}
+
+impl View {
+    /// The present moment.
+    pub(super) fn of(desk: &Desk) -> View {
+        let (status, age) = desk.status().unzip();
+        let past = desk.past();
+        let others = desk.others().into_iter().map(|(name, other)| {
+            let there = other.is_there();
+            let (words, heard) = other.said.filter(|_| there).unzip();
+            let before = words.as_ref().map_or(0.0, |words| words.age.clamp(0.0, 1e9));
+            let age = heard.map(|at| at.elapsed()).unwrap_or_default();
+            let age = age + Duration::from_secs_f64(before);
+            let status = words.and_then(|words| words.status.clone()).map(Arc::new);
+            Neighbour { name, status, age }
+        });
+        View {
+            node: desk.node().to_owned(),
+            cluster: desk.known.cluster.clone(),
+            now: now(),
+            age: age.unwrap_or_default(),
+            others: others.collect(),
+            events: past.events.clone(),
+            served: past.served.clone(),
+            has_users: desk.has_users(),
+            open: desk.notices.open(),
+            troubles: desk.troubles(),
+            status,
+            ..View::default()
+        }
+    }
+}
+
+/// Seconds since 1970.
+pub(super) fn now() -> f64 {
+    SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs_f64()
+}
+
+impl Served {
+    /// The last 90 days of a group, today among them, by what all nodes have noted.
+    pub(super) fn of(
+        history: &[Record],
+        group: &str,
+        objective: Option<Objective>,
+        now: f64,
+    ) -> Served {
+        let midnight = latido_platform::calendar::midnight(now);
+        let first = midnight - (DAYS - 1) as f64 * DAY;
+        let whole = availability(history, group, Span { from: first, to: now });
+        let day = |number: usize| {
+            let from = first + number as f64 * DAY;
+            whole.day(Span { from, to: (from + DAY).min(now) })
+        };
+        let days = (0..DAYS).map(day).collect();
+        Served { group: group.to_owned(), objective, days, began: began(history, group), whole }
+    }
+}
+
+/// Since when each node has run the group without a stop that it knows of.
+fn began(history: &[Record], group: &str) -> BTreeMap<String, f64> {
+    let mut began = BTreeMap::new();
+    for record in history.iter().filter(|record| record.group.as_deref() == Some(group)) {
+        match record.event.as_str() {
+            // It has never stopped: only the daemon was started again.
+            "group-running" if record.cause.as_deref() == Some("adopted") => {
+                began.entry(record.node.clone()).or_insert(record.time);
+            }
+            "group-running" => {
+                began.insert(record.node.clone(), record.time);
+            }
+            "group-stopping" | "group-stopped" => {
+                began.remove(&record.node);
+            }
+            _ => {}
+        }
+    }
+    began
+}

@@ -1,0 +1,142 @@
+//! `latido check` on a machine whose network is not as the configuration has it.
+use crate::world::{SOON, Scene};
+use latido_lab::Exit;
+
+fn run(scene: &Scene, command: &str) -> (Exit, String) {
+    let node = scene.lab.node("pi");
+    node.run(command.split(' '), SOON).unwrap_or_else(|why| panic!("{command}: {why}"))
+}
+
+/// What `check` says on `pi`, as one line; there are warnings, and no errors.
+fn check(scene: &Scene, of: &str) -> String {
+    let program = crate::world::PROGRAM;
+    let dir = scene.lab.node("pi").dir().display().to_string();
+    let (exit, said) = run(scene, &format!("{program} check {}", of.replace("{dir}", &dir)));
+    assert_eq!(exit, Exit::Code(0), "{said}");
+    said.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[track_caller]
+fn says(said: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(said.contains(part), "`{part}` is missing:\n{said}");
+    }
+}
+
+const HEAD: &str = "[cluster]\nname = \"web\"\nnodes = [\"pi\", \"laptop\"]\n[quorum]\n\
+                    rule = \"assume-dead\"\n[keys]\nfile = \"{dir}/keys\"\n";
+
+fn toml(scene: &Scene, links: &[&str], resource: &str) -> String {
+    let links: String = links.iter().map(|link| format!("[[link]]\n{link}\n")).collect();
+    let group = format!("[[group]]\nname = \"web\"\nresources = [{{ {resource} }}]\n");
+    scene.toml(&format!("{HEAD}{links}{group}"));
+    check(scene, "--config {dir}/latido.toml")
+}
+
+#[test]
+fn what_does_not_fit_this_machine_is_named() {
+    const UDP: &str = "udp = \"broadcast\"\ninterface = ";
+    let scene = Scene::pair();
+    let eth0 = format!("{UDP}\"eth0\"");
+    let wrong = format!("{UDP}\"enp3s0\"");
+    let address = "address = \"10.77.0.100/24\"";
+
+    let said =
+        toml(&scene, &[&eth0, "ethernet = \"eth1\""], &format!("{address}, interface = \"eth0\""));
+    says(&said, &["0 errors and 0 warnings"]);
+    let said = toml(
+        &scene,
+        &[&wrong, "ethernet = \"enp4s0\""],
+        &format!("{address}, interface = \"ens18\""),
+    );
+    says(
+        &said,
+        &[
+            "there is no interface enp3s0 on this machine",
+            "there is no interface enp4s0",
+            "there is no interface ens18",
+            "did you mean eth0, which has 10.77.0.1/24? There are: eth0, eth1",
+            "0 errors and 3 warnings",
+        ],
+    );
+    let said = toml(&scene, &[&eth0, "ethernet = \"eth1\""], "address = \"10.77.0.100/8\"");
+    says(&said, &["10.77.0.100/8 does not fit eth0, which has 10.77.0.1/24", "10.77.0.100/24"]);
+    let said =
+        toml(&scene, &[&eth0, "ethernet = \"eth1\""], &format!("{address}, interface = \"eth1\""));
+    says(
+        &said,
+        &["10.77.0.100 is to be on eth1, but its network is on eth0", "did you mean eth0?"],
+    );
+    let said = toml(&scene, &[&eth0, "serial = \"/dev/ttyS99\""], address);
+    says(
+        &said,
+        &["there is no serial port /dev/ttyS99 on this machine", "latido.toml:", "1 warning"],
+    );
+    // The client has it.
+    let said = toml(&scene, &[&eth0, "ethernet = \"eth1\""], "address = \"10.77.0.3/24\"");
+    says(&said, &["another machine has 10.77.0.3 now: 02:00:4c:61:02:00 answers", "1 warning"]);
+
+    for command in [
+        "ip route add default via 10.77.0.254",
+        "ip addr add 10.77.0.100/32 dev lo",
+        "ip link add br0 type bridge",
+        "ip link set eth1 master br0",
+    ] {
+        assert_eq!(run(&scene, command).0, Exit::Code(0), "{command}");
+    }
+    let said = toml(&scene, &[&eth0, &format!("{UDP}\"eth1\"")], "address = \"10.77.0.254/24\"");
+    says(
+        &said,
+        &[
+            "eth1 is a port of the bridge br0",
+            "write br0",
+            "10.77.0.254 is this machine's default gateway",
+        ],
+    );
+
+    scene.write("pi", "ha.d/ha.cf", "bcast eth0 enp0s8\nauto_failback on\nnode pi laptop\n");
+    scene.write("pi", "ha.d/haresources", "pi 10.77.0.100/24/enp0s3\n");
+    scene.write("pi", "ha.d/authkeys", "auth 1\n1 sha1 a-secret-of-some-length\n");
+    let said = check(&scene, "--ha-dir {dir}/ha.d");
+    says(
+        &said,
+        &[
+            "there is no interface enp0s8",
+            "ha.cf:1:12",
+            "there is no interface enp0s3",
+            "haresources:1:19",
+            "10.77.0.100 stands on lo, too",
+            "left alone",
+            "may answer ARP for it",
+        ],
+    );
+}
+
+#[test]
+fn the_doctor_names_the_line_that_the_firewall_lacks() {
+    let scene = Scene::pair();
+    scene.toml(&format!(
+        "{HEAD}[[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n[[link]]\nethernet = \"eth1\"\n"
+    ));
+    let dir = scene.lab.node("pi").dir().display().to_string();
+    let firewall = || {
+        let command = format!("{} doctor --config {dir}/latido.toml", crate::world::PROGRAM);
+        // Whatever else is wrong with the machine that runs the tests.
+        let (_, said) = run(&scene, &command);
+        let start = said.find(" firewall ").unwrap_or_else(|| panic!("no word of it:\n{said}"));
+        said[start..].lines().take(2).collect::<Vec<_>>().join("\n")
+    };
+    let rules = "table inet filter { chain input { type filter hook input priority 0; policy drop; \
+                 ct state established,related accept; iifname lo accept; tcp dport 22 accept; }; }";
+    let nft = |rules: &str| {
+        let (exit, said) = scene.lab.node("pi").run(["nft", rules], SOON).expect("nft");
+        assert_eq!(exit, Exit::Code(0), "{rules}: {said}");
+    };
+    nft(rules);
+    let said = firewall();
+    says(&said, &["heartbeats that arrive over eth0 broadcast may be dropped", "UDP port 694"]);
+    // What it says is done, and helps.
+    let line = said.split("-> `nft ").nth(1).and_then(|cure| cure.split('`').next());
+    nft(line.unwrap_or_else(|| panic!("no line to add:\n{said}")));
+    says(&firewall(), &["no heartbeat is surely dropped"]);
+}

@@ -1,0 +1,178 @@
+//! Checks of services by real daemons: what fails is started again, then moved; and the companion
+//! that asks can die or hang without anybody else noticing.
+
+use crate::world;
+use latido_lab::Exit;
+use latido_lab::process::Process;
+use rustix::process::Signal;
+use serde_json::Value;
+use std::fs;
+use world::{PROGRAM, SOON, Scene, cluster, group_of};
+
+/// What every file of these tests begins with.
+const PAIR: &str = concat!(
+    cluster!(
+        "test",
+        r#"interval = "50ms"
+warn = "500ms"
+dead = "10s"
+initial_dead = "30s"
+"#
+    ),
+    r#"[[group]]
+name = "web"
+prefer = ["pi", "laptop"]
+"#
+);
+
+/// Answers with what stands in a file of the node's name beside it.
+const SERVER: &str = r#"
+use IO::Socket::INET;
+chomp(my $node = `uname -n`);
+my $server = IO::Socket::INET->new(LocalPort => 80, Listen => 9, ReuseAddr => 1) or die "$@";
+while (1) {
+    my $client = $server->accept or next;
+    sysread $client, my $question, 4096;
+    open my $file, '<', "$ARGV[0]/$node.answer";
+    print $client 'HTTP/1.1 ', <$file>, "\r\n\r\n";
+}
+"#;
+
+/// The companions of a node: those that ask.
+fn companions(scene: &Scene, node: &str) -> Vec<Process> {
+    let all = scene.lab.node(node).processes();
+    let asks = |one: &Process| one.state != 'Z' && one.command.iter().any(|word| word == "watch");
+    all.into_iter().filter(asks).collect()
+}
+
+/// The service of the group, as a node's status has it.
+fn service(status: &Value) -> Option<&Value> {
+    group_of(status, "web")?["resources"].get(1)
+}
+
+fn works(scene: &Scene, node: &str, restarts: u64) {
+    scene.wait_status(node, format!("the page is well after {restarts} restarts"), |status| {
+        let service = service(status)?;
+        let check = service["checks"].get(0)?;
+        let fine = check["ok"] == true && check["text"].as_str()?.ends_with("200 fine");
+        (fine
+            && service["state"] == "running"
+            && service["restarts"].as_u64().unwrap_or(0) == restarts)
+            .then_some(())
+    });
+}
+
+#[test]
+fn a_server_that_hangs_is_started_again_and_one_that_fails_again_is_moved() {
+    let scene = Scene::pair();
+    // The same path on both nodes, as their files are to be the same.
+    let dir = scene.lab.dir();
+    let answer = |node: &str, text: &str| {
+        fs::write(dir.join(format!("{node}.answer")), text).expect("written");
+    };
+    fs::write(dir.join("server.pl"), SERVER).expect("written");
+    ["pi", "laptop"].iter().for_each(|node| answer(node, "200 fine"));
+    let resources = r#"resources = [
+  { address = "10.77.0.100/24", interface = "eth0" },
+  { run = ["/usr/bin/perl", "{lab}/server.pl", "{lab}"], restarts = 1, check = {
+    http = "http://10.77.0.100/", every = "200ms", timeout = "500ms", fall = 2 } },
+]
+"#;
+    let resources = resources.replace("{lab}", &dir.display().to_string());
+    scene.toml(&format!("{PAIR}{resources}"));
+    scene.start_all();
+    scene.met();
+    scene.settled("web", "pi");
+    works(&scene, "pi", 0);
+
+    let server = |node: &str| {
+        let all = scene.lab.node(node).processes();
+        let mut servers = all.into_iter().filter(|one| {
+            one.state != 'Z' && one.command.iter().any(|word| word.ends_with("server.pl"))
+        });
+        servers.next().expect("a server runs")
+    };
+    let hangs = server("pi");
+    scene.lab.node("pi").signal(hangs.pid, Signal::STOP).expect("stopped");
+    works(&scene, "pi", 1);
+    assert_ne!(server("pi").pid, hangs.pid);
+    scene.settled("web", "pi");
+
+    let seen = scene.log("pi").len();
+    answer("pi", "500 broken");
+    scene.settled("web", "laptop");
+    scene.logged("pi", seen, &["http://10.77.0.100/: 500 broken"]);
+    works(&scene, "laptop", 0);
+
+    companions_may_die(&scene);
+}
+
+/// The pair goes on meanwhile, the status says what is missing, and they are started again.
+fn companions_may_die(scene: &Scene) {
+    let term = |status: &Value| group_of(status, "web").map(|group| group["term"].clone());
+    let engine = || scene.lab.node("laptop").engine().map(|engine| engine.pid);
+    let before = (term(&scene.status("laptop")), engine());
+    for (signal, word) in [(Signal::KILL, "was killed by signal 9"), (Signal::STOP, "not answer")] {
+        let [asks] = &companions(scene, "laptop")[..] else { panic!("one companion for a page") };
+        scene.lab.node("laptop").signal(asks.pid, signal).expect("it lives");
+        let problem = |status: &Value, word: &str| {
+            let mut problems = status["problems"].as_array()?.iter().filter_map(Value::as_str);
+            Some(problems.any(|text| text.contains(word)))
+        };
+        scene.wait_status("laptop", format!("`latido watch` {word}"), |status| {
+            problem(status, word)?.then_some(())
+        });
+        scene.wait_status("laptop", "the checks are asked again", |status| {
+            let new = companions(scene, "laptop").first()?.pid != asks.pid;
+            (new && !problem(status, "latido watch")?).then_some(())
+        });
+    }
+    works(scene, "laptop", 0);
+    assert_eq!((term(&scene.status("laptop")), engine()), before, "the pair went on");
+    scene.signal("laptop", Signal::TERM);
+    scene.wait_for_end("laptop");
+}
+
+#[test]
+fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
+    let scene = Scene::pair();
+    // capabilities(7): those that an echo request takes are not for programs.
+    let who = "echo $(id -un) $(grep CapEff /proc/self/status)";
+    let resources = format!(
+        r#"resources = [
+  {{ address = "10.77.0.100/24", interface = "eth0" }},
+  {{ run = ["/bin/sleep", "infinity"], check = [
+    {{ icmp = "10.77.0.2", every = "500ms", timeout = "1s" }},
+    {{ exec = ["/bin/sh", "-c", "{who}"], every = "500ms" }},
+    {{ exec = ["/bin/sh", "-c", "{who}"], every = "500ms", user = "daemon" }},
+  ] }},
+]
+"#
+    );
+    scene.toml(&format!("{PAIR}{resources}"));
+    let expected = ["it answers", "nobody CapEff: 0000000000000000", "daemon CapEff: 0000"];
+    // Without a daemon, by hand.
+    let pi = scene.lab.node("pi");
+    let [option, path] = scene.config_args("pi");
+    let by_hand = || pi.run([PROGRAM, "check", "--now", &option, &path], SOON).expect("it ends");
+    let (exit, text) = by_hand();
+    assert_eq!(exit, Exit::Code(0), "{text}");
+    assert!(expected.iter().all(|word| text.contains(word)), "{text}");
+
+    scene.start("pi");
+    scene.start("laptop");
+    scene.settled("web", "pi");
+    scene.wait_status("pi", "the same answers", |status| {
+        let checks = service(status)?["checks"].as_array()?;
+        let said = |(check, word): (&Value, &&str)| {
+            check["ok"] == true && check["text"].as_str().is_some_and(|text| text.contains(*word))
+        };
+        (checks.len() == expected.len() && checks.iter().zip(&expected).all(said)).then_some(())
+    });
+    assert_eq!(companions(&scene, "pi").len(), 2, "one for the programs of `daemon`");
+
+    scene.lab.node("laptop").power_cut().expect("it is off");
+    let (exit, text) = by_hand();
+    assert_eq!(exit, Exit::Code(1), "{text}");
+    assert!(text.contains("BAD") && text.contains("no answer within 1s"), "{text}");
+}

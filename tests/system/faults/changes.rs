@@ -1,0 +1,220 @@
+//! Changing a running pair is boring: a new engine, a second one by mistake, what was left behind.
+use crate::world::{PROGRAM, Scene};
+use latido_lab::client::Probe;
+use latido_lab::{CLIENT, wait};
+use rustix::process::Signal;
+use std::fmt::Write as _;
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
+const SOON: Duration = Duration::from_secs(30);
+/// Prints without end, from a process of its own that `stop` ends unless told otherwise.
+const CHATTY: &str = "#!/bin/sh
+case $1 in
+start) (while echo a word; do echo x >> {dir}/words; sleep 0.02; done) &
+  echo $! > {dir}/chatty.pid;;
+stop) [ -e {dir}/leave ] || kill $(cat {dir}/chatty.pid);;
+status) [ ! -e {dir}/leave ] && kill -0 $(cat {dir}/chatty.pid) || exit 3;;
+esac
+";
+
+/// Times of a pair, and the resources of its group.
+fn toml(times: &str, resources: &str) -> String {
+    format!(
+        "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n{times}\n\
+         initial_dead = \"10s\"\n\n[quorum]\nrule = \"assume-dead\"\n\n[keys]\nfile = \"keys\"\n\n\
+         [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n[[link]]\nethernet = \"eth1\"\n\n\
+         [[group]]\nname = \"web\"\nfailback = \"manual\"\nresources = [{resources}]\n"
+    )
+}
+
+const SLOW: &str = "interval = \"100ms\"\ndead = \"1s\"";
+
+fn address() -> String {
+    format!("{{ address = \"{VIRTUAL}/24\", interface = \"eth0\" }}")
+}
+
+fn engine(scene: &Scene, node: &str) -> i32 {
+    scene.wait("an engine", || scene.lab.node(node).engine()).pid
+}
+
+/// Changes a harmless value on a node, reloads there, and waits for the new engine.
+fn reload(scene: &Scene, node: &str, text: &str) {
+    let before = engine(scene, node);
+    scene.write(node, "latido.toml", text);
+    let (code, said) = scene.latido(node, &["reload"]);
+    assert_eq!(code, 0, "{said}");
+    scene.wait("a new engine", || (engine(scene, node) != before).then_some(()));
+    scene.wait_status(node, "it runs what it ran", |status| {
+        (status["groups"][0]["local"] == "running").then_some(())
+    });
+}
+
+#[test]
+fn a_service_that_prints_outlives_reload_crash_and_stop() {
+    let scene = Scene::pair();
+    // The same path on both nodes: it is part of the configuration.
+    scene.write("pi", "init.d/chatty", CHATTY);
+    let script = scene.lab.node("pi").dir().join("init.d/chatty").display().to_string();
+    let text = toml(SLOW, &format!("{}, {{ script = \"{script}\" }}", address()));
+    scene.toml(&text);
+    scene.start_all();
+    scene.settled("web", "pi");
+    let dir = scene.lab.node("pi").dir().to_owned();
+    let words = || std::fs::metadata(dir.join("words")).map_or(0, |words| words.len());
+    // The pipe holds some thousand words that nobody reads: it must not only have room.
+    let talks = |when: &str| {
+        let before = words();
+        scene.wait(format!("the service to go on printing {when}"), || {
+            (words() > before + 50).then_some(())
+        });
+    };
+    talks("after its start");
+    reload(&scene, "pi", &text.replace("dead = \"1s\"", "dead = \"1100ms\""));
+    talks("after a reload");
+    let first = engine(&scene, "pi");
+    scene.lab.node("pi").signal(first, Signal::KILL).unwrap();
+    scene.wait("another engine", || (engine(&scene, "pi") != first).then_some(()));
+    talks("after a crash");
+    let kept = scene.lab.node("pi").runtime_dir().join("output/web.chatty");
+    let kept = std::fs::read_to_string(kept).expect("the end of its output is kept");
+    assert!(kept.contains("a word\na word\n"), "{kept}");
+    // Its script leaves it alone, as many do with what they have started.
+    scene.write("pi", "leave", "");
+    let (code, said) = scene.latido("pi", &["stop"]);
+    assert_eq!(code, 0, "{said}");
+    talks("after `latido stop`");
+    let log = scene.log("pi");
+    assert_eq!(log.matches("chatty: started").count(), 1, "{log}");
+}
+
+#[test]
+fn a_second_daemon_changes_nothing_and_says_who_runs() {
+    let scene = Scene::pair();
+    scene.toml(&toml(SLOW, &address()));
+    scene.start_all();
+    scene.settled("web", "pi");
+    let node = scene.lab.node("pi");
+    let config = node.dir().join("latido.toml").display().to_string();
+    let from = scene.log("pi").len();
+    let begin = Instant::now();
+    let run = |directory: PathBuf| {
+        let directory = directory.display().to_string();
+        let state = node.dir().join("other").display().to_string();
+        let command = [
+            PROGRAM,
+            "run",
+            "--config",
+            &config,
+            "--runtime-dir",
+            &directory,
+            "--state-dir",
+            &state,
+        ];
+        let (exit, said) = node.run(command, SOON).unwrap();
+        assert_eq!(exit, latido_lab::Exit::Code(1), "{said}");
+        said
+    };
+    let elsewhere = run(node.dir().join("elsewhere"));
+    assert!(elsewhere.contains(&format!("has {VIRTUAL}, too: process ")), "{elsewhere}");
+    // A half-edited file is no reason either.
+    scene.write("pi", "latido.toml", "x = [");
+    let here = run(node.runtime_dir().to_owned());
+    assert!(here.contains("another latido runs on") && here.contains("since 20"), "{here}");
+    run(node.dir().join("elsewhere"));
+    for said in [elsewhere, here] {
+        assert!(said.contains(&node.runtime_dir().display().to_string()), "{said}");
+        assert!(!said.contains("removed"), "{said}");
+    }
+    let held = scene.lab.ownership().held(VIRTUAL, begin, Instant::now());
+    assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
+    assert!(!scene.log("pi")[from..].contains("taken away"));
+}
+
+#[test]
+fn a_gate_whose_daemon_has_gone_silences_nobody() {
+    let scene = Scene::pair();
+    scene.toml(&toml(SLOW, &address()));
+    scene.serve(VIRTUAL);
+    let node = scene.lab.node("pi");
+    let path = |name: &str| node.dir().join(name).display().to_string();
+    let (config, trial) = (path("latido.toml"), path("trial"));
+    let command =
+        [PROGRAM, "run", "--config", &config, "--runtime-dir", &trial, "--state-dir", &trial];
+    node.spawn("trial", command).unwrap();
+    scene.wait("the trial to serve", || (scene.holders(VIRTUAL) == ["pi"]).then_some(()));
+    node.signal_family(node.daemon().expect("the trial").pid, Signal::KILL);
+    // The engine's, too: as long as that one lives, the address is its.
+    scene.wait("its end", || (node.daemon().is_none() && node.engine().is_none()).then_some(()));
+    scene.start("pi");
+    let client = scene.client(Probe::Udp, VIRTUAL);
+    scene.answered_by(&client, "pi");
+    scene.logged("pi", 0, &["removed the lease gate", "does not run any more"]);
+}
+
+#[test]
+fn a_real_server_behind_a_balancer_is_not_silenced() {
+    let scene = Scene::pair();
+    scene.toml(&toml(SLOW, &address()));
+    scene.serve(VIRTUAL);
+    // Direct routing: every machine has the address, on its loopback.
+    let ip = |args: &'static str| {
+        let status = Command::new("ip").args(args.split(' ')).status().expect("iproute2");
+        assert!(status.success(), "ip {args}");
+    };
+    for node in ["pi", "laptop"] {
+        let add = move || ip("address add 10.77.0.100/32 dev lo");
+        scene.lab.node(node).inside(add).unwrap();
+    }
+    scene.start_all();
+    scene.settled("web", "pi");
+    // As the balancer does: to the Ethernet address of a standby.
+    scene.lab.client(CLIENT).run(move || ip("route add 10.77.0.100/32 via 10.77.0.2"));
+    let client = scene.client(Probe::Udp, VIRTUAL);
+    scene.answered_by(&client, "laptop");
+    let (code, said) = scene.latido("laptop", &["stop"]);
+    assert_eq!(code, 0, "{said}");
+    scene.answered_by(&client, "laptop");
+    assert!(!scene.log("laptop").contains("still on this machine"), "{}", scene.log("laptop"));
+}
+
+/// Neither a reload nor a crash of the owner's engine may take so long that its peer counts it as
+/// dead, however many addresses there are; and neither do start and stop.
+#[test]
+fn many_addresses_make_no_failover_of_a_reload() {
+    const COUNT: u32 = 256;
+    let scene = Scene::pair();
+    let mut resources = String::new();
+    for number in 0..COUNT {
+        let (high, low) = (number / 200 + 80, number % 200 + 1);
+        write!(resources, "{{ address = \"10.{high}.0.{low}/24\", interface = \"eth0\" }},")
+            .unwrap();
+    }
+    let text = toml("interval = \"20ms\"\ndead = \"300ms\"", &resources);
+    scene.toml(&text);
+    scene.start_all();
+    scene.settled("web", "pi");
+    let from = scene.log("laptop").len();
+    reload(&scene, "pi", &text.replace("dead = \"300ms\"", "dead = \"310ms\""));
+    for _ in 0..2 {
+        let first = engine(&scene, "pi");
+        scene.lab.node("pi").signal(first, Signal::KILL).unwrap();
+        scene.wait("another engine", || (engine(&scene, "pi") != first).then_some(()));
+        scene.wait_status("pi", "it runs what it ran", |status| {
+            (status["groups"][0]["local"] == "running").then_some(())
+        });
+    }
+    let since = scene.log("laptop")[from..].to_owned();
+    assert!(!since.contains("is dead"), "{since}");
+    let begin = Instant::now();
+    let (code, said) = scene.latido("pi", &["stop"]);
+    assert_eq!(code, 0, "{said}");
+    assert!(begin.elapsed() < Duration::from_secs(5), "{:?}", begin.elapsed());
+    wait::until(SOON, "the other node to serve", || {
+        (scene.holders(IpAddr::from([10, 81, 0, 56])) == ["laptop"]).then_some(())
+    })
+    .unwrap();
+}

@@ -1,0 +1,41 @@
+//! Clocks that are wrong, and clocks that are set.
+use super::scene::{Pair, Setup, ms};
+use crate::world::PROGRAM;
+
+/// Days between two machines' starts: the clocks that count have nothing in common.
+#[test]
+fn nodes_that_were_switched_on_days_apart_work_together() {
+    let mut pair = Pair::powered(Setup::default());
+    // A time namespace (time_namespaces(7)) moves the clock that counts from the machine's start.
+    let run = pair.node("laptop").runtime_dir().display().to_string();
+    let mut command: Vec<String> =
+        ["unshare", "--time", "--fork", "--kill-child", "--boottime", "864000"]
+            .map(str::to_owned)
+            .to_vec();
+    command.extend([PROGRAM, "run"].map(str::to_owned));
+    command.extend(pair.config_args("laptop"));
+    command.extend(["--runtime-dir".to_owned(), run]);
+    pair.node("laptop").spawn("daemon", command).unwrap();
+    pair.start("pi");
+    pair.settled("pi");
+    let uptime = |node: &str| {
+        let events = pair.status(node)["events"].as_array().cloned().unwrap_or_default();
+        events.last().and_then(|event| event["boottime_s"].as_f64()).expect("an event")
+    };
+    let apart = uptime("laptop") - uptime("pi");
+    assert!(apart > 863_000.0, "the clocks are {apart} s apart: no time namespace here?");
+    // The service was started with the daemon on `pi`; the other node's is still to come.
+    pair.serve_on("laptop");
+    pair.ask();
+    pair.still().for_as_long_as(ms(2000));
+    pair.node("pi").power_cut().unwrap();
+    pair.owned("laptop");
+    pair.answered_by("laptop");
+    // And back, by hand.
+    pair.boot("pi");
+    pair.settled("laptop");
+    let (code, said) = pair.latido("pi", &["takeover"]);
+    assert_eq!(code, 0, "{said}");
+    pair.settled("pi");
+    pair.answered_by("pi");
+}

@@ -1,0 +1,14 @@
+//! `latido drill --yes-really power`: the fence device is tried on the other node.
+use super::scene::{GROUP, Pair};
+
+#[test]
+fn the_drill_cuts_the_other_nodes_power_and_waits_for_its_return() {
+    let pair = Pair::running();
+    let args = ["drill", "--json", "--yes-really", "power"];
+    let (code, text) = pair.latido("laptop", &args);
+    assert_eq!(code, 0, "{text}");
+    // What the node owned was moved first: nobody was shot with it, and it has it again.
+    assert_eq!(pair.orders(), ["off pi", "on pi"], "{text}");
+    assert!(text.contains("pi was switched off"), "{text}");
+    pair.settled(GROUP, "pi");
+}

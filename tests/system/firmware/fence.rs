@@ -1,0 +1,67 @@
+//! The board's relays: they take the power from who hangs, by order of who holds the lease.
+use super::scene::Site;
+use super::trio::{GROUP, NODES, VIRTUAL};
+use std::time::{Duration, Instant};
+
+/// What the board waits for after its start, and after a cut, before it cuts the other node.
+const HOLD: Duration = Duration::from_secs(30);
+
+/// The relays of `laptop` and `pi`: the order of the alphabet.
+const AT_REST: [bool; 2] = [false, false];
+
+#[test]
+fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
+    let site = Site::fencing();
+    for node in NODES {
+        site.wait_status(node, "the relay is tested", |status| {
+            let peer = status["nodes"].as_array()?.iter().find(|one| one["me"] == false)?;
+            (peer["fence"]["devices"][0]["test"] == "passed").then_some(())
+        });
+        site.wait_status(node, "two nodes never own the service", |status| {
+            (status["quorum"]["safe"] == true).then_some(())
+        });
+    }
+    site.older_than(HOLD);
+    assert_eq!(site.relays(), AT_REST);
+
+    let from = site.calls().len();
+    let hangs = site.lab.node("pi").freeze();
+    let cut = site.wait("the relay of pi", || (site.relays() == [false, true]).then(Instant::now));
+    assert_eq!(site.acted("laptop", "start", from), [""; 0], "its service may still run on pi");
+    // What the relay does.
+    site.cut("pi");
+    let taken = site.taken_by("laptop");
+    site.wait("the service", || (site.acted("laptop", "start", from) == ["db"]).then_some(()));
+    println!("cut {:?} after it hung, taken over {:?} after the cut", cut - hangs, taken - cut);
+    assert!(taken - cut >= Duration::from_millis(900), "what is stored in pi must be used up");
+    site.wait("the power to come back", || (site.relays() == AT_REST).then_some(()));
+    site.boot("pi");
+    site.settled(GROUP, "laptop");
+    site.never_two();
+
+    // `laptop` hangs right after that: its service waits until it may be cut.
+    site.lab.node("laptop").freeze();
+    let again = site
+        .wait_long("the relay of laptop", || (site.relays() == [true, false]).then(Instant::now));
+    assert!(again - cut >= HOLD, "never both within the hold: {:?}", again - cut);
+    site.cut("laptop");
+    site.taken_by("pi");
+    site.never_two();
+}
+
+#[test]
+fn the_board_obeys_the_owner_and_gives_the_power_back_when_it_is_reset() {
+    let site = Site::fencing();
+    site.older_than(HOLD);
+    // Whoever holds no lease is not obeyed.
+    let (code, said) = site.latido("laptop", &["fence", "pi", "--yes-really"]);
+    assert!(code == 1 && said.contains("obeys only who holds a lease"), "{said}");
+    assert_eq!((site.relays(), site.holders(VIRTUAL)), (AT_REST, vec!["pi".to_owned()]));
+    let (code, said) = site.latido("pi", &["fence", "laptop", "--yes-really"]);
+    assert_eq!(code, 0, "{said}");
+    site.wait("the relay of laptop", || (site.relays() == [true, false]).then_some(()));
+    site.order("system_reset");
+    assert_eq!(site.relays(), AT_REST);
+    site.stays(Some("pi"), site.bound);
+    assert_eq!(site.relays(), AT_REST);
+}

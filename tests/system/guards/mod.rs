@@ -1,0 +1,7 @@
+//! The guards of `assume-dead`: references and probes, with real daemons in network namespaces;
+//! needs root.
+mod partitions;
+mod probes;
+mod references;
+mod scene;
+mod strangers;

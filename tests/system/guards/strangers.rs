@@ -1,0 +1,133 @@
+//! What looks like the silent node and is not: a router that answers for everybody, a reference
+//! that is that node itself. And what holds a takeover back can be overruled.
+use super::scene::{Pair, Setup, ms};
+use latido_lab::{CLIENT, wait};
+
+/// No heartbeats on the LAN: there only the addresses answer.
+const APART: Setup = Setup {
+    interval: ms(50),
+    dead: ms(800),
+    initial_dead: ms(2_000),
+    lan: false,
+    probe: true,
+    settle: None,
+    hosts: "",
+};
+
+#[test]
+fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
+    for lan in [true, false] {
+        let pair = Pair::running(Setup { lan, ..APART });
+        let router = pair.proxy();
+        let words = ["on eth0", "answers ARP for addresses that are not its own", "proxy ARP"];
+        // A reload looks round anew; else it is noticed within a minute.
+        let (code, said) = pair.latido("laptop", &["reload"]);
+        assert_eq!(code, 0, "{said}");
+        pair.complains("laptop", &words);
+        // The owner's kernel is still known from it: while only heartbeats are lost, nothing moves.
+        if !lan {
+            let from = pair.end_of_log("laptop");
+            pair.cut_crossover_and_serial(true);
+            pair.logged("laptop", from, &["but the peer still answers", "02:00:4c:61:00:00"]);
+            wait::never(pair.setup.dead * 3, "another owner", || {
+                let holders = pair.holders();
+                (holders != ["pi"]).then_some(holders)
+            })
+            .unwrap();
+        }
+        let from = pair.end_of_log("laptop");
+        pair.lab.node("pi").power_cut().unwrap();
+        pair.owned("laptop");
+        if lan {
+            pair.logged("laptop", from, &["why node pi is silent", "answers neither ICMP nor ARP"]);
+        }
+        drop(router);
+    }
+}
+
+#[test]
+fn a_node_that_boots_alone_takes_over_beside_such_a_router() {
+    let pair = Pair::off(APART);
+    let _router = pair.proxy();
+    pair.lab.node("pi").power_cut().unwrap();
+    pair.start("laptop");
+    pair.owned("laptop");
+}
+
+#[test]
+fn a_reference_that_is_the_silent_node_does_not_count() {
+    // Its address on the LAN, where no heartbeats go, alone; then both nodes and the router.
+    for (lan, hosts) in [
+        (false, "\"10.77.0.1\""),
+        (true, "\"10.77.0.1\", \"10.77.0.2\", \"10.77.0.254\""),
+        (true, "[\"10.77.0.1\", \"10.77.0.2\"]"),
+    ] {
+        let setup = Setup { lan, hosts, settle: Some(ms(1_500)), ..APART };
+        let pair = Pair::running(setup);
+        pair.logged("laptop", 0, &["10.77.0.1", "is the other node itself"]);
+        if hosts.contains("254") {
+            // Whoever is cut off is still told by the router.
+            pair.isolate("laptop", true);
+            pair.complains("laptop", &["web is not taken over", "0 references, pi reached 1"]);
+            pair.isolate("laptop", false);
+            pair.met();
+        }
+        pair.lab.node("pi").power_cut().unwrap();
+        pair.owned("laptop");
+    }
+}
+
+#[test]
+fn a_reference_that_is_reached_through_the_silent_node_does_not_count() {
+    // It is another address of the owner's machine, and the way to it leads there.
+    let pair = Pair::off(Setup { hosts: "\"10.88.0.1\"", ..Setup::default() });
+    for (node, command) in [
+        ("pi", "ip address add 10.88.0.1/32 dev lo"),
+        ("laptop", "ip route add 10.88.0.1/32 via 10.77.0.1"),
+    ] {
+        let ran = pair.lab.node(node).run(["sh", "-c", command], ms(5_000)).unwrap();
+        assert_eq!(ran.0, latido_lab::Exit::Code(0), "{}", ran.1);
+    }
+    pair.start_all();
+    pair.met();
+    pair.owned("pi");
+    pair.logged("laptop", 0, &["10.88.0.1", "is reached through 10.77.0.1"]);
+    pair.lab.node("pi").power_cut().unwrap();
+    pair.owned("laptop");
+}
+
+#[test]
+fn whatever_holds_a_takeover_back_can_be_overruled() {
+    // An answer for the owner's address.
+    let pair = Pair::running(APART);
+    pair.cut_crossover_and_serial(true);
+    pair.complains("laptop", &["pi still answers for its addresses"]);
+    pair.overrule();
+    // References that went down with the owner; and the same for a node that never heard it.
+    for heard in [true, false] {
+        let setup = Setup { settle: Some(ms(1_500)), hosts: "\"10.77.0.254\"", ..APART };
+        let pair = if heard { Pair::running(setup) } else { Pair::off(setup) };
+        for other in [super::scene::GATEWAY, CLIENT] {
+            pair.cut("laptop", other, true);
+        }
+        pair.lab.node("pi").power_cut().unwrap();
+        if !heard {
+            pair.start("laptop");
+        }
+        let told = if heard { "0 references, pi reached 1" } else { "none of its references" };
+        pair.complains("laptop", &["this node reaches", told]);
+        pair.overrule();
+    }
+}
+
+#[test]
+fn two_nodes_that_boot_together_with_different_keys_have_one_owner() {
+    let pair = Pair::off(Setup { lan: true, ..APART });
+    pair.write("laptop", "keys", &format!("use 1\n1 {}\n", "a5".repeat(32)));
+    pair.start_all();
+    // Nodes are counted in the order of their names: `laptop` is the first.
+    pair.owned("laptop");
+    pair.complains("pi", &["web is not taken over", "laptop still answers"]);
+    pair.complains("pi", &["our key does not open its frames"]);
+    assert_eq!(pair.both_since(pair.begun), std::time::Duration::ZERO);
+}

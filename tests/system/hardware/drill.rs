@@ -1,0 +1,133 @@
+//! `latido drill` on a real pair: what it does, finds, and leaves as it was.
+use super::PAIR;
+use crate::world::{PROGRAM, Scene, group_of};
+use latido_lab::{CROSSOVER, LAN};
+use serde_json::Value;
+
+fn pair(extra: &str) -> Scene {
+    let scene = Scene::pair();
+    scene.toml(&format!("{PAIR}{extra}"));
+    scene.start_all();
+    scene.met();
+    scene.settled("web", "pi");
+    for node in ["pi", "laptop"] {
+        linked(&scene, node);
+    }
+    scene
+}
+
+/// Waits until `node` has every link to the other one both ways.
+fn linked(scene: &Scene, node: &str) {
+    scene.wait_status(node, "every link works both ways", |status| {
+        let peer = status["nodes"].as_array()?.iter().find(|node| node["me"] == false)?;
+        peer["links"].as_array()?.iter().all(|link| link["state"] == "up").then_some(())
+    });
+}
+
+/// What a step came to, and its text.
+fn step(report: &Value, name: &str) -> (String, String) {
+    let steps = report["steps"].as_array().expect("steps");
+    let step = steps.iter().find(|step| step["step"] == name);
+    let step = step.unwrap_or_else(|| panic!("no step {name} in {report:#}"));
+    let text = |key: &str| step[key].as_str().unwrap_or_default().to_owned();
+    (text("outcome"), text("text"))
+}
+
+fn drill(scene: &Scene, node: &str, args: &[&str]) -> (i32, Value) {
+    let (code, text) = scene.latido(node, &[&["drill", "--json"], args].concat());
+    let line = text.lines().last().unwrap_or_default();
+    (code, serde_json::from_str(line).unwrap_or_else(|why| panic!("{why}: {text}")))
+}
+
+#[test]
+fn a_sound_pair_passes_and_is_left_as_it_was() {
+    let scene = pair("");
+    // On the owner, and on the other node.
+    for node in ["pi", "laptop"] {
+        linked(&scene, node);
+        let (code, report) = drill(&scene, node, &["--yes-really", "engine"]);
+        assert_eq!((code, &report["ok"]), (0, &Value::Bool(true)), "{report:#}");
+        for passed in ["state", "links", "switchover", "engine"] {
+            assert_eq!(step(&report, passed).0, "passed", "{report:#}");
+        }
+        let (_, moved) = step(&report, "switchover");
+        assert!(moved.contains("10.77.0.100 was silent for"), "{moved}");
+        for (left_out, word) in [("power", "no [[fence]]"), ("reset", "--yes-really reset")] {
+            let (outcome, text) = step(&report, left_out);
+            assert_eq!(outcome, "left out");
+            assert!(text.contains(word), "{text}");
+        }
+        scene.settled("web", "pi");
+        scene.wait_status("pi", "the group fails back as before", |status| {
+            (group_of(status, "web")?["pinned"] == false).then_some(())
+        });
+    }
+}
+
+#[test]
+fn a_pair_that_is_not_in_order_is_told_and_not_touched() {
+    let scene = pair("");
+    scene.lab.node("laptop").set_cable(CROSSOVER, false).expect("pulled");
+    scene.wait_status("pi", "the crossover is down", |status| {
+        let link = status["nodes"].as_array()?.iter().find(|node| node["me"] == false)?;
+        (link["links"][1]["state"] == "down").then_some(())
+    });
+    let term = || group_of(&scene.status("pi"), "web").expect("the group")["term"].clone();
+    let before = term();
+    let (code, report) = drill(&scene, "pi", &[]);
+    assert_eq!(code, 1, "{report:#}");
+    let (outcome, text) = step(&report, "links");
+    assert!(outcome == "failed" && text.contains("eth1"), "{report:#}");
+    scene.lab.node("laptop").power_cut().expect("cut");
+    scene.wait_status("pi", "laptop is dead", |status| {
+        status["nodes"].as_array()?.iter().any(|node| node["state"] == "dead").then_some(())
+    });
+    let (code, report) = drill(&scene, "pi", &["--yes-really", "engine"]);
+    assert_eq!(code, 1);
+    assert_eq!(step(&report, "state"), ("failed".into(), "laptop is dead".into()));
+    for untouched in ["switchover", "engine"] {
+        assert_eq!(step(&report, untouched).0, "left out");
+    }
+    assert_eq!(term(), before, "nothing was moved");
+}
+
+#[test]
+fn whoever_stands_there_is_told_what_to_pull_and_to_push() {
+    let scene = pair("");
+    // Told to the drill only: the pin is not there, and whoever pushes it is this test.
+    scene.toml(&format!("{PAIR}[panel]\nbutton = \"gpiochip9:1\"\n"));
+    let pi = scene.lab.node("pi");
+    let runtime = pi.runtime_dir().display().to_string();
+    let command = [PROGRAM, "drill", "--hands", "--runtime-dir", &runtime];
+    pi.spawn("drill", command).unwrap_or_else(|why| panic!("{why}"));
+    let said = |words: &str| {
+        scene.wait(words, || {
+            let text = std::fs::read_to_string(pi.log("drill")).ok()?;
+            text.contains(words).then_some(text)
+        })
+    };
+    for (name, network) in [("eth0 broadcast", LAN), ("eth1 broadcast", CROSSOVER)] {
+        said(&format!("pull the cable of {name}"));
+        pi.set_cable(network, false).expect("pulled");
+        said(&format!("{name} is gone"));
+        pi.set_cable(network, true).expect("plugged in");
+    }
+    said("hold this node's button");
+    // The drill fetches the group back so soon that this command may see it come back, and say so.
+    let _ = scene.latido("pi", &["standby", "--group", "web"]);
+    let text = said("left out\n");
+    for line in ["passed    cables", "passed    panel"] {
+        assert!(text.contains(line), "{text}");
+    }
+    assert!(text.contains(" 0 failed"), "{text}");
+    scene.settled("web", "pi");
+}
+
+#[test]
+fn a_pin_that_cannot_be_used_is_a_problem_and_keeps_nothing_from_running() {
+    let scene = pair("[panel]\nalarm = \"gpiochip9:1\"\n");
+    scene.wait_status("pi", "the pin is named", |status| {
+        let problems = status["problems"].as_array()?.iter().filter_map(Value::as_str);
+        problems.into_iter().any(|one| one.contains("gpiochip9")).then_some(())
+    });
+}

@@ -1,0 +1,87 @@
+//! A node that is not well hands over while it still can.
+use super::PAIR;
+use crate::world::{Scene, node_of};
+use latido_lab::Exit;
+use serde_json::Value;
+use std::time::Duration;
+
+const HEALTH: &str = r#"
+[health]
+temperature = false
+under_voltage = false
+disk_errors = false
+writable = ["{dir}/card"]
+lasts = "1s"
+recovers = "2s"
+"#;
+
+fn on_pi(scene: &Scene, command: &[&str]) {
+    let (exit, output) = scene
+        .lab
+        .node("pi")
+        .run(command.iter().copied(), Duration::from_secs(10))
+        .unwrap_or_else(|why| panic!("{why}"));
+    assert_eq!(exit, Exit::Code(0), "{command:?}: {output}");
+}
+
+fn standby(status: &Value) -> bool {
+    node_of(status, "pi").is_some_and(|node| node["standby"] == true)
+}
+
+#[test]
+fn a_disk_that_turns_read_only_costs_the_groups_until_it_is_mended() {
+    let scene = Scene::pair();
+    scene.toml(&format!("{PAIR}{HEALTH}"));
+    let card = scene.lab.node("pi").dir().join("card").display().to_string();
+    on_pi(&scene, &["mkdir", "-p", &card]);
+    on_pi(&scene, &["mount", "-t", "tmpfs", "card", &card]);
+    scene.start_all();
+    scene.met();
+    scene.settled("web", "pi");
+    on_pi(&scene, &["mount", "-o", "remount,ro", &card]);
+    scene.settled("web", "laptop");
+    let told = scene.wait_status("pi", "the reason", |status: &Value| {
+        let problems = status["problems"].to_string();
+        problems.contains("mounted read-only").then_some(problems)
+    });
+    assert!(told.contains("pi is not fit"), "{told}");
+    on_pi(&scene, &["mount", "-o", "remount,rw", &card]);
+    scene.wait_status("pi", "that it is fit", |status: &Value| {
+        (!standby(status) && status["unfit"].as_array().is_some_and(Vec::is_empty)).then_some(())
+    });
+    // It fails back by itself: so it is configured.
+    scene.settled("web", "pi");
+}
+
+/// pi, started alone, and its card, which is mounted with these options.
+fn alone(options: &str) -> (Scene, String) {
+    let scene = Scene::pair();
+    scene.toml(&format!("{PAIR}{HEALTH}").replace("\"30s\"", "\"2s\""));
+    let card = scene.lab.node("pi").dir().join("card").display().to_string();
+    on_pi(&scene, &["mkdir", "-p", &card]);
+    on_pi(&scene, &["mount", "-t", "tmpfs", "-o", options, "card", &card]);
+    scene.start("pi");
+    (scene, card)
+}
+
+#[test]
+fn a_node_that_starts_sick_serves_where_nobody_else_can() {
+    let (scene, _) = alone("ro");
+    scene.settled("web", "pi");
+    scene.logged("pi", 0, &["not fit", "mounted read-only"]);
+    scene.settled("web", "pi");
+    scene.start("laptop");
+    scene.settled("web", "laptop");
+}
+
+#[test]
+fn where_nobody_else_can_a_sick_node_goes_on() {
+    let (scene, card) = alone("rw");
+    scene.settled("web", "pi");
+    on_pi(&scene, &["mount", "-o", "remount,ro", &card]);
+    scene.logged("pi", 0, &["not fit", "mounted read-only"]);
+    scene.settled("web", "pi");
+    // The other one comes, and takes it from there.
+    scene.start("laptop");
+    scene.settled("web", "laptop");
+}

@@ -1,0 +1,76 @@
+//! What the service manager hears of the engine: `sd_notify(3)`.
+use super::PAIR;
+use crate::world::{PROGRAM, SOON, Scene, run};
+use rustix::process::Signal;
+use std::os::unix::net::UnixDatagram;
+use std::time::{Duration, Instant};
+
+/// The service manager would kill an engine that was silent for so long.
+const LIMIT: Duration = Duration::from_secs(2);
+
+/// Receives until `end`: how many times the engine has vouched for itself, and the longest pause.
+fn vouched(manager: &UnixDatagram, end: Instant) -> (u32, Duration) {
+    let (mut count, mut longest, mut last) = (0, Duration::ZERO, Instant::now());
+    let mut buffer = [0; 1000];
+    while let Some(left) = end.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
+    {
+        manager.set_read_timeout(Some(left)).expect("a timeout");
+        let Ok(length) = manager.recv(&mut buffer) else { break };
+        if &buffer[..length] == b"WATCHDOG=1" {
+            (count, longest, last) = (count + 1, longest.max(last.elapsed()), Instant::now());
+        }
+    }
+    (count, longest.max(last.elapsed()))
+}
+
+#[test]
+fn a_slow_heartbeat_is_no_reason_to_be_killed_and_a_stopped_engine_is() {
+    let scene = Scene::pair();
+    // An interval that is longer than the manager's patience.
+    let slow = PAIR
+        .replace("interval = \"50ms\"", "interval = \"10s\"")
+        .replace("warn = \"500ms\"", "warn = \"30s\"")
+        .replace("dead = \"2s\"", "dead = \"60s\"")
+        .replace("initial_dead = \"30s\"", "initial_dead = \"60s\"");
+    scene.toml(&slow);
+    let pi = scene.lab.node("pi");
+    let socket = scene.lab.dir().join("manager");
+    let manager = UnixDatagram::bind(&socket).expect("a socket");
+    let limit = LIMIT.as_micros().to_string();
+    let mut command = vec![
+        "env".to_owned(),
+        format!("NOTIFY_SOCKET={}", socket.display()),
+        format!("WATCHDOG_USEC={limit}"),
+        PROGRAM.to_owned(),
+        "run".to_owned(),
+        "--runtime-dir".to_owned(),
+        pi.runtime_dir().display().to_string(),
+        "--state-dir".to_owned(),
+        pi.dir().join("state").display().to_string(),
+    ];
+    command.extend(scene.config_args("pi"));
+    pi.spawn("daemon", command).unwrap_or_else(|why| panic!("{why}"));
+    manager.set_read_timeout(Some(SOON)).expect("a timeout");
+    let mut buffer = [0; 1000];
+    loop {
+        let length = manager.recv(&mut buffer).expect("READY=1 comes");
+        if &buffer[..length] == b"READY=1" {
+            break;
+        }
+    }
+    let (count, longest) = vouched(&manager, Instant::now() + LIMIT * 3);
+    assert!(count >= 3 && longest < LIMIT, "{count} times, silent for up to {longest:?}");
+
+    let runtime = pi.runtime_dir().display().to_string();
+    let (code, text, _) = run(&["status", "--runtime-dir", &runtime]);
+    assert_eq!(code, 0, "{text}");
+    let told = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(told.contains("silent for 2.00 s is killed and started again"), "{text}");
+
+    let engine = pi.engine().expect("an engine");
+    pi.signal(engine.pid, Signal::STOP).unwrap_or_else(|why| panic!("{why}"));
+    // What was on its way.
+    vouched(&manager, Instant::now() + LIMIT / 4);
+    let (count, _) = vouched(&manager, Instant::now() + LIMIT);
+    assert_eq!(count, 0, "a stopped engine vouches for nothing");
+}

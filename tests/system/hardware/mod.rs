@@ -1,0 +1,27 @@
+//! What a machine feels of itself, and what it does to its disk. Needs root.
+mod drill;
+mod health;
+mod manager;
+mod quiet;
+
+use crate::world;
+use world::cluster;
+
+/// Two nodes, one path; `{extra}` is a table more.
+const PAIR: &str = concat!(
+    cluster!(
+        "test",
+        r#"interval = "50ms"
+warn = "500ms"
+dead = "2s"
+initial_dead = "30s"
+failback_delay = "1s"
+"#
+    ),
+    r#"[[group]]
+name = "web"
+prefer = ["pi", "laptop"]
+failback = "auto"
+resources = [{ address = "10.77.0.100/24", interface = "eth0" }]
+"#
+);

@@ -1,0 +1,204 @@
+//! A disk that both machines see, and a service of systemd's that needs it: killed, broken and
+//! upgraded, they run on one machine at a time, and the disk is never mounted on two.
+use super::machine::{Machine, output, place};
+use super::{ADDRESS, install, resource};
+use serde_json::Value;
+use std::fs::File;
+use std::path::PathBuf;
+use std::process::Command;
+
+const CONFIG: &str = r#"
+[cluster]
+name  = "site"
+nodes = ["pi", "laptop"]
+
+[timing]
+interval     = "100ms"
+dead         = "2s"
+initial_dead = "2s"
+
+[quorum]
+rule = "assume-dead"
+
+[keys]
+file = "/etc/latido/keys"
+
+# So that only the end of a process tells of it.
+[resources]
+monitor = "10m"
+failure_timeout = "10m"
+
+[[link]]
+udp = "broadcast"
+interface = "eth0"
+
+[[group]]
+name = "data"
+failback = "manual"
+resources = [
+  { mount = "/srv/data", device = "/dev/shared", type = "ext4" },
+  { service = "database" },
+  { run = ["/usr/bin/sleep", "infinity"] },
+  { address = "10.88.0.100/24", interface = "eth0" },
+]
+"#;
+/// It works on the disk, and so keeps it busy. Where the disk is not nobody can start it.
+const DATABASE: &str = "[Unit]
+AssertPathIsMountPoint=/srv/data
+[Service]
+WorkingDirectory=/srv/data
+ExecStartPre=/usr/bin/touch started
+ExecStart=/usr/bin/sleep infinity
+[Install]
+WantedBy=multi-user.target
+";
+
+/// A disk with an ext4 on it. It is gone when nobody uses it any more, however this test ends.
+struct Disk {
+    image: PathBuf,
+    number: u64,
+    _open: File,
+}
+
+impl Disk {
+    fn new() -> Disk {
+        let image = place("disk");
+        File::create(&image).and_then(|file| file.set_len(8 << 20)).expect("an image");
+        output(Command::new("mkfs.ext4").arg("-q").arg(&image));
+        let device = output(Command::new("losetup").args(["--find", "--show"]).arg(&image));
+        let open = File::open(device.trim()).expect("a loop device");
+        output(Command::new("losetup").args(["--detach", device.trim()]));
+        let meta = open.metadata().expect("a device");
+        Disk { image, number: std::os::unix::fs::MetadataExt::rdev(&meta), _open: open }
+    }
+
+    /// Plugs it in.
+    fn connect(&self, machine: &Machine) {
+        let (major, minor) = (rustix::fs::major(self.number), rustix::fs::minor(self.number));
+        machine.does(&format!("mknod -m 600 /dev/shared b {major} {minor}"));
+    }
+}
+
+impl Drop for Disk {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_file(&self.image);
+    }
+}
+
+/// What a node says of the service.
+fn database(node: &Machine) -> Value {
+    resource(node, 1)
+}
+
+fn is_mounted(node: &Machine) -> bool {
+    node.run("mountpoint -q /srv/data").code == Some(0)
+}
+
+/// The service's process, and the program's that Latido runs itself.
+fn processes(node: &Machine) -> String {
+    node.does("systemctl show --property=MainPID --value database; pgrep --exact sleep")
+}
+
+/// Waits until the whole group runs on one node; the disk is never mounted on both.
+fn serves(node: &Machine, other: &Machine) {
+    node.until("serving", || {
+        // In this order: what the other one still has then, both had a moment ago.
+        assert!(!(is_mounted(node) && is_mounted(other)), "the disk is mounted twice");
+        node.has(ADDRESS) && database(node)["watched_by"] == "its processes and its status"
+    });
+    assert!(!other.has(ADDRESS) && other.run("systemctl is-active database").code != Some(0));
+    assert_eq!(other.run("pgrep --exact sleep").text, "", "all of it has gone");
+}
+
+/// Two nodes with the disk; `pi` runs the group.
+fn pair(disk: &Disk) -> [Machine; 2] {
+    let keys = format!("use 1\n1 {}\n", "5a".repeat(32));
+    let files = [
+        ("/etc/latido/latido.toml", CONFIG),
+        ("/etc/latido/keys", &keys),
+        ("/usr/lib/systemd/system/database.service", DATABASE),
+    ];
+    let nodes = Machine::pair(["pi", "laptop"], &files);
+    for node in &nodes {
+        disk.connect(node);
+        install(node);
+        node.does("systemctl start latido");
+    }
+    let [pi, laptop] = &nodes;
+    serves(pi, laptop);
+    pi.until("with its peer", || pi.does("latido status").contains("laptop           alive"));
+    nodes
+}
+
+#[test]
+fn a_unit_that_is_killed_is_started_again_and_then_moves_with_its_disk() {
+    let disk = Disk::new();
+    let [pi, laptop] = pair(&disk);
+    assert_ne!(laptop.run("systemctl start database").code, Some(0), "the disk is elsewhere");
+    for times in 1..=3 {
+        // Nothing is asked for ten minutes: the end of the process tells.
+        pi.does("systemctl kill --signal=KILL database");
+        pi.until("started again", || {
+            let said = database(&pi);
+            said["restarts"] == times && said["watched_by"] == "its processes and its status"
+        });
+        assert!(!laptop.has(ADDRESS), "it stays while it can be started again");
+    }
+    pi.does("systemctl kill --signal=KILL database");
+    serves(&laptop, &pi);
+    let said = pi.does("latido resource list");
+    assert!(said.contains("journalctl -u database"), "{said}");
+
+    // Where it does not start, or systemd leaves it out and says nothing, the group does not stay.
+    let broken = "/run/systemd/system/database.service.d";
+    for line in ["[Service]\\nExecStartPre=/usr/bin/false", "[Unit]\\nConditionPathExists=/nowhere"]
+    {
+        pi.does(&format!("mkdir -p {broken}; printf '{line}\\n' > {broken}/no.conf"));
+        pi.does("systemctl daemon-reload");
+        let moved = pi.run("latido failback --group data");
+        let words = "failed to start here";
+        assert!(moved.code == Some(1) && moved.text.contains(words), "{line}: {moved:?}");
+        serves(&laptop, &pi);
+    }
+
+    // A machine that is switched off hands over; nobody waits until it is silent.
+    pi.does(&format!("rm -r {broken}; systemctl daemon-reload; latido failback --group data"));
+    serves(&pi, &laptop);
+    pi.run("systemctl poweroff");
+    laptop.until("serving", || laptop.has(ADDRESS));
+    let said = laptop.does("journalctl --no-pager -u latido");
+    assert!(said.matches("node pi said goodbye").count() == 1, "{said}");
+}
+
+#[test]
+fn what_runs_outlives_the_engine_and_an_upgrade_moves_it_once() {
+    let disk = Disk::new();
+    let [pi, laptop] = pair(&disk);
+    let before = processes(&pi);
+    // Each resource has a control group of its own in the unit's, and systemd leaves it there.
+    let group = || pi.does("cat /proc/$(pgrep --exact --newest sleep)/cgroup");
+    let own = group();
+    assert!(own.contains("/latido.service/") && own.contains("/sleep-"), "{own}");
+    pi.does("systemctl daemon-reload && systemctl reload latido");
+    pi.does("systemctl set-property --runtime latido.service MemoryHigh=8G");
+    assert_eq!(group(), own);
+    // One greedy process of one service is no reason to stop everything.
+    assert_eq!(pi.unit("OOMPolicy"), "continue");
+
+    let engine = || pi.run("pgrep --full '^latido engine'").text;
+    let first = engine();
+    pi.does("kill -KILL $(pgrep --full '^latido engine')");
+    pi.until("started again", || engine() != first && database(&pi)["state"] == "running");
+    install(&pi);
+    assert_eq!(processes(&pi), before, "neither stops anything");
+
+    pi.does("systemctl restart latido");
+    serves(&laptop, &pi);
+    pi.until("ready", || pi.does("latido status").contains("laptop           alive"));
+    laptop.does("systemctl restart latido");
+    serves(&pi, &laptop);
+    let complaints = pi.does("journalctl --no-pager _PID=1 --priority=warning");
+    assert!(!complaints.contains("latido"), "{complaints}");
+    // Nothing is left of them, neither processes nor control groups.
+    pi.does("systemctl stop latido && test ! -e /sys/fs/cgroup/system.slice/latido.service");
+}

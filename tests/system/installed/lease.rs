@@ -1,0 +1,111 @@
+//! Rule `majority` with services that no request ends, in control groups of systemd's: before the
+//! other node starts them, nothing of them is left.
+use super::machine::Machine;
+use super::{ADDRESS, install, resource};
+
+const CONFIG: &str = r#"
+[cluster]
+name  = "site"
+nodes = ["pi", "laptop"]
+
+[[witness]]
+name = "pico"
+
+[quorum]
+rule = "majority"
+
+[keys]
+file = "/etc/latido/keys"
+
+[[link]]
+udp = "broadcast"
+interface = "eth0"
+
+[[group]]
+name = "data"
+failback = "manual"
+resources = [
+  { service = "database", stop_timeout = "1m" },
+  { run = ["/usr/bin/env", "--ignore-signal=TERM", "sleep", "infinity"], stop_timeout = "1m" },
+  { address = "10.88.0.100/24", interface = "eth0" },
+]
+"#;
+const DATABASE: &str = "[Service]
+ExecStart=/usr/bin/env --ignore-signal=TERM sleep infinity
+[Install]
+WantedBy=multi-user.target
+";
+/// A third machine on the same network, for the witness: it is reached through `laptop`.
+const WITNESS: &str = "
+ip link set eth0 down; ip link set eth0 name cable; ip address flush dev cable
+ip netns add third; ip link add plug type veth peer name eth0 netns third
+ip link add eth0 type bridge
+for port in cable plug; do ip link set $port master eth0 up; done
+ip address add 10.88.0.2/24 dev eth0; ip link set eth0 up
+ip -n third address add 10.88.0.3/24 dev eth0; ip -n third link set eth0 up
+systemd-run --unit=witness ip netns exec third latido witness --name pico \
+    --cluster site=/etc/latido/keys --udp eth0
+";
+
+/// How many processes of the group live on a node. An engine that hangs collects no dead ones.
+fn alive(node: &Machine) -> usize {
+    node.run("ps -C sleep -o stat=").text.lines().filter(|state| !state.starts_with('Z')).count()
+}
+
+/// Waits until the group runs on `new`; on `old` nothing of it is left by then.
+fn moved(new: &Machine, old: &Machine) {
+    new.until("serving", || {
+        // In this order: what still lives there lived beside the new ones.
+        let (here, there) = (alive(new), alive(old));
+        assert!(here == 0 || there == 0, "{here} processes here, {there} there");
+        here == 2 && new.has(ADDRESS)
+    });
+}
+
+fn with_all_others(node: &Machine) {
+    node.until("with all others", || {
+        node.run("latido status").text.matches(" alive ").count() == 2
+    });
+}
+
+#[test]
+fn what_ignores_every_request_is_killed_before_its_lease_is_over() {
+    let keys = format!("use 1\n1 {}\n", "5a".repeat(32));
+    let files = [
+        ("/etc/latido/latido.toml", CONFIG),
+        ("/etc/latido/keys", &keys),
+        ("/usr/lib/systemd/system/database.service", DATABASE),
+    ];
+    let [pi, laptop] = Machine::pair(["pi", "laptop"], &files);
+    for node in [&laptop, &pi] {
+        install(node);
+    }
+    laptop.does(WITNESS);
+    laptop.does("systemctl start latido");
+
+    // Somebody has enabled the service, and the machine starts it a moment after Latido.
+    laptop.until("asked", || resource(&laptop, 0)["state"] == "stopped");
+    laptop.does("systemctl enable --now database");
+    pi.does("systemctl start latido");
+    laptop.until("told", || resource(&laptop, 0)["state"] == "stray");
+    for command in ["latido status", "latido check"] {
+        let said = laptop.does(command).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(said.contains("systemctl disable database"), "{said}");
+    }
+    laptop.does("systemctl disable database && systemctl kill --signal=KILL database");
+    laptop.until("rid of it", || alive(&laptop) == 0);
+    moved(&pi, &laptop);
+    with_all_others(&pi);
+
+    // Its engine sees the end of the lease coming, while a stop that comes to nothing is under way.
+    pi.does("ip link set eth0 down");
+    moved(&laptop, &pi);
+    pi.does("ip link set eth0 up");
+    with_all_others(&laptop);
+
+    // Nobody but its supervisor can end them.
+    laptop.does("kill -STOP $(pgrep --full '^latido engine')");
+    moved(&pi, &laptop);
+    laptop.does("kill -CONT $(pgrep --full '^latido engine')");
+    with_all_others(&pi);
+}

@@ -1,0 +1,226 @@
+//! Machines that run the real systemd: its process 1, journal and control groups, and this
+//! machine's programs, in namespaces of their own.
+use crate::world::SOON;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::{Duration, Instant};
+
+/// Where the package is, as `./test` makes it.
+pub(super) fn package() -> PathBuf {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/packages/debug");
+    let architecture = output(Command::new("dpkg").arg("--print-architecture"));
+    let ending = format!("_{}.deb", architecture.trim());
+    let files = fs::read_dir(&dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut fitting: Vec<PathBuf> =
+        files.filter(|path| path.to_string_lossy().ends_with(&ending)).collect();
+    // A former version may lie beside it.
+    fitting.sort_by_key(|path| path.metadata().and_then(|known| known.modified()).ok());
+    fitting.pop().unwrap_or_else(|| {
+        panic!(
+            "no package for {} in {}: packaging/build-all --debug TARGET, then packaging/pack \
+             --debug",
+            architecture.trim(),
+            dir.display()
+        )
+    })
+}
+
+pub(super) fn output(command: &mut Command) -> String {
+    let done = command.output().unwrap_or_else(|why| panic!("{command:?}: {why}"));
+    assert!(done.status.success(), "{command:?}: {}", String::from_utf8_lossy(&done.stderr));
+    String::from_utf8_lossy(&done.stdout).into_owned()
+}
+
+/// A path that nobody else uses: several tests may run at once, also in one process.
+pub(super) fn place(name: &str) -> PathBuf {
+    static COUNT: AtomicU32 = AtomicU32::new(0);
+    let (process, count) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
+    std::env::temp_dir().join(format!("latido-{name}-{process}-{count}"))
+}
+
+/// What a command came to.
+#[derive(Debug)]
+pub(super) struct Ran {
+    pub(super) code: Option<i32>,
+    /// What it printed, errors too.
+    pub(super) text: String,
+}
+
+/// A machine; it ends with this value, and leaves nothing.
+pub(super) struct Machine {
+    name: String,
+    dir: PathBuf,
+    boot: Child,
+    /// systemd's, as seen from here.
+    pid: u32,
+    /// Its network. The other machine's `eth0` stays when this one is switched off.
+    _network: fs::File,
+}
+
+impl Machine {
+    /// Two machines with a cable between their `eth0`: 10.88.0.1 and 10.88.0.2. `files` is laid
+    /// over the root of each.
+    pub(super) fn pair(names: [&str; 2], files: &[(&str, &str)]) -> [Machine; 2] {
+        let [one, other] = [0, 1].map(|index| {
+            let address = format!("10.88.0.{}/24", index + 1);
+            Machine::begin(names[index], &address, files)
+        });
+        let (near, far) = (one.pid.to_string(), other.pid.to_string());
+        output(Command::new("ip").args([
+            "link", "add", "eth0", "netns", &near, "type", "veth", "peer", "name", "eth0", "netns",
+            &far,
+        ]));
+        for machine in [&one, &other] {
+            machine.until("booted", || {
+                let state = machine.run("systemctl is-system-running").text;
+                matches!(state.trim(), "running" | "degraded")
+            });
+        }
+        [one, other]
+    }
+
+    fn begin(name: &str, address: &str, files: &[(&str, &str)]) -> Machine {
+        assert!(
+            rustix::process::geteuid().is_root(),
+            "these tests boot machines in namespaces: run them as root"
+        );
+        let dir = place(name);
+        for (path, text) in files {
+            let path = dir.join("up").join(path.trim_start_matches('/'));
+            fs::create_dir_all(path.parent().expect("a directory")).expect("a directory");
+            fs::write(&path, text).expect("a file");
+            let mode = match text {
+                _ if text.starts_with("#!") => 0o755,
+                _ if path.ends_with("keys") => 0o600,
+                _ => 0o644,
+            };
+            let mode = std::os::unix::fs::PermissionsExt::from_mode(mode);
+            fs::set_permissions(&path, mode).expect("a mode");
+        }
+        fs::create_dir_all(dir.join("up/opt")).expect("a directory");
+        fs::copy(package(), dir.join("up/opt/latido.deb")).expect("the package");
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/installed/boot");
+        let log = fs::File::create(dir.join("boot.log")).expect("a log");
+        // It ends with this test, however that ends.
+        let mut boot = Command::new("setpriv")
+            .args(["--pdeathsig", "KILL", script])
+            .args([&dir.display().to_string(), name, address])
+            .stdin(Stdio::null())
+            .stdout(log.try_clone().expect("a log"))
+            .stderr(log)
+            .spawn()
+            .expect("util-linux is installed");
+        let started = Instant::now();
+        let pid = loop {
+            // `unshare` has taken the place of the script, and has one child.
+            let children = format!("/proc/{0}/task/{0}/children", boot.id());
+            let name = fs::read_to_string(format!("/proc/{}/comm", boot.id())).unwrap_or_default();
+            let child = fs::read_to_string(children).unwrap_or_default();
+            if let (Ok(pid), "unshare") = (child.trim().parse(), name.trim()) {
+                break pid;
+            }
+            let ended = boot.try_wait().expect("a child");
+            let log = || fs::read_to_string(dir.join("boot.log")).unwrap_or_default();
+            assert!(ended.is_none() && started.elapsed() < SOON, "{name}: {}", log());
+            std::thread::sleep(Duration::from_millis(5));
+        };
+        let network = fs::File::open(format!("/proc/{pid}/ns/net")).expect("its network");
+        Machine { name: name.to_owned(), dir, boot, pid, _network: network }
+    }
+
+    /// Runs a shell's command line there.
+    pub(super) fn run(&self, line: &str) -> Ran {
+        let done = Command::new("nsenter")
+            .args(["--target", &self.pid.to_string(), "--all"])
+            .args(["env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8"])
+            .args(["sh", "-c", &format!("exec 2>&1; {line}")])
+            .stdin(Stdio::null())
+            .output()
+            .expect("util-linux is installed");
+        let text = String::from_utf8_lossy(&done.stdout).into_owned();
+        let text = text + &String::from_utf8_lossy(&done.stderr);
+        Ran { code: done.status.code(), text }
+    }
+
+    /// The same, which must succeed; what it printed.
+    pub(super) fn does(&self, line: &str) -> String {
+        let ran = self.run(line);
+        assert!(ran.code == Some(0), "{}: {line}: {ran:?}", self.name);
+        ran.text
+    }
+
+    /// One property of the daemon's unit, as systemd shows it.
+    pub(super) fn unit(&self, property: &str) -> String {
+        let line = format!("systemctl show --property={property} --value latido.service");
+        self.does(&line).trim().to_owned()
+    }
+
+    /// Whether a group's address is on this machine.
+    pub(super) fn has(&self, address: &str) -> bool {
+        self.does("ip -o address show").contains(&format!(" {address}/"))
+    }
+
+    /// Waits until it is so; shows the journal if that never comes.
+    pub(super) fn until(&self, what: &str, mut so: impl FnMut() -> bool) {
+        let begun = Instant::now();
+        while !so() {
+            if begun.elapsed() > SOON {
+                let journal = self.run("journalctl --no-pager -o short-monotonic | tail -60").text;
+                let boot = fs::read_to_string(self.dir.join("boot.log")).unwrap_or_default();
+                panic!("{}: never {what}\n{boot}{journal}", self.name);
+            }
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+}
+
+impl Machine {
+    /// Whether its process 1 has ended.
+    pub(super) fn is_off(&mut self) -> bool {
+        self.boot.try_wait().expect("a child").is_some()
+    }
+
+    pub(super) fn until_off(&mut self) {
+        let begun = Instant::now();
+        while !self.is_off() {
+            assert!(begun.elapsed() < SOON, "{} goes on", self.name);
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+}
+
+impl Drop for Machine {
+    fn drop(&mut self) {
+        let group = self.control_group();
+        // Process 1 ends with `unshare`, and everything in the machine with that.
+        let _ = self.boot.kill();
+        let _ = self.boot.wait();
+        let begun = Instant::now();
+        while group.as_deref().is_some_and(|group| !removed(group)) && begun.elapsed() < SOON {
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        let _ = fs::remove_dir_all(&self.dir);
+    }
+}
+
+impl Machine {
+    /// The branch that the script has made.
+    fn control_group(&self) -> Option<PathBuf> {
+        let mounts = fs::read_to_string("/proc/mounts").ok()?;
+        let mut mounts = mounts.lines().map(|line| line.split(' ').collect::<Vec<_>>());
+        let root = mounts.find(|words| words.get(2) == Some(&"cgroup2"))?.get(1)?.to_string();
+        Some(Path::new(&root).join(format!("latido-{}", self.boot.id())))
+    }
+}
+
+/// Removes a control group with those below; false while a process is left.
+fn removed(group: &Path) -> bool {
+    for entry in fs::read_dir(group).into_iter().flatten().flatten() {
+        if entry.path().is_dir() {
+            removed(&entry.path());
+        }
+    }
+    fs::remove_dir(group).is_ok() || !group.exists()
+}

@@ -1,0 +1,328 @@
+//! Latido as it is installed: the package, the unit, the real systemd.
+//!
+//! Root is needed, systemd, dpkg, and the package that `./test` makes. Each machine is this one's
+//! own system in namespaces of its own ([`machine`]); nothing of it is changed.
+mod disk;
+mod lease;
+mod machine;
+
+use machine::{Machine, Ran};
+use serde_json::Value;
+
+const ADDRESS: &str = "10.88.0.100";
+const CONFIG: &str = r#"
+[cluster]
+name  = "site"
+nodes = ["pi", "laptop"]
+
+[timing]
+interval     = "100ms"
+warn         = "300ms"
+dead         = "2s"
+initial_dead = "2s"
+
+[quorum]
+rule = "assume-dead"
+
+[keys]
+file = "/etc/latido/keys"
+
+[[link]]
+udp = "broadcast"
+interface = "eth0"
+
+[[group]]
+name = "data"
+prefer = ["pi", "laptop"]
+failback = "manual"
+resources = [
+  { script = "/etc/site/disk" },
+  { service = "database" },
+  { script = "/etc/site/web" },
+  { address = "10.88.0.100/24", interface = "eth0" },
+]
+"#;
+/// Mounts what stands for the shared disk.
+const DISK: &str = "#!/bin/sh
+case $1 in
+start) mkdir -p /srv/data && mount -t tmpfs disk /srv/data && touch /srv/data/table;;
+stop) ! mountpoint -q /srv/data || umount /srv/data;;
+status) mountpoint -q /srv/data && echo running || echo stopped;;
+esac
+";
+/// Needs the disk; started by systemd, outside of Latido's unit.
+const DATABASE: &str = "[Service]
+ExecStartPre=/usr/bin/test -e /srv/data/table
+ExecStart=/usr/bin/sleep infinity
+";
+/// A daemon that a script starts itself, and that speaks to the service manager as Apache and
+/// MariaDB do: it names itself as the main process, and says at its end that the service stops.
+const WEB: &str = "#!/bin/sh
+speak() { systemd-notify \"$@\" || true; }
+case $1 in
+start)
+    setsid sleep infinity </dev/null >/dev/null 2>&1 &
+    echo $! >/run/web.pid
+    env >/run/web.environment
+    speak --ready MAINPID=$!;;
+stop)
+    speak STOPPING=1
+    kill $(cat /run/web.pid) 2>/dev/null
+    rm -f /run/web.pid;;
+status) kill -0 $(cat /run/web.pid) 2>/dev/null && echo running || echo stopped;;
+esac
+";
+
+fn pair() -> [Machine; 2] {
+    let keys = format!("use 1\n1 {}\n", "5a".repeat(32));
+    Machine::pair(
+        ["pi", "laptop"],
+        &[
+            ("/etc/site/latido.toml", CONFIG),
+            ("/etc/site/keys", &keys),
+            ("/etc/site/disk", DISK),
+            ("/etc/site/web", WEB),
+            ("/usr/lib/systemd/system/database.service", DATABASE),
+        ],
+    )
+}
+
+fn install(machine: &Machine) -> String {
+    machine.does("dpkg --install /opt/latido.deb")
+}
+
+/// What a node says of the resource at this place of its only group.
+fn resource(machine: &Machine, place: usize) -> Value {
+    let status = machine.run("latido status --json").text;
+    let status: Value = serde_json::from_str(&status).unwrap_or_default();
+    status["groups"][0]["resources"][place].clone()
+}
+
+#[test]
+fn a_package_is_installed_serves_is_upgraded_and_removed() {
+    let [pi, laptop] = pair();
+    for node in [&pi, &laptop] {
+        install(node);
+        let state = node.run("systemctl is-enabled latido; systemctl is-active latido").text;
+        assert_eq!(state, "disabled\ninactive\n", "nothing is started or enabled");
+        let doc = "/usr/share/doc/latido";
+        let broken = node.does(&format!("cd {doc}; {LINKS}"));
+        assert_eq!(broken, "", "the pages lead where they say");
+    }
+
+    // Without a configuration it is started once, and says what is missing.
+    assert_ne!(pi.run("systemctl start latido").code, Some(0));
+    let said = pi.does("systemctl status latido --no-pager -l || true");
+    assert!(said.contains("no configuration") && said.contains("latido init"), "{said}");
+    assert_eq!((pi.unit("ActiveState"), pi.unit("NRestarts")), ("failed".into(), "0".into()));
+
+    for node in [&pi, &laptop] {
+        node.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/ && latido check");
+        node.does("systemctl enable --now latido");
+    }
+    pi.until("serving", || pi.has(ADDRESS));
+    // The disk is there for the whole machine, not for Latido alone.
+    pi.does("mountpoint /srv/data && systemctl is-active database");
+    let environment = pi.does("cat /run/web.environment");
+    assert!(environment.contains("LATIDO_GROUP=data"), "{environment}");
+    assert!(!environment.contains("NOTIFY_SOCKET"), "{environment}");
+    let status = || pi.unit("StatusText");
+    pi.until("telling", || status().contains("runs data") && status().contains("laptop alive"));
+
+    // Whatever the group's daemons say to the service manager, it believes Latido alone.
+    let main = pi.unit("MainPID");
+    pi.does("latido standby");
+    laptop.until("serving", || laptop.has(ADDRESS));
+    assert!(!pi.has(ADDRESS) && pi.run("mountpoint -q /srv/data").code != Some(0));
+    assert_eq!((pi.unit("MainPID"), pi.unit("SubState")), (main.clone(), "running".into()));
+    pi.does("latido failback && latido takeover");
+    pi.until("serving again", || pi.has(ADDRESS));
+
+    // Everything of the unit is killed, while somebody edits the file: the next start goes on with
+    // what is left, by what was in force.
+    pi.does("echo 'half a li' >> /etc/latido/latido.toml");
+    pi.does("systemctl kill --signal=KILL latido");
+    pi.until("started again", || pi.unit("MainPID") != main && pi.unit("SubState") == "running");
+    pi.until("serving again", || {
+        pi.has(ADDRESS) && pi.run("/etc/site/web status").text == "running\n"
+    });
+    assert!(!laptop.has(ADDRESS), "a crash of the daemon is no failover");
+
+    pi.does("cp /etc/site/latido.toml /etc/latido/");
+
+    // A new version: the old one goes on until somebody says otherwise.
+    let main = pi.unit("MainPID");
+    let said = install(&pi);
+    assert!(said.contains("goes on until: systemctl restart latido"), "{said}");
+    assert!(pi.has(ADDRESS) && pi.unit("MainPID") == main);
+    pi.does("systemctl reload latido");
+    pi.does("systemctl restart latido");
+    laptop.until("serving", || laptop.has(ADDRESS));
+
+    laptop.does("dpkg --remove latido");
+    pi.until("serving", || pi.has(ADDRESS));
+    assert!(!laptop.has(ADDRESS) && laptop.run("mountpoint -q /srv/data").code != Some(0));
+    laptop.does("dpkg --purge latido");
+    let left =
+        laptop.does("ls -d /etc/latido/* /usr/bin/latido* /run/latido* /var/lib/latido* || true");
+    let kept = left.lines().filter(|line| !line.contains("No such file")).collect::<Vec<_>>();
+    assert_eq!(kept, ["/etc/latido/keys", "/etc/latido/latido.toml"], "the keys are yours");
+}
+
+#[test]
+fn hardened_and_killed_its_addresses_are_reached_again() {
+    let [pi, laptop] = pair();
+    install(&pi);
+    pi.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/");
+    // Groups of addresses and units alone.
+    pi.does("sed -i '/script =/d; /service =/d' /etc/latido/latido.toml");
+    pi.does("systemctl start latido");
+    let answers = || laptop.run("ping -c 1 -W 1 10.88.0.100").code == Some(0);
+    laptop.until("answered", answers);
+    let drop_in = "/etc/systemd/system/latido.service.d";
+    let example = "/usr/share/doc/latido/examples/hardening.conf";
+    pi.does(&format!("mkdir {drop_in} && cp {example} {drop_in} && systemctl daemon-reload"));
+    // Its gate was left by a start that had all rights; the next one may not look at programs.
+    let main = pi.unit("MainPID");
+    pi.does("systemctl kill --signal=KILL latido");
+    pi.until("started again", || pi.unit("MainPID") != main && pi.unit("SubState") == "running");
+    laptop.until("answered again", answers);
+}
+
+#[test]
+fn a_manager_that_reboots_for_a_hung_engine_does_not_for_a_wrong_file() {
+    let [mut pi, _laptop] = pair();
+    install(&pi);
+    pi.does("cp /etc/site/keys /etc/latido/ && echo nonsense > /etc/latido/latido.toml");
+    pi.does("latido watchdog setup --manager --write && systemctl daemon-reload");
+    pi.run("systemctl start latido");
+    pi.until("refused", || pi.unit("ActiveState") == "inactive");
+    let journal = pi.does("journalctl --no-pager -u latido");
+    assert!(journal.contains("nonsense"), "{journal}");
+    pi.does("cp /etc/site/latido.toml /etc/latido/");
+    let watchdog = "\n[watchdog]\ndevice = \"/dev/watchdog0\"\n";
+    pi.does(&format!("printf '{watchdog}' >> /etc/latido/latido.toml"));
+    pi.does("systemctl start latido");
+    pi.until("serving", || pi.has(ADDRESS));
+    assert!(!pi.is_off());
+    // The engine hangs: the machine is to end, and its namespaces with it.
+    pi.does("kill -STOP $(pgrep -f '^latido engine')");
+    pi.until_off();
+}
+
+/// What the router gives out, by systemd-networkd on both sides.
+const ROUTER: &str = "[Match]
+Name=eth0
+[Network]
+Address=10.88.0.2/24
+DHCPServer=yes
+IPv6SendRA=yes
+[DHCPServer]
+PoolOffset=50
+PoolSize=1
+EmitRouter=yes
+Router=10.88.0.2
+[IPv6Prefix]
+Prefix=fd00:88::/64
+";
+const CLIENT: &str = "[Match]
+Name=eth0
+[Network]
+DHCP=ipv4
+IPv6AcceptRA=yes
+";
+
+#[test]
+fn what_a_machine_has_by_dhcp_and_slaac_is_its_own_and_stays() {
+    let [pi, laptop] = pair();
+    let network = |node: &Machine, text: &str| {
+        node.does("ip address flush dev eth0 scope global; mkdir -p /etc/systemd/network");
+        node.does(&format!("echo '{text}' > /etc/systemd/network/10-eth0.network"));
+        node.does("systemctl start systemd-networkd");
+    };
+    network(&laptop, ROUTER);
+    network(&pi, CLIENT);
+    let given = |family: &str| {
+        let line = format!("ip -o {family} address show dev eth0 scope global");
+        let text = pi.does(&line);
+        text.split_whitespace().nth(3).map(|it| it.split('/').next().unwrap_or(it).to_owned())
+    };
+    pi.until("given addresses", || {
+        given("-4").is_some() && given("-6").is_some() && pi.does("ip route").contains("default")
+    });
+    let lifetimes = pi.does("ip -o address show dev eth0 scope global");
+    assert!(!lifetimes.contains("forever"), "they end some day: {lifetimes}");
+    pi.until("sure that nobody else has them", || !pi.does("ip address").contains("tentative"));
+
+    install(&pi);
+    let own = [given("-4"), given("-6")].map(|own| own.expect("given"));
+    let before = network_of(&pi);
+    for own in &own {
+        pi.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/");
+        let bits = if own.contains(':') { 64 } else { 24 };
+        pi.does(&format!(
+            "sed -i 's|10.88.0.100/24|{own}/{bits}|; /script =/d; /service =/d' \
+             /etc/latido/latido.toml"
+        ));
+        let refused = [pi.run("latido check"), pi.run("latido run")];
+        for Ran { code, text } in refused {
+            assert_eq!(code, Some(1), "{text}");
+            assert!(text.contains(&format!("{own} is this machine's own address")), "{text}");
+            assert!(text.contains("DHCP"), "{text}");
+        }
+    }
+    // A group's address beside them comes and goes.
+    install(&laptop);
+    for node in [&pi, &laptop] {
+        node.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/");
+        node.does("sed -i '/script =/d; /service =/d' /etc/latido/latido.toml");
+        node.does("systemctl start latido");
+    }
+    pi.until("serving", || pi.has(ADDRESS));
+    pi.until("with its peer", || pi.does("latido status").contains("laptop           alive"));
+    for _ in 0..100 {
+        pi.does("latido stop --group data && latido start --group data");
+    }
+    pi.until("serving", || pi.has(ADDRESS));
+    pi.does("systemctl kill --signal=KILL latido; systemctl stop latido");
+    pi.until("gone", || !pi.has(ADDRESS));
+    assert_eq!(network_of(&pi), before, "the addresses and their routes stay");
+}
+
+/// Addresses and routes, without what counts down.
+fn network_of(machine: &Machine) -> String {
+    let address = "ip -o address show dev eth0 | sed 's/\\\\.*//'";
+    machine.does(&format!("{address}; ip route; ip -6 route | sed 's/ expires [0-9]*sec//'"))
+}
+
+/// Prints each relative link of the pages here that leads nowhere.
+const LINKS: &str = r#"find . -name '*.md' | while read -r page; do
+    grep -oE '\]\([^)#:]+' "$page" | cut -c3- | while read -r target; do
+        [ "$target" = https ] || [ -e "$(dirname "$page")/$target" ] || echo "$page: $target"
+    done
+done"#;
+
+#[test]
+fn companions_without_rights_keep_what_they_know_also_under_the_hardened_unit() {
+    let [pi, laptop] = pair();
+    let tables =
+        "[page]\n[[watch]]\nname = \"nobody\"\ncheck = { tcp = \"127.0.0.1:9\", fall = 1 }\n";
+    let config = CONFIG.lines().filter(|line| !line.contains("/etc/site/"));
+    let config = config.collect::<Vec<_>>().join("\n").replace("{ service = \"database\" },", "");
+    laptop.does("mkdir -p /etc/systemd/system/latido.service.d");
+    for node in [&pi, &laptop] {
+        install(node);
+        node.does(&format!("cat > /etc/latido/latido.toml <<'END'\n{config}\n{tables}END"));
+        node.does("cp /etc/site/keys /etc/latido/");
+        node.run("cp /usr/share/doc/latido/examples/hardening.conf /etc/systemd/system/latido.service.d/");
+        node.does("systemctl daemon-reload && systemctl start latido");
+    }
+    assert_eq!([&pi, &laptop].map(|node| node.unit("NoNewPrivileges")), ["no", "yes"]);
+    for node in [&pi, &laptop] {
+        let kept = "grep -q notify.alert /var/lib/latido/monitor-site-*/ledger \
+                    && ls /var/lib/latido/desk-site-*/*/*";
+        node.until("both have written", || node.run(kept).code == Some(0));
+        let page = "curl -s --noproxy '*' http://127.0.0.1:7694/watches";
+        node.until("the page shows it", || node.run(page).text.contains("nobody/nobody fails."));
+    }
+}

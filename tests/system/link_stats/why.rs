@@ -1,0 +1,116 @@
+//! The event for a dead peer says what was seen of it.
+use super::scene::{Links, running};
+use crate::world::{SOON, Scene, node_of};
+use latido_lab::cable::End;
+use latido_lab::{CROSSOVER, Exit, LAN, Switch};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+/// Waits until `laptop` says this of `pi`: in its status, among its events, and in its log.
+fn said(scene: &Scene, from: usize, cause: &str, words: &[&str]) {
+    scene.wait_status("laptop", format!("pi is silent because: {cause}"), |status| {
+        let pi = node_of(status, "pi")?;
+        let why = &pi["why"];
+        let text = why["text"].as_str()?;
+        let events = status["events"].as_array()?;
+        let told = events.iter().any(|event| event["cause"] == cause && event["text"] == text);
+        let words = words.iter().all(|word| text.contains(word));
+        (pi["state"] == "dead" && why["cause"] == cause && told && words).then_some(())
+    });
+    scene.logged("laptop", from, &["why node pi is silent: "]);
+    let (code, screen) = scene.latido("laptop", &["status"]);
+    assert!(code == 0 && screen.contains("why node pi is silent: "), "{screen}");
+}
+
+fn scene() -> (Scene, usize) {
+    let scene = running(Switch::Bridge, Links::All, 100);
+    let from = scene.log("laptop").len();
+    (scene, from)
+}
+
+fn cut_serial(scene: &Scene) {
+    let cable = scene.lab.cable(0).expect("a cable");
+    for end in [End::First, End::Second] {
+        cable.set(end, false);
+    }
+}
+
+#[test]
+fn a_stopped_daemon_on_a_living_machine_hangs() {
+    let (scene, from) = scene();
+    scene.lab.node("pi").freeze();
+    said(&scene, from, "hung", &["still answers", "10.77."]);
+    // It is told no longer once it is back.
+    scene.lab.node("pi").thaw();
+    scene.met();
+    let status = scene.status("laptop");
+    assert!(node_of(&status, "pi").expect("pi")["why"].is_null(), "{status}");
+}
+
+#[test]
+fn a_firewall_is_named_before_a_hung_daemon() {
+    let scene = running(Switch::Bridge, Links::Lan, 100);
+    let from = scene.log("laptop").len();
+    // As a distribution's own: what is asked for comes in, and what answers.
+    let rules = "table inet filter { chain input { type filter hook input priority 0; policy drop; \
+                 iif lo accept; ct state established,related accept; ip protocol icmp accept; }; }";
+    for node in ["pi", "laptop"] {
+        let set = scene.lab.node(node).run(["nft", rules], SOON).unwrap();
+        assert!(matches!(set.0, Exit::Code(0)), "{set:?}");
+    }
+    let words = ["still answers", "Mostly a firewall", "UDP port 694", "ufw allow 694/udp"];
+    said(&scene, from, "hung", &words);
+    let (_, screen) = scene.latido("laptop", &["status"]);
+    assert!(!screen.contains("power is off"), "{screen}");
+}
+
+#[test]
+fn a_machine_without_power_is_silent_on_every_path() {
+    let (scene, from) = scene();
+    scene.lab.node("pi").power_cut().unwrap();
+    said(&scene, from, "silent", &["answers neither ICMP nor ARP", "1 of our 1 references"]);
+}
+
+#[test]
+fn a_pulled_cable_is_named() {
+    let (scene, from) = scene();
+    scene.lab.set_cables(CROSSOVER, false).unwrap();
+    scene.logged("laptop", from, &["link eth1 broadcast is lost here"]);
+    cut_serial(&scene);
+    // No carrier is lost on the LAN, where the gateway answers.
+    scene.lab.split(LAN, true).unwrap();
+    said(&scene, from, "carrier", &["no carrier on eth1 broadcast"]);
+}
+
+#[test]
+fn a_console_on_the_line_is_told() {
+    let (scene, from) = scene();
+    // It starts anew, and a kernel writes to its serial port.
+    scene.lab.node("pi").power_cut().unwrap();
+    let (cable, end) = (scene.lab.cable(0).expect("a cable"), AtomicBool::new(false));
+    cable.set(End::First, true);
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            while !end.load(Ordering::Relaxed) {
+                cable.inject(End::Second, b"[    0.000000] Booting Linux on physical CPU 0\r\n\0");
+                std::thread::sleep(Duration::from_millis(50));
+            }
+        });
+        // A test that fails must not leave the other thread behind.
+        let said = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
+            said(&scene, from, "noise", &["bytes come on", "but no frames"]);
+        }));
+        end.store(true, Ordering::Relaxed);
+        said.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+    });
+}
+
+#[test]
+fn who_is_cut_off_says_that_it_is_us() {
+    let (scene, from) = scene();
+    let laptop = scene.lab.node("laptop");
+    laptop.set_cable(LAN, false).unwrap();
+    laptop.set_cable(CROSSOVER, false).unwrap();
+    cut_serial(&scene);
+    said(&scene, from, "us", &["0 of 1", "no carrier here on eth0 broadcast", "it is us"]);
+}

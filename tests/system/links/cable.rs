@@ -1,0 +1,87 @@
+//! `direct = true`: a cable from machine to machine that goes dark.
+use super::scene::{Bare, GROUP, SERVED, link};
+use crate::world::{PROGRAM, SOON};
+use latido_lab::pair::{Expect, Link, Settings};
+use latido_lab::{CROSSOVER, Pair};
+use std::path::Path;
+use std::time::Duration;
+
+/// Long enough for a busy machine: `warn` is 2.4 s then, and nobody takes that for `dead`.
+const DEAD: Duration = Duration::from_secs(8);
+
+fn start(links: Vec<Link>) -> (Pair, String) {
+    let settings = Settings { dead: DEAD, links, ..Settings::default() };
+    let pair = Pair::start(Path::new(PROGRAM), &settings).unwrap_or_else(|why| panic!("{why}"));
+    let owner = pair.ready(SOON).unwrap_or_else(|why| panic!("{why}"));
+    (pair, owner)
+}
+
+/// What is said of the crossover of a node, until it contains `words`.
+fn told(pair: &Pair, node: &str, words: &str) {
+    let said = || {
+        let status = pair.lab.node(node).status().ok()?;
+        let links = status.get("links")?.as_array()?;
+        let link = links.iter().find(|link| link["direct"] == true)?;
+        link["error"].as_str().is_some_and(|error| error.contains(words)).then_some(())
+    };
+    latido_lab::wait::until(SOON, format!("{node} to say `{words}`"), said)
+        .unwrap_or_else(|why| panic!("{why}\n{}", pair.log(node)));
+}
+
+#[test]
+fn pulled_it_costs_nothing_and_with_the_power_cut_less_than_dead() {
+    let (pair, owner) = start(vec![Link::Lan, Link::Crossover]);
+    let other = pair.peer_of(&owner);
+    let calm = Expect::Nothing(DEAD / 2);
+    let step = |name: &str, expect: &Expect, deed: &dyn Fn(&Pair) -> latido_lab::Result<()>| {
+        pair.step(name, expect, deed).unwrap_or_else(|why| panic!("{name}: {why}"))
+    };
+    step("pulled", &calm, &|pair| pair.lab.set_cables(CROSSOVER, false));
+    for node in [&owner, &other] {
+        told(&pair, node, "the other end is gone");
+        assert!(pair.log(node).contains("the peer is asked on every other link"));
+    }
+    step("plugged in", &Expect::Nothing(Duration::from_secs(1)), &|pair| {
+        pair.lab.set_cables(CROSSOVER, true)
+    });
+    let cut = |pair: &Pair| pair.lab.node(&owner).power_cut().map(drop);
+    let step = step("power cut", &Expect::Owner(other.clone()), &cut);
+    let took = step.moved_after.expect("it moved");
+    assert!(took >= Duration::from_secs(2), "{took:?}: nobody had time to answer");
+    assert!(took < DEAD * 3 / 4, "{took:?}");
+    assert_eq!(pair.owner(), Some(other));
+}
+
+#[test]
+fn where_it_is_the_only_link_its_end_is_believed_after_dead() {
+    let (pair, owner) = start(vec![Link::Ethernet(None)]);
+    let other = pair.peer_of(&owner);
+    // Longer than `warn`: as long as a network card may take to negotiate its speed.
+    let flap = |pair: &Pair| {
+        pair.lab.set_cables(CROSSOVER, false)?;
+        latido_lab::wait::pass(Duration::from_secs(4))?;
+        pair.lab.set_cables(CROSSOVER, true)
+    };
+    let calm = Expect::Nothing(Duration::from_secs(1));
+    pair.step("flap", &calm, flap).unwrap_or_else(|why| panic!("{why}"));
+    let cut = |pair: &Pair| pair.lab.node(&owner).power_cut().map(drop);
+    let step = pair.step("power cut", &Expect::Owner(other), cut);
+    let took = step.unwrap_or_else(|why| panic!("{why}")).moved_after.expect("it moved");
+    assert!(took >= DEAD - Duration::from_millis(300), "{took:?}");
+}
+
+#[test]
+fn an_interface_that_is_switched_off_by_hand_is_nobodys_end() {
+    let links = [link("ethernet = \"eth0\""), link("ethernet = \"eth1\"\ndirect = true")].concat();
+    let bare = Bare::at_work(&links);
+    for node in ["pi", "laptop"] {
+        bare.ip(node, "link set eth1 down");
+        bare.wait_link(node, if node == "pi" { "laptop" } else { "pi" }, 1, "down");
+        bare.ip(node, "link set eth1 up");
+        bare.wait_link(node, if node == "pi" { "laptop" } else { "pi" }, 1, "up");
+    }
+    bare.settled(GROUP, "pi");
+    assert_eq!(bare.holders(SERVED), ["pi"]);
+    let log = std::fs::read_to_string(bare.node("pi").log("daemon")).expect("its log");
+    assert!(!log.contains("is dead") && !log.contains("asked on every other link"), "{log}");
+}

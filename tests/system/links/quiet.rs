@@ -1,0 +1,186 @@
+//! What a pair costs while nothing happens and nobody asks it anything, for docs/performance.md, by
+//! hand, on a machine that does nothing else: `LATIDO_PROGRAM=$PWD/target/release/latido cargo test
+//! --test system quiet -- --ignored --nocapture`.
+//!
+//! The links are those that docs/links.md recommends: UDP on the LAN, raw Ethernet on a cable
+//! between the nodes. Beside it, in the same laboratory, what others cost: keepalived with one
+//! link, and the least that any program could do with our two, which is to send and to receive on
+//! them.
+use crate::world::{PROGRAM, SOON};
+use latido_config::{ETHERTYPE, Link as LinkConfig, Medium, PORT};
+use latido_core::limits::FRAME_MAX;
+use latido_lab::pair::{Link, Pair, Settings};
+use latido_lab::process::descendants;
+use latido_lab::{Lab, Plan};
+use latido_node::link::{Port, Received, Sent};
+use latido_platform::filter::HeaderFilter;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::time::{ClockId, clock_gettime};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+const PERIOD: Duration = Duration::from_secs(30);
+const NODES: [&str; 2] = ["pi", "laptop"];
+/// Intervals and dead times, in milliseconds.
+const PACES: [(u64, u64); 2] = [(100, 1000), (10, 30)];
+
+/// CPU time in ns, and how often it has slept, of each thread of a process.
+fn threads(pid: i32) -> BTreeMap<String, (u64, u64)> {
+    let read = |path: &Path, name: &str| std::fs::read_to_string(path.join(name)).expect("alive");
+    let tasks = std::fs::read_dir(format!("/proc/{pid}/task")).expect("a process");
+    let look = |path: PathBuf| {
+        let name = path.file_name().expect("a number").to_string_lossy().into_owned();
+        let nanos = read(&path, "schedstat");
+        let nanos = nanos.split(' ').next().and_then(|word| word.parse().ok());
+        let status = read(&path, "status");
+        let slept = status.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"));
+        let slept = slept.and_then(|number| number.trim().parse().ok());
+        let name = format!("{} {name}", read(&path, "comm").trim_end());
+        (name, (nanos.expect("nanoseconds"), slept.expect("a number")))
+    };
+    tasks.flatten().map(|task| look(task.path())).collect()
+}
+
+/// The same of a process and all that it has started.
+fn family(root: i32) -> BTreeMap<String, (u64, u64)> {
+    let children = descendants(root).into_iter().map(|one| one.pid);
+    std::iter::once(root).chain(children).flat_map(threads).collect()
+}
+
+/// Milliseconds of CPU time a minute, of so many nanoseconds in a [`PERIOD`].
+fn minute(ns: u64) -> f64 {
+    ns as f64 / 1e6 * 60.0 / PERIOD.as_secs_f64()
+}
+
+/// Prints what these families cost within a [`PERIOD`]; `each`: thread by thread, too.
+fn measure(what: &str, roots: [(&str, i32); 2], each: bool) {
+    let before = roots.map(|(_, root)| family(root));
+    std::thread::sleep(PERIOD);
+    for ((node, root), before) in roots.into_iter().zip(before) {
+        let mut all = 0;
+        for (name, (cpu, slept)) in family(root) {
+            let (cpu_before, slept_before) = before.get(&name).copied().unwrap_or_default();
+            all += cpu - cpu_before;
+            let slept = (slept - slept_before) as f64 / PERIOD.as_secs_f64();
+            if each && slept > 0.0 {
+                let cpu = minute(cpu - cpu_before);
+                println!("  {node}: {name:24} {cpu:6.1} ms a minute, {slept:5.1} wakes a second");
+            }
+        }
+        println!("{what}, {node}: {:.0} ms a minute", minute(all));
+    }
+}
+
+fn latido(program: &str, (interval, dead): (u64, u64)) {
+    let settings = Settings {
+        interval: Duration::from_millis(interval),
+        dead: Duration::from_millis(dead),
+        links: vec![Link::Lan, Link::Ethernet(None)],
+        probe: None,
+        ..Settings::default()
+    };
+    let pair = Pair::start(Path::new(program), &settings).expect("a laboratory");
+    let owner = pair.ready(Duration::from_secs(20)).expect("an owner");
+    // What a start leaves to be done is done by then.
+    std::thread::sleep(Duration::from_secs(6));
+    let other = pair.peer_of(&owner);
+    let root = |node: &str| pair.lab.node(node).daemon().expect("a daemon").pid;
+    let roots = [(owner.as_str(), root(&owner)), (other.as_str(), root(&other))];
+    measure(&format!("latido, 2 links, {interval} ms"), roots, true);
+}
+
+fn machines() -> Lab {
+    let lab = Lab::new(&Plan::pair(PROGRAM, NODES)).expect("a laboratory");
+    for node in lab.nodes() {
+        node.power_on().expect("power");
+    }
+    lab
+}
+
+fn keepalived(interval: u64) {
+    let lab = machines();
+    let roots = NODES.map(|name| {
+        let path = |what: &str| lab.dir().join(format!("{name}.{what}")).display().to_string();
+        let priority = if name == NODES[0] { 100 } else { 90 };
+        let file = format!(
+            "vrrp_instance quiet {{\n state BACKUP\n interface eth0\n virtual_router_id 51\n \
+             priority {priority}\n advert_int {}\n version 3\n \
+             virtual_ipaddress {{ 10.77.0.100/24 }}\n}}\n",
+            interval as f64 / 1000.0
+        );
+        std::fs::write(path("conf"), file).expect("a file");
+        let [file, pid, vrrp] = ["conf", "pid", "vrrp"].map(path);
+        let words = ["keepalived", "-n", "-P", "-l", "-f", &file, "-p", &pid, "-r", &vrrp];
+        (name, lab.node(name).spawn("keepalived", words).expect("keepalived is installed"))
+    });
+    std::thread::sleep(Duration::from_secs(6));
+    measure(&format!("keepalived, 1 link, {interval} ms"), roots, false);
+}
+
+/// Sends on both links each `interval`, or whenever the other node has sent; reads what comes. CPU
+/// time in ns that it took in a [`PERIOD`].
+fn beat(mut ports: [Port; 2], interval: Option<Duration>) -> u64 {
+    // What the kernel's filter looks at, and as many bytes as a heartbeat of a pair has.
+    let mut frame = vec![1, 1];
+    frame.extend(TAG.to_le_bytes());
+    frame.resize(105, 0x5A);
+    let mut buffer = [0; FRAME_MAX];
+    let begin = Instant::now();
+    let mut next = begin;
+    while begin.elapsed() < PERIOD {
+        let limit = interval.map_or(SOON, |_| next.saturating_duration_since(Instant::now()));
+        let limit = Timespec::try_from(limit).expect("seconds");
+        let mut fds =
+            ports.each_ref().map(|port| PollFd::from_borrowed_fd(port.fd(), PollFlags::IN));
+        poll(&mut fds, Some(&limit)).expect("waits");
+        let came = ports.iter_mut().fold(false, |came, port| {
+            let first = port.receive(&mut buffer);
+            while matches!(port.receive(&mut buffer), Received::Frame(_)) {}
+            came || matches!(first, Received::Frame(_))
+        });
+        let due = interval.map_or(came, |_| Instant::now() >= next);
+        if due {
+            next += interval.unwrap_or_default();
+            ports.iter_mut().for_each(|port| assert_eq!(port.send(&frame), Sent::Done));
+        }
+    }
+    let spent = clock_gettime(ClockId::ThreadCPUTime);
+    spent.tv_sec as u64 * 1_000_000_000 + spent.tv_nsec as u64
+}
+
+const TAG: u32 = 0x8A5C_1F03;
+
+fn least(interval: u64) {
+    let lab = machines();
+    let threads = [Some(Duration::from_millis(interval)), None].into_iter().zip(NODES);
+    let threads = threads.map(|(interval, node)| {
+        let [lan, crossover] = ["eth0", "eth1"].map(str::to_owned);
+        let (vlan, peers, ethertype) = (None, vec![], ETHERTYPE);
+        let media = [
+            Medium::Broadcast { interface: lan, port: PORT },
+            Medium::Ethernet { interface: crossover, vlan, peers, ethertype },
+        ];
+        let ports = media.map(|medium| {
+            let link = LinkConfig::new("quiet", medium);
+            let opened = move || Port::open(&link, &HeaderFilter::new(1, &[TAG]));
+            lab.node(node).inside(opened).expect("it is on").expect("opens")
+        });
+        (node, std::thread::spawn(move || beat(ports, interval)))
+    });
+    for (node, thread) in threads.collect::<Vec<_>>() {
+        let spent = minute(thread.join().expect("it ends"));
+        println!("the least, 2 links, {interval} ms, {node}: {spent:.0} ms a minute");
+    }
+}
+
+#[test]
+#[ignore = "figures, not a verdict"]
+fn figures_of_a_quiet_pair() {
+    let program = std::env::var("LATIDO_PROGRAM").unwrap_or_else(|_| PROGRAM.to_owned());
+    for pace in PACES {
+        latido(&program, pace);
+        keepalived(pace.0);
+        least(pace.0);
+    }
+}

@@ -1,0 +1,222 @@
+//! A node whose engine hangs, or whose stop does, is really reset; one that is stopped is not.
+use super::board::Board;
+use super::machine::{Machine, Plan};
+use super::site::{KEYS, LONG};
+use super::{Folder, START};
+use latido_lab::cable::{End, NullModem};
+use std::ops::{Deref, DerefMut};
+
+const PAIR: &str = r#"
+[cluster]
+name = "test"
+nodes = ["alpha", "beta"]
+[timing]
+interval = "200ms"
+warn = "1s"
+dead = "3s"
+initial_dead = "3s"
+[quorum]
+rule = "assume-dead"
+[keys]
+file = "/etc/latido/keys"
+[[link]]
+serial = "/dev/ttyS1"
+[watchdog]
+device = "/dev/watchdog0"
+timeout = "4s"
+[[group]]
+name = "web"
+prefer = ["alpha", "beta"]
+failback = "manual"
+resources = [{ script = "/etc/web" }]
+"#;
+
+const SERVICE: &str = r#"#!/bin/sh
+case $1 in
+    start) touch /tmp/web ;;
+    stop) [ -e /tmp/hang ] && { echo "MARK the stop hangs" >/dev/console; sleep 1000; }; rm -f /tmp/web ;;
+    status) [ -e /tmp/web ] && echo running || { echo stopped; exit 3; } ;;
+esac
+"#;
+
+/// Starts the daemon, and waits for longer than the watchdog would.
+const UP: &str = r#"
+latido run --config /etc/latido/latido.toml >/tmp/log 2>&1 &
+running "the group runs"
+say running
+latido status
+sleep 8
+say petted
+"#;
+
+/// One machine, and a cable from its first serial line to its second.
+struct Alone {
+    machine: Machine,
+    _cable: NullModem,
+    _folder: Folder,
+}
+
+impl Deref for Alone {
+    type Target = Machine;
+
+    fn deref(&self) -> &Machine {
+        &self.machine
+    }
+}
+
+impl DerefMut for Alone {
+    fn deref_mut(&mut self) -> &mut Machine {
+        &mut self.machine
+    }
+}
+
+/// Plays `before`, starts the daemon and waits for longer than the watchdog would, plays `after`.
+fn play(watchdog: &Watchdog, config: &str, before: &str, after: &str) -> Alone {
+    let folder = Folder::new();
+    let ends = ["one", "two"].map(|end| folder.path().join(end));
+    let cable = NullModem::new(ends, None).expect("a cable");
+    let plan = Plan {
+        name: "alpha",
+        board: Board::Pc,
+        drivers: watchdog.drivers,
+        hardware: watchdog.hardware,
+        files: &[
+            ("etc/latido/keys", KEYS),
+            ("etc/latido/latido.toml", config),
+            ("etc/web", SERVICE),
+            ("var/lib/latido/voters-test-alpha", "alpha\nbeta\nwitness\n"),
+        ],
+        programs: &[],
+        script: &format!("{before}{UP}{after}"),
+        serial: vec![cable.path(End::First), cable.path(End::Second)],
+        network: Vec::new(),
+    };
+    Alone { machine: Machine::start(folder.path(), &plan), _cable: cable, _folder: folder }
+}
+
+/// What resets the machine.
+struct Watchdog {
+    hardware: &'static [&'static str],
+    drivers: &'static [&'static str],
+}
+
+const HARDWARE: Watchdog = Watchdog { hardware: &["-device", "i6300esb"], drivers: &["i6300esb"] };
+const SOFTWARE: Watchdog = Watchdog { hardware: &[], drivers: &["softdog"] };
+
+/// The third vote, at the other end of the cable.
+const VOTE: &str = "latido witness --name witness --cluster test=/etc/latido/keys \
+                    --serial /dev/ttyS2:115200 >/tmp/witness 2>&1 &\nvote=$!\n";
+const VOTE_LOST: &str = "touch /tmp/hang\nkill -KILL $vote\nsay the vote is gone\n";
+
+/// The same under `majority`, with a resource whose stop may hang.
+fn majority() -> String {
+    PAIR.replace("\"assume-dead\"", "\"majority\"\n[[witness]]\nname = \"witness\"")
+        .replace("{ script = \"/etc/web\" }", "{ script = \"/etc/web\", stop_timeout = \"2s\" }")
+        .replace("serial = \"/dev/ttyS1\"", "serial = \"/dev/ttyS1\"\nbaud = 115200")
+}
+
+/// What a test of this device has left before the machine started.
+const TESTED: &str = "mkdir -p /var/lib/latido\nprintf '4\\nanother boot\\n3500\\n3750\\n' \
+                      >/var/lib/latido/watchdog-test-i6300ESB-timer\n";
+const FREEZE: &str = r#"
+kill -STOP $(engine)
+say frozen
+"#;
+
+#[test]
+#[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
+fn an_engine_that_hangs_costs_its_machine() {
+    let mut machine = play(&HARDWARE, PAIR, TESTED, FREEZE);
+    machine.until("petted", START);
+    let console = machine.console();
+    assert!(console.contains("i6300ESB"), "status names it: {console}");
+    assert!(console.contains("its test took 3.75 s"), "and what is known of it: {console}");
+    assert!(!machine.bitten(), "while it is petted: {}", machine.console());
+    machine.until("frozen", START);
+    machine.until_it_ends(LONG);
+    assert!(machine.bitten(), "{:?}: {}", machine.events(), machine.console());
+}
+
+#[test]
+#[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
+fn the_kernels_own_timer_does_it_where_nothing_else_is() {
+    // What is configured is not there: the next in the order of trust applies, and status says so.
+    let config = PAIR.replace("/dev/watchdog0", "/dev/watchdog7");
+    let mut machine = play(&SOFTWARE, &config, "", FREEZE);
+    machine.until("petted", START);
+    let console = machine.console();
+    assert!(console.contains("a timer of the kernel"), "status names it: {console}");
+    assert!(console.contains("/dev/watchdog7 is not there"), "{console}");
+    machine.until("frozen", START);
+    machine.until_it_ends(LONG);
+    let console = machine.console();
+    assert!(console.contains("Initiating system reboot"), "by softdog: {console}");
+}
+
+#[test]
+#[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
+fn an_orderly_stop_and_a_crash_of_the_engine_reset_nothing() {
+    // An engine needs seconds to start here: its successor must be there in time.
+    let config = PAIR.replace("\"4s\"", "\"15s\"");
+    let script = r#"
+old=$(engine)
+kill -KILL $old
+again() { new=$(engine) && [ -n "$new" ] && [ "$new" != "$old" ]; }
+await "another engine" again
+running "the group still runs"
+sleep 18
+say adopted
+cat /tmp/log
+latido stop
+say stopped
+sleep 18
+say survived
+poweroff -f
+"#;
+    let mut machine = play(&HARDWARE, &config, "", script);
+    machine.until("adopted", START);
+    machine.until("survived", LONG);
+    machine.until_it_ends(LONG);
+    assert!(!machine.bitten(), "{:?}: {}", machine.events(), machine.console());
+}
+
+#[test]
+#[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
+fn a_lease_that_ends_with_a_hanging_stop_costs_the_machine() {
+    // The own reset hangs too, so that the watchdog is the only one left.
+    let config =
+        majority() + "[self_fence]\ncommand = [\"/bin/sleep\", \"1000\"]\ntakes = \"1s\"\n";
+    let mut machine = play(&HARDWARE, &config, VOTE, VOTE_LOST);
+    machine.until("petted", START);
+    machine.until("the vote is gone", START);
+    machine.until("the stop hangs", LONG);
+    machine.until_it_ends(LONG);
+    assert!(machine.bitten(), "{:?}: {}", machine.events(), machine.console());
+}
+
+#[test]
+#[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
+fn who_cannot_stop_something_resets_itself() {
+    // Whoever holds the device is named; what is left is the machine's own reboot.
+    let held = "exec 7>/dev/watchdog0\n(while :; do echo >&7; sleep 1; done) &\n";
+    let mut machine = play(&HARDWARE, &majority(), &(held.to_owned() + VOTE), VOTE_LOST);
+    machine.until("petted", START);
+    assert!(machine.console().contains("is held by the init system"), "{}", machine.console());
+    machine.until("the stop hangs", LONG);
+    machine.until_it_ends(LONG);
+    assert!(!machine.bitten(), "by itself: {:?}: {}", machine.events(), machine.console());
+}
+
+#[test]
+#[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
+fn the_command_that_proves_it_does() {
+    let script = "latido watchdog test || say asked first\n\
+                  (sleep 2; cat /var/lib/latido/watchdog-test-*; say noted) &\n\
+                  latido watchdog test --yes-really\n";
+    let mut machine = play(&HARDWARE, PAIR, "", script);
+    machine.until("asked first", START);
+    machine.until("noted", START);
+    machine.until_it_ends(LONG);
+    assert!(machine.bitten(), "{:?}: {}", machine.events(), machine.console());
+    assert!(!machine.console().contains("NOT reset"), "{}", machine.console());
+}

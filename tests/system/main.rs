@@ -1,0 +1,33 @@
+//! Tests of the whole program: real daemons in network namespaces and on emulated machines.
+//!
+//! Each module is a suite: `./test pair` runs one. .config/nextest.toml says which may run side by
+//! side.
+mod addresses;
+mod agents;
+mod checks;
+mod ddns;
+mod demo;
+mod faults;
+mod fencing;
+mod firmware;
+mod guards;
+mod hardware;
+mod installed;
+mod keys;
+mod lab;
+mod link_stats;
+mod links;
+mod linktest;
+mod machines;
+mod majority;
+mod mon;
+mod notify;
+mod page;
+mod pair;
+mod serial;
+mod services;
+mod sync;
+mod uplink;
+mod web;
+mod witness;
+mod world;

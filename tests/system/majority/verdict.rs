@@ -1,0 +1,114 @@
+//! What may be concluded from answers: how often the address has changed hands.
+use latido_lab::record::AnsweredRequest;
+use std::time::Instant;
+
+/// How often the server changed in the order in which one client received.
+///
+/// This is what a client sees. A datagram that is overtaken on its way would count, too.
+pub(crate) fn changes_received<'a>(servers: impl IntoIterator<Item = &'a str>) -> usize {
+    let mut servers: Vec<&str> = servers.into_iter().collect();
+    servers.dedup();
+    servers.len().saturating_sub(1)
+}
+
+/// How often the server certainly changed, whoever asked. A request that was sent before somebody
+/// had an answer of the present server may have been answered by the one before it; one that was
+/// sent after that may not. So two servers at a time show as more changes than there were.
+pub(crate) fn changes_certain(mut answers: Vec<AnsweredRequest>) -> usize {
+    answers.sort_by_key(|answer| answer.at);
+    let mut present: Option<(String, Instant)> = None;
+    let mut changes = 0;
+    for answer in answers {
+        match &present {
+            Some((server, _)) if *server == answer.server => {}
+            Some((_, since)) if answer.asked < *since => {}
+            before => {
+                changes += usize::from(before.is_some());
+                present = Some((answer.server, answer.at));
+            }
+        }
+    }
+    changes
+}
+
+/// Never two owners: whoever asked, the answers changed hands no more often than the address was
+/// put somewhere, `moves` times since `from`; else what was seen instead.
+///
+/// Which kernel has the address says less: where a gate ends the lease, it is removed later. So
+/// does the order of arrival: on a loaded machine an answer given before the move may come 8 ms
+/// late.
+pub(crate) fn one_owner<'a>(
+    clients: impl IntoIterator<Item = (&'a str, Vec<AnsweredRequest>)>,
+    moves: usize,
+    from: Instant,
+) -> Result<(), String> {
+    let verdict = |who: &str, changes: usize, answers: &[AnsweredRequest]| {
+        if changes <= moves {
+            return Ok(());
+        }
+        let story = story(from, answers);
+        Err(format!("{who} saw {changes} changes of the owner, there were {moves}: {story}"))
+    };
+    let mut all: Vec<AnsweredRequest> = Vec::new();
+    for (name, answers) in clients {
+        verdict(name, changes_certain(answers.clone()), &answers)?;
+        all.extend(answers);
+    }
+    all.sort_by_key(|answer| answer.at);
+    verdict("all clients together", changes_certain(all.clone()), &all)
+}
+
+/// Who answered from when to when, in milliseconds, in the order given; the first of it.
+fn story(from: Instant, answers: &[AnsweredRequest]) -> String {
+    let mut runs: Vec<(&str, Instant, Instant)> = Vec::new();
+    for answer in answers {
+        match runs.last_mut() {
+            Some(run) if run.0 == answer.server => run.2 = answer.at,
+            _ => runs.push((&answer.server, answer.at, answer.at)),
+        }
+    }
+    let show = |at: Instant| (at - from).as_secs_f64() * 1000.0;
+    let runs = runs
+        .iter()
+        .map(|(server, first, last)| format!("{server} {:.3}–{:.3}", show(*first), show(*last)));
+    runs.take(20).collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::time::Duration;
+
+    fn answers(all: &[(u64, u64, &str)]) -> Vec<AnsweredRequest> {
+        let start = Instant::now();
+        let at = |ms| start + Duration::from_millis(ms);
+        let answer = |one: &(u64, u64, &str)| AnsweredRequest {
+            asked: at(one.0),
+            at: at(one.1),
+            server: one.2.into(),
+        };
+        all.iter().map(answer).collect()
+    }
+
+    #[test]
+    fn a_takeover_is_one_change() {
+        let clean = answers(&[(0, 1, "pi"), (1, 2, "pi"), (50, 51, "laptop"), (52, 53, "laptop")]);
+        assert_eq!(changes_certain(clean.clone()), 1);
+        assert_eq!(changes_received(clean.iter().map(|one| one.server.as_str())), 1);
+    }
+
+    #[test]
+    fn an_answer_that_was_on_its_way_is_no_second_owner_but_it_is_seen() {
+        let late = answers(&[(0, 1, "pi"), (50, 51, "laptop"), (10, 52, "pi"), (53, 54, "laptop")]);
+        assert_eq!(changes_received(late.iter().map(|one| one.server.as_str())), 3);
+        assert_eq!(changes_certain(late), 1);
+    }
+
+    #[test]
+    fn one_answer_of_the_old_owner_after_the_new_ones_is_found() {
+        let both = answers(&[(0, 1, "pi"), (50, 51, "laptop"), (52, 53, "pi"), (54, 55, "laptop")]);
+        assert_eq!(changes_certain(both), 3);
+        let last = answers(&[(0, 1, "pi"), (50, 51, "laptop"), (51, 52, "pi")]);
+        assert_eq!(changes_certain(last), 2);
+    }
+}

@@ -1,0 +1,11 @@
+//! Everybody's services are watched, and each failure is alerted once: beside the real mon, with
+//! its real clients, and by real daemons that watch real servers.
+mod beside_mon;
+mod clients;
+mod files;
+mod founding;
+mod load;
+mod once;
+mod scene;
+
+use crate::web::scene as desk;

@@ -1,0 +1,279 @@
+//! One alert for each failure, whichever node dies or hands over meanwhile.
+use super::scene::{ADDRESS, OPEN, Site};
+use crate::world::PROGRAM;
+use crate::world::web::Web;
+use rustix::process::Signal;
+
+/// A service that is asked each second, and alerted once in an hour.
+fn service(name: &str, more: &str) -> String {
+    format!(
+        "service {name}\ninterval 1s\nmonitor file.monitor\nperiod\nalertevery 1h\n\
+         alert note.alert note {more}\nupalert note.alert note\n"
+    )
+}
+
+fn watch(names: &[&str]) -> String {
+    format!("watch host\n{}", names.iter().map(|name| service(name, "")).collect::<String>())
+}
+
+#[test]
+fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() {
+    let mon_cf = watch(&["told", "acked", "off", "later"]) + &service("owed", "hang");
+    let site = Site::new(&mon_cf, OPEN, "");
+    site.start();
+    site.done("laptop", &["monitor", "disable", "host/off", "--why", "for sale"]);
+    site.until_service("pi", "off", |it| {
+        it["disabled"].as_str().is_some_and(|by| by.ends_with("for sale"))
+    });
+    for name in ["hang", "told", "acked", "off", "owed"] {
+        site.shared.write(name, "host\n");
+    }
+    site.alerted("failure told host @pi");
+    site.alerted("failure acked host @pi");
+    site.until_service("laptop", "acked", |it| it["state"] == "failing");
+    site.done("laptop", &["monitor", "ack", "host/acked", "on", "my", "way"]);
+    // The power goes while this alert is being sent.
+    site.scene.wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
+    site.asked_again("pi", "told");
+    site.scene.lab.node("pi").power_cut().expect("it was on");
+    site.shared.remove("hang");
+    site.shared.write("later", "host\n");
+    site.shared.write("acked", "host and another\n");
+    site.alerted("failure owed host @laptop");
+    site.alerted("failure later host @laptop");
+    site.asked_again("laptop", "told");
+    site.shared.remove("told");
+    site.alerted("up told host @laptop");
+
+    // The node that was off hears what it has missed before it watches again.
+    site.scene.boot("pi");
+    site.scene.met();
+    site.done("pi", &["takeover"]);
+    site.asked_again("pi", "owed");
+    let mut alerts = site.alerts();
+    alerts.sort();
+    let expected = ["acked host @pi", "later host @laptop", "owed host @laptop", "told host @pi"];
+    assert_eq!(alerts[..4], expected.map(|line| format!("failure {line}")));
+    assert_eq!(alerts[4..], ["up told host @laptop"]);
+    let list = site.scene.latido("pi", &["monitor", "list"]);
+    assert!(
+        list.0 == 1 && list.1.contains(": on my way") && list.1.contains(": for sale"),
+        "{list:?}"
+    );
+    assert_eq!(site.list("pi")["history"].as_array().map(Vec::len), Some(5));
+    let (_, status) = site.scene.latido("pi", &["status"]);
+    assert!(status.contains("watched services fail: host/later, host/owed"), "{status}");
+    let report = site.done("pi", &["report", "--json"]);
+    let report: serde_json::Value = serde_json::from_str(&report).expect("JSON");
+    let told = report["services"]
+        .as_array()
+        .and_then(|all| all.iter().find(|it| it["service"] == "host/told"));
+    let told = told.expect("it was watched");
+    assert!(
+        told["down_s"].as_f64() >= Some(3.0) && told["outages"].as_array().map(Vec::len) == Some(1),
+        "{told}"
+    );
+    assert!(site.done("laptop", &["report"]).contains("host/later"));
+}
+
+#[test]
+fn handovers_reloads_and_a_killed_watcher_repeat_no_alert() {
+    let site = Site::new(&(watch(&["down"]) + "startupalert note.alert note\n"), OPEN, "");
+    site.shared.write("down", "host\n");
+    site.start();
+    site.scene.wait("two alerts", || (site.alerts().len() >= 2).then_some(()));
+    for node in ["laptop", "pi"] {
+        site.done(node, &["takeover"]);
+        site.asked_again(node, "down");
+    }
+    let pi = site.scene.lab.node("pi");
+    let watcher = pi.processes().into_iter().find(|it| it.command.ends_with(&["watcher".into()]));
+    pi.signal(watcher.expect("it runs").pid, Signal::KILL).expect("it lives");
+    site.asked_again("pi", "down");
+
+    // A mistake changes nothing, and is said; the right file comes into force.
+    site.write_mon_cf(&(watch(&["down", "new"]) + "alertevery soon\n"));
+    let (code, text) = site.scene.latido("pi", &["reload"]);
+    assert!(code == 1 && text.contains("`soon`"), "{text}");
+    site.scene.wait_status("pi", "the mistake", |it| {
+        it["problems"].to_string().contains("`soon`").then_some(())
+    });
+    assert!(super::scene::service(&site.list("pi"), "new").is_null());
+    site.write_mon_cf(&watch(&["down", "new"]));
+    site.done("pi", &["reload"]);
+    site.until_service("pi", "new", |it| it["state"] == "well");
+    site.asked_again("pi", "down");
+    assert_eq!(site.list("pi")["troubles"], serde_json::json!([]));
+    let kinds: Vec<String> = site.alerts().iter().map(|line| line[..12].to_owned()).collect();
+    assert_eq!(kinds, ["startup down", "failure down"]);
+}
+
+#[test]
+fn watches_of_latido_toml_run_where_they_should_tell_the_desk_and_move_a_group() {
+    let tables = r#"
+[[notify]]
+webhook = "http://10.77.0.3:8000/told"
+gather = "1s"
+[[watch]]
+name = "printer"
+hosts = ["10.77.0.3", "10.77.0.1"]
+on = "standby"
+check = { tcp = "{host}:8000", every = "1s" }
+[[watch]]
+name = "disk"
+notify = false
+condition = "disk"
+check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 2"], every = "1s" }
+"#;
+    let site = Site::new(&watch(&["plain"]), OPEN, tables);
+    for node in ["pi", "laptop"] {
+        let file = site.scene.lab.node(node).dir().join("latido.toml");
+        let text = std::fs::read_to_string(&file).expect("it is there");
+        std::fs::write(file, text.replace("failback =", "needs = [\"disk\"]\nfailback ="))
+            .expect("written");
+    }
+    let web = Web::start(&site.scene, 8000, |_: &_| (200, String::new()));
+    site.scene.start_all();
+    site.scene.settled("web", "pi");
+    site.until_service("pi", "printer", |it| {
+        it["node"] == "laptop" && it["summary"] == "10.77.0.1"
+    });
+    let told = |text: &str| web.got().iter().filter(|got| got.body.contains(text)).count();
+    let fails = "the service printer/printer fails: 10.77.0.1";
+    site.scene.wait("a notification", || (told(fails) > 0).then_some(()));
+
+    site.shared.write("full-pi", "");
+    site.scene.settled("web", "laptop");
+    site.until_service("laptop", "disk", |it| {
+        it["summary"].as_str().is_some_and(|it| it.ends_with("(on pi)"))
+    });
+    site.asked_again("pi", "printer");
+    site.done("laptop", &["monitor", "disable", "10.77.0.1"]);
+    site.scene.wait("its end", || (told("printer/printer is well again") > 0).then_some(()));
+    assert_eq!(told(fails), 1);
+}
+
+#[test]
+fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
+    let period = "period\nalertevery 1h\nalert note.alert note\nupalert note.alert note\n";
+    let mon_cf = format!(
+        "watch nas\nservice disk\n{period}service backup\ntraptimeout 3s\n{period}\nwatch default\nservice default\n{period}"
+    );
+    let site = Site::new(
+        &mon_cf,
+        "trap section\n10.77.0.3 cron s3cret\n10.77.0.3 old abNANd1rDfiNc\n",
+        "",
+    );
+    site.start();
+    let file = site.shared.write("password", "s3cret\n");
+    let send = |words: &str| site.as_client(&format!("{PROGRAM} trap send {words}"));
+    let sealed = format!("--user cron --password-file {}", file.display());
+    // With no password, and with one in the clear: as mon's own client sends it.
+    let by_mon = |summary: &str| {
+        site.as_client(&format!(
+            "perl -MMon::Client -e 'Mon::Client->new(host => \"{ADDRESS}\", username => \"old\", \
+             password => \"secret\")->send_trap(group => \"nas\", service => \"disk\", retval => 1, \
+             opstatus => \"fail\", summary => \"{summary}\", detail => \"\") or die'"
+        ))
+    };
+    send(&format!("nas/disk stranger --status 1 --to {ADDRESS}"));
+    assert_eq!(by_mon("in the clear"), "");
+    // To the node that does not watch.
+    assert!(
+        send(&format!("nas/disk \"it's full\" --status 1 --to 10.77.0.2 {sealed}"))
+            .contains("sent")
+    );
+    site.alerted("trap disk it's full @pi");
+    site.scene.wait("no trap has come", || {
+        site.alerts().iter().any(|it| it.starts_with("traptimeout backup")).then_some(())
+    });
+    site.done("laptop", &["trap", "send", "nas/backup"]);
+    site.alerted("up backup trap timeout @pi");
+    send(&format!("who/what stray --status 2 --to {ADDRESS} {sealed}"));
+    site.alerted("trap default stray @pi");
+    assert!(
+        !site.shared.read("alerts").contains("stranger")
+            && !site.shared.read("alerts").contains("clear")
+    );
+
+    let file = site.scene.lab.node("pi").dir().join("latido.toml");
+    std::fs::write(
+        &file,
+        std::fs::read_to_string(&file).expect("there") + "clear_passwords = true\n",
+    )
+    .expect("written");
+    site.done("pi", &["reload"]);
+    site.scene.wait("a trap of mon's client", || {
+        by_mon("allowed now");
+        site.shared.read("alerts").contains("trap disk allowed now").then_some(())
+    });
+}
+
+#[test]
+fn an_alert_that_is_under_way_is_finished_at_a_reload_and_at_a_stop() {
+    let mon_cf = watch(&["calm"]) + &service("first", "hang") + &service("second", "hang");
+    let site = Site::new(&mon_cf, OPEN, "");
+    site.start();
+    let pi = site.scene.lab.node("pi");
+    for (name, command) in [("first", "reload"), ("second", "stop")] {
+        site.shared.write("hang", "");
+        site.shared.write(name, "host\n");
+        site.scene
+            .wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
+        let file = pi.dir().join("latido.toml");
+        let text = std::fs::read_to_string(&file).expect("it is there");
+        std::fs::write(&file, text.replace("[monitor]", "[monitor]\nmaxprocs = 9"))
+            .expect("written");
+        let engine = pi.engine().expect("it runs").pid;
+        let alerts = || pi.processes().into_iter().filter(|it| it.command.contains(&"hang".into()));
+        let alert = alerts().next().expect("it runs").pid;
+        site.scene.signal("pi", if command == "stop" { Signal::TERM } else { Signal::HUP });
+        site.scene.wait("the end of that engine", || {
+            pi.engine().is_none_or(|it| it.pid != engine).then_some(())
+        });
+        if command == "stop" {
+            site.asked_again("laptop", "calm");
+            assert!(pi.daemon().is_some(), "a service manager would kill the alert now");
+        }
+        assert!(alerts().any(|it| it.pid == alert), "it was cut off");
+        site.shared.remove("hang");
+        site.alerted(&format!("failure {name} host @pi"));
+        site.shared.remove("waits");
+        site.asked_again(if command == "stop" { "laptop" } else { "pi" }, name);
+        std::fs::write(&file, text).expect("written");
+    }
+    site.scene.wait_for_end("pi");
+    assert_eq!(site.alerts(), ["failure first host @pi", "failure second host @pi"]);
+}
+
+#[test]
+fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
+    let site = Site::new(&watch(&["down"]), OPEN, "");
+    site.shared.write("down", "host\n");
+    site.start();
+    site.alerted("failure down host @pi");
+    let laptop = site.scene.lab.node("laptop");
+    laptop.power_cut().expect("it was on");
+    std::fs::remove_dir_all(laptop.dir().join("state")).expect("it was there");
+    laptop.power_on().expect("it is on");
+    site.shell("laptop", "nft 'add table inet t; add chain inet t c { type filter hook input priority 0; policy drop; }'");
+    site.scene.start("laptop");
+    (0..5).for_each(|_| site.asked_again("pi", "down"));
+    site.shell("laptop", "nft delete table inet t");
+    site.until_service("laptop", "down", |it| it["state"] == "failing" && it["node"] == "pi");
+    assert_eq!(site.alerts(), ["failure down host @pi"]);
+}
+
+#[test]
+fn watchers_and_desks_know_each_other_after_a_change_of_keys_and_a_restart_of_one() {
+    let site = Site::new(&watch(&["down"]), OPEN, "[page]\n");
+    site.start();
+    site.scene.change_keys();
+    site.scene.lab.node("laptop").power_cut().expect("it was on");
+    site.scene.boot("laptop");
+    site.shared.write("down", "host\n");
+    site.until_service("laptop", "down", |it| it["state"] == "failing" && it["node"] == "pi");
+    site.done("pi", &["monitor", "ack", "host/down"]);
+    let known = || site.done("laptop", &["events"]).contains("monitor ack host down").then_some(());
+    site.scene.wait("pi's history at laptop", known);
+}

@@ -1,0 +1,166 @@
+//! A pair that watches by a `mon.cf`, with monitors and alerts that a test can steer and read.
+use crate::world::{PAIR, PROGRAM, Scene};
+use latido_lab::{CLIENT, Exit, Plan};
+use serde_json::Value;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::PathBuf;
+use std::process::Command;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+
+/// Where the group answers, whoever has it.
+pub(crate) const ADDRESS: &str = "10.77.0.100";
+/// Everybody may do everything, and send traps.
+pub(crate) const OPEN: &str = "ack: all\ndisable: all\nenable: all\nlist: all\ntest: all\n\
+    reset: all\nservertime: all\ntrap section\n* * *\n";
+/// Fails with what stands in the file of its service's name.
+const MONITOR: &str = "#!/bin/sh\ncat {shared}/$MON_SERVICE 2>/dev/null && exit 1\nexit 0\n";
+/// Notes its call. With a second argument it waits first, for as long as a file of that name is
+/// there.
+const ALERT: &str = "#!/bin/sh\nread summary\nwhile [ $1 != note ]; do shift; done\n\
+    while [ -n \"$2\" ] && [ -e {shared}/$2 ]; do : > {shared}/waits; sleep 0.1; done\n\
+    echo \"$MON_ALERTTYPE $MON_SERVICE $summary @$(uname -n)\" >> {shared}/alerts\n";
+
+/// A directory of a test's own, which goes with it.
+pub(crate) struct Directory(pub(crate) PathBuf);
+
+impl Directory {
+    pub(crate) fn new() -> Directory {
+        static COUNT: AtomicU32 = AtomicU32::new(0);
+        let name =
+            format!("latido-mon-{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
+        let path = std::env::temp_dir().join(name);
+        fs::create_dir_all(&path).expect("a directory");
+        Directory(path)
+    }
+
+    /// Everybody may run it.
+    pub(crate) fn write(&self, name: &str, text: &str) -> PathBuf {
+        let path = self.0.join(name);
+        fs::write(&path, text.replace("{shared}", &self.0.to_string_lossy())).expect("written");
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).expect("its mode");
+        path
+    }
+
+    pub(crate) fn read(&self, name: &str) -> String {
+        String::from_utf8_lossy(&fs::read(self.0.join(name)).unwrap_or_default()).into_owned()
+    }
+
+    pub(crate) fn remove(&self, name: &str) {
+        fs::remove_file(self.0.join(name)).expect("it was there");
+    }
+}
+
+impl Drop for Directory {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.0);
+    }
+}
+
+/// The pair, and a directory that both nodes and the test see.
+pub(crate) struct Site {
+    pub(crate) scene: Scene,
+    pub(crate) shared: Directory,
+}
+
+impl Site {
+    /// No daemon runs yet. `tables` follow the line of `[monitor]` that names the `mon.cf`.
+    pub(crate) fn new(mon_cf: &str, auth_cf: &str, tables: &str) -> Site {
+        let (scene, shared) =
+            (Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"])), Directory::new());
+        // Monitors and alerts of every user write to it.
+        fs::set_permissions(&shared.0, fs::Permissions::from_mode(0o1777)).expect("its mode");
+        shared.write("file.monitor", MONITOR);
+        shared.write("note.alert", ALERT);
+        shared.write("auth.cf", auth_cf);
+        let site = Site { scene, shared };
+        site.write_mon_cf(mon_cf);
+        let place = site.shared.0.display().to_string();
+        let tables = tables.replace("{shared}", &place);
+        site.scene.toml(&format!("{PAIR}[monitor]\nmon_cf = \"{place}/mon.cf\"\n{tables}"));
+        site
+    }
+
+    pub(crate) fn write_mon_cf(&self, text: &str) {
+        self.shared.write("mon.cf", &format!("mondir = {{shared}}\nalertdir = {{shared}}\n{text}"));
+    }
+
+    /// Starts both daemons, and waits until both know that `pi` decides about the first service.
+    pub(crate) fn start(&self) {
+        self.scene.start_all();
+        self.scene.met();
+        self.scene.settled("web", "pi");
+        for node in ["pi", "laptop"] {
+            self.until(node, "pi to watch", |all| all["watches"][0]["services"][0]["node"] == "pi");
+        }
+    }
+
+    /// What `latido monitor list --json` says; `null`: nothing.
+    pub(crate) fn list(&self, node: &str) -> Value {
+        let (_, text) = self.scene.latido(node, &["monitor", "list", "--json"]);
+        serde_json::from_str(&text).unwrap_or_default()
+    }
+
+    pub(crate) fn until(&self, node: &str, what: &str, fine: impl Fn(&Value) -> bool) -> Value {
+        self.scene.wait(format!("{node} to list: {what}"), || Some(self.list(node)).filter(&fine))
+    }
+
+    /// Waits until a service of the first watch is as it should be on a node.
+    pub(crate) fn until_service(
+        &self,
+        node: &str,
+        name: &str,
+        fine: impl Fn(&Value) -> bool,
+    ) -> Value {
+        service(&self.until(node, name, |all| fine(&service(all, name))), name)
+    }
+
+    /// Waits until a node has asked a service twice more: what was due has been decided by then.
+    pub(crate) fn asked_again(&self, node: &str, name: &str) {
+        for _ in 0..2 {
+            let before = self.until_service(node, name, |it| it["node"] == node)["last"].clone();
+            self.until_service(node, name, |it| it["last"] != before);
+        }
+    }
+
+    /// A command that must be done; what it has printed.
+    pub(crate) fn done(&self, node: &str, words: &[&str]) -> String {
+        let (code, text) = self.scene.latido(node, words);
+        assert_eq!(code, 0, "{words:?}: {text}");
+        text
+    }
+
+    /// Each as `TYPE SERVICE SUMMARY @NODE`.
+    pub(crate) fn alerts(&self) -> Vec<String> {
+        self.shared.read("alerts").lines().map(str::to_owned).collect()
+    }
+
+    pub(crate) fn alerted(&self, line: &str) {
+        self.scene.wait(format!("the alert `{line}`"), || {
+            self.alerts().contains(&line.to_owned()).then_some(())
+        });
+    }
+
+    /// Runs a line of the shell on a node, which must do it; what it has printed.
+    pub(crate) fn shell(&self, node: &str, line: &str) -> String {
+        match self.scene.lab.node(node).run(["sh", "-ec", line], Duration::from_secs(60)) {
+            Ok((Exit::Code(0), text)) => text,
+            other => panic!("{line} on {node}: {other:?}"),
+        }
+    }
+
+    /// The same on the machine of the clients, whatever comes of it.
+    pub(crate) fn as_client(&self, line: &str) -> String {
+        let line = format!("exec 2>&1; {line}");
+        let run = move || Command::new("sh").args(["-c", &line]).output().expect("a shell");
+        String::from_utf8_lossy(&self.scene.lab.client(CLIENT).run(run).stdout).into_owned()
+    }
+}
+
+/// The service of this name, in whichever watch.
+pub(crate) fn service(all: &Value, name: &str) -> Value {
+    let watches = all["watches"].as_array().into_iter().flatten();
+    let mut services = watches.flat_map(|watch| watch["services"].as_array()).flatten();
+    services.find(|service| service["name"] == name).cloned().unwrap_or_default()
+}

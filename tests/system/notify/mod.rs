@@ -1,0 +1,33 @@
+//! People are told what happens: real daemons, and real receivers on the LAN of a pair.
+mod once;
+mod receivers;
+mod ways;
+
+use crate::world;
+use latido_lab::Plan;
+use world::{PAIR, PROGRAM, Scene};
+
+/// Where the receivers are: the machine of the clients.
+const RECEIVER: &str = "10.77.0.3";
+
+/// The pair that tells people by these tables; no daemon runs yet.
+fn pair(tables: &str) -> Scene {
+    let scene = Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"]));
+    scene.toml(&format!("{PAIR}{tables}"));
+    scene
+}
+
+/// Starts both daemons; `pi` serves.
+fn start(scene: &Scene) {
+    scene.start_all();
+    scene.met();
+    scene.settled("web", "pi");
+    // Who tells people is settled between the desks.
+    scene.wait("the desks to know each other", || {
+        let known = |node: &str, other: &str| {
+            let (_, events) = scene.latido(node, &["events", "--json"]);
+            events.contains(&format!("\"node\":\"{other}\""))
+        };
+        (known("pi", "laptop") && known("laptop", "pi")).then_some(())
+    });
+}

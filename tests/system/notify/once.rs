@@ -1,0 +1,101 @@
+//! Everything is told once: whoever dies, whatever is cut.
+use super::receivers::{titles, well};
+use super::world::SOON;
+use super::world::web::{Got, Web};
+use super::{RECEIVER, pair, start};
+use latido_lab::{Exit, wait};
+use rustix::process::Signal;
+use serde_json::Value;
+use std::time::Duration;
+
+/// What would be told twice is told within this time.
+const LATER: Duration = Duration::from_secs(15);
+
+fn hook(path: &str, more: &str) -> String {
+    let url = format!("http://{RECEIVER}:8000{path}");
+    format!("[[notify]]\nwebhook = \"{url}\"\ngather = \"1s\"\n{more}\n")
+}
+
+#[test]
+fn a_takeover_is_one_message_though_the_way_was_cut_and_the_desk_has_died() {
+    let scene = pair(&hook("/a", ""));
+    // First nobody answers, then the server is ill, then it is well.
+    let mut answers = [0, 0, 500].into_iter();
+    let answer = move |_: &Got| (answers.next().unwrap_or(200), String::new());
+    let web = Web::start(&scene, 8000, answer);
+    start(&scene);
+    scene.lab.node("pi").power_cut().expect("it is off");
+    let tried = |count: usize| {
+        let got = web.got();
+        (got.len() >= count).then_some(got)
+    };
+    wait::until(SOON, "a first try", || tried(1)).expect("it comes");
+    let laptop = scene.lab.node("laptop");
+    let is_desk = |one: &latido_lab::process::Process| {
+        one.state != 'Z' && one.command.get(1).is_some_and(|word| word == "desk")
+    };
+    let desk = laptop.processes().into_iter().find(is_desk).expect("a desk runs");
+    laptop.signal(desk.pid, Signal::KILL).expect("it lives");
+
+    let told = || Some(titles(&web, "/a")).filter(|titles| !titles.is_empty());
+    let told = wait::until(SOON * 2, "a message", told).expect("it is told");
+    assert_eq!(told, ["web runs on laptop now: pi is dead"]);
+    let got: Vec<u16> = web.got().iter().map(|one: &Got| one.status).collect();
+    assert_eq!(got, [0, 0, 500, 200]);
+    let text = &web.got()[3].body;
+    assert!(text.contains("Clients were without web for") && text.contains("look at its power"));
+
+    let again = || (titles(&web, "/a").len() > 1).then(|| titles(&web, "/a"));
+    wait::never(LATER, "it is told again", again).expect("once");
+    scene.boot("pi");
+    scene.met();
+    let over = || (titles(&web, "/a").len() > 1).then(|| titles(&web, "/a"));
+    let told = wait::until(SOON, "the end of it", over).expect("it is told");
+    assert_eq!(told[1..], ["pi is back"]);
+    let again = || (titles(&web, "/a").len() > 2).then(|| titles(&web, "/a"));
+    wait::never(LATER, "it is told again", again).expect("once");
+}
+
+#[test]
+fn what_the_dying_node_has_told_the_other_one_does_not_repeat() {
+    let ways = [hook("/moved", "events = [\"switchover\"]"), hook("/all", "")].concat();
+    let scene = pair(&ways);
+    let web = Web::start(&scene, 8000, well);
+    start(&scene);
+    let (code, text) = scene.latido("pi", &["standby", "--group", "web"]);
+    assert_eq!(code, 0, "{text}");
+    let told = || Some(titles(&web, "/moved")).filter(|titles| !titles.is_empty());
+    let told = wait::until(SOON, "the switchover", told).expect("it is told");
+    assert_eq!(told, ["web runs on laptop now"]);
+    // Whoever has told it dies a moment later.
+    std::thread::sleep(Duration::from_millis(500));
+    let message: Value = serde_json::from_str(&web.got()[0].body).expect("JSON");
+    let node = message["node"].as_str().expect("a node");
+    scene.lab.node(node).power_cut().expect("it is off");
+    let dead = || Some(titles(&web, "/all")).filter(|titles| !titles.is_empty());
+    let dead = wait::until(SOON, "its death", dead).expect("it is told");
+    assert!(dead[0].ends_with(&format!("{node} is dead")), "{dead:?}");
+    let again = || (web.got().len() > 2).then(|| web.got());
+    wait::never(LATER, "anything is told again", again).expect("once");
+}
+
+#[test]
+fn who_does_not_get_through_is_helped_by_the_other_one() {
+    let scene = pair(&hook("/moved", "events = [\"switchover\"]"));
+    let web = Web::start(&scene, 8000, well);
+    start(&scene);
+    // That node tells people when both are well.
+    let route = |what: &str| {
+        let words = ["ip", "route", what, "prohibit", RECEIVER];
+        let (exit, text) = scene.lab.node("laptop").run(words, SOON).expect("it ends");
+        assert_eq!(exit, Exit::Code(0), "{text}");
+    };
+    route("add");
+    let (code, text) = scene.latido("pi", &["standby", "--group", "web"]);
+    assert_eq!(code, 0, "{text}");
+    let told = wait::until(SOON, "a message", || web.got().into_iter().next()).expect("it comes");
+    assert!(told.body.contains("\"node\":\"pi\""), "{}", told.body);
+    route("del");
+    let again = || (web.got().len() > 1).then(|| web.got());
+    wait::never(LATER, "it is told again", again).expect("once");
+}

@@ -1,0 +1,261 @@
+//! Real receivers: Postfix with TLS, Mosquitto with Home Assistant's topics, a program.
+use super::receivers::{
+    broker, certify, front, heard, listen, mail_server, mails, run, titles, well,
+};
+use super::world::web::Web;
+use super::world::{PROGRAM, SOON, Scene, group_of};
+use super::{RECEIVER, pair, start};
+use latido_lab::Exit;
+use serde_json::Value;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+
+/// The tables; `{lab}` is where the receivers have their files.
+const WAYS: &str = r#"
+[[notify]]
+mail = "admin@example.org"
+server = "{host}:25"
+ca = "{lab}/receivers/ca.pem"
+from = "latido@example.org"
+gather = "1s"
+[[notify]]
+mqtt = "mqtts://{host}"
+user = "latido"
+password_file = "{dir}/password"
+ca = "{lab}/receivers/ca.pem"
+gather = "1s"
+[[notify]]
+exec = ["/bin/sh", "-c", "cat > {lab}/told/$LATIDO_LEVEL; id -un >> {lab}/told/$LATIDO_LEVEL"]
+gather = "1s"
+language = "es"
+[[notify]]
+webhook = "https://{host}/my-topic"
+template = "ntfy"
+ca = "{lab}/receivers/ca.pem"
+gather = "1s"
+[[notify]]
+ping = "http://{host}:8001/alive"
+every = "10s"
+"#;
+
+/// Whom nobody trusts, and who is not there.
+const BROKEN: &str = r#"
+[[notify]]
+mail = "other@example.org"
+server = "{host}:25"
+[[notify]]
+webhook = "http://{host}:81/"
+"#;
+
+fn ways(text: &str, scene: &Scene) -> String {
+    let lab = scene.lab.dir().display().to_string();
+    text.replace("{lab}", &lab).replace("{host}", RECEIVER)
+}
+
+#[test]
+fn mail_a_broker_and_a_program_get_it_and_home_assistant_sees_it() {
+    let scene = pair("");
+    certify(&scene);
+    let told = scene.lab.dir().join("told");
+    fs::create_dir(&told).expect("a directory");
+    fs::set_permissions(&told, fs::Permissions::from_mode(0o777)).expect("for everybody");
+    let text = ways(&format!("{}{WAYS}", super::PAIR), &scene);
+    scene.toml(&text);
+    for node in ["pi", "laptop"] {
+        scene.write(node, "password", "open sesame\n");
+        let path = scene.lab.node(node).dir().join("password");
+        fs::set_permissions(path, fs::Permissions::from_mode(0o600)).expect("only for root");
+    }
+    let (_mail, _broker) = (mail_server(&scene), broker(&scene));
+    let (watcher, ntfy) = (Web::start(&scene, 8001, well), Web::start(&scene, 8000, well));
+    let _front = front(&scene);
+    start(&scene);
+    let passed = scene.wait("each way to work", || {
+        let (code, text) = scene.latido("pi", &["notify", "test"]);
+        if code != 0 {
+            eprintln!("{text}");
+        }
+        (code == 0).then_some(text)
+    });
+    assert_eq!(passed.matches("works   ").count(), 5, "{passed}");
+    let _listener = listen(&scene);
+    let owner = |expected: &str| {
+        let found = heard(&scene, "latido/home/group/web/node")?;
+        (found.1 == expected).then_some(found.0)
+    };
+    scene.wait("the broker to know who serves", || owner("pi"));
+    discovery_is_complete(&scene);
+    let before = mails(&scene).len();
+
+    scene.lab.node("pi").power_cut().expect("it is off");
+    let pings = watcher.got().len();
+    let at = scene.wait("the broker to know who serves now", || owner("laptop"));
+    let (_, events) = scene.latido("laptop", &["events", "--json"]);
+    let mut events = events.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+    let runs = events.find(|one| one["event"] == "group-running" && one["node"] == "laptop");
+    let since = runs.expect("it runs")["time"].as_f64().expect("a time");
+    assert!(at - since < 2.0, "the state came {} s late", at - since);
+
+    let mail = scene.wait("a mail", || mails(&scene).into_iter().nth(before));
+    assert_eq!(mails(&scene).len(), before + 1);
+    let all = mails(&scene);
+    let subject = "Subject: [home] web runs on laptop now: pi is dead";
+    assert!(all.iter().any(|mail| mail.contains(subject)), "{mail}");
+    assert!(all.iter().all(|mail| mail.contains("with ESMTPS")), "it came encrypted: {mail}");
+    let message = scene.wait("a message at the broker", || {
+        let (_, text) = heard(&scene, "latido/home/message")?;
+        text.contains("pi is dead").then_some(text)
+    });
+    let message: Value = serde_json::from_str(&message).expect("JSON");
+    assert_eq!((&message["level"], &message["node"]), (&"trouble".into(), &"laptop".into()));
+    let text = scene.wait("the program's file", || fs::read_to_string(told.join("trouble")).ok());
+    assert!(text.starts_with("web funciona ahora en laptop: pi ha caído\n\n"), "{text}");
+    let user = text.lines().last().expect("a line");
+    assert!(["nobody", "latido"].contains(&user), "it has no rights: {user}");
+    let pushed = || titles(&ntfy, "/").into_iter().find(|title| title.contains("pi is dead"));
+    scene.wait("a message at ntfy", pushed);
+    let gone = || heard(&scene, "latido/home/available/pi").filter(|(_, text)| text == "offline");
+    scene.wait("the broker to say that pi is gone", gone);
+    acknowledged(&scene);
+    let alive = || watcher.got().into_iter().nth(pings).filter(|got| got.path() == "/alive");
+    scene.wait("the node that is left to say that the cluster lives", alive);
+}
+
+/// Home Assistant gets what it needs for each entity.
+fn discovery_is_complete(scene: &Scene) {
+    let entities = [
+        "binary_sensor/latido_home/problem",
+        "binary_sensor/latido_home/node_pi",
+        "binary_sensor/latido_home/node_laptop",
+        "sensor/latido_home/group_web",
+        "binary_sensor/latido_home/group_web_running",
+    ];
+    for entity in entities {
+        let topic = format!("homeassistant/{entity}/config");
+        let (_, text) = scene.wait(&topic, || heard(scene, &topic));
+        let config: Value = serde_json::from_str(&text).expect("JSON");
+        assert_eq!(config["device"]["identifiers"][0], "latido_home");
+        let state = config["state_topic"].as_str().expect("a topic").to_owned();
+        scene.wait(&state, || heard(scene, &state));
+        let available = config["availability"].as_array().expect("a list");
+        assert_eq!((available.len(), &config["availability_mode"]), (2, &"any".into()));
+    }
+}
+
+/// Somebody says on the command line that he takes care of it.
+fn acknowledged(scene: &Scene) {
+    let (code, text) = scene.latido("laptop", &["notify", "list"]);
+    assert!(code == 0 && text.contains("node:pi  web runs on laptop now: pi is dead"), "{text}");
+    let (code, text) = scene.latido("laptop", &["notify", "ack", "node:lap"]);
+    assert!(code == 1 && text.contains("several things: node:pi"), "{text}");
+    let (code, text) = scene.latido("laptop", &["notify", "ack", "pi"]);
+    assert_eq!(code, 0, "{text}");
+    scene.wait("who takes care of it", || {
+        let (_, text) = scene.latido("laptop", &["notify", "list"]);
+        text.contains("takes care of it").then_some(())
+    });
+}
+
+#[test]
+fn what_does_not_work_says_why_and_what_to_do() {
+    let scene = pair("");
+    certify(&scene);
+    scene.toml(&ways(&format!("{}{BROKEN}", super::PAIR), &scene));
+    let _mail = mail_server(&scene);
+    scene.start("pi");
+    scene.wait_status("pi", "it serves", |status| {
+        (group_of(status, "web")?["local"] == "running").then_some(())
+    });
+    let text = scene.wait("both to fail", || {
+        let (code, text) = scene.latido("pi", &["notify", "test"]);
+        assert_eq!(code, 1, "{text}");
+        text.contains("signed by nobody").then_some(text)
+    });
+    assert!(text.contains("name the authority's certificate: `ca ="), "{text}");
+    assert!(text.contains("webhook to 10.77.0.3:81: ") && text.contains("refused"), "{text}");
+    let problem = scene.wait_status("pi", "people cannot be told", |status| {
+        let mut all = status["problems"].as_array()?.iter().filter_map(Value::as_str);
+        all.find(|one| one.contains("people cannot be told")).map(str::to_owned)
+    });
+    assert!(problem.contains("mail to other@example.org"), "{problem}");
+}
+
+/// Postfix as a machine has it for itself: only its files are the test's own.
+const OWN_MAIL: &str = "pickup unix n - n 5 1 pickup\ncleanup unix n - n - 0 cleanup\n\
+    qmgr unix n - n 300 1 qmgr\nrewrite unix - - n - - trivial-rewrite\nbounce unix - - n - 0 bounce\n\
+    defer unix - - n - 0 bounce\ntrace unix - - n - 0 bounce\nvirtual unix - n n - - virtual\n\
+    proxymap unix - - n - - proxymap\npostlog unix-dgram n - n - 1 postlogd\n";
+
+#[test]
+fn this_machines_own_sendmail_takes_it_from_a_user_without_rights() {
+    let scene = pair("");
+    // A reload is enough to be told.
+    scene.start("pi");
+    scene.wait_status("pi", "it serves", |status| {
+        (group_of(status, "web")?["local"] == "running").then_some(())
+    });
+    let (code, text) = scene.latido("pi", &["notify", "test"]);
+    assert!(code == 1 && text.contains("[[notify]]"), "{text}");
+    let own = scene.lab.dir().join("own");
+    let at = |name: &str| own.join(name).display().to_string();
+    fs::create_dir_all(own.join("spool")).expect("a directory");
+    run("cp", &["-r", "/etc/postfix", &at("etc")]);
+    fs::write(own.join("etc/master.cf"), OWN_MAIL).expect("written");
+    let places = format!(
+        "data_directory = {}\nvirtual_mailbox_base = {}\nvirtual_mailbox_maps = static:box/\n",
+        at("data"),
+        at("")
+    );
+    let main = "compatibility_level = 3.6\nmaillog_file = /dev/stdout\ninet_interfaces = loopback-only\n\
+        mydestination =\nalias_maps =\nvirtual_mailbox_domains = example.org\n\
+        virtual_uid_maps = static:65534\nvirtual_gid_maps = static:65534\n";
+    fs::write(own.join("etc/main.cf"), format!("{main}{places}")).expect("written");
+    for (name, owner) in [("box", "nobody"), ("data", "postfix")] {
+        fs::create_dir(own.join(name)).expect("a directory");
+        run("chown", &[owner, &at(name)]);
+    }
+    let pi = scene.lab.node("pi");
+    for (from, to) in [("etc", "/etc/postfix"), ("spool", "/var/spool/postfix")] {
+        let bound = pi.run(["mount", "--bind", &at(from), to], SOON).expect("it ends");
+        assert_eq!(bound.0, Exit::Code(0), "{}", bound.1);
+    }
+    pi.spawn("postfix", ["/usr/sbin/postfix", "start-fg"]).expect("it starts");
+    scene.toml(&format!("{}[[notify]]\nmail = \"admin@example.org\"\n", super::PAIR));
+    let (code, text) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 0, "{text}");
+    scene.wait("the mail to be taken", || {
+        let (code, text) = scene.latido("pi", &["notify", "test"]);
+        if code != 0 {
+            eprintln!("{text}");
+        }
+        (code == 0).then_some(())
+    });
+    let mail = scene.wait("a mail", || {
+        let entries = fs::read_dir(own.join("box/new")).ok()?.flatten();
+        let mut mails = entries.filter_map(|entry| fs::read_to_string(entry.path()).ok());
+        mails.find(|mail| mail.contains("Subject: [home] a test by pi"))
+    });
+    assert!(mail.contains("From: Latido <latido@pi>"), "{mail}");
+}
+
+#[test]
+fn what_is_missing_is_said_before_it_is_needed() {
+    let scene = pair("");
+    let tables = "[[notify]]\nwebhook = \"https://x.example\"\nsecret_file = \"{dir}/none\"\n\
+        [[notify]]\nmqtt = \"broker.lan\"\nuser = \"a\"\npassword_file = \"{dir}/open\"\n\
+        [[notify]]\nexec = [\"{dir}/tell\"]\n";
+    scene.toml(&format!("{}{tables}", super::PAIR));
+    scene.write("pi", "open", "secret");
+    let dir = scene.lab.node("pi").dir().display().to_string();
+    let [option, path] = scene.config_args("pi");
+    let words = [PROGRAM, "check", "--node", "pi", &option, &path];
+    let (exit, text) = scene.lab.node("pi").run(words, SOON).expect("it ends");
+    assert_eq!(exit, Exit::Code(0), "{text}");
+    for words in [
+        format!("{dir}/none: No such file"),
+        format!("everybody on this machine can read or change {dir}/open"),
+        format!("there is no program {dir}/tell on this machine"),
+    ] {
+        assert!(text.contains(&words), "{words}: {text}");
+    }
+}

@@ -1,0 +1,169 @@
+//! What runs and stands in no file any more, or not yet: whoever dies meanwhile, it is stopped.
+use super::{MAIL, WEB, config, two_groups};
+use crate::world::{PROGRAM, Scene, group_of};
+use latido_lab::wait;
+use rustix::process::Signal;
+use std::time::{Duration, Instant};
+
+const HTTPD: &str = "{ service = \"httpd\", script_dirs = [\"{dir}/init.d\"] },";
+/// Its service is up long before its start returns.
+const SLOW: &str = "#!/bin/sh\n\
+    case $1 in\n\
+    start) echo up >> {dir}/ups; touch {dir}/worker\n\
+      until [ -e {dir}/go ]; do sleep 0.05; done;;\n\
+    stop) rm -f {dir}/worker;;\n\
+    status) [ -e {dir}/worker ] || exit 3;;\n\
+    esac\n";
+/// Its status takes until somebody lets it go.
+const THOUGHTFUL: &str = "#!/bin/sh\n\
+    case $1 in\n\
+    start) touch {dir}/worker;;\n\
+    stop) rm -f {dir}/worker;;\n\
+    status) while [ -e {dir}/think ]; do sleep 0.05; done; [ -e {dir}/worker ] || exit 3;;\n\
+    esac\n";
+
+fn kill_engine(scene: &Scene, node: &str) {
+    let engine = scene.lab.node(node).engine().expect("it runs");
+    scene.lab.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
+}
+
+/// Supervisor and engine at once, and a new start by another file.
+fn start_by_another_file(scene: &Scene, node: &str, text: &str) {
+    let daemon = scene.lab.node(node).daemon().expect("it runs");
+    scene.lab.node(node).signal_family(daemon.pid, Signal::KILL);
+    scene.write(node, "latido.toml", text);
+    scene.wait("their end", || scene.lab.node(node).daemon().is_none().then_some(()));
+    scene.start(node);
+}
+
+#[test]
+fn what_a_reload_has_begun_does_not_outlive_the_engine_that_died_of_it() {
+    let scene = two_groups("10s");
+    let (since, now) = (Instant::now(), config("10s"));
+    scene.write("pi", "init.d/worker", SLOW);
+    let more = HTTPD.replace("httpd", "worker");
+    scene.write("pi", "latido.toml", &now.replace(HTTPD, &format!("{HTTPD}\n{more}")));
+    let node = scene.lab.node("pi");
+    let there = |file: &str| node.dir().join(file).exists();
+    let directory = node.runtime_dir().display().to_string();
+    node.spawn("reload", [PROGRAM, "reload", "--runtime-dir", &directory]).expect("it starts");
+    scene.wait("the new service", || there("worker").then_some(()));
+    kill_engine(&scene, "pi");
+    scene.wait("its end", || (!there("worker")).then_some(()));
+    scene.settled("web", "pi");
+    // Once more, and to the end.
+    scene.write("pi", "go", "");
+    let (code, said) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 0, "{said}");
+    assert!(there("worker"));
+    let ups = std::fs::read_to_string(node.dir().join("ups")).expect("it was started");
+    assert_eq!(ups.lines().count(), 2, "{ups}");
+    assert!(!node.runtime_dir().join("leftover.toml").exists());
+    let held = scene.lab.ownership().held(WEB, since, Instant::now());
+    assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
+}
+
+#[test]
+fn a_reload_waits_until_a_new_engine_knows_what_it_has() {
+    let scene = two_groups("10s");
+    let now = config("10s");
+    scene.write("pi", "init.d/worker", THOUGHTFUL);
+    let more = HTTPD.replace("httpd", "worker");
+    scene.write("pi", "latido.toml", &now.replace(HTTPD, &format!("{HTTPD}\n{more}")));
+    let (code, said) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 0, "{said}");
+    let node = scene.lab.node("pi");
+    scene.write("pi", "think", "");
+    scene.write("pi", "latido.toml", &now);
+    kill_engine(&scene, "pi");
+    scene.wait_status("pi", "it looks what it has", |status| {
+        (group_of(status, "web")?["local"] == "unknown").then_some(())
+    });
+    let directory = node.runtime_dir().display().to_string();
+    node.spawn("reload", [PROGRAM, "reload", "--runtime-dir", &directory]).expect("it starts");
+    // The new file is read before it is waited for; nothing is answered meanwhile.
+    let path = node.log("reload");
+    let answered = || std::fs::read_to_string(&path).ok().filter(|said| said.contains('\n'));
+    wait::never(Duration::from_millis(500), "an answer", answered).expect("it waits");
+    std::fs::remove_file(node.dir().join("think")).expect("it is there");
+    let said = scene.wait("the answer", || {
+        std::fs::read_to_string(node.log("reload")).ok().filter(|said| said.ends_with('\n'))
+    });
+    assert!(said.contains("in force") && said.contains("stopped: web/worker"), "{said}");
+    assert!(!node.dir().join("worker").exists());
+    scene.settled("web", "pi");
+}
+
+#[test]
+fn what_the_next_file_lacks_is_stopped_when_the_whole_daemon_was_killed() {
+    let scene = two_groups("10s");
+    let now = config("10s");
+    let runs = || scene.lab.node("pi").runtime_dir().join("httpd.mark").exists();
+    assert!(runs());
+    start_by_another_file(&scene, "pi", &now.replace(HTTPD, ""));
+    scene.wait("the end of a service that has left its group", || (!runs()).then_some(()));
+    scene.settled("web", "pi");
+    assert_eq!(scene.holders(WEB), ["pi"]);
+}
+
+/// Mounted with one option, and with another by the next file: `status` cannot tell them apart.
+#[test]
+fn what_the_next_file_starts_otherwise_is_stopped_before_it_is_looked_for() {
+    const MOUNT: &str = "#!/bin/sh\n\
+        echo \"$*\" >> {dir}/acts\n\
+        for action; do :; done\n\
+        case $action in\n\
+        start) touch {dir}/mounted;;\n\
+        stop) rm -f {dir}/mounted;;\n\
+        status) [ -e {dir}/mounted ] || exit 3;;\n\
+        esac\n";
+    let scene = two_groups("10s");
+    scene.write("pi", "init.d/mount", MOUNT);
+    let with = |option: &str| {
+        let mount = format!("{{ script = \"{{dir}}/init.d/mount\", args = [\"{option}\"] }},");
+        config("10s").replace(HTTPD, &mount)
+    };
+    scene.write("pi", "latido.toml", &with("ro"));
+    let (code, said) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 0, "{said}");
+    start_by_another_file(&scene, "pi", &with("rw"));
+    let path = scene.lab.node("pi").dir().join("acts");
+    let acts = || std::fs::read_to_string(&path).unwrap_or_default();
+    scene.wait("the new one", || acts().contains("rw start").then_some(()));
+    scene.settled("web", "pi");
+    let acts = acts();
+    let changes: Vec<&str> = acts.lines().filter(|act| !act.ends_with("status")).collect();
+    let (last, before) = changes.split_last().expect("it was started");
+    assert!(*last == "rw start" && before.contains(&"ro stop"), "{acts}");
+}
+
+/// laptop, which still has the group, starts it once nothing of it is left and its lease is over.
+#[test]
+fn a_group_that_the_next_file_lacks_goes_to_the_node_that_has_it() {
+    let scene = two_groups("5s");
+    let runs = || scene.lab.node("pi").runtime_dir().join("httpd.mark").exists();
+    // The time for a stop is a part of the lease.
+    let brief = HTTPD.replace(" },", ", stop_timeout = \"2s\" },");
+    let now = config("5s").replace(HTTPD, &brief);
+    scene.write("pi", "latido.toml", &now);
+    let (code, said) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 0, "{said}");
+    assert!(runs());
+    let calls = scene.calls().len();
+    let (head, tail) = now.split_once("[[group]]\nname = \"web\"").expect("text");
+    let mail = tail.split_once("[[group]]").expect("text").1;
+    start_by_another_file(&scene, "pi", &format!("{head}[[group]]{mail}"));
+    scene.wait_status("laptop", "it serves", |status| {
+        (group_of(status, "web")?["local"] == "running").then_some(())
+    });
+    assert_eq!(scene.holders(WEB), ["laptop"]);
+    scene.settled("mail", "laptop");
+    assert!(!runs());
+    let touched: Vec<String> = scene.calls()[calls..]
+        .iter()
+        .filter(|call| call.action() != "status")
+        .map(|call| format!("{} {}", call.node, call.action()))
+        .collect();
+    assert_eq!(touched, ["pi stop", "laptop start"]);
+    assert_eq!(scene.holders(MAIL), ["laptop"]);
+}

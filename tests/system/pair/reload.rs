@@ -1,0 +1,345 @@
+//! Reading the configuration again: by command and by SIGHUP.
+use super::{MAIL, WEB, config, two_groups};
+use crate::world::{Scene, node_of};
+use latido_lab::wait;
+use rustix::process::Signal;
+use serde_json::Value;
+use std::net::{IpAddr, Ipv4Addr};
+use std::time::{Duration, Instant};
+
+/// Neither group has left its node since `since`, and its service was not touched; nor will they
+/// within the next moments, in which an address that nobody keeps would end its lifetime of 1 s.
+fn undisturbed(scene: &Scene, since: Instant, calls: usize) {
+    let gone = || [WEB, MAIL].into_iter().find(|address| scene.holders(*address).is_empty());
+    wait::never(Duration::from_millis(2500), "an address is gone", gone).unwrap();
+    for (address, owner) in [(WEB, "pi"), (MAIL, "laptop")] {
+        let held = scene.lab.ownership().held(address, since, Instant::now());
+        assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{address}: {held:?}");
+        assert_eq!(scene.holders(address), [owner]);
+    }
+    let touched: Vec<_> =
+        scene.calls().into_iter().skip(calls).filter(|call| call.action() != "status").collect();
+    assert_eq!(touched, [], "the service goes on");
+}
+
+fn digest(scene: &Scene, node: &str) -> Value {
+    scene.status(node)["config"]["digest"].clone()
+}
+
+#[test]
+fn a_broken_file_changes_nothing_and_is_told() {
+    let scene = two_groups("10s");
+    let (since, calls) = (Instant::now(), scene.calls().len());
+    let (before, pid) = (digest(&scene, "pi"), scene.status("pi")["pid"].clone());
+    scene.write(
+        "pi",
+        "latido.toml",
+        &config("10s").replace("dead = \"10s\"", "dead = \"10 apples\""),
+    );
+    let (code, text) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 1, "{text}");
+    for words in ["latido.toml", "10 apples", "nothing was changed", "latido check"] {
+        assert!(text.contains(words), "{words} is missing in {text}");
+    }
+    let from = scene.log("pi").len();
+    scene.signal("pi", Signal::HUP);
+    let line = scene.logged("pi", from, &["not changed"]);
+    assert!(line.contains("latido.toml") && line.contains("latido check"), "{line}");
+    // A file that is gone is no better.
+    std::fs::remove_file(scene.lab.node("pi").dir().join("latido.toml")).expect("it was there");
+    assert_eq!(scene.latido("pi", &["reload"]).0, 1);
+    assert_eq!(digest(&scene, "pi"), before);
+    assert_eq!(scene.status("pi")["pid"], pid, "the engine goes on");
+    undisturbed(&scene, since, calls);
+    // Not even the engine's death makes the bad file count: its successor goes on by the good one.
+    let engine = scene.lab.node("pi").engine().expect("it runs");
+    scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
+    scene.logged("pi", from, &["going on by the last good configuration"]);
+    scene.wait("a new engine answers", || {
+        let status = scene.lab.node("pi").status().ok()?;
+        (status["pid"] != pid && status["config"]["digest"] == before).then_some(())
+    });
+    undisturbed(&scene, since, calls);
+}
+
+#[test]
+fn several_reloads_in_a_row_disturb_nothing() {
+    let scene = two_groups("10s");
+    let (since, calls) = (Instant::now(), scene.calls().len());
+    for interval in ["40ms", "30ms", "60ms", "70ms", "50ms"] {
+        let text =
+            config("10s").replace("interval = \"50ms\"", &format!("interval = \"{interval}\""));
+        scene.toml(&text);
+        for node in ["pi", "laptop"] {
+            let (code, text) = scene.latido(node, &["reload"]);
+            assert_eq!(code, 0, "{text}");
+        }
+    }
+    scene.met();
+    undisturbed(&scene, since, calls);
+}
+
+#[test]
+fn an_unchanged_file_is_no_restart() {
+    let scene = two_groups("10s");
+    let pid = scene.status("pi")["pid"].clone();
+    let (code, text) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 0, "{text}");
+    assert!(text.contains("nothing in it has changed"), "{text}");
+    assert_eq!(scene.status("pi")["pid"], pid);
+}
+
+#[test]
+fn a_new_interval_and_a_new_group_come_into_force_while_everything_runs() {
+    let scene = two_groups("10s");
+    let client = scene.client(latido_lab::Probe::Udp, WEB);
+    scene.answered_by(&client, "pi");
+    let (since, calls) = (Instant::now(), scene.calls().len());
+    let before = digest(&scene, "pi");
+    let changed = config("10s").replace("interval = \"50ms\"", "interval = \"40ms\"")
+        + "[[group]]\nname = \"dns\"\nprefer = [\"laptop\", \"pi\"]\nfailback = \"auto\"\n\
+           resources = [{ address = \"10.77.0.102/24\", interface = \"eth0\" }]\n";
+    scene.toml(&changed);
+    // One by command, one by signal.
+    let (code, text) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 0, "{text}");
+    let after = digest(&scene, "pi");
+    assert!(after.is_string() && after != before, "in force when the command returns: {after}");
+    scene.wait_status("laptop", "pi has another configuration", |status| {
+        (node_of(status, "pi")?["config_differs"] == true).then_some(())
+    });
+    scene.signal("laptop", Signal::HUP);
+    scene.met();
+    assert_eq!(digest(&scene, "laptop"), after);
+    scene.settled("dns", "laptop");
+    scene.settled("web", "pi");
+    scene.settled("mail", "laptop");
+    undisturbed(&scene, since, calls);
+    scene.answered_by(&client, "pi");
+    assert_eq!(client.missed(since, Instant::now()).order, ["pi"]);
+    for node in ["pi", "laptop"] {
+        assert!(!scene.log(node).contains("is dead"), "{}", scene.log(node));
+    }
+}
+
+#[test]
+fn what_would_part_the_nodes_is_refused_with_what_comes_first() {
+    let scene = two_groups("10s");
+    let (since, calls) = (Instant::now(), scene.calls().len());
+    let now = config("10s");
+    let elsewhere = now.replace("\ninterface", "\nport = 7777\ninterface");
+    for (changed, cure) in [
+        (now.replace("name = \"test\"", "name = \"other\""), "change the name everywhere"),
+        (elsewhere.replace("115200", "57600"), "beside an old one"),
+    ] {
+        scene.write("pi", "latido.toml", &changed);
+        let (code, text) = scene.latido("pi", &["reload"]);
+        assert_eq!(code, 1, "{text}");
+        assert!(text.contains(cure), "{text}");
+    }
+    undisturbed(&scene, since, calls);
+}
+
+/// Whatever the engine dies of: only a reload puts an edited file into force.
+#[test]
+fn an_engine_that_dies_takes_no_file_that_nobody_reloaded() {
+    let scene = two_groups("10s");
+    let (since, calls) = (Instant::now(), scene.calls().len());
+    let (before, pid) = (digest(&scene, "pi"), scene.status("pi")["pid"].clone());
+    scene.write("pi", "latido.toml", &config("10s").replace("10.77.0.100/24", "10.77.0.110/24"));
+    let from = scene.log("pi").len();
+    let engine = scene.lab.node("pi").engine().expect("it runs");
+    scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
+    scene.logged("pi", from, &["latido.toml was edited and is not in force", "latido reload"]);
+    assert_ne!(scene.status("pi")["pid"], pid);
+    assert_eq!(digest(&scene, "pi"), before);
+    undisturbed(&scene, since, calls);
+}
+
+/// The calls of scripts since `calls`, without questions for their status.
+fn touched(scene: &Scene, calls: usize) -> Vec<String> {
+    let calls = scene.calls().into_iter().skip(calls).filter(|call| call.action() != "status");
+    calls.map(|call| format!("{} {} {}", call.node, call.script, call.action())).collect()
+}
+
+#[test]
+fn a_running_group_changes_in_place() {
+    const NEW: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 110));
+    let scene = two_groups("10s");
+    for name in ["worker", "cron"] {
+        scene.recorder("init.d", name);
+    }
+    scene.write("pi", "init.d/broken", "#!/bin/sh\n[ $1 = stop ] || exit 3\n");
+    let (since, calls) = (Instant::now(), scene.calls().len());
+    let now = config("10s");
+    let httpd = "{ service = \"httpd\", script_dirs = [\"{dir}/init.d\"] },";
+    let with = |names: [&str; 2]| {
+        let more = names.map(|name| httpd.replace("httpd", name));
+        now.replace(httpd, &format!("{}\n{httpd}\n{}", more[0], more[1]))
+    };
+    // What does not start costs nothing that runs.
+    scene.write("pi", "latido.toml", &with(["worker", "broken"]));
+    let (code, text) = scene.latido("pi", &["reload"]);
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("nothing was changed: web/broken could not be started"), "{text}");
+    let tried = touched(&scene, calls);
+    assert_eq!(tried, ["pi worker start", "pi worker stop"]);
+    // What is new is started, what is gone is stopped, in the opposite order; httpd goes on.
+    let reload = |node: &str, text: &str, expected: &[&str]| {
+        let calls = scene.calls().len();
+        scene.write(node, "latido.toml", text);
+        let (code, said) = scene.latido(node, &["reload"]);
+        assert_eq!(code, 0, "{said}");
+        assert_eq!(touched(&scene, calls), expected, "{said}");
+        said
+    };
+    reload("pi", &with(["worker", "cron"]), &["pi worker start", "pi cron start"]);
+    let said = reload("pi", &now, &["pi cron stop", "pi worker stop"]);
+    assert!(said.contains("stopped: web/cron, web/worker"), "{said}");
+    let held = scene.lab.ownership().held(WEB, since, Instant::now());
+    assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
+
+    // A new address, while laptop has the old file: it takes neither.
+    let moved = now.replace("10.77.0.100/24", "10.77.0.110/24");
+    reload("pi", &moved, &[]);
+    assert_eq!((scene.holders(NEW), scene.holders(WEB)), (vec!["pi".to_owned()], vec![]));
+    let taken = || (scene.holders(NEW) != ["pi"] || !scene.holders(WEB).is_empty()).then_some(());
+    wait::never(Duration::from_millis(1500), "laptop takes it", taken).unwrap();
+    reload("laptop", &moved, &[]);
+
+    // Another name, first on the node that does not run it.
+    let since = Instant::now();
+    let named = moved.replace("name = \"web\"", "name = \"www\"");
+    reload("laptop", &named, &[]);
+    reload("pi", &named, &[]);
+    scene.settled("www", "pi");
+    let held = scene.lab.ownership().held(NEW, since, Instant::now());
+    assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
+
+    // mail is no longer needed: it is stopped where it runs, whoever reloads first.
+    let less = named.split("[[group]]\nname = \"mail\"").next().expect("text").to_owned();
+    reload("pi", &less, &[]);
+    assert_eq!(scene.holders(MAIL), ["laptop"], "what another node runs is its own affair");
+    reload("pi", &named, &[]);
+    let said = reload("laptop", &less, &[]);
+    assert!(said.contains("stopped: group mail"), "{said}");
+    // pi, which still has the old file, leaves it alone.
+    let taken = || (!scene.holders(MAIL).is_empty()).then_some(());
+    wait::never(Duration::from_secs(1), "mail runs again", taken).unwrap();
+    reload("pi", &less, &[]);
+    scene.settled("www", "pi");
+    let held = scene.lab.ownership().held(NEW, since, Instant::now());
+    assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
+}
+
+/// With hundreds of addresses a new engine takes longer than the old one's word was to last. The
+/// other node is off, so that nothing but this interrupts the service.
+#[test]
+fn with_short_times_and_many_addresses_a_reload_interrupts_nothing() {
+    let scene = Scene::pair();
+    let many: String = (1..=250)
+        .map(|last| format!("{{ address = \"10.79.0.{last}/24\", interface = \"eth0\" }},\n"))
+        .collect();
+    let text = config("30ms")
+        .replace("\"50ms\"", "\"10ms\"")
+        .replace("\"500ms\"", "\"20ms\"")
+        .replace("\"30s\"", "\"1s\"")
+        .replace("  { service", &format!("{many}  {{ service"));
+    scene.toml(&text);
+    scene.recorder("init.d", "httpd");
+    scene.start("pi");
+    scene.settled("web", "pi");
+    let calls = scene.calls().len();
+    for delay in ["300ms", "400ms", "500ms"] {
+        scene.write("pi", "latido.toml", &text.replace("\"200ms\"", &format!("\"{delay}\"")));
+        let (code, said) = scene.latido("pi", &["reload"]);
+        assert_eq!(code, 0, "{said}");
+    }
+    scene.settled("web", "pi");
+    let touched: Vec<_> =
+        scene.calls().into_iter().skip(calls).filter(|call| call.action() != "status").collect();
+    assert_eq!(touched, [], "the service goes on");
+}
+
+/// The new file is in force, but what it adds is not there: whoever asks must hear that.
+#[test]
+fn a_new_group_that_cannot_start_is_told() {
+    let scene = two_groups("10s");
+    scene.write("pi", "init.d/broken", "#!/bin/sh\n[ $1 = stop ] || exit 3\n");
+    let broken = "{ service = \"broken\", script_dirs = [\"{dir}/init.d\"] }";
+    let more = format!("[[group]]\nname = \"more\"\nprefer = [\"pi\"]\nresources = [{broken}]\n");
+    let now = config("10s");
+    // Each time the moment is another one.
+    for _ in 0..5 {
+        scene.write("pi", "latido.toml", &format!("{now}{more}"));
+        let (code, said) = scene.latido("pi", &["reload"]);
+        assert!(code == 1 && said.contains("more could not be started here"), "{code}: {said}");
+        scene.write("pi", "latido.toml", &now);
+        let (code, said) = scene.latido("pi", &["reload"]);
+        assert_eq!(code, 0, "{said}");
+    }
+}
+
+/// A group leaves the file and comes back, while the other node has the old one all the time.
+#[test]
+fn a_group_that_is_put_back_into_the_file_runs_again() {
+    let scene = two_groups("10s");
+    let now = config("10s");
+    let less = now.split("[[group]]\nname = \"mail\"").next().expect("text");
+    for (text, runs) in [(less, false), (&now, true)] {
+        scene.write("laptop", "latido.toml", text);
+        let (code, said) = scene.latido("laptop", &["reload"]);
+        assert_eq!(code, 0, "{said}");
+        scene.wait(format!("mail runs: {runs}"), || {
+            (scene.holders(MAIL).is_empty() != runs).then_some(())
+        });
+    }
+    scene.settled("mail", "laptop");
+    // What somebody stops now stays so.
+    let (code, said) = scene.latido("pi", &["stop", "--group", "mail"]);
+    assert_eq!(code, 0, "{said}");
+    let back = || (!scene.holders(MAIL).is_empty()).then_some(());
+    wait::never(Duration::from_secs(3), "mail runs again", back).unwrap();
+}
+
+/// Each node runs one of the groups that become one.
+#[test]
+fn two_groups_become_one() {
+    let scene = two_groups("10s");
+    let now = config("10s");
+    let (web, mail) = now.split_once("[[group]]\nname = \"mail\"").expect("text");
+    let address = mail.split_once('[').and_then(|it| it.1.split_once("resources = ["));
+    let address = address.and_then(|it| it.1.split_once(']')).expect("an address").0;
+    let one = web.replace("resources = [", &format!("resources = [{address},"));
+    scene.toml(&one.replace("name = \"web\"", "name = \"all\""));
+    let (code, said) = scene.latido("pi", &["reload"]);
+    assert!(code == 1 && said.contains("reload laptop"), "{said}");
+    for node in ["laptop", "pi"] {
+        let (code, said) = scene.latido(node, &["reload"]);
+        assert_eq!(code, 0, "{said}");
+    }
+    scene.settled("all", "pi");
+    assert_eq!([scene.holders(WEB), scene.holders(MAIL)], [["pi"], ["pi"]]);
+}
+
+/// The script has brought up a server, and not yet what belongs to it.
+#[test]
+fn a_start_that_was_cut_short_is_done_again() {
+    const SCRIPT: &str = "#!/bin/sh\n\
+        case $1 in\n\
+        start) touch {dir}/server; sleep 1; touch {dir}/helper;;\n\
+        stop) rm -f {dir}/server {dir}/helper;;\n\
+        status) [ -e {dir}/server ] || exit 3;;\n\
+        esac\n";
+    let scene = Scene::pair();
+    scene.toml(&config("10s"));
+    scene.write("pi", "init.d/httpd", SCRIPT);
+    scene.write("laptop", "init.d/httpd", SCRIPT);
+    scene.start_all();
+    let there = |file: &str| scene.lab.node("pi").dir().join(file).exists().then_some(());
+    scene.wait("the server", || there("server"));
+    let engine = scene.lab.node("pi").engine().expect("it runs");
+    scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
+    scene.wait("what belongs to it", || there("helper"));
+    scene.settled("web", "pi");
+}

@@ -1,0 +1,53 @@
+//! Each server is killed, stopped, deadlocked and misconfigured in turn.
+use super::scene::{NGINX, SERVERS, Servers};
+use rustix::process::Signal;
+
+#[test]
+fn whatever_befalls_a_server_it_is_restarted_and_then_moved() {
+    let all = Servers::running(&SERVERS);
+    for server in &SERVERS {
+        all.signal("pi", server, Signal::KILL);
+    }
+    for server in &SERVERS {
+        all.restarted("pi", server, 1);
+        all.wait_for(server);
+    }
+    // Their ports are still open, and nobody answers there.
+    for server in &SERVERS {
+        all.signal("pi", server, Signal::STOP);
+    }
+    for server in &SERVERS {
+        all.restarted("pi", server, 2);
+        all.wait_for(server);
+    }
+    // Somebody has broken their files, which shows only at the next start.
+    for server in &SERVERS {
+        all.0.write("pi", &format!("etc/{}", server.file), "this is } no configuration {\n");
+        all.signal("pi", server, Signal::KILL);
+    }
+    for server in &SERVERS {
+        all.0.settled(server.name, "laptop");
+        all.wait_for(server);
+    }
+    // What was wrong can be read on the node where it is.
+    let log = all.0.log("pi");
+    for server in &SERVERS {
+        let words = format!("{}/", server.name);
+        let line =
+            log.lines().find(|line| line.contains(&words) && line.contains("goes to another"));
+        assert!(line.is_some(), "{}: {log}", server.name);
+    }
+}
+
+#[test]
+fn a_server_that_takes_connections_and_never_answers_is_restarted() {
+    let all = Servers::running(&[NGINX]);
+    let before = all.processes("pi", &NGINX);
+    let worker = before.last().expect("a worker");
+    assert!(before.len() > 1, "{before:?}");
+    all.0.lab.node("pi").signal(worker.pid, Signal::STOP).expect("stopped");
+    all.restarted("pi", &NGINX, 1);
+    all.wait_for(&NGINX);
+    let now = all.processes("pi", &NGINX);
+    assert!(now.iter().all(|one| before.iter().all(|old| old.pid != one.pid)), "{now:?}");
+}

@@ -1,0 +1,185 @@
+//! Rule `majority` with a web server and a service that no request ends: whatever befalls the
+//! owner, the other node starts them only when nothing of them is left, and soon.
+use super::scene::{NGINX, configure, etc};
+use crate::world::{self, PROGRAM, Scene, group_of};
+use latido_lab::plan::{Machine, Plan, Port};
+use latido_lab::{CROSSOVER, LAN};
+use rustix::process::Signal;
+use std::net::{IpAddr, Ipv4Addr};
+use std::time::{Duration, Instant};
+
+const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 101));
+const WITNESS: &str = "witness";
+const NODES: [&str; 2] = ["pi", "laptop"];
+
+/// It ignores SIGTERM, and its stop waits for its end.
+const STUBBORN: &str = "#!/bin/sh
+pid=$(dirname $0)/stubborn.pid
+case $1 in
+start)
+  setsid sh -c 'trap \"\" TERM; while :; do sleep 0.1; done' stubborn </dev/null >/dev/null 2>&1 &
+  echo $! > $pid;;
+stop) while kill $(cat $pid) 2>/dev/null; do sleep 0.1; done;;
+status) if kill -0 $(cat $pid) 2>/dev/null; then echo running; else echo stopped; exit 3; fi;;
+esac
+";
+
+/// What befalls the owner.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Blow {
+    /// All its cables are pulled.
+    CutOff,
+    /// Its engine hangs; its supervisor does not.
+    Frozen,
+    /// Its engine is killed: the next one goes on with what runs.
+    Killed,
+    /// Its power is cut.
+    PowerCut,
+}
+
+const BLOWS: [Blow; 4] = [Blow::CutOff, Blow::Frozen, Blow::Killed, Blow::PowerCut];
+
+struct Trio {
+    scene: Scene,
+    /// The longest takeover that `latido check` computes.
+    bound: Duration,
+}
+
+impl Trio {
+    fn running() -> Trio {
+        let mut plan = Plan::pair(PROGRAM, NODES);
+        let port = Port {
+            network: LAN.into(),
+            interface: "eth0".into(),
+            addresses: vec![(IpAddr::from([10, 77, 0, 4]), 24)],
+        };
+        plan.nodes.push(Machine { name: WITNESS.into(), ports: vec![port] });
+        let scene = Scene::new(&plan);
+        let etc = etc(&scene);
+        // Default times.
+        scene.toml(&format!(
+            "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[[witness]]\n\
+             name = \"{WITNESS}\"\n\n[quorum]\nrule = \"majority\"\n\n[keys]\nfile = \"keys\"\n\n\
+             [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n\
+             [[link]]\nudp = \"broadcast\"\ninterface = \"eth1\"\n\n\
+             [[group]]\nname = \"web\"\nfailback = \"manual\"\nresources = [\n  \
+             {{ address = \"{VIRTUAL}/24\", interface = \"eth0\" }},\n  {{ run = [{}] }},\n  \
+             {{ script = \"{etc}/init.d/stubborn\", stop_timeout = \"1m\" }},\n]\n",
+            NGINX.command.replace("{etc}", &etc)
+        ));
+        for node in NODES {
+            configure(&scene, node, &NGINX);
+            scene.write(node, "etc/init.d/stubborn", STUBBORN);
+        }
+        let keys = scene.lab.node(WITNESS).dir().join("keys");
+        let cluster = format!("test={}", keys.display());
+        let command =
+            [PROGRAM, "witness", "--name", WITNESS, "--cluster", &cluster, "--udp", "eth0"];
+        scene.lab.node(WITNESS).spawn("daemon", command).expect("a witness");
+        let bound = bound(&scene);
+        let trio = Trio { scene, bound };
+        NODES.iter().for_each(|node| trio.scene.start(node));
+        trio
+    }
+
+    /// The number of the group's processes that live on a node.
+    fn alive(&self, node: &str) -> usize {
+        let all = self.scene.lab.node(node).processes();
+        let ours = |word: &String| word == "stubborn" || word.starts_with("nginx:");
+        all.iter().filter(|one| one.state != 'Z' && one.command.iter().any(ours)).count()
+    }
+
+    /// Waits until one node runs the whole group, and both nodes and the witness hear each other.
+    fn settled(&self) -> &'static str {
+        self.scene.wait("one owner, and all voters heard", || {
+            let owner = NODES.into_iter().find(|node| {
+                let status = self.scene.status(node);
+                let group = group_of(&status, "web").cloned().unwrap_or_default();
+                group["owner"] == **node && group["local"] == "running" && self.alive(node) >= 3
+            })?;
+            let heard = |node: &&str| {
+                let status = self.scene.status(node);
+                // After a boot it gives no vote for a while.
+                let group = group_of(&status, "web").cloned().unwrap_or_default();
+                if !group["blind_left_ms"].is_null() {
+                    return false;
+                }
+                let all =
+                    status["nodes"].as_array().into_iter().chain(status["witnesses"].as_array());
+                let mut others = all.flatten().filter(|one| one["me"] != true);
+                others.all(|one| one["state"] == "alive" && one["votes"] != false)
+            };
+            NODES.iter().all(heard).then_some(owner)
+        })
+    }
+
+    /// One blow, and what follows: how long nobody ran the group.
+    fn strike(&self, blow: Blow) -> Duration {
+        let owner = self.settled();
+        let other = NODES.into_iter().find(|node| *node != owner).expect("two of them");
+        let node = self.scene.lab.node(owner);
+        let engine = node.engine().expect("an engine").pid;
+        let at = Instant::now();
+        match blow {
+            Blow::CutOff => [LAN, CROSSOVER]
+                .iter()
+                .for_each(|network| node.set_cable(network, false).expect("pulled")),
+            Blow::Frozen => node.signal(engine, Signal::STOP).expect("stopped"),
+            Blow::Killed => node.signal(engine, Signal::KILL).expect("killed"),
+            Blow::PowerCut => _ = node.power_cut().expect("cut"),
+        }
+        if blow == Blow::Killed {
+            assert_eq!(self.settled(), owner, "the next engine goes on");
+            return Duration::ZERO;
+        }
+        let took = self.scene.wait(format!("{other} to run the group after {blow:?}"), || {
+            // In this order: what lives on the old owner now lived there a moment ago, too.
+            let (new, old) = (self.alive(other), self.alive(owner));
+            assert!(new == 0 || old == 0, "{blow:?}: {new} processes on {other}, {old} on {owner}");
+            (new >= 3).then(|| at.elapsed())
+        });
+        match blow {
+            Blow::CutOff => [LAN, CROSSOVER]
+                .iter()
+                .for_each(|network| node.set_cable(network, true).expect("plugged in")),
+            Blow::Frozen => node.signal(engine, Signal::CONT).expect("goes on"),
+            Blow::PowerCut => self.scene.boot(owner),
+            Blow::Killed => {}
+        }
+        assert_eq!(self.settled(), other);
+        assert_eq!(self.alive(owner), 0, "{blow:?}");
+        took
+    }
+}
+
+fn bound(scene: &Scene) -> Duration {
+    let [option, path] = scene.config_args("pi");
+    let (code, out, err) = world::run(&["check", "--json", &option, &path]);
+    let value: serde_json::Value =
+        serde_json::from_str(&out).unwrap_or_else(|_| panic!("{code} {out} {err}"));
+    let micros = value["configurations"][0]["summary"]["groups"][0]["takeover_us_max"].as_u64();
+    Duration::from_micros(micros.unwrap_or_else(|| panic!("no bound in {out}")))
+}
+
+#[test]
+fn nothing_of_a_group_runs_on_both_nodes_whatever_befalls_its_owner() {
+    let trio = Trio::running();
+    assert!(trio.bound <= Duration::from_secs(4), "default times: {:?}", trio.bound);
+    for blow in BLOWS {
+        trio.strike(blow);
+    }
+}
+
+#[test]
+#[ignore = "prints figures for docs/performance.md"]
+fn figures_of_takeovers_with_services() {
+    let trio = Trio::running();
+    println!("computed: at most {:.2?}", trio.bound);
+    // In turn: an engine that dies again and again is started after a pause, which is another case.
+    let rounds: Vec<[Duration; 4]> = (0..50).map(|_| BLOWS.map(|blow| trio.strike(blow))).collect();
+    for (place, blow) in BLOWS.into_iter().enumerate() {
+        let mut all: Vec<Duration> = rounds.iter().map(|round| round[place]).collect();
+        all.sort();
+        println!("{blow:?}: median {:.2?}, {:.2?} to {:.2?}", all[25], all[0], all[49]);
+    }
+}

@@ -1,0 +1,74 @@
+//! What it costs to watch as many resources as fit, for docs/performance.md, by hand: `cargo test
+//! --test system figures_of_many -- --ignored --nocapture`.
+use super::scene::etc;
+use crate::world::{Scene, group_of};
+use std::time::Duration;
+
+const GROUPS: usize = 32;
+const RESOURCES: usize = 8;
+const PERIOD: Duration = Duration::from_secs(60);
+
+/// As short as a script can be that is asked by its status.
+const SCRIPT: &str = "#!/bin/sh
+case $1 in
+start) touch $0.$2;;
+stop) rm -f $0.$2;;
+status) test -e $0.$2 || exit 3;;
+esac
+";
+
+/// CPU time of a process itself, and of the programs that it has run, in clock ticks.
+fn ticks(pid: i32) -> [u64; 2] {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).expect("it lives");
+    let (_, fields) = stat.rsplit_once(')').expect("a name");
+    let fields: Vec<u64> = fields.split(' ').map(|word| word.parse().unwrap_or(0)).collect();
+    // proc(5): utime, stime, cutime and cstime are the fields 14 to 17.
+    [fields[12] + fields[13], fields[14] + fields[15]]
+}
+
+fn measure(monitor: &str) {
+    let scene = Scene::pair();
+    let etc = etc(&scene);
+    let mut text = format!(
+        "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
+         interval = \"100ms\"\ndead = \"1s\"\n\n[quorum]\nrule = \"assume-dead\"\n\n\
+         [keys]\nfile = \"keys\"\n\n[resources]\nmonitor = {monitor}\n\n\
+         [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n\
+         [[link]]\nudp = \"broadcast\"\ninterface = \"eth1\"\n\n"
+    );
+    for group in 0..GROUPS {
+        let one = |number| {
+            format!("  {{ script = \"{etc}/init.d/one\", args = [\"{group}.{number}\"] }},\n")
+        };
+        let resources: String = (0..RESOURCES).map(one).collect();
+        text.push_str(&format!("[[group]]\nname = \"g{group}\"\nresources = [\n{resources}]\n\n"));
+    }
+    scene.toml(&text);
+    ["pi", "laptop"].iter().for_each(|node| scene.write(node, "etc/init.d/one", SCRIPT));
+    scene.start_all();
+    (0..GROUPS).for_each(|group| scene.settled(&format!("g{group}"), "pi"));
+    let engine = scene.lab.node("pi").engine().expect("an engine").pid;
+    let before = ticks(engine);
+    std::thread::sleep(PERIOD);
+    let after = ticks(engine);
+    // 100 ticks a second, and a minute of them: ms a minute.
+    let [own, scripts] = [0, 1].map(|which| (after[which] - before[which]) * 10);
+    println!("monitor = {monitor}: Latido {own} ms a minute, the scripts {scripts}");
+    let status = scene.status("laptop");
+    assert!(group_of(&status, "g0").is_some());
+    for link in status["nodes"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .flat_map(|node| node["links"].as_array().cloned().unwrap_or_default())
+    {
+        println!("  heartbeats of pi: jitter {} µs", link["jitter_us"]);
+    }
+}
+
+#[test]
+#[ignore = "prints figures for docs/performance.md"]
+fn figures_of_many_watched_resources() {
+    measure("false");
+    measure("\"10s\"");
+}

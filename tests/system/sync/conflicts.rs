@@ -1,0 +1,171 @@
+//! Conflict copies are reported until a person has decided.
+use super::scene::{Files, NODES, other};
+use std::fs;
+
+/// Both nodes serve, and do not hear each other.
+fn split(files: &Files) {
+    files.part(true);
+    files.scene.wait_status("laptop", "it takes over", |status| {
+        (status["groups"][0]["local"] == "running").then_some(())
+    });
+}
+
+/// Both nodes have written during a split. Returns the winner.
+fn diverged(files: &Files) -> &'static str {
+    let of =
+        |node| ["edited-by", "deleted-by", "directory-on"].map(|name| format!("{name}-{node}"));
+    for name in NODES.into_iter().flat_map(of).chain(["both".to_owned()]) {
+        let name = &name;
+        files.write("pi", name, "before");
+        files.has("laptop", name, Some("before"));
+    }
+    files.settled("pi");
+    split(files);
+    for node in NODES {
+        for name in ["both".to_owned(), format!("edited-by-{node}"), format!("photos-{node}/new")] {
+            files.write(node, &name, node);
+        }
+        fs::remove_file(files.disk(node, &format!("deleted-by-{node}"))).expect("removed");
+        fs::remove_file(files.disk(node, &format!("directory-on-{node}"))).expect("removed");
+        fs::create_dir(files.disk(node, &format!("directory-on-{node}"))).expect("made");
+        files.write(node, &format!("directory-on-{node}/file"), "inside");
+    }
+    files.part(false);
+    let winner = files.calm();
+    NODES.iter().for_each(|node| files.has_problem(node, "conflict copies"));
+    winner
+}
+
+#[test]
+fn conflict_copies_are_a_problem_and_a_notification_until_they_are_acknowledged() {
+    let tell = "[[notify]]\nexec = [\"/bin/sh\", \"-c\", \"cat >>/srv/mail/box\"]\n";
+    let files = Files::strangers_with("manual", tell);
+    NODES.iter().for_each(|node| _ = files.run(node, &["mkdir", "-m", "777", "/srv/mail"]));
+    files.set_up();
+    let winner = diverged(&files);
+    let mail = |node| fs::read_to_string(files.disk(node, "../mail/box")).unwrap_or_default();
+    let told = || NODES.map(mail).concat().contains("conflict copies").then_some(());
+    latido_lab::wait::until(4 * crate::world::SOON, "a notification", told).expect("it comes");
+    let (_, list) = files.kept_command(winner, &["--all-nodes"]);
+    assert!(
+        list.contains(&format!("on {}", other(winner))) && list.contains("/srv/ftp/both"),
+        "{list}"
+    );
+    assert_eq!(files.kept_command(winner, &["--acknowledge", "--all-nodes"]).0, 0);
+    NODES.iter().for_each(|node| files.has_no_problem(node, "conflict copies"));
+    assert_eq!(files.kept(other(winner)).len(), 4, "they stay until they expire");
+}
+
+#[test]
+fn a_merge_takes_what_only_one_side_has_changed() {
+    let files = Files::pair("manual");
+    let winner = diverged(&files);
+    let loser = other(winner);
+    let plan = files.resolve(winner, &["--merge", "--dry-run"]);
+    assert!(plan.contains(&format!("restore  /srv/ftp/edited-by-{loser}")), "{plan}");
+    assert!(!files.disk(winner, &format!("photos-{loser}/new")).exists(), "it was a dry run");
+    files.resolve(loser, &["--merge"]);
+    for node in NODES {
+        files.has(node, "both", Some(winner));
+        for by in NODES {
+            files.has(node, &format!("edited-by-{by}"), Some(by));
+            files.has(node, &format!("photos-{by}/new"), Some(by));
+            files.has(node, &format!("deleted-by-{by}"), None);
+            files.has(node, &format!("directory-on-{by}/file"), Some("inside"));
+        }
+        files.has_no_problem(node, "conflict copies");
+    }
+    assert_eq!(files.kept(loser), [("/srv/ftp/both".to_owned(), loser.to_owned())]);
+}
+
+#[test]
+fn keeping_the_loser_brings_all_its_files_back_and_saves_the_others() {
+    let files = Files::pair("manual");
+    let winner = diverged(&files);
+    let loser = other(winner);
+    files.resolve(winner, &["--keep", loser]);
+    for node in NODES {
+        files.has(node, "both", Some(loser));
+        files.has(node, &format!("edited-by-{winner}"), Some("before"));
+        files.has(node, &format!("deleted-by-{winner}"), Some("before"));
+        files.has(node, &format!("deleted-by-{loser}"), None);
+        files.has(node, &format!("directory-on-{winner}"), Some("before"));
+        files.has(node, &format!("photos-{winner}/new"), None);
+    }
+    assert_eq!(files.saved_texts(winner).iter().filter(|text| *text == winner).count(), 3);
+}
+
+#[test]
+fn a_directory_is_restored_from_either_node() {
+    let files = Files::pair("manual");
+    let winner = diverged(&files);
+    let loser = other(winner);
+    let (code, said) =
+        files.kept_command(winner, &["--restore", &format!("/srv/ftp/photos-{loser}")]);
+    assert_eq!(code, 0, "{said}");
+    let (code, said) = files.kept_command(loser, &["--restore", "/srv/ftp/both"]);
+    assert_eq!(code, 0, "{said}");
+    for node in NODES {
+        files.has(node, &format!("photos-{loser}/new"), Some(loser));
+        files.has(node, "both", Some(loser));
+    }
+}
+
+#[test]
+fn what_does_not_fit_among_the_conflict_copies_stays_in_place() {
+    let files = Files::strangers_with("manual", "kept_mib = 1\n");
+    let film = "x".repeat(3 << 20);
+    files.write("laptop", "film", &film);
+    files.set_up();
+    files.has_problem("laptop", "would exceed kept_mib = 1");
+    files.upload("order", "17\n");
+    files.has("laptop", "incoming/order", Some("17\n"));
+    files.has("laptop", "film", Some(&film));
+    files.resolve("pi", &["--merge"]);
+    NODES.iter().for_each(|node| files.has(node, "film", Some(&film)));
+    files.settled("pi");
+}
+
+/// In a split each node has moved one directory and left a link, and has written into the other
+/// one. Returns the node that has lost.
+fn linked(files: &Files) -> &'static str {
+    for node in NODES {
+        files.write("pi", &format!("{node}/old"), "old");
+        files.has("laptop", &format!("{node}/old"), Some("old"));
+    }
+    files.settled("pi");
+    split(files);
+    for node in NODES {
+        files.run(node, &["sh", "-ec", "cd /srv/ftp; mv $0 $0-moved; ln -s $0-moved $0", node]);
+        files.write(node, &format!("{}/new", other(node)), "new");
+    }
+    files.part(false);
+    let loser = other(files.calm());
+    files.has_problem(loser, "conflict copies");
+    loser
+}
+
+#[test]
+fn a_side_that_is_kept_gets_the_files_back_that_a_link_has_hidden() {
+    let files = Files::pair("manual");
+    let loser = linked(&files);
+    files.resolve(loser, &["--keep", loser]);
+    for node in NODES {
+        files.has(node, &format!("{}/old", other(loser)), Some("old"));
+        files.has(node, &format!("{}/new", other(loser)), Some("new"));
+    }
+}
+
+#[test]
+fn nothing_is_restored_through_a_link() {
+    let files = Files::pair("manual");
+    let loser = linked(&files);
+    let winner = other(loser);
+    let (code, said) = files.kept_command(loser, &["--restore", &format!("/srv/ftp/{winner}")]);
+    let named = format!("not restored, such as /srv/ftp/{winner}/new");
+    assert!(code == 1 && said.contains(&named), "{said}");
+    let said = files.resolve(loser, &["--merge"]);
+    assert!(said.contains(&format!("keep     /srv/ftp/{winner}/new")), "{said}");
+    assert!(!files.disk(winner, &format!("{winner}-moved/new")).exists(), "{said}");
+    assert!(files.kept(loser).contains(&(format!("/srv/ftp/{winner}/new"), "new".to_owned())));
+}

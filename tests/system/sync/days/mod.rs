@@ -1,0 +1,330 @@
+//! Random days of a real pair: uploads and deletions by FTP between power cuts, reboots, wiped
+//! nodes, full disks, splits, switchovers and blocked ports. `ledger.rs` judges them.
+//!
+//! A seed decides the faults, not their timing. `LATIDO_DAY=…` is the first seed, `LATIDO_DAYS=…`
+//! plays so many, `LATIDO_DAYS_AT_ONCE=…` of them at the same time.
+mod ledger;
+
+use super::scene::{Files, NODES, other};
+use crate::world::group_of;
+use latido_sim::random::Random;
+use ledger::{Disk, Ledger, Side};
+use std::fs;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+/// Between two checks.
+const FAULTS: usize = 5;
+/// No client touches it: a node without it has not received the files.
+const ANCHOR: &str = "anchor";
+
+#[test]
+fn random_days_lose_no_acknowledged_write() {
+    let number =
+        |name, usual| std::env::var(name).map_or(usual, |it| it.parse().expect("a number"));
+    let first = number("LATIDO_DAY", 1);
+    let (next, end) = (AtomicU64::new(first), first + number("LATIDO_DAYS", 2));
+    let play = || {
+        let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+        let fails = |seed: &u64| {
+            let (seed, thread) = (*seed, std::thread::Builder::new().name(format!("day {seed}")));
+            thread.spawn(move || Day::play(seed)).expect("a thread").join().is_err()
+        };
+        seeds.take_while(|seed| *seed < end).filter(fails).collect::<Vec<_>>()
+    };
+    let failed: Vec<u64> = std::thread::scope(|scope| {
+        let all: Vec<_> =
+            (0..number("LATIDO_DAYS_AT_ONCE", 1)).map(|_| scope.spawn(play)).collect();
+        all.into_iter().flat_map(|one| one.join().expect("no panic")).collect()
+    });
+    assert!(failed.is_empty(), "replay with LATIDO_DAYS=1 and LATIDO_DAY= one of {failed:?}");
+}
+
+/// One day.
+struct Day {
+    files: Files,
+    random: Random,
+    ledger: Ledger,
+    /// What has happened, for whoever looks for the cause.
+    story: Vec<String>,
+    written: usize,
+    /// The nodes have not always heard each other since the last check.
+    apart: bool,
+    split: bool,
+    /// The node whose port is blocked, whose disk is full, and that was wiped.
+    blocked: Option<&'static str>,
+    full: Option<&'static str>,
+    wiped: Option<&'static str>,
+}
+
+impl Drop for Day {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("{:?}: {}", std::thread::current().name(), self.story.join("\n"));
+        }
+    }
+}
+
+impl Day {
+    fn play(seed: u64) {
+        let mut random = Random::new(seed);
+        let files = Files::on_small_disks(["auto", "manual"][random.index(2)]);
+        let mut day = Day {
+            files,
+            random,
+            ledger: Ledger::default(),
+            story: Vec::new(),
+            written: 0,
+            apart: false,
+            split: false,
+            blocked: None,
+            full: None,
+            wiped: None,
+        };
+        let mut conflicts = 0;
+        for _ in 0..2 {
+            // To keep the side of a reinstalled node has removed it.
+            day.files.write(day.files.calm(), &format!("incoming/{ANCHOR}"), "anchor");
+            day.files.calm();
+            day.ledger = Ledger::of(&day.disk("pi"));
+            for _ in 0..FAULTS {
+                day.work();
+                day.fault();
+            }
+            day.work();
+            conflicts += day.check();
+        }
+        println!("day {seed}: {} writes, {conflicts} of them conflict copies", day.written);
+    }
+
+    fn tell(&mut self, what: String) {
+        self.story.push(format!("{:.1?} {what}", self.files.scene.begun.elapsed()));
+    }
+
+    fn is_on(&self, node: &str) -> bool {
+        self.files.scene.lab.node(node).is_on()
+    }
+
+    fn serves(&self, node: &str) -> bool {
+        let status = self.files.scene.status(node);
+        group_of(&status, "ftp").is_some_and(|group| group["local"] == "running")
+    }
+
+    fn disk(&self, node: &str) -> Disk {
+        let entries = fs::read_dir(self.files.disk(node, "incoming")).into_iter().flatten();
+        let read = |entry: fs::DirEntry| {
+            Some((entry.file_name().into_string().ok()?, fs::read_to_string(entry.path()).ok()?))
+        };
+        entries.flatten().filter_map(read).collect()
+    }
+
+    /// Clients upload, overwrite and delete some files.
+    fn work(&mut self) {
+        for _ in 0..self.random.below(5) {
+            let name = format!("file-{}", self.random.below(12));
+            let text = (self.random.below(4) > 0).then(|| format!("text {}", self.written));
+            let side = NODES[self.random.index(2)];
+            // An upload to a full disk would leave the file empty.
+            if self.full.is_some_and(|node| self.serves(node)) {
+                continue;
+            }
+            self.written += 1;
+            let before = NODES.map(|node| self.disk(node));
+            let done = match self.split {
+                true => self.write_on(side, &name, text.as_deref()),
+                false => self.files.ftp(&name, text.as_deref()),
+            };
+            self.tell(format!("{name} = {text:?}: {done:?}"));
+            match done {
+                Ok(node) => self.acknowledge(node, (&name, text.as_deref()), &before),
+                Err(true) => self.ledger.forget(&name),
+                Err(false) => {}
+            }
+        }
+    }
+
+    /// What a client on one side of a split does. The error: whether a file may have changed.
+    fn write_on(
+        &self,
+        node: &'static str,
+        name: &str,
+        text: Option<&str>,
+    ) -> Result<&'static str, bool> {
+        let name = format!("incoming/{name}");
+        match text {
+            _ if !self.serves(node) => return Err(false),
+            Some(text) => self.files.write(node, &name, text),
+            None => fs::remove_file(self.files.disk(node, &name)).map_err(|_| false)?,
+        }
+        Ok(node)
+    }
+
+    fn acknowledge(&mut self, node: &str, write: (&str, Option<&str>), before: &[Disk; 2]) {
+        let (before, after) = (&before[usize::from(node == NODES[1])], self.disk(node));
+        let side = match (after.contains_key(ANCHOR), self.apart) {
+            (false, true) => Side::Reinstalled,
+            (true, true) => Side::Apart,
+            (_, false) => Side::Together,
+        };
+        let verdict = self.ledger.acknowledge(write, [before, &after], side);
+        verdict.unwrap_or_else(|why| panic!("{why}"));
+    }
+
+    fn fault(&mut self) {
+        let node = NODES[self.random.index(2)];
+        let kind = [
+            "power", "power", "blackout", "reboot", "wipe", "full", "move", "move", "block",
+            "split",
+        ];
+        let kind = kind[self.random.index(kind.len())];
+        self.tell(format!("-- {kind}, {node}"));
+        let both = NODES.iter().all(|node| self.is_on(node));
+        match kind {
+            "power" if both => self.cut(node),
+            "power" => self.boot_all(),
+            "blackout" => {
+                NODES.iter().for_each(|node| _ = self.files.scene.lab.node(node).freeze());
+                NODES.iter().for_each(|node| self.cut(node));
+                match self.random.below(3) {
+                    0 => self.files.boot(node),
+                    _ => self.boot_all(),
+                }
+            }
+            "reboot" if self.is_on(node) => self.reboot(node),
+            "wipe" if self.wiped.is_none() && self.full != Some(node) => self.wipe(node),
+            "full" => self.fill(self.full.is_none().then_some(node)),
+            "move" if self.is_on(node) => {
+                let order = ["takeover", "failback"][self.random.index(2)];
+                let said = self.files.scene.latido(node, &[order, "--wait", "8"]);
+                self.tell(format!("{order}: {said:?}"));
+            }
+            "block" => self.block((self.blocked.is_none() && self.is_on(node)).then_some(node)),
+            "split" if both => self.part(!self.split),
+            _ => {}
+        }
+        self.take_over();
+    }
+
+    /// Waits until a node that is alone serves, or says that its files are the reason.
+    fn take_over(&mut self) {
+        let alone = |node: &&str| self.is_on(node) && (self.split || !self.is_on(other(node)));
+        for node in NODES.into_iter().filter(alone).collect::<Vec<_>>() {
+            self.apart = true;
+            let serves =
+                self.files.scene.wait_status(node, "it serves or says why not", |status| {
+                    let group = group_of(status, "ftp")?;
+                    let waits =
+                        status["problems"].to_string().contains("does not have all its files");
+                    (group["local"] == "running" || waits).then_some(!waits)
+                });
+            let disk = self.disk(node);
+            assert!(serves || self.wiped == Some(node), "{node} has files, and does not serve");
+            if serves && !self.is_on(other(node)) && disk.contains_key(ANCHOR) {
+                self.ledger.taken_over(&disk);
+            }
+        }
+    }
+
+    fn cut(&mut self, node: &'static str) {
+        if self.is_on(node) {
+            self.files.scene.lab.node(node).freeze();
+            // The laboratory forgets a split when a node is switched on.
+            if std::mem::take(&mut self.split) {
+                self.files.part(false);
+            }
+            self.files.cut(node);
+            self.blocked.take_if(|blocked| *blocked == node);
+        }
+    }
+
+    fn boot_all(&mut self) {
+        let off: Vec<&str> = NODES.into_iter().filter(|node| !self.is_on(node)).collect();
+        self.files.boot_together(&off);
+    }
+
+    /// An orderly one. It excuses only what it reports.
+    fn reboot(&mut self, node: &'static str) {
+        let (_, said) = self.files.scene.latido(node, &["stop"]);
+        self.tell(format!("stop: {said}"));
+        let rest = self.disk(other(node));
+        if said.contains("not all files") && rest.contains_key(ANCHOR) {
+            self.ledger.taken_over(&rest);
+        }
+        self.apart |= said.contains("not all files");
+        self.cut(node);
+        self.files.boot(node);
+    }
+
+    fn wipe(&mut self, node: &'static str) {
+        self.cut(node);
+        // It may have served until now, and the other one begins after that.
+        self.take_over();
+        let rest = other(node);
+        self.ledger.wiped(&self.disk(rest), &self.files.saved_texts(rest));
+        self.files.reinstall(node);
+        (self.wiped, self.apart) = (Some(node), true);
+        self.files.boot(node);
+        if self.is_on(rest) && !self.split && self.blocked.is_none() && self.full.is_none() {
+            self.files.set_up();
+        }
+    }
+
+    fn fill(&mut self, node: Option<&'static str>) {
+        if let Some(full) = std::mem::replace(&mut self.full, node) {
+            fs::remove_file(self.files.disk(full, "../filler")).expect("removed");
+        }
+        if let Some(node) = node {
+            fs::write(self.files.disk(node, "../filler"), vec![1; 16 << 20])
+                .expect_err("it is full");
+        }
+    }
+
+    fn block(&mut self, node: Option<&'static str>) {
+        if let Some(blocked) = std::mem::replace(&mut self.blocked, node) {
+            self.files.block(blocked, false);
+        }
+        node.inspect(|node| self.files.block(node, true));
+    }
+
+    fn part(&mut self, split: bool) {
+        if std::mem::replace(&mut self.split, split) != split {
+            self.files.part(split);
+        }
+        if !split && NODES.iter().all(|node| self.is_on(node)) {
+            // Until then a client's packets may go to either owner.
+            self.files.scene.met();
+            self.files.scene.wait("one owner at most", || {
+                (!NODES.iter().all(|node| self.serves(node))).then_some(())
+            });
+        }
+    }
+
+    /// Repairs everything, judges, and has a person decide. Returns the number of conflict copies.
+    fn check(&mut self) -> usize {
+        self.tell("-- everything is repaired".to_owned());
+        self.fill(None);
+        self.block(None);
+        self.boot_all();
+        self.part(false);
+        if self.wiped.take().is_some() {
+            self.files.set_up();
+        }
+        let owner = self.files.calm();
+        let saved = NODES.map(|node| self.files.saved_texts(node)).concat();
+        let conflicts = self.ledger.check(&self.disk(owner), &saved);
+        let conflicts = conflicts.unwrap_or_else(|why| panic!("{why}\n{:#?}", self.ledger));
+        for node in NODES.iter().filter(|_| conflicts > 0) {
+            self.files.has_problem(node, "conflict copies");
+        }
+        if !self.apart {
+            assert_eq!(NODES.map(|node| self.files.conflicts(node)), [[], []], "nobody was apart");
+        }
+        let choices: [&[&str]; 2] = [&["--merge"], &["--keep", owner]];
+        let choice = choices[self.random.index(2)];
+        let node = NODES[self.random.index(2)];
+        self.tell(self.files.resolve(node, choice));
+        self.files.calm();
+        NODES.iter().for_each(|node| self.files.has_no_problem(node, "conflict copies"));
+        self.apart = false;
+        conflicts
+    }
+}

@@ -1,0 +1,68 @@
+//! Files that are the same on all nodes of a group: real daemons, with the system's rsync, ssh and
+//! sshd.
+mod away;
+mod conflicts;
+mod days;
+mod measure;
+mod newest;
+mod scene;
+mod slow;
+mod switchover;
+mod takeover;
+mod upgrade;
+mod ways;
+
+use crate::world;
+use latido_lab::{Exit, Plan};
+use std::fs;
+use std::path::PathBuf;
+use world::{PAIR, PROGRAM, SOON, Scene};
+
+/// What the tests copy. Each node has a `/srv` of its own.
+const SYNC: &str = "[[sync]]\ngroup = \"web\"\npaths = [\"/srv/www\"]\n";
+
+/// The pair with these tables; no daemon runs yet.
+fn pair(tables: &str) -> Scene {
+    let scene = Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"]));
+    scene.toml(&format!("{PAIR}{tables}"));
+    ["pi", "laptop"].iter().for_each(|node| own_disk(&scene, node));
+    scene
+}
+
+/// Gives a node a `/srv` of its own, as after each start of it.
+fn own_disk(scene: &Scene, node: &str) {
+    let dir = files(scene, node);
+    fs::create_dir_all(dir.join("www")).expect("a directory");
+    let dir = dir.display().to_string();
+    done(scene, node, &["mount", "--bind", &dir, "/srv"]);
+}
+
+/// Where the test finds what the node has in `/srv`.
+fn files(scene: &Scene, node: &str) -> PathBuf {
+    scene.lab.node(node).dir().join("srv")
+}
+
+/// Starts both daemons; `pi` owns the group.
+fn start(scene: &Scene) {
+    scene.start_all();
+    scene.met();
+    scene.settled("web", "pi");
+    scene.wait_status("pi", "it sends the files", |status| {
+        (status["syncs"][0]["role"] == "sends").then_some(())
+    });
+}
+
+/// Runs a command on a node: whether it succeeded, and all that it wrote.
+fn run(scene: &Scene, node: &str, command: &[&str]) -> (bool, String) {
+    match scene.lab.node(node).run(command.iter().copied(), SOON) {
+        Ok((exit, output)) => (exit == Exit::Code(0), output),
+        Err(why) => panic!("{command:?} on {node}: {why}"),
+    }
+}
+
+/// The same for one that must succeed: what it wrote.
+fn done(scene: &Scene, node: &str, command: &[&str]) -> String {
+    let (done, output) = run(scene, node, command);
+    assert!(done, "{command:?} on {node}: {output}");
+    output
+}

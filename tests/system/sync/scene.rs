@@ -1,0 +1,379 @@
+//! Two nodes with a disk of their own each, mounted at /srv, and a vsftpd whose uploads go there.
+use crate::world::{SOON, Scene, cluster, group_of};
+use latido_lab::{CLIENT, CROSSOVER, Exit, LAN};
+use rustix::mount::{self, MountFlags, MountPropagationFlags, UnmountFlags};
+use serde_json::Value;
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+
+/// The nodes of the pair.
+pub(crate) const NODES: [&str; 2] = ["pi", "laptop"];
+/// Where the group's address is.
+pub(crate) const ADDRESS: &str = "10.77.0.100";
+
+const CONFIG: &str = concat!(
+    cluster!(
+        "files",
+        r#"interval = "50ms"
+warn = "300ms"
+dead = "1s"
+initial_dead = "8s"
+failback_delay = "1s"
+"#
+    ),
+    r#"[[group]]
+name = "ftp"
+prefer = ["pi", "laptop"]
+failback = "{failback}"
+resources = [
+  { address = "10.77.0.100/24", interface = "eth0" },
+  { run = ["/usr/sbin/vsftpd", "/srv/vsftpd.conf"] },
+]
+[metrics]
+[[sync]]
+group = "ftp"
+paths = ["/srv/ftp"]
+exclude = ["*.tmp"]
+lag = "10s"
+"#
+);
+const VSFTPD: &str = "listen=YES\nbackground=NO\nanonymous_enable=YES\nlocal_enable=NO\n\
+    anon_root=/srv/ftp\nanon_upload_enable=YES\nanon_other_write_enable=YES\nwrite_enable=YES\n\
+    anon_umask=022\nseccomp_sandbox=NO\nsecure_chroot_dir=/srv/empty\nanon_world_readable_only=NO\n";
+
+/// The pair, and its disks.
+pub(crate) struct Files {
+    pub(crate) scene: Scene,
+}
+
+impl Files {
+    /// Both nodes run, know each other, and have the same files. `failback`: auto or manual.
+    pub(crate) fn pair(failback: &str) -> Files {
+        let files = Files::strangers(failback);
+        files.set_up();
+        files.settled("pi");
+        files
+    }
+
+    /// Both nodes run, and were never set up to copy files.
+    pub(crate) fn strangers(failback: &str) -> Files {
+        Files::strangers_with(failback, "")
+    }
+
+    /// The same with more lines at the end of `[[sync]]`.
+    pub(crate) fn strangers_with(failback: &str, more: &str) -> Files {
+        let files = Files::stopped(failback, more);
+        files.scene.start_all();
+        files.scene.settled("ftp", "pi");
+        files
+    }
+
+    /// A pair that is set up, each node with one disk of 8 MiB for its files and its state. From
+    /// now on this thread has mounts of its own.
+    pub(crate) fn on_small_disks(failback: &str) -> Files {
+        latido_platform::namespace::new_machine().expect("mounts of its own");
+        let private = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
+        mount::mount_change("/", private).expect("private");
+        let files = Files { scene: Scene::pair() };
+        for node in NODES {
+            files.cut(node);
+            let dir = files.scene.lab.node(node).dir();
+            fs::create_dir(dir.join("disk")).expect("made");
+            let options = c"size=8m,mode=755";
+            mount::mount("none", dir.join("disk"), "tmpfs", MountFlags::empty(), options)
+                .expect("a disk");
+            fs::create_dir(dir.join("disk/state")).expect("made");
+            std::os::unix::fs::symlink("disk/state", dir.join("state")).expect("a link");
+            files.install(node);
+        }
+        files.scene.toml(&CONFIG.replace("{failback}", failback));
+        files.boot_together(&NODES);
+        files.scene.settled("ftp", "pi");
+        files.set_up();
+        files.settled("pi");
+        files
+    }
+
+    /// Both nodes are on, and no daemon runs.
+    pub(crate) fn stopped(failback: &str, more: &str) -> Files {
+        let files = Files { scene: Scene::pair() };
+        files.scene.toml(&(CONFIG.replace("{failback}", failback) + more));
+        NODES.iter().for_each(|node| files.install(node));
+        // Somebody has copied it by hand before: it says the same on both.
+        let readme = files.disk("pi", "incoming/readme");
+        let then = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_000_000_000);
+        let opened = std::fs::File::options().write(true).open(readme);
+        opened.and_then(|file| file.set_modified(then)).expect("its time");
+        NODES.iter().for_each(|node| files.mount(node));
+        files
+    }
+
+    /// What the installation of the FTP server leaves on a node's disk.
+    fn install(&self, node: &str) {
+        self.scene.write(
+            node,
+            "disk/vsftpd.conf",
+            &format!("{VSFTPD}ftpd_banner=this is {node}\n"),
+        );
+        self.scene.write(node, "disk/ftp/incoming/readme", "uploads go here\n");
+        self.scene.write(node, "disk/empty/none", "");
+        // Whoever uploads is vsftpd's user for that.
+        let own = self.disk(node, "incoming");
+        assert!(Command::new("chown").arg("ftp").arg(own).status().expect("chown").success());
+    }
+
+    /// A node that is off gets a new SD card.
+    pub(crate) fn reinstall(&self, node: &str) {
+        let state =
+            self.scene.lab.node(node).dir().join("state").canonicalize().expect("it has run");
+        [&state, &self.disk(node, "")].iter().for_each(|it| fs::remove_dir_all(it).expect("wiped"));
+        fs::create_dir(state).expect("made");
+        self.install(node);
+    }
+
+    /// Cuts a node's power.
+    pub(crate) fn cut(&self, node: &str) {
+        // Else its daemon would see the cables go first, and stop in order.
+        self.scene.lab.node(node).freeze();
+        self.scene.lab.node(node).power_cut().expect("power cut");
+    }
+
+    /// Cuts the power of all nodes at the same moment.
+    pub(crate) fn blackout(&self) {
+        let on = NODES.into_iter().filter(|node| self.scene.lab.node(node).is_on());
+        on.clone().for_each(|node| _ = self.scene.lab.node(node).freeze());
+        on.for_each(|node| self.cut(node));
+    }
+
+    /// The power returns for these nodes at the same time.
+    pub(crate) fn boot_together(&self, nodes: &[&str]) {
+        for node in nodes {
+            self.scene.lab.node(node).power_on().unwrap_or_else(|why| panic!("{why}"));
+            self.mount(node);
+        }
+        nodes.iter().for_each(|node| self.scene.start(node));
+    }
+
+    /// The node's own disk at /srv, as after each start of the machine.
+    pub(crate) fn mount(&self, node: &str) {
+        let disk = self.scene.lab.node(node).dir().join("disk").display().to_string();
+        self.run(node, &["mount", "--bind", &disk, "/srv"]);
+    }
+
+    /// Switches a node on again.
+    pub(crate) fn boot(&self, node: &str) {
+        self.boot_together(&[node]);
+    }
+
+    /// Runs a program on a node; what it prints.
+    pub(crate) fn run(&self, node: &str, command: &[&str]) -> String {
+        let command: Vec<String> = command.iter().map(|word| (*word).to_owned()).collect();
+        match self.scene.lab.node(node).run(command.clone(), SOON) {
+            Ok((Exit::Code(0), output)) => output,
+            other => panic!("{command:?} on {node}: {other:?}"),
+        }
+    }
+
+    /// `latido sync setup` on both nodes, as two people would say it.
+    pub(crate) fn set_up(&self) {
+        self.scene.met();
+        let said = std::thread::scope(|scope| {
+            let setup = |node| scope.spawn(move || self.scene.latido(node, &["sync", "setup"]));
+            NODES.map(setup).map(|said| said.join().expect("no panic"))
+        });
+        assert!(said.iter().all(|(code, _)| *code == 0), "{said:#?}");
+    }
+
+    /// Where a file below /srv/ftp of a node is for this test.
+    pub(crate) fn disk(&self, node: &str, file: &str) -> PathBuf {
+        self.scene.lab.node(node).dir().join("disk/ftp").join(file)
+    }
+
+    /// Writes a file on a node's disk, as a service would.
+    pub(crate) fn write(&self, node: &str, file: &str, text: &str) {
+        let path = self.disk(node, file);
+        fs::create_dir_all(path.parent().expect("a directory")).expect("made");
+        fs::write(&path, text).expect("a file");
+        // So that it can be overwritten by FTP.
+        let owner = fs::metadata(path.parent().expect("a directory")).expect("there");
+        std::os::unix::fs::chown(path, Some(std::os::unix::fs::MetadataExt::uid(&owner)), None)
+            .expect("given");
+    }
+
+    /// Uploads a file, as people do.
+    pub(crate) fn upload(&self, name: &str, text: &str) {
+        self.scene.wait(format!("{name} to be uploaded"), || self.ftp(name, Some(text)).ok());
+    }
+
+    /// One attempt to upload a file or to delete it: the node that has acknowledged it. The error:
+    /// whether the file may have changed all the same.
+    pub(crate) fn ftp(&self, name: &str, text: Option<&str>) -> Result<&'static str, bool> {
+        let mut curl = Command::new("curl");
+        curl.args(["-sv", "--connect-timeout", "1", "--max-time", "5"]);
+        if let Some(text) = text {
+            let file = self.scene.lab.dir().join("upload");
+            fs::write(&file, text).expect("a file");
+            curl.arg("-T").arg(file).arg(format!("ftp://{ADDRESS}/incoming/{name}"));
+        } else {
+            curl.args(["-I", "-Q", &format!("DELE incoming/{name}"), &format!("ftp://{ADDRESS}/")]);
+        }
+        let sent = self.scene.lab.client(CLIENT).run(move || curl.output()).expect("curl");
+        let said = String::from_utf8_lossy(&sent.stderr);
+        let node = NODES.into_iter().find(|node| said.contains(&format!("this is {node}")));
+        let asked = said.contains("> STOR") || said.contains("> DELE");
+        node.filter(|_| sent.status.success()).ok_or(asked && !said.contains("< 550"))
+    }
+
+    /// Waits until a node has this file with this text; `None`: until it is gone.
+    pub(crate) fn has(&self, node: &str, file: &str, text: Option<&str>) {
+        self.scene.wait(format!("{file} on {node} to be {text:?}"), || {
+            let now = std::fs::read_to_string(self.disk(node, file)).ok();
+            (now.as_deref() == text).then_some(())
+        });
+    }
+
+    /// Waits until the owner says that every other node has everything, and could take the group.
+    pub(crate) fn settled(&self, owner: &str) {
+        self.scene.wait_status(owner, "the other node has all files", |status| {
+            is_level(status)?.then_some(())
+        });
+    }
+
+    /// Waits until the group has come to rest and both nodes have the same files. Returns the
+    /// owner.
+    pub(crate) fn calm(&self) -> &'static str {
+        let config = fs::read_to_string(self.scene.lab.node("pi").dir().join("latido.toml"));
+        let returns = config.expect("read").contains("failback = \"auto\"");
+        self.scene.wait("one owner, and the same files on both nodes", || {
+            let status = NODES.map(|node| self.scene.status(node));
+            let node =
+                NODES.into_iter().find(|node| status.iter().all(|it| owner(it) == Some(node)))?;
+            let own = &status[usize::from(node == NODES[1])];
+            let group = group_of(own, "ftp")?;
+            let stays = !returns || node == "pi" || group["pinned"] == true;
+            let mut diff = Command::new("diff");
+            diff.args(["-rq", "-x", ".latido-sync"]).args(NODES.map(|node| self.disk(node, "")));
+            let mut same = || diff.output().expect("diff").status.success();
+            (stays && group["local"] == "running" && is_level(own)? && same()).then_some(node)
+        })
+    }
+
+    /// The process id of a node's companion `sync`.
+    pub(crate) fn companion(&self, node: &str) -> i32 {
+        let name = |pid| fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
+        let all = self.scene.lab.node(node).processes();
+        all.iter().find(|one| name(one.pid) == "latido-sync\n").expect("it runs").pid
+    }
+
+    /// Waits until one of a node's problems has these words.
+    pub(crate) fn has_problem(&self, node: &str, words: &str) {
+        self.scene.wait_status(node, format!("a problem says: {words}"), |status| {
+            status["problems"].to_string().contains(words).then_some(())
+        });
+    }
+
+    /// Waits until none has.
+    pub(crate) fn has_no_problem(&self, node: &str, words: &str) {
+        self.scene.wait_status(node, format!("no problem says: {words}"), |status| {
+            (!status.is_null() && !status["problems"].to_string().contains(words)).then_some(())
+        });
+    }
+
+    /// `latido sync resolve`, which must succeed: what it prints.
+    pub(crate) fn resolve(&self, node: &str, args: &[&str]) -> String {
+        let (code, said) = self.scene.latido(node, &[&["sync", "resolve"], args].concat());
+        assert_eq!(code, 0, "{said}");
+        said
+    }
+
+    /// `latido sync kept`.
+    pub(crate) fn kept_command(&self, node: &str, args: &[&str]) -> (i32, String) {
+        let state = self.scene.lab.node(node).dir().join("state").display().to_string();
+        let (code, out, err) = match self.scene.lab.node(node).is_on() {
+            true => {
+                return self
+                    .scene
+                    .latido(node, &[&["sync", "kept", "--state-dir", &state], args].concat());
+            }
+            false => crate::world::run(&[&["sync", "kept", "--state-dir", &state], args].concat()),
+        };
+        (code, out + &err)
+    }
+
+    fn kept_where(&self, node: &str, wanted: fn(&Value) -> bool) -> Vec<(String, String)> {
+        let (code, said) = self.kept_command(node, &["--json"]);
+        assert_eq!(code, 0, "{said}");
+        let entry = |one: Value| {
+            let place = one["place"].as_str().expect("where it is");
+            let text = fs::read_to_string(place).unwrap_or_default();
+            (one["path"].as_str().expect("where it was").to_owned(), text)
+        };
+        let all = said.lines().map(|line| serde_json::from_str(line).expect("JSON"));
+        all.filter(wanted).map(entry).collect()
+    }
+
+    /// A node's conflict copies: paths and texts.
+    pub(crate) fn kept(&self, node: &str) -> Vec<(String, String)> {
+        self.kept_where(node, |_| true)
+    }
+
+    /// Those that nobody has acknowledged.
+    pub(crate) fn conflicts(&self, node: &str) -> Vec<(String, String)> {
+        self.kept_where(node, |one| one["reviewed"] == false)
+    }
+
+    /// The texts of all of them.
+    pub(crate) fn saved_texts(&self, node: &str) -> Vec<String> {
+        self.kept(node).into_iter().map(|(_, text)| text).collect()
+    }
+
+    /// Has a node's firewall refuse the port by which files are copied, or let it through again.
+    pub(crate) fn block(&self, node: &str, blocked: bool) {
+        let rules = "add table inet f; add chain inet f i { type filter hook input priority 0; }; \
+                     add rule inet f i tcp dport 7695 reject with tcp reset";
+        self.run(node, &["nft", if blocked { rules } else { "delete table inet f" }]);
+    }
+
+    /// Parts the nodes' machines from each other on the LAN, or brings them together again.
+    pub(crate) fn part(&self, apart: bool) {
+        self.scene.lab.split(LAN, apart).expect("the switch");
+        self.scene.lab.split(CROSSOVER, apart).expect("the cable");
+    }
+}
+
+impl Drop for Files {
+    /// The laboratory cannot remove a directory with a small disk on it.
+    fn drop(&mut self) {
+        for node in NODES {
+            let _ = mount::unmount(
+                self.disk(node, "..").canonicalize().unwrap_or_default(),
+                UnmountFlags::DETACH,
+            );
+        }
+    }
+}
+
+/// The other node of the pair.
+pub(crate) fn other(node: &str) -> &'static str {
+    NODES[usize::from(node == NODES[0])]
+}
+
+/// Whether an owner says that every other node has everything, and could take the group.
+fn is_level(status: &Value) -> Option<bool> {
+    let peers = sync_of(status)?["peers"].as_array()?;
+    let fine =
+        |peer: &Value| peer["connected"] == true && peer["complete"] == true && peer["files"] == 0;
+    let able = group_of(status, "ftp")?["candidates"].as_array()?.len() == 2;
+    Some(sync_of(status)?["role"] == "sends" && able && !peers.is_empty() && peers.iter().all(fine))
+}
+
+/// What a status says of the group's files.
+pub(crate) fn sync_of(status: &Value) -> Option<&Value> {
+    status["syncs"].as_array()?.first()
+}
+
+/// Who runs the group, by a node's status.
+pub(crate) fn owner(status: &Value) -> Option<&str> {
+    group_of(status, "ftp")?["owner"].as_str()
+}

@@ -1,0 +1,32 @@
+//! A file that takes long on a slow line.
+use super::scene::{Files, sync_of};
+use latido_lab::wait::until;
+use std::fs;
+use std::time::{Duration, Instant};
+
+#[test]
+#[ignore = "takes six minutes: cargo test --test system slow_line -- --ignored"]
+fn a_file_may_take_long_on_a_slow_line() {
+    let files = Files::pair("manual");
+    for interface in ["eth0", "eth1"] {
+        let limit = ["rate", "4mbit", "burst", "32k", "latency", "400ms"];
+        let command = ["tc", "qdisc", "add", "dev", interface, "root", "tbf"];
+        files.run("pi", &[&command[..], &limit].concat());
+    }
+    let mut noise = vec![0; 160 << 20];
+    rustix::rand::getrandom(&mut noise[..1 << 20], rustix::rand::GetRandomFlags::empty())
+        .expect("random bytes");
+    fs::write(files.disk("pi", "film"), &noise).expect("a file");
+    let begin = Instant::now();
+    let arrived = until(Duration::from_secs(600), "the file", || {
+        std::thread::sleep(Duration::from_millis(200));
+        let status = files.scene.status("laptop");
+        // Without any they are left out.
+        let troubles = &sync_of(&status)?["troubles"];
+        assert!(troubles.is_null(), "after {:?}: {troubles}", begin.elapsed());
+        fs::metadata(files.disk("laptop", "film")).ok()
+    });
+    let arrived = arrived.unwrap_or_else(|why| panic!("{why}"));
+    assert!(begin.elapsed() > Duration::from_secs(310), "the line was not slow");
+    assert_eq!(arrived.len(), noise.len() as u64);
+}

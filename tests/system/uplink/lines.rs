@@ -1,0 +1,236 @@
+//! Routers and lines that die, and come back.
+use super::scene::{ASKED, Office, said};
+use rustix::process::Signal;
+use std::time::{Duration, Instant};
+
+/// The best way has the router of the default route that is there; the other one is written.
+fn ways(hold: &str) -> String {
+    format!(
+        "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\nhold = \"{hold}\"\n{ASKED}\
+         [[uplink]]\nname = \"lte\"\ninterface = \"eth1\"\ngateway = \"192.168.8.1\"\n{ASKED}"
+    )
+}
+
+/// An office whose `pi` runs, with both ways up.
+fn running(hold: &str) -> Office {
+    let office = Office::new(&ways(hold));
+    office.scene.start("pi");
+    office.both_work("pi");
+    office
+}
+
+#[test]
+fn packets_leave_by_the_other_way_when_a_line_dies() {
+    let office = Office::new(&ways("1s"));
+    let before = office.routing("pi");
+    assert_eq!(office.way("pi"), Some("fibre"), "by the machine's own default route");
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.leaves_by("pi", "fibre");
+
+    // The router answers as before.
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    office.leaves_by("pi", "lte");
+    let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
+    assert_eq!(code, 0, "{text}");
+    let why = "not the best one: fibre: its router answers, nothing beyond does";
+    assert!(text.starts_with("out by lte for ") && text.contains(why), "{text}");
+    let own = "default via 192.168.1.1 dev eth0 \n";
+    assert!(office.routing("pi").contains(own), "the machine's own route stays");
+
+    // Whoever has begun by a way that lives goes on by it.
+    let mut open = office.connect("pi").expect("it is reached");
+    assert_eq!(said(&mut open).expect("an answer"), "100.64.2.2");
+    office.mend("router-a");
+    office.leaves_by("pi", "fibre");
+    assert_eq!(said(&mut open).expect("the connection lives"), "100.64.2.2");
+
+    // Its router has no power.
+    office.scene.lab.node("router-a").power_cut().expect("it is off");
+    office.leaves_by("pi", "lte");
+    assert_eq!(said(&mut open).expect("the connection lives"), "100.64.2.2");
+    let dead = "fibre: its router 192.168.1.1 does not answer";
+    office.told("pi", dead, |it| (it["not_best"] == dead).then_some(()));
+
+    office.scene.signal("pi", Signal::TERM);
+    office.scene.wait_for_end("pi");
+    assert_eq!(office.routing("pi"), before, "everything is as it was");
+    let told = office.history("pi");
+    let changes =
+        ["out by lte now: fibre: its router answers, nothing beyond does", "back to fibre"];
+    assert!(told.len() == 3 && told[..2] == changes, "{told:?}");
+}
+
+#[test]
+fn a_way_without_names_is_left_and_one_that_flaps_is_not_used_again_and_again() {
+    let office = running("1s");
+    // All else goes through.
+    office.drop_at("router-a", "udp dport 53");
+    office.leaves_by("pi", "lte");
+    office.told("pi", "no name server answers", |it| {
+        it["not_best"].as_str()?.starts_with("fibre: no name server answers").then_some(())
+    });
+    office.mend("router-a");
+    office.leaves_by("pi", "fibre");
+
+    // Long enough to count as up, and mostly too short to be trusted.
+    let flaps = 8;
+    for _ in 0..flaps {
+        office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+        office.told("pi", "down", |it| (it["ways"][0]["state"] == "down").then_some(()));
+        office.mend("router-a");
+        office.told("pi", "up", |it| (it["ways"][0]["state"] == "up").then_some(()));
+        std::thread::sleep(Duration::from_millis(1500));
+    }
+    let back = office.history("pi").iter().filter(|text| *text == "back to fibre").count();
+    assert!((2..=4).contains(&back), "gone back to {back} times for {flaps} failures");
+}
+
+#[test]
+fn names_alone_show_a_line_only_if_it_never_let_echoes_through() {
+    let office = Office::new(&ways("1s"));
+    office.drop_at("router-b", "ip protocol icmp");
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.leaves_by("pi", "fibre");
+    // So it looks when the line is dead, and the router answers in the place of all name servers.
+    office.drop_at("router-a", "ip protocol != udp");
+    office.leaves_by("pi", "lte");
+}
+
+#[test]
+fn a_line_that_both_nodes_share_moves_no_group() {
+    let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\n\
+                 resources = [{ address = \"192.168.1.100/24\", interface = \"eth0\" }]\n\
+                 needs = [\"uplink\"]\n";
+    let way = format!("[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\n{ASKED}");
+    let office = Office::new(&format!("{group}{}", way.replace("200ms", "2s")));
+    let nodes = ["pi", "laptop"];
+    let is = |node, state: &str| {
+        office.scene.wait_status(node, state, |status| {
+            let mut all = status["conditions"].as_array()?.iter();
+            all.any(|it| it["name"] == "uplink" && it["state"] == state).then_some(())
+        });
+    };
+    nodes.iter().for_each(|node| office.scene.start(node));
+    nodes.iter().for_each(|node| is(node, "good"));
+    office.scene.settled("web", "pi");
+    // Whichever node asks first is the first to see both: one of them would move the group.
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    nodes.iter().for_each(|node| is(node, "bad"));
+    office.mend("router-a");
+    nodes.iter().for_each(|node| is(node, "good"));
+    assert!(!office.scene.log("pi").contains("stopping here"), "{}", office.scene.log("pi"));
+}
+
+#[test]
+fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
+    let office = running("1m");
+    let latido = |args: &[&str]| office.scene.latido("pi", args);
+    assert_eq!(latido(&["uplink", "use", "lte"]), (0, "uplink use: out by lte\n".to_owned()));
+    assert_eq!(office.way("pi"), Some("lte"));
+    let (code, text) = latido(&["uplink", "use", "dsl"]);
+    assert!(code == 1 && text.contains("the ways out of pi are: fibre, lte"), "{text}");
+
+    let node = office.scene.lab.node("pi");
+    node.power_cut().expect("it is off");
+    node.power_on().expect("it is on");
+    office.own_routes("pi");
+    office.scene.start("pi");
+    office.leaves_by("pi", "lte");
+    office.both_work("pi");
+    let (code, text) = latido(&["uplink", "status"]);
+    assert!(code == 0 && text.contains("out by lte") && text.contains(", by hand"), "{text}");
+
+    let engine = node.engine().expect("it runs");
+    node.signal(engine.pid, Signal::KILL).expect("it is killed");
+    let again = Instant::now() + Duration::from_secs(3);
+    while Instant::now() < again {
+        assert_eq!(office.way("pi"), Some("lte"), "no packet leaves by another way");
+    }
+    assert_ne!(node.engine().map(|engine| engine.pid), Some(engine.pid));
+    office.both_work("pi");
+    assert_eq!(latido(&["uplink", "auto"]), (0, "uplink auto: out by fibre\n".to_owned()));
+    assert_eq!(office.way("pi"), Some("fibre"));
+
+    // Without ways out in the file nothing of them is left.
+    office.scene.toml(super::scene::PAIR);
+    let (code, text) = latido(&["reload"]);
+    assert_eq!(code, 0, "{text}");
+    office.scene.wait("no rules", || (!office.routing("pi").contains("proto 76")).then_some(()));
+    let told = office.history("pi");
+    assert!(told.ends_with(&["back to fibre".to_owned()]), "a reload loses no event: {told:?}");
+}
+
+#[test]
+fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
+    let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\nresources = []\n";
+    // It has an address at which the second router finds it, and so it needs a way out.
+    let office = Office::new(&format!("{group}{}address = \"192.168.8.100/24\"\n", ways("1s")));
+    office.scene.serve([192, 168, 8, 100].into());
+    office.scene.start("pi");
+    office.scene.start("laptop");
+    office.both_work("pi");
+    office.both_work("laptop");
+    office.scene.settled("web", "pi");
+    let visited = |by: &str| {
+        let name = || (office.visited("100.64.2.2:8080")? == by).then_some(());
+        office.scene.wait(format!("a visitor to be answered by {by}"), name);
+    };
+    // What came in by a way is answered by it, whichever is used.
+    assert_eq!(office.way("pi"), Some("fibre"));
+    visited("pi");
+
+    office.drop_at("router-a", "ip saddr 192.168.1.10");
+    office.leaves_by("pi", "lte");
+    office.scene.settled("web", "pi");
+    office.drop_at("router-b", "ip saddr 192.168.8.10");
+    office.scene.settled("web", "laptop");
+    visited("laptop");
+    let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
+    assert!(code == 1 && text.contains("no way out: fibre: its router answers"), "{text}");
+    assert_eq!(office.way("laptop"), Some("fibre"));
+    office.mend("router-b");
+    office.leaves_by("pi", "lte");
+    office.told("pi", "a way out", |it| it.get("none").is_none().then_some(()));
+}
+
+#[test]
+fn a_group_runs_without_the_address_of_a_way_that_is_missing() {
+    let way = |name: &str, interface: &str, network: u8| {
+        let router = format!("gateway = \"192.168.{network}.1\"");
+        let address = format!("address = \"192.168.{network}.100/24\"");
+        format!(
+            "[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\n{router}\n{address}\n\
+             hold = \"1s\"\n{ASKED}"
+        )
+    };
+    let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\nresources = []\n";
+    let office =
+        Office::new(&(group.to_owned() + &way("fibre", "eth0", 1) + &way("lte", "eth1", 8)));
+    let scene = &office.scene;
+    let has = |network: u8, nodes: &[&str]| {
+        let address = [192, 168, network, 100].into();
+        scene.wait(format!("{address} on {nodes:?}"), || {
+            (scene.holders(address) == nodes).then_some(())
+        });
+    };
+    // Its stick is not plugged in.
+    office.sh("pi", "ip link set eth1 down; ip link set eth1 name stick0");
+    scene.start("pi");
+    scene.settled("web", "pi");
+    has(1, &["pi"]);
+    has(8, &[]);
+    office.sh("pi", "ip link set stick0 name eth1; ip link set eth1 up");
+    has(8, &["pi"]);
+
+    // What needs another way only is no reason to go to the other node.
+    scene.start("laptop");
+    scene.settled("web", "pi");
+    office.both_work("laptop");
+    scene.lab.node("pi").set_cable("mobile", false).expect("it is pulled");
+    office.told("pi", "lte is down", |it| (it["ways"][1]["state"] == "down").then_some(()));
+    std::thread::sleep(Duration::from_secs(1));
+    scene.settled("web", "pi");
+    has(1, &["pi"]);
+}

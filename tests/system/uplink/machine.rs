@@ -1,0 +1,141 @@
+//! What else there is on a machine: VPNs, people who change routes, cables, DHCP, strict filters.
+use super::scene::{ASKED, Office};
+use std::time::Instant;
+
+/// Both routers stand in the office's network.
+fn two_routers() -> String {
+    let way = |name: &str, number: u8| {
+        let gateway = format!("gateway = \"192.168.1.{number}\"");
+        format!(
+            "[[uplink]]\nname = \"{name}\"\ninterface = \"eth0\"\n{gateway}\nhold = \"1s\"\n{ASKED}"
+        )
+    };
+    way("fibre", 1) + &way("lte", 2)
+}
+
+/// Each has an interface of its own, and what it answers is nobody else's business.
+fn without_policy() -> String {
+    let way = |name: &str, interface: &str| {
+        let first = format!("[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\n");
+        format!("{first}policy = false\nhold = \"1s\"\n{ASKED}")
+    };
+    way("fibre", "eth0") + "http = \"http://www.example.com/\"\n" + &way("lte", "eth1")
+}
+
+#[test]
+fn two_routers_on_one_interface_are_asked_and_used_one_by_one() {
+    let office = Office::with_one_network(&two_routers());
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.leaves_by("pi", "fibre");
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    office.leaves_by("pi", "lte");
+    office.told("pi", "lte still works", |it| (it["ways"][1]["state"] == "up").then_some(()));
+    office.mend("router-a");
+    office.leaves_by("pi", "fibre");
+}
+
+#[test]
+fn a_way_that_only_the_machine_knows_is_used_when_all_others_are_dead() {
+    let fibre = "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\ngateway = \"192.168.1.1\"\n";
+    let office = Office::new(&format!("{fibre}{ASKED}"));
+    office.sh("pi", "ip route replace default via 192.168.8.1");
+    office.scene.start("pi");
+    office.leaves_by("pi", "fibre");
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    office.leaves_by("pi", "lte");
+    office.mend("router-a");
+    office.leaves_by("pi", "fibre");
+}
+
+#[test]
+fn a_spare_way_is_asked_for_its_page_and_takes_the_routes_of_a_hosting_company() {
+    let spare = "gateway = \"192.168.8.1\"\nhttp = \"http://www.example.com/\"\n";
+    // The page is not among those that are known by their address.
+    let ways = without_policy().replace(", \"198.51.100.80\"]", ", \"198.51.100.54\"]");
+    let office = Office::new(&(ways + spare));
+    let alone = "ip address flush dev eth1; ip address add 192.168.8.10/32 dev eth1; \
+                 ip route add 192.168.8.1 dev eth1";
+    office.sh("pi", alone);
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.sh("pi", "ip route replace default via 192.168.1.1 mtu 1300");
+    office.scene.wait("the route in use to follow", || {
+        office.sh("pi", "ip route show table 7600").contains("mtu 1300").then_some(())
+    });
+}
+
+#[test]
+fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
+    let office = Office::new(&without_policy());
+    // As a lease has it.
+    office.sh("pi", "ip route add default via 192.168.8.1 dev eth1 metric 200");
+    // As wg-quick does it; the tunnel is another network of this machine.
+    let tunnel = "ip route add default dev eth2 table 51820; \
+                  ip rule add not fwmark 51820 table 51820; \
+                  ip rule add table main suppress_prefixlength 0";
+    let end = "ip rule del not fwmark 51820 table 51820; \
+               ip rule del table main suppress_prefixlength 0 priority 32764";
+    let leads = |to: &str| office.sh("pi", &format!("ip route get {to}"));
+    office.sh("pi", tunnel);
+    office.scene.start("pi");
+    // The kernel would drop the answers.
+    let cure = "`sysctl -w net/ipv4/conf/eth0/rp_filter=2`";
+    office.told("pi", cure, |it| it["troubles"][0].as_str()?.contains(cure).then_some(()));
+    office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 2 > $it; done");
+    office.both_work("pi");
+    assert!(leads("192.0.2.1").contains("dev eth2"), "a tunnel that was there comes first");
+    assert!(leads("192.0.2.1 mark 51820").contains("via 192.168.1.1"), "its own packets");
+    office.sh("pi", end);
+    office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 1 > $it; done");
+    office.leaves_by("pi", "fibre");
+    office.sh("pi", &tunnel.replace("route add", "route replace"));
+    assert!(leads("192.0.2.1").contains("dev eth2"), "one that comes later, too");
+    office.sh("pi", "ip rule del not fwmark 51820 table 51820; ip rule del priority 32763");
+    assert!(leads("192.0.2.1").contains("via 192.168.1.1"), "{}", office.routing("pi"));
+    // OpenVPN's halves.
+    office.sh("pi", "ip route add 128.0.0.0/1 dev eth2");
+    assert!(leads("192.0.2.1").contains("dev eth2"));
+    office.sh("pi", "ip route del 128.0.0.0/1 dev eth2");
+
+    // All else goes through.
+    office.drop_at("router-a", "tcp dport 80");
+    office.leaves_by("pi", "lte");
+    office.told("pi", "the page does not answer", |it| {
+        let page = "fibre: http://www.example.com/: no answer within 300ms";
+        (it["not_best"] == page).then_some(())
+    });
+    office.mend("router-a");
+    office.leaves_by("pi", "fibre");
+
+    // A network manager that removes what it does not know.
+    let set = office.routing("pi");
+    office.sh("pi", "ip rule del table 7600; ip route flush table 7600; ip route flush table 7602");
+    office.scene.wait("what is missing to come back", || {
+        (office.routing("pi").lines().count() == set.lines().count()).then_some(())
+    });
+
+    // A cable that is pulled needs no second look.
+    let pulled = Instant::now();
+    office.scene.lab.node("pi").set_cable("office", false).expect("it is pulled");
+    office.scene.wait("another route", || leads("192.0.2.1").contains("dev eth1").then_some(()));
+    println!("a cable is pulled: out by the other way after {:?}", pulled.elapsed());
+    office.leaves_by("pi", "lte");
+    office.told("pi", "no carrier", |it| {
+        it["not_best"].as_str()?.contains("eth0 has no carrier").then_some(())
+    });
+    office.scene.lab.node("pi").set_cable("office", true).expect("it is plugged in");
+    office.leaves_by("pi", "fibre");
+
+    // Another lease names another router, which is not there.
+    office.sh("pi", "ip route del default via 192.168.1.1; ip route add default via 192.168.1.9");
+    office.leaves_by("pi", "lte");
+    let dead = "fibre: its router 192.168.1.9 does not answer";
+    office.told("pi", dead, |it| (it["not_best"] == dead).then_some(()));
+    office.sh("pi", "ip route del default via 192.168.1.9");
+    office.told("pi", "no router is known", |it| {
+        it["not_best"].as_str()?.contains("eth0 has no default route of its own").then_some(())
+    });
+    office.sh("pi", "ip route add default via 192.168.1.1");
+    office.leaves_by("pi", "fibre");
+}

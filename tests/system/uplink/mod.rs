@@ -1,0 +1,6 @@
+//! Ways out to the Internet: two routers with NAT and a small Internet behind them, in network
+//! namespaces; needs root.
+mod lines;
+mod machine;
+mod name;
+mod scene;

@@ -1,0 +1,123 @@
+//! A name in the Internet follows the way out: whoever looks for it outside finds the office again.
+use super::scene::{ASKED, Office};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpListener;
+
+/// The page that tells who asks under which address it is seen: each router's line has a public
+/// one.
+const PAGE: &str = "198.51.100.80:8091";
+const PUBLIC: [(&str, &str); 2] = [("100.64.1.2", "203.0.113.1"), ("100.64.2.2", "203.0.113.2")];
+
+const TABLES: &str = r#"
+[[group]]
+name = "web"
+prefer = ["pi"]
+resources = [{ address = "192.168.1.100/24", interface = "eth0" }]
+[[ddns]]
+provider = "rfc2136"
+server = "ns.example.com"
+names = ["office.example.net"]
+user = "pair"
+password_file = "{dir}/tsig"
+ask = ["http://www.example.com:8091/ip"]
+every = "10s"
+"#;
+
+/// Answers until the test ends.
+fn tell_addresses(office: &Office) {
+    let listen = || TcpListener::bind(PAGE);
+    let world = office.scene.lab.node("world");
+    let listener = world.inside(listen).expect("it is on").expect("a port");
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let Ok(from) = stream.peer_addr() else { continue };
+            let seen = from.ip().to_string();
+            let known = PUBLIC.iter().find(|(inside, _)| *inside == seen);
+            let body = known.map_or("nobody", |(_, address)| address);
+            let _ = stream.read(&mut [0; 1024]);
+            let head = format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n", body.len());
+            let _ = stream.write_all(format!("{head}{body}").as_bytes());
+        }
+    });
+}
+
+/// Two ways out and these tables; no daemon runs yet.
+fn office(tables: &str) -> Office {
+    let way = |name: &str, interface: &str, router: &str| {
+        format!(
+            "[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\ngateway = \
+             \"{router}\"\nhold = \"1s\"\n{ASKED}"
+        )
+    };
+    let ways = way("fibre", "eth0", "192.168.1.1") + &way("lte", "eth1", "192.168.8.1");
+    let office = Office::new(&format!("{ways}{tables}"));
+    // As DHCP has it, the machine knows no other name server than its first router.
+    let passes = "ip daddr 192.168.1.1 udp dport 53 dnat to 198.51.100.53";
+    office.sh("router-a", &format!("nft add rule ip nat in {passes}"));
+    office.scene.write("pi", "resolv", "nameserver 192.168.1.1\n");
+    let own = office.scene.lab.node("pi").dir().join("resolv");
+    office.sh("pi", &format!("mount --bind {} /etc/resolv.conf", own.display()));
+    office
+}
+
+#[test]
+fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
+    let office = office(TABLES);
+    tell_addresses(&office);
+    office.scene.write("pi", "tsig", "b3RoZXI=\n");
+    office.scene.start("pi");
+    let found = |address: &str| {
+        office.scene.wait(format!("office.example.net to be {address}"), || {
+            let ask = "dig @198.51.100.53 +short +tries=1 +time=1 office.example.net || true";
+            (office.sh("world", ask).trim() == address).then_some(())
+        });
+    };
+    office.both_work("pi");
+    found("203.0.113.1");
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    office.leaves_by("pi", "lte");
+    found("203.0.113.2");
+    office.mend("router-a");
+    office.leaves_by("pi", "fibre");
+    found("203.0.113.1");
+}
+
+/// Takes every mail until the test ends.
+fn take_mail(office: &Office) {
+    let world = office.scene.lab.node("world");
+    let listen = || TcpListener::bind("198.51.100.80:25");
+    let listener = world.inside(listen).expect("it is on").expect("a port");
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let say = |text: &str| _ = (&stream).write_all(format!("{text}\r\n").as_bytes());
+            say("220 www.example.com");
+            let mut in_letter = false;
+            for line in BufReader::new(&stream).lines().map_while(Result::ok) {
+                in_letter &= line != ".";
+                match line.as_str() {
+                    _ if in_letter => {}
+                    "DATA" => say("354 go on"),
+                    "QUIT" => say("221 bye"),
+                    _ => say("250 taken"),
+                }
+                in_letter |= line == "DATA";
+            }
+        }
+    });
+}
+
+#[test]
+fn mail_goes_out_when_the_name_server_has_died_with_its_router() {
+    let mail = "[[notify]]\nmail = \"admin@example.com\"\nserver = \"www.example.com\"\n\
+                security = \"none\"\n";
+    let office = office(mail);
+    take_mail(&office);
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.drop_at("router-a", "ip saddr 192.168.1.0/24");
+    office.leaves_by("pi", "lte");
+    office.scene.wait("a mail to be taken", || {
+        let (code, said) = office.scene.latido("pi", &["notify", "test"]);
+        (code == 0 && said.contains("all 1 work")).then_some(())
+    });
+}

@@ -1,0 +1,282 @@
+//! An office with two routers, and what is behind them.
+//!
+//! ```text
+//!  pi, laptop ── eth0 [office]  router-a ── [line-a] ──┐
+//!      │  └───── eth1 [mobile]  router-b ── [line-b] ──┴─ world: name server, web server
+//!      └──────── eth2 [crossover]
+//! ```
+use crate::world::{SOON, Scene, run};
+use latido_lab::plan::{Machine, Network, Port};
+use latido_lab::{Exit, Plan, Switch};
+use serde_json::Value;
+use std::io::{Read, Write};
+use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream};
+use std::time::Duration;
+
+/// What every node's file begins with: times that suit a test.
+pub(crate) const PAIR: &str = r#"
+[cluster]
+name = "office"
+nodes = ["pi", "laptop"]
+[timing]
+interval = "50ms"
+warn = "300ms"
+dead = "1s"
+initial_dead = "2s"
+[quorum]
+rule = "assume-dead"
+[keys]
+file = "{dir}/keys"
+[[link]]
+udp = "broadcast"
+interface = "eth2"
+"#;
+/// What both ways have in common.
+pub(crate) const ASKED: &str = r#"targets = ["198.51.100.53", "198.51.100.80"]
+dns = ["198.51.100.53"]
+dns_name = "www.example.com"
+every = "200ms"
+timeout = "300ms"
+rise = 2
+fall = 2
+"#;
+/// The web server of the small Internet.
+const WEB: &str = "198.51.100.80:80";
+/// As which address each router is seen there.
+const SEEN: [(&str, &str); 2] = [("fibre", "100.64.1.2"), ("lte", "100.64.2.2")];
+
+/// A router: NAT for whoever is behind it.
+const NAT: &str = "table ip nat {
+  chain out { type nat hook postrouting priority srcnat; oifname eth1 masquerade; }
+  chain in { type nat hook prerouting priority dstnat;
+    iifname eth1 tcp dport 8080 dnat to 192.168.8.100; }
+}
+table ip line {
+  chain pass { type filter hook forward priority filter; }
+}";
+
+pub(crate) struct Office {
+    pub(crate) scene: Scene,
+}
+
+fn port(network: &str, interface: &str, address: [u8; 4]) -> Port {
+    let (network, interface) = (network.to_owned(), interface.to_owned());
+    Port { network, interface, addresses: vec![(IpAddr::from(address), 24)] }
+}
+
+fn machine(name: &str, ports: Vec<Port>) -> Machine {
+    Machine { name: name.to_owned(), ports }
+}
+
+/// `mobile`: the network of the second router.
+fn plan(mobile: (&str, [u8; 4])) -> Plan {
+    let node = |name: &str, number: u8| {
+        let ports = [("office", [192, 168, 1, number]), ("mobile", [192, 168, 8, number])];
+        let ports = ports.into_iter().chain([("crossover", [10, 78, 0, number])]);
+        let ports = ports.enumerate().map(|(at, (net, it))| port(net, &format!("eth{at}"), it));
+        machine(name, ports.collect())
+    };
+    let router = |name: &str, (network, address): (&str, [u8; 4]), line, number| {
+        let inside = port(network, "eth0", address);
+        machine(name, vec![inside, port(line, "eth1", [100, 64, number, 2])])
+    };
+    let world =
+        vec![port("line-a", "eth0", [100, 64, 1, 1]), port("line-b", "eth1", [100, 64, 2, 1])];
+    let networks = ["office", "mobile", "crossover", "line-a", "line-b"];
+    let network = |name: &str| Network { name: name.to_owned(), switch: Switch::Bridge };
+    Plan {
+        program: crate::world::PROGRAM.into(),
+        networks: networks.map(network).to_vec(),
+        trunks: Vec::new(),
+        nodes: vec![
+            node("pi", 10),
+            node("laptop", 11),
+            router("router-a", ("office", [192, 168, 1, 1]), "line-a", 1),
+            router("router-b", mobile, "line-b", 2),
+            machine("world", world),
+        ],
+        clients: Vec::new(),
+        cables: Vec::new(),
+    }
+}
+
+impl Office {
+    /// Everything but the daemons. Each node has the default route that its network configuration
+    /// gives it: by the office's router, without a metric.
+    pub(crate) fn new(uplinks: &str) -> Office {
+        Self::of(&plan(("mobile", [192, 168, 8, 1])), uplinks)
+    }
+
+    /// The same with both routers in one network.
+    pub(crate) fn with_one_network(uplinks: &str) -> Office {
+        Self::of(&plan(("office", [192, 168, 1, 2])), uplinks)
+    }
+
+    fn of(plan: &Plan, uplinks: &str) -> Office {
+        let office = Office { scene: Scene::new(plan) };
+        for router in ["router-a", "router-b"] {
+            office.scene.write(router, "nat", NAT);
+            let path = office.scene.lab.node(router).dir().join("nat");
+            office.sh(router, &format!("nft -f {}", path.display()));
+            office.sh(router, "echo 1 > /proc/sys/net/ipv4/ip_forward");
+        }
+        office.sh("router-a", "ip route add default via 100.64.1.1");
+        office.sh("router-b", "ip route add default via 100.64.2.1");
+        office.world();
+        for node in ["pi", "laptop"] {
+            office.own_routes(node);
+        }
+        office.scene.toml(&format!("{PAIR}{uplinks}"));
+        office
+    }
+
+    /// What a node's network configuration does at each start; and the strictest filter that there
+    /// is.
+    pub(crate) fn own_routes(&self, node: &str) {
+        self.sh(node, "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 1 > $it; done");
+        self.sh(node, "ip route add default via 192.168.1.1");
+    }
+
+    fn world(&self) {
+        let world = self.scene.lab.node("world");
+        self.sh("world", "ip address add 198.51.100.53/32 dev lo");
+        self.sh("world", "ip address add 198.51.100.80/32 dev lo");
+        let dir = world.dir().display().to_string();
+        self.scene.write(
+            "world",
+            "named.conf",
+            "options { directory \"{dir}\"; pid-file \"{dir}/named.pid\"; session-keyfile none; \
+             listen-on { 198.51.100.53; }; listen-on-v6 { none; }; recursion no; };\n\
+             controls { };\n\
+             zone \"example.com\" { type primary; file \"{dir}/zone\"; };\n\
+             key \"pair\" { algorithm hmac-sha256; secret \"b3RoZXI=\"; };\n\
+             zone \"example.net\" { type primary; file \"{dir}/names\"; \
+             allow-update { key \"pair\"; }; };\n",
+        );
+        let names = "$TTL 60\n@ SOA ns root 1 60 60 60 60\n  NS ns\nns A 198.51.100.53\n";
+        self.scene.write("world", "names", names);
+        let zone = "$TTL 60\n@ SOA ns root 1 60 60 60 60\n  NS ns\nns A 198.51.100.53\n\
+                    www A 198.51.100.80\n";
+        self.scene.write("world", "zone", zone);
+        let command = ["/usr/sbin/named", "-f", "-c", &format!("{dir}/named.conf")];
+        world.spawn("named", command).expect("a name server");
+        // Until it has read its zones it refuses everybody.
+        let ask = "dig +short +tries=1 +time=1 @198.51.100.53 www.example.com || true";
+        self.scene.wait("the name server", || {
+            self.sh("world", ask).starts_with("198.51.100.80").then_some(())
+        });
+        let listen = || TcpListener::bind(WEB);
+        let listener = world.inside(listen).expect("it is on").expect("a port");
+        // It ends with the test.
+        std::thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                std::thread::spawn(move || serve(stream));
+            }
+        });
+    }
+
+    /// Runs a command on a machine; it must succeed. What it has written.
+    pub(crate) fn sh(&self, machine: &str, command: &str) -> String {
+        let ran = self.scene.lab.node(machine).run(["/bin/sh", "-c", command], SOON);
+        match ran {
+            Ok((Exit::Code(0), text)) => text,
+            other => panic!("{command} on {machine}: {other:?}"),
+        }
+    }
+
+    /// A router drops what it forwards if this matches; the rule is named by its comment.
+    pub(crate) fn drop_at(&self, router: &str, what: &str) {
+        self.sh(router, &format!("nft add rule ip line pass {what} drop"));
+    }
+
+    /// It forwards everything again.
+    pub(crate) fn mend(&self, router: &str) {
+        self.sh(router, "nft flush chain ip line pass");
+    }
+
+    /// A connection from a node to the web server.
+    pub(crate) fn connect(&self, node: &str) -> std::io::Result<TcpStream> {
+        let to: SocketAddr = WEB.parse().expect("an address");
+        let node = self.scene.lab.node(node);
+        let limit = Duration::from_secs(1);
+        let stream = node.inside(move || TcpStream::connect_timeout(&to, limit));
+        let stream = stream.expect("it is on")?;
+        stream.set_read_timeout(Some(limit))?;
+        Ok(stream)
+    }
+
+    /// Who answers a visitor that comes in from the Internet by the port that a router forwards.
+    pub(crate) fn visited(&self, router: &str) -> Option<String> {
+        let to: SocketAddr = router.parse().expect("an address");
+        let limit = Duration::from_secs(1);
+        let world = self.scene.lab.node("world");
+        let stream = world.inside(move || TcpStream::connect_timeout(&to, limit));
+        let mut stream = stream.expect("it is on").ok()?;
+        stream.set_read_timeout(Some(limit)).ok()?;
+        stream.write_all(b"GET / HTTP/1.0\r\n\r\n").ok()?;
+        let mut answer = [0; 1024];
+        let length = stream.read(&mut answer).ok()?;
+        let answer = String::from_utf8_lossy(&answer[..length]);
+        Some(answer.lines().last()?.to_owned())
+    }
+
+    /// By which way a node's packets leave, as the Internet sees it.
+    pub(crate) fn way(&self, node: &str) -> Option<&'static str> {
+        let seen = said(&mut self.connect(node).ok()?).ok()?;
+        SEEN.iter().find(|(_, address)| *address == seen).map(|(name, _)| *name)
+    }
+
+    pub(crate) fn leaves_by(&self, node: &str, way: &str) {
+        let what = format!("{node}'s packets to leave by {way}");
+        self.scene.wait(what, || (self.way(node) == Some(way)).then_some(()));
+    }
+
+    pub(crate) fn both_work(&self, node: &str) {
+        self.told(node, "both ways work", |it| {
+            let ways = it["ways"].as_array()?;
+            (ways.len() == 2 && ways.iter().all(|way| way["state"] == "up")).then_some(())
+        });
+    }
+
+    /// Rules and routes of a node, as they are.
+    pub(crate) fn routing(&self, node: &str) -> String {
+        self.sh(node, "ip -4 rule; ip -4 route show table all | sort")
+    }
+
+    /// What a node's history has of its ways out, oldest first.
+    pub(crate) fn history(&self, node: &str) -> Vec<String> {
+        let state = self.scene.lab.node(node).dir().join("state").display().to_string();
+        let (code, text, why) = run(&["events", "--json", "--since", "1h", "--state-dir", &state]);
+        assert_eq!(code, 0, "{why}");
+        let events = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        let ours = events.filter(|event| event["event"] == "uplink");
+        ours.filter_map(|event| Some(event["text"].as_str()?.to_owned())).collect()
+    }
+
+    /// Waits until a node's status says this of its ways out.
+    pub(crate) fn told<T>(&self, node: &str, what: &str, look: impl Fn(&Value) -> Option<T>) -> T {
+        self.scene.wait_status(node, what, |status| look(status.get("uplinks")?))
+    }
+}
+
+/// What the server says to a line: from where it sees it.
+pub(crate) fn said(stream: &mut TcpStream) -> std::io::Result<String> {
+    stream.write_all(b"?")?;
+    let mut answer = [0; 64];
+    let length = stream.read(&mut answer)?;
+    Ok(String::from_utf8_lossy(&answer[..length]).into_owned())
+}
+
+fn serve(mut stream: TcpStream) {
+    let Ok(from) = stream.peer_addr() else { return };
+    let mut asked = [0; 1024];
+    while let Ok(length @ 1..) = stream.read(&mut asked) {
+        let answer = match asked[..length].starts_with(b"GET ") {
+            true => "HTTP/1.1 204 No Content\r\n\r\n".to_owned(),
+            false => from.ip().to_string(),
+        };
+        if stream.write_all(answer.as_bytes()).is_err() {
+            return;
+        }
+    }
+}

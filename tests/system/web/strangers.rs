@@ -1,0 +1,131 @@
+//! What strangers can do: nothing that the pair would notice.
+use super::scene::{ADDRESS, add_user, curl, pair, until};
+use crate::world::Scene;
+use chacha20poly1305::aead::AeadInOut;
+use chacha20poly1305::{KeyInit, XChaCha20Poly1305};
+use latido_api::Client;
+use latido_lab::CLIENT;
+use std::io::{Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::time::{Duration, Instant};
+
+const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n[metrics]\n";
+const HERE: ([u8; 4], u16) = ([10, 77, 0, 100], 7694);
+/// Bytes of the desk's own memory that are enough for whatever comes.
+const MEMORY_MAX: u64 = 96 << 20;
+
+/// The desk's process on a node.
+fn desk(scene: &Scene, node: &str) -> Option<i32> {
+    let all = scene.lab.node(node).processes();
+    let ours = |word: &String| word == "desk";
+    all.into_iter().find(|one| one.state != 'Z' && one.command.iter().any(ours)).map(|one| one.pid)
+}
+
+/// What a process has in memory that is its own, in bytes: `RssAnon` of proc(5).
+fn memory(pid: i32) -> u64 {
+    let text = std::fs::read_to_string(format!("/proc/{pid}/status")).expect("it lives");
+    let line = text.lines().find_map(|line| line.strip_prefix("RssAnon:")).expect("a figure");
+    line.trim().trim_end_matches(" kB").parse::<u64>().expect("a number") * 1024
+}
+
+/// Connections from the LAN, opened one after the other.
+fn connect(scene: &Scene, count: usize) -> Vec<TcpStream> {
+    scene.lab.client(CLIENT).run(move || {
+        let address = SocketAddr::from(HERE);
+        let open = |_| TcpStream::connect_timeout(&address, Duration::from_secs(5)).ok();
+        (0..count).filter_map(open).collect()
+    })
+}
+
+#[test]
+fn a_crowd_of_strangers_costs_no_heartbeat_and_little_memory() {
+    let scene = pair(PAGE);
+    add_user(&scene, "ana", "correct horse");
+    until(&scene, &[ADDRESS], "a page", |reply| reply.status == 200);
+    let engine = scene.lab.node("pi").engine().expect("it runs").pid;
+    let quiet = |scene: &Scene| {
+        let (log, other) = (scene.log("pi"), scene.log("laptop"));
+        let late = |text: &str| text.contains(" is late") || text.contains(" is dead");
+        assert!(!late(&log) && !late(&other), "{log}\n{other}");
+        scene.settled("web", "pi");
+        assert_eq!(scene.lab.node("pi").engine().map(|engine| engine.pid), Some(engine));
+    };
+
+    // Ten thousand connections that say nothing; whoever has a seat is still served.
+    let mut open = Vec::new();
+    let before = Instant::now();
+    while open.len() < 10_000 && before.elapsed() < Duration::from_secs(60) {
+        open.extend(connect(&scene, 500));
+        // Those that were refused are of no use any more.
+        open.truncate(10_000);
+    }
+    assert!(open.len() >= 10_000, "{} connections", open.len());
+    let pid = desk(&scene, "pi").expect("it lives");
+    assert!(memory(pid) < MEMORY_MAX, "{} bytes", memory(pid));
+    quiet(&scene);
+    drop(open);
+
+    // A request without end, and one that announces a gigabyte.
+    for [mut stream] in [[b'a'], [b'b']].map(|_| {
+        let one: [TcpStream; 1] = connect(&scene, 1).try_into().expect("a connection");
+        one
+    }) {
+        let head = "POST /login HTTP/1.1\r\nHost: x\r\nContent-Length: 1073741824\r\n\r\n";
+        stream.write_all(head.as_bytes()).expect("written");
+        stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a limit");
+        let piece = [b'x'; 65536];
+        // It is broken off, or answered, long before all of it was sent.
+        let sent = (0..16_384).take_while(|_| stream.write_all(&piece).is_ok()).count();
+        assert!(sent < 16_384, "a gigabyte was taken");
+        let _ = stream.read(&mut [0; 100]);
+    }
+    until(&scene, &[ADDRESS], "the page again", |reply| reply.status == 200);
+
+    // Wrong passwords, as fast as they can be sent.
+    let login = format!("{ADDRESS}/login");
+    let wrong = ["--data", "user=ana", "--data", "password=guessed", login.as_str()];
+    let replies: Vec<u16> = (0..30).map(|_| curl(&scene, &wrong).status).collect();
+    assert!(replies.contains(&429) && !replies.contains(&303), "{replies:?}");
+    assert!(memory(desk(&scene, "pi").expect("it lives")) < MEMORY_MAX);
+    quiet(&scene);
+}
+
+#[test]
+fn without_its_desk_a_node_misses_nothing_but_the_page() {
+    use rustix::process::Signal;
+    let scene = pair(PAGE);
+    until(&scene, &[ADDRESS], "a page", |reply| reply.status == 200);
+    for signal in [Signal::KILL, Signal::STOP] {
+        let pid = desk(&scene, "pi").expect("it lives");
+        scene.lab.node("pi").signal(pid, signal).expect("sent");
+        scene.wait_status("pi", "the page is missing", |status| {
+            let problems = status["problems"].as_array()?;
+            let told = |problem: &serde_json::Value| {
+                problem.as_str().is_some_and(|text| text.contains("`latido desk`"))
+            };
+            problems.iter().any(told).then_some(())
+        });
+        scene.wait("another desk", || desk(&scene, "pi").filter(|new| *new != pid));
+        until(&scene, &[ADDRESS], "the page again", |reply| reply.status == 200);
+    }
+    scene.settled("web", "pi");
+    assert!(!scene.log("laptop").contains(" is late"), "{}", scene.log("laptop"));
+}
+
+#[test]
+fn whoever_has_a_key_that_was_retired_is_a_stranger() {
+    let scene = pair(PAGE);
+    let engine = Client::connect(&scene.lab.node("pi").runtime_dir());
+    let (number, key) = engine.and_then(|mut it| it.desk()).expect("root may ask").keys[0];
+    // As a desk seals it: the key's number, the nonce, the tag, the question.
+    let (nonce, mut question) = ([0; 24], *b"{}");
+    let tag = XChaCha20Poly1305::new(&key.into())
+        .encrypt_inout_detached(&nonce.into(), b"question", question.as_mut_slice().into())
+        .expect("it is short");
+    let file = scene.lab.dir().join("question");
+    std::fs::write(&file, [&[number][..], &nonce, &tag, &question].concat()).expect("written");
+    let ask = [&format!("{ADDRESS}/exchange"), "--data-binary", &format!("@{}", file.display())];
+    until(&scene, &ask, "an answer", |reply| reply.status == 200);
+    scene.change_keys();
+    until(&scene, &ask, "a refusal", |reply| reply.status == 403);
+}

@@ -1,0 +1,6 @@
+//! Two nodes and `latido witness` with the real programs, in network namespaces; needs root.
+mod clusters;
+pub(crate) mod scene;
+mod votes;
+
+use crate::majority::{stalls, verdict};

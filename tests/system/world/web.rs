@@ -1,0 +1,90 @@
+//! A web server on the clients' machine that the test answers for.
+use super::Scene;
+use latido_lab::CLIENT;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::sync::{Arc, Mutex};
+
+/// A request that it got.
+#[derive(Clone, Debug, Default)]
+pub struct Got {
+    /// `GET /path?query`.
+    pub line: String,
+    /// The lines of its head, in small letters up to the colon.
+    pub head: Vec<(String, String)>,
+    pub body: String,
+    /// The address from which it came.
+    pub from: String,
+    /// What it was answered with.
+    pub status: u16,
+}
+
+impl Got {
+    /// What was asked for.
+    pub fn path(&self) -> &str {
+        self.line.split(' ').nth(1).unwrap_or_default()
+    }
+
+    /// A line of its head; empty: there is none.
+    pub fn head(&self, name: &str) -> &str {
+        self.head.iter().find(|(known, _)| known == name).map_or("", |(_, value)| value)
+    }
+}
+
+/// Its thread ends with the test.
+#[derive(Clone)]
+pub struct Web(Arc<Mutex<Vec<Got>>>);
+
+impl Web {
+    /// Answers each request with the status and the text that `answer` says; 0 closes the
+    /// connection.
+    pub fn start(
+        scene: &Scene,
+        port: u16,
+        mut answer: impl FnMut(&Got) -> (u16, String) + Send + 'static,
+    ) -> Web {
+        let bind = move || TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).expect("a port");
+        let listener = scene.lab.client(CLIENT).run(bind);
+        let web = Web(Arc::default());
+        let got = web.0.clone();
+        std::thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let Some(mut request) = read(&stream) else { continue };
+                let (status, text) = answer(&request);
+                request.status = status;
+                let length = text.len();
+                let head = format!("HTTP/1.1 {status} it\r\nContent-Length: {length}\r\n\r\n");
+                // Noted first: whoever has the answer may look at once.
+                got.lock().expect("no panic").push(request);
+                if status > 0 {
+                    let _ = (&stream).write_all((head + &text).as_bytes());
+                }
+            }
+        });
+        web
+    }
+
+    /// All requests so far.
+    pub fn got(&self) -> Vec<Got> {
+        self.0.lock().expect("no panic").clone()
+    }
+}
+
+fn read(stream: &TcpStream) -> Option<Got> {
+    let from = stream.peer_addr().ok()?.ip().to_string();
+    let mut reader = BufReader::new(stream);
+    let mut line = String::new();
+    reader.read_line(&mut line).ok()?;
+    let line = line.trim_end().trim_end_matches(" HTTP/1.1").to_owned();
+    let mut got = Got { line, from, ..Got::default() };
+    loop {
+        let mut line = String::new();
+        reader.read_line(&mut line).ok()?;
+        let Some((name, value)) = line.trim().split_once(':') else { break };
+        got.head.push((name.to_ascii_lowercase(), value.trim().to_owned()));
+    }
+    let mut body = vec![0; got.head("content-length").parse().unwrap_or(0)];
+    reader.read_exact(&mut body).ok()?;
+    got.body = String::from_utf8(body).ok()?;
+    Some(got)
+}
