@@ -2,7 +2,7 @@
 
 /// What a peer's silence comes from, as far as can be seen from here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cause {
+pub enum SilenceCause {
     /// None of our own references answers either: this node is cut off.
     Us,
     /// Frames in its name come, but our key does not open them.
@@ -19,17 +19,17 @@ pub enum Cause {
     Silent,
 }
 
-impl Cause {
+impl SilenceCause {
     /// The word that programs read.
     pub fn word(self) -> &'static str {
         match self {
-            Cause::Us => "us",
-            Cause::Key => "key",
-            Cause::Hung => "hung",
-            Cause::Carrier => "carrier",
-            Cause::Lines => "lines",
-            Cause::Noise => "noise",
-            Cause::Silent => "silent",
+            SilenceCause::Us => "us",
+            SilenceCause::Key => "key",
+            SilenceCause::Hung => "hung",
+            SilenceCause::Carrier => "carrier",
+            SilenceCause::Lines => "lines",
+            SilenceCause::Noise => "noise",
+            SilenceCause::Silent => "silent",
         }
     }
 }

@@ -10,8 +10,8 @@ pub struct PlacedCheck {
     pub group: String,
     /// The resource's name.
     pub resource: String,
-    /// Their places and its own: how [`Finding`] names it.
-    pub place: Place,
+    /// Their places and its own: how [`CheckFinding`] names it.
+    pub place: CheckId,
     /// What is asked, and how often.
     pub check: Check,
     /// So long after its start the resource may still be on its way to the first good answer.
@@ -28,13 +28,13 @@ pub struct PlacedCheck {
 
 /// A check by its numbers: that of the group, of the resource in it, and its own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Place(pub usize, pub usize, pub usize);
+pub struct CheckId(pub usize, pub usize, pub usize);
 
 /// What a check has come to.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Finding {
+pub struct CheckFinding {
     /// Which.
-    pub place: Place,
+    pub place: CheckId,
     /// Of which [run](PlacedCheck::run).
     #[serde(default)]
     pub run: u64,

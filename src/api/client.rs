@@ -1,7 +1,7 @@
 //! The other end of the control socket, for the command line.
-use super::desk::DeskReport;
-use super::protocol::{Answer, Order, REPLY_MAX, Request, TOO_MANY};
+use super::protocol::{ControlReply, ControlRequest, Order, REPLY_MAX, TOO_MANY};
 use super::report::Report;
+use super::web::DeskReport;
 use super::{ChecksReport, EventsReport, MeasuredReport, SyncSettings, UplinkSettings};
 use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -49,7 +49,7 @@ pub enum ClientError {
     /// The daemon has ended, or does not answer.
     Lost(PathBuf, io::Error),
     /// The daemon said no.
-    Refused(Answer),
+    Refused(ControlReply),
 }
 
 impl fmt::Display for ClientError {
@@ -101,7 +101,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn restricted(mut self) -> Result<OwnedFd, ClientError> {
-        self.give(&Request::of(Order::Restrict))?;
+        self.give(&ControlRequest::of(Order::Restrict))?;
         Ok(self.stream.into_inner().into())
     }
 
@@ -116,10 +116,10 @@ impl Client {
     /// What is asked for, unless the answer is a refusal.
     fn report<T: serde::de::DeserializeOwned>(
         &mut self,
-        request: &Request,
+        request: &ControlRequest,
     ) -> Result<T, ClientError> {
         let line = self.ask(request)?;
-        let answer: Answer = self.read(&line)?;
+        let answer: ControlReply = self.read(&line)?;
         if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
     }
 
@@ -128,7 +128,8 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn events(&mut self, since: u64, follow: bool) -> Result<EventsReport, ClientError> {
-        let request = Request { since: Some(since), follow, ..Request::of(Order::Events) };
+        let request =
+            ControlRequest { since: Some(since), follow, ..ControlRequest::of(Order::Events) };
         self.report(&request)
     }
 
@@ -137,7 +138,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn desk(&mut self) -> Result<DeskReport, ClientError> {
-        self.report(&Request::of(Order::Desk))
+        self.report(&ControlRequest::of(Order::Desk))
     }
 
     /// For the companion of this name, `sync` or `uplink`: the connection can do what that needs.
@@ -146,7 +147,7 @@ impl Client {
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn restricted_to(mut self, companion: &str) -> Result<OwnedFd, ClientError> {
         let name = Some(companion.to_owned());
-        self.give(&Request { name, ..Request::of(Order::Restrict) })?;
+        self.give(&ControlRequest { name, ..ControlRequest::of(Order::Restrict) })?;
         Ok(self.stream.into_inner().into())
     }
 
@@ -155,7 +156,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn sync_settings(&mut self) -> Result<SyncSettings, ClientError> {
-        self.report(&Request::of(Order::Sync))
+        self.report(&ControlRequest::of(Order::Sync))
     }
 
     /// What the companion `uplink` works by.
@@ -163,7 +164,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn uplink_settings(&mut self) -> Result<UplinkSettings, ClientError> {
-        self.report(&Request::of(Order::Uplink))
+        self.report(&ControlRequest::of(Order::Uplink))
     }
 
     /// What the companion `monitor` works by.
@@ -171,7 +172,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn monitor_settings(&mut self) -> Result<super::watched::MonitorSettings, ClientError> {
-        self.report(&Request::of(Order::Monitor))
+        self.report(&ControlRequest::of(Order::Monitor))
     }
 
     /// The next events of a connection that follows them; none now and then, while nothing happens.
@@ -195,8 +196,8 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn checks(&mut self) -> Result<ChecksReport, ClientError> {
-        let line = self.ask(&Request::of(Order::Checks))?;
-        let answer: Answer = self.read(&line)?;
+        let line = self.ask(&ControlRequest::of(Order::Checks))?;
+        let answer: ControlReply = self.read(&line)?;
         if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
     }
 
@@ -204,8 +205,8 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn order(&mut self, order: Order, groups: &[String]) -> Result<Answer, ClientError> {
-        self.give(&Request { groups: groups.to_vec(), ..Request::of(order) })
+    pub fn order(&mut self, order: Order, groups: &[String]) -> Result<ControlReply, ClientError> {
+        self.give(&ControlRequest { groups: groups.to_vec(), ..ControlRequest::of(order) })
     }
 
     /// Gives a command about a node. Only with `sure` it is carried out; without, the answer says
@@ -218,8 +219,12 @@ impl Client {
         order: Order,
         node: &str,
         sure: bool,
-    ) -> Result<Answer, ClientError> {
-        self.give(&Request { node: Some(node.to_owned()), sure, ..Request::of(order) })
+    ) -> Result<ControlReply, ClientError> {
+        self.give(&ControlRequest {
+            node: Some(node.to_owned()),
+            sure,
+            ..ControlRequest::of(order)
+        })
     }
 
     /// Has the configuration read again. `sure`: the caller has made sure that the other nodes
@@ -227,7 +232,7 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn reload(&mut self, sure: bool) -> Result<Answer, ClientError> {
+    pub fn reload(&mut self, sure: bool) -> Result<ControlReply, ClientError> {
         self.reload_within(sure, PATIENCE)
     }
 
@@ -235,14 +240,18 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn reload_within(&mut self, sure: bool, patience: Duration) -> Result<Answer, ClientError> {
+    pub fn reload_within(
+        &mut self,
+        sure: bool,
+        patience: Duration,
+    ) -> Result<ControlReply, ClientError> {
         let wait = |client: &Client, patience: Duration| {
             let set = client.stream.get_ref().set_read_timeout(Some(patience));
             set.map_err(|error| client.lost(error))
         };
         // Zero would mean for ever.
         wait(self, patience.max(Duration::from_millis(100)))?;
-        let answer = self.give(&Request { sure, ..Request::of(Order::Reload) })?;
+        let answer = self.give(&ControlRequest { sure, ..ControlRequest::of(Order::Reload) })?;
         wait(self, PATIENCE)?;
         Ok(answer)
     }
@@ -251,8 +260,8 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn try_key(&mut self, key: u8) -> Result<Answer, ClientError> {
-        self.give(&Request { key: Some(key), ..Request::of(Order::TryKey) })
+    pub fn try_key(&mut self, key: u8) -> Result<ControlReply, ClientError> {
+        self.give(&ControlRequest { key: Some(key), ..ControlRequest::of(Order::TryKey) })
     }
 
     /// Who has opened a frame that was sealed with this key just now; `None`: the trial does not
@@ -281,21 +290,21 @@ impl Client {
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn order_meant(&mut self, order: Order, sure: bool) -> Result<Answer, ClientError> {
-        self.give(&Request { sure, ..Request::of(order) })
+    pub fn order_meant(&mut self, order: Order, sure: bool) -> Result<ControlReply, ClientError> {
+        self.give(&ControlRequest { sure, ..ControlRequest::of(order) })
     }
 
     /// Sends a request.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
-    pub fn send(&mut self, request: &Request) -> Result<Answer, ClientError> {
+    pub fn send(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError> {
         self.give(request)
     }
 
-    fn give(&mut self, request: &Request) -> Result<Answer, ClientError> {
+    fn give(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError> {
         let line = self.ask(request)?;
-        let answer: Answer = self.read(&line)?;
+        let answer: ControlReply = self.read(&line)?;
         if answer.ok { Ok(answer) } else { Err(ClientError::Refused(answer)) }
     }
 
@@ -304,8 +313,8 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn status_line(&mut self) -> Result<String, ClientError> {
-        let line = self.ask(&Request::of(Order::Status))?;
-        let answer: Answer = self.read(&line)?;
+        let line = self.ask(&ControlRequest::of(Order::Status))?;
+        let answer: ControlReply = self.read(&line)?;
         if answer.ok { Ok(line) } else { Err(ClientError::Refused(answer)) }
     }
 
@@ -340,18 +349,18 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn measured(&mut self) -> Result<MeasuredReport, ClientError> {
-        let line = self.ask(&Request::of(Order::Advise))?;
-        let answer: Answer = self.read(&line)?;
+        let line = self.ask(&ControlRequest::of(Order::Advise))?;
+        let answer: ControlReply = self.read(&line)?;
         if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
     }
 
     /// Asks again for a while as long as too many others do.
-    fn ask(&mut self, request: &Request) -> Result<String, ClientError> {
+    fn ask(&mut self, request: &ControlRequest) -> Result<String, ClientError> {
         let until = Instant::now() + CROWD_PATIENCE;
         loop {
             let line = self.ask_once(request)?;
             let crowded = line.len() < 4096
-                && serde_json::from_str::<Answer>(&line)
+                && serde_json::from_str::<ControlReply>(&line)
                     .is_ok_and(|answer| answer.why.as_deref() == Some(TOO_MANY));
             if !crowded || Instant::now() >= until {
                 return Ok(line);
@@ -361,7 +370,7 @@ impl Client {
         }
     }
 
-    fn ask_once(&mut self, request: &Request) -> Result<String, ClientError> {
+    fn ask_once(&mut self, request: &ControlRequest) -> Result<String, ClientError> {
         let mut line = String::new();
         let mut text = serde_json::to_string(request).map_err(|error| self.lost(error.into()))?;
         text.push('\n');

@@ -1,6 +1,6 @@
 //! Conditions: named facts about this node that groups can need, told by a check, a script, cron or
 //! somebody else's monitoring.
-use super::words::Word;
+use super::states::StateWord;
 use serde::{Deserialize, Serialize};
 
 /// How a condition is.
@@ -21,7 +21,7 @@ pub struct ConditionReport {
     /// Its name.
     pub name: String,
     /// good, bad or unknown.
-    pub state: Word<Quality>,
+    pub state: StateWord<Quality>,
     /// What was said with it.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub why: String,

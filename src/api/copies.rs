@@ -1,7 +1,7 @@
 //! The copies of a group's files in a report, and the problems that follow from them.
+use super::companions::SyncRole;
 use super::report::{GroupReport, Report};
-use super::told::SyncRole;
-use super::words::Word;
+use super::states::StateWord;
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
 use serde::{Deserialize, Serialize};
@@ -13,9 +13,9 @@ pub struct CopyReport {
     /// Whose.
     pub node: String,
     /// complete, altered, damaged, partial, foreign or empty.
-    pub state: Word<Integrity>,
+    pub state: StateWord<Integrity>,
     /// equal, older, newer, diverged or unrelated: beside the copy of the node that reports.
-    pub relation: Word<Relation>,
+    pub relation: StateWord<Relation>,
     /// The group does not start on it.
     pub barred: bool,
     /// Because this node has a better copy.

@@ -1,6 +1,6 @@
 //! Fencing on the control socket: `fence` and `confirm-dead`, and what `status` says of devices.
 use super::report::{NodeReport, Report};
-use super::words::{Mismatch, PowerState, SelfTest, Word};
+use super::states::{Mismatch, PowerState, SelfTest, StateWord};
 use latido_core::Rule;
 use latido_core::io::{self, Proof};
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ pub struct FenceReport {
     /// It is being fenced.
     pub under_way: bool,
     /// It certainly runs nothing: `fence`, `goodbye` or `word` (an operator's).
-    pub proof: Option<Word<Proof>>,
+    pub proof: Option<StateWord<Proof>>,
     /// It was seen since this machine's start: it may be fenced without being asked.
     pub seen: bool,
     /// Fences that have come to an end since the engine's start.
@@ -30,13 +30,13 @@ pub struct DeviceReport {
     /// How people call it.
     pub name: String,
     /// Its latest self-test: pending, passed or failed.
-    pub test: Word<SelfTest>,
+    pub test: StateWord<SelfTest>,
     /// Why it failed.
     pub error: Option<String>,
     /// How long ago that was.
     pub tested_ago_ms: Option<u64>,
     /// Whether the node has power, as far as the device tells: on or off.
-    pub power: Option<Word<PowerState>>,
+    pub power: Option<StateWord<PowerState>>,
 }
 
 /// What a fence came to.
@@ -68,7 +68,7 @@ pub(super) fn problems(node: &NodeReport, report: &Report) -> Vec<String> {
     let mut problems = Vec::new();
     let silent = matches!(node.state.known(), Some(io::NodeState::Dead | io::NodeState::Unknown));
     let open = rule && silent && fence.proof.is_none() && report.ready;
-    let word = match node.refused.as_ref().map(Word::known) {
+    let word = match node.refused.as_ref().map(StateWord::known) {
         _ if super::own_links::deaf(report) => format!(
             "This node hears nobody: look at its own links first. If {name} is certainly off: \
              latido confirm-dead {name}"

@@ -1,6 +1,6 @@
 //! References, and what the guards of `assume-dead` hold back, for `latido status`.
 use super::report::{GroupReport, NodeReport, Report};
-use super::words::Mismatch;
+use super::states::Mismatch;
 use crate::span;
 use latido_core::time::Duration;
 use serde::{Deserialize, Serialize};
@@ -29,14 +29,14 @@ pub struct ReferenceReport {
 #[serde(from = "String", into = "String")]
 pub struct HeldBack {
     /// What was seen; none: a sentence of another release, which this one does not know.
-    pub sign: Option<Sign>,
+    pub sign: Option<LifeSign>,
     /// The sentence.
     pub text: String,
 }
 
 /// What keeps this node from presuming a silent one dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sign {
+pub enum LifeSign {
     /// The machine still answers for its addresses.
     Answers,
     /// Its heartbeat wire still beats.
@@ -46,10 +46,10 @@ pub enum Sign {
 }
 
 /// The ends of the sentences, by which they are known again.
-const SIGNS: [(Sign, &str); 3] = [
-    (Sign::Answers, " still answers for its addresses"),
-    (Sign::Beats, " still beats"),
-    (Sign::OwnNetwork, ": it is us"),
+const SIGNS: [(LifeSign, &str); 3] = [
+    (LifeSign::Answers, " still answers for its addresses"),
+    (LifeSign::Beats, " still beats"),
+    (LifeSign::OwnNetwork, ": it is us"),
 ];
 
 impl From<String> for HeldBack {
@@ -142,7 +142,7 @@ fn held_back_problem(group: &GroupReport, report: &Report) -> Option<String> {
             group.name
         ));
     }
-    let cure = if super::own_links::deaf(report) || why.sign == Some(Sign::OwnNetwork) {
+    let cure = if super::own_links::deaf(report) || why.sign == Some(LifeSign::OwnNetwork) {
         "Look at this node's network cable and switch"
     } else if report.copied {
         "Look first whether it is the other cluster that is told of here"

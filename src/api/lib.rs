@@ -3,13 +3,15 @@
 //!
 //! Commands and companions see the engine only through this crate. Start with [`Client`] and
 //! [`report::Report`].
-pub mod board;
+pub mod address_conflicts;
 mod cause;
 pub mod checks;
 mod client;
+pub mod companions;
 pub mod conditions;
+pub mod config_differences;
 pub mod copies;
-pub mod desk;
+pub mod direct_requests;
 mod drbd;
 pub mod events;
 pub mod fence;
@@ -20,8 +22,6 @@ pub mod link_stats;
 pub mod measured;
 mod modem;
 mod names;
-pub mod other_files;
-pub mod outside;
 pub mod own_links;
 mod problems;
 pub mod protocol;
@@ -29,18 +29,24 @@ pub mod quorum;
 pub mod replica;
 pub mod report;
 pub mod resources;
-pub mod rivals;
 mod span;
-pub mod told;
+pub mod states;
 pub mod watchdog;
 pub mod watched;
-pub mod words;
+pub mod web;
+pub mod witness_board;
 
-pub use cause::Cause;
+pub use address_conflicts::RivalReport;
+pub use cause::SilenceCause;
 pub use client::{Client, ClientError, HEARD, socket_path};
+pub use companions::{
+    SyncPeerReport, SyncReport, SyncRole, SyncSettings, UplinkReport, UplinkSettings, UplinkState,
+    UplinksReport,
+};
 pub use conditions::{ConditionReport, Quality};
+pub use config_differences::DifferenceReport;
 pub use copies::{CopyReport, file_problems};
-pub use desk::DeskReport;
+pub use direct_requests::ChecksReport;
 pub use drbd::groups_with;
 pub use events::{EventsReport, UNNAMED, UNSERVED, UNTOLD};
 pub use fence::{DeviceReport, FenceReport, LastReport};
@@ -48,13 +54,7 @@ pub use level::Level;
 pub use measured::MeasuredReport;
 pub use modem::LinesReport;
 pub use names::Names;
-pub use other_files::DifferenceReport;
-pub use outside::ChecksReport;
 pub use problems::{group_problem, problems};
-pub use protocol::{Answer, Order, Request, refusal};
-pub use rivals::RivalReport;
+pub use protocol::{ControlReply, ControlRequest, Order, refusal};
 pub use span::span;
-pub use told::{
-    SyncPeerReport, SyncReport, SyncRole, SyncSettings, UplinkReport, UplinkSettings, UplinkState,
-    UplinksReport,
-};
+pub use web::DeskReport;

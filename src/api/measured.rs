@@ -1,5 +1,5 @@
 //! The answer to `advise`: what was measured, and by which times.
-use crate::link_stats::{Measured, Now};
+use crate::link_stats::{CurrentTiming, Measured};
 use serde::{Deserialize, Serialize};
 
 /// Everything that an advice needs.
@@ -17,7 +17,7 @@ pub struct MeasuredReport {
     /// It is Heartbeat's.
     pub heartbeat: bool,
     /// The times in force.
-    pub times: Now,
+    pub times: CurrentTiming,
     /// What was measured.
     pub measured: Measured,
 }

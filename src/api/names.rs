@@ -1,5 +1,5 @@
 //! The names of nodes, links and groups, by the core's numbers.
-use latido_config::Config;
+use latido_config::NodeConfig;
 use latido_core::id::{GroupId, LinkId, NodeId, Term};
 
 /// The names that the core knows only as numbers.
@@ -19,7 +19,7 @@ pub struct Names {
 
 impl Names {
     /// Those of a configuration.
-    pub fn of(config: &Config) -> Names {
+    pub fn of(config: &NodeConfig) -> Names {
         Names {
             cluster: config.cluster.clone(),
             nodes: config.nodes.clone(),

@@ -1,8 +1,8 @@
 //! What is the matter with this node's own links. While none of them works it hears nobody, and
 //! the silence of another node says nothing of that one.
 use super::report::{LinkReport, NodeReport, Report};
-use super::words::{Mismatch, Word};
-use crate::Cause;
+use super::states::{Mismatch, StateWord};
+use crate::SilenceCause;
 use latido_core::io::{LinkState, NodeState};
 
 /// What it means that a cable from machine to machine has no carrier.
@@ -20,10 +20,10 @@ pub(super) fn deaf(report: &Report) -> bool {
 pub fn explain(report: &mut Report) {
     let deaf = deaf(report);
     for node in report.nodes.iter_mut().chain(&mut report.witnesses) {
-        let Some(why) = node.why.as_mut().filter(|why| why.cause == Cause::Silent) else {
+        let Some(why) = node.why.as_mut().filter(|why| why.cause == SilenceCause::Silent) else {
             continue;
         };
-        let what = match node.refused.as_ref().and_then(Word::known) {
+        let what = match node.refused.as_ref().and_then(StateWord::known) {
             _ if deaf => "no link of this node works",
             Some(Mismatch::Name | Mismatch::Nodes) => "it runs, but its frames are not taken",
             _ => continue,

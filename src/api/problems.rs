@@ -1,9 +1,9 @@
 //! What needs somebody: the sentences that stand first in `latido status`.
-use super::guards::Sign;
+use super::guards::LifeSign;
 use super::report::{GroupReport, NodeReport, PeerLinkReport, Report};
-use super::words::Mismatch;
+use super::states::Mismatch;
 use super::{ConditionReport, Quality, own_links};
-use crate::{Cause, span};
+use crate::{SilenceCause, span};
 use latido_core::Rule;
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_core::time::Duration;
@@ -28,11 +28,11 @@ pub fn problems(report: &Report) -> Vec<String> {
     }
     problems.extend(condition_problems(report));
     problems.extend(super::file_problems(report));
-    problems.extend(super::told::problems(report));
+    problems.extend(super::companions::problems(report));
     // This may be the reason why a group runs nowhere.
-    problems.extend(report.groups.iter().filter_map(super::other_files::waits));
+    problems.extend(report.groups.iter().filter_map(super::config_differences::waits));
     for node in &report.nodes {
-        problems.extend(super::other_files::problems(node, report));
+        problems.extend(super::config_differences::problems(node, report));
     }
     let missing =
         |node: &NodeReport| !node.me && (!node.is_accounted_for() || node.refused.is_some());
@@ -41,7 +41,7 @@ pub fn problems(report: &Report) -> Vec<String> {
     }
     problems.extend(report.quorum.urgent.iter().map(|warning| format!("{warning}.")));
     problems.extend(super::guards::problems(report));
-    problems.extend(super::rivals::problems(report));
+    problems.extend(super::address_conflicts::problems(report));
     problems.extend(later.into_iter().filter_map(|group| group_problem(group, report)));
     for node in report.nodes.iter().filter(|node| !node.me) {
         problems.extend(super::fence::problems(node, report));
@@ -289,7 +289,7 @@ fn without_it(group: &GroupReport, report: &Report) -> Option<String> {
     let (votes, voters) = votes(report);
     let there = |node: &&NodeReport| node.is_heard();
     let without = report.nodes.iter().filter(there);
-    let without = without.filter(|node| super::other_files::lacks(node, &group.name));
+    let without = without.filter(|node| super::config_differences::lacks(node, &group.name));
     let without: Vec<&str> = without.map(|node| node.name.as_str()).collect();
     let few = report.quorum.rule == Rule::Majority && votes - without.len() <= voters / 2;
     (few && !without.is_empty()).then(|| without.join(", "))
@@ -403,12 +403,12 @@ fn state_problem(node: &NodeReport, report: &Report) -> Option<String> {
         _ => "",
     };
     // Whoever answers has power.
-    let answers = node.why.as_ref().is_some_and(|why| why.cause == Cause::Hung)
+    let answers = node.why.as_ref().is_some_and(|why| why.cause == SilenceCause::Hung)
         || report
             .groups
             .iter()
             .filter_map(|group| group.held_back.as_ref())
-            .any(|why| why.sign == Some(Sign::Answers));
+            .any(|why| why.sign == Some(LifeSign::Answers));
     let foreign = report.counters.foreign;
     Some(match node.state.known()? {
         NodeState::Dead | NodeState::Unknown if report.config.heartbeat && foreign > 0 => format!(

@@ -1,6 +1,6 @@
 //! One JSON object on one line each way.
-use super::checks::Finding;
-use super::told::{SyncReport, UplinksReport};
+use super::checks::CheckFinding;
+use super::companions::{SyncReport, UplinksReport};
 use super::watched::WatchesReport;
 use crate::Names;
 use crate::history::Record;
@@ -20,7 +20,7 @@ pub const TOO_MANY: &str = "too many clients";
 /// What is asked: `{"command":"standby","groups":["ftp"]}`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Request {
+pub struct ControlRequest {
     /// What to do.
     pub command: Order,
     /// For which groups; none named: all.
@@ -51,7 +51,7 @@ pub struct Request {
     pub for_ms: Option<u64>,
     /// For `checked`: what a check has come to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub finding: Option<Finding>,
+    pub finding: Option<CheckFinding>,
     /// For `events`: those after this number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<u64>,
@@ -75,10 +75,10 @@ pub struct Request {
     pub watches: Option<WatchesReport>,
 }
 
-impl Request {
+impl ControlRequest {
     /// A request for everything.
-    pub fn of(command: Order) -> Request {
-        Request {
+    pub fn of(command: Order) -> ControlRequest {
+        ControlRequest {
             command,
             groups: Vec::new(),
             node: None,
@@ -255,7 +255,7 @@ impl Order {
 
 /// The reply: `{"ok":true,…}` or `{"ok":false,"why":…,"cure":…}`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answer {
+pub struct ControlReply {
     /// Done, or begun.
     pub ok: bool,
     /// Why not.
@@ -272,22 +272,27 @@ pub struct Answer {
     pub restarts: bool,
 }
 
-impl Answer {
+impl ControlReply {
     /// Done, or begun.
-    pub fn done(note: Option<String>) -> Answer {
-        Answer { ok: true, note, ..Answer::default() }
+    pub fn done(note: Option<String>) -> ControlReply {
+        ControlReply { ok: true, note, ..ControlReply::default() }
     }
 
     /// Not done: why, and what to do about it.
-    pub fn no(why: impl Into<String>, cure: impl Into<String>) -> Answer {
-        Answer { ok: false, why: Some(why.into()), cure: Some(cure.into()), ..Answer::default() }
+    pub fn no(why: impl Into<String>, cure: impl Into<String>) -> ControlReply {
+        ControlReply {
+            ok: false,
+            why: Some(why.into()),
+            cure: Some(cure.into()),
+            ..ControlReply::default()
+        }
     }
 }
 
 /// Reads a request line.
-pub fn parse(line: &[u8]) -> Result<Request, Answer> {
+pub fn parse(line: &[u8]) -> Result<ControlRequest, ControlReply> {
     serde_json::from_slice(line).map_err(|error| {
-        Answer::no(
+        ControlReply::no(
             format!("not a request: {error}"),
             r#"send one line such as {"command":"status"}"#,
         )
@@ -295,14 +300,14 @@ pub fn parse(line: &[u8]) -> Result<Request, Answer> {
 }
 
 /// The core's command for a request; `None`: the server answers it without the core.
-pub fn command(request: &Request, names: &Names) -> Result<Option<Command>, Answer> {
+pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command>, ControlReply> {
     let groups = group_set(&request.groups, &names.groups).map_err(|unknown| {
         let known = if names.groups.is_empty() {
             "no group is configured".to_owned()
         } else {
             format!("the groups are: {}", names.groups.join(", "))
         };
-        Answer::no(format!("there is no group {unknown}"), known)
+        ControlReply::no(format!("there is no group {unknown}"), known)
     })?;
     Ok(match request.command {
         Order::Status | Order::Advise | Order::Reload | Order::Fence | Order::ConfirmDead => None,
@@ -315,7 +320,7 @@ pub fn command(request: &Request, names: &Names) -> Result<Option<Command>, Answ
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
         Order::TryKey => {
             let key = request.key.ok_or_else(|| {
-                Answer::no("no key is named", r#"send {"command":"try-key","key":2}"#)
+                ControlReply::no("no key is named", r#"send {"command":"try-key","key":2}"#)
             })?;
             Some(Command::TryKey(key))
         }
@@ -327,7 +332,7 @@ pub fn command(request: &Request, names: &Names) -> Result<Option<Command>, Answ
         Order::CallOff => Some(Command::CallOff(groups)),
         Order::Stop => Some(Command::Shutdown),
         Order::StopGroup | Order::StartGroup if request.groups.is_empty() => {
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 "no group is named",
                 r#"send {"command":"stop-group","groups":["NAME"]}"#,
             ));
@@ -353,23 +358,23 @@ fn group_set(names: &[String], known: &[String]) -> Result<GroupSet, String> {
 }
 
 /// Why the core refused, and what to do.
-pub fn refusal(refusal: Refusal, names: &Names) -> Answer {
+pub fn refusal(refusal: Refusal, names: &Names) -> ControlReply {
     match refusal {
-        Refusal::Starting => Answer::no(
+        Refusal::Starting => ControlReply::no(
             "this node has just started and has not heard its peers yet",
             "wait until it is ready (at the latest after `initial dead`), then try again",
         ),
         Refusal::ShuttingDown => {
-            Answer::no("this node is ending", "start it again, or ask the other node")
+            ControlReply::no("this node is ending", "start it again, or ask the other node")
         }
-        Refusal::NobodyToTake(group) => Answer::no(
+        Refusal::NobodyToTake(group) => ControlReply::no(
             format!("no other node can take {}", names.group(group)),
             "see `latido status`: another node must be alive (not late), not in standby, and \
              able to run it",
         ),
         Refusal::NotAble(group) => {
             let name = names.group(group);
-            Answer::no(
+            ControlReply::no(
                 format!("this node cannot run {name}"),
                 format!(
                     "see `latido status`: after a failed start mend it and `latido failback \
@@ -377,51 +382,51 @@ pub fn refusal(refusal: Refusal, names: &Names) -> Answer {
                 ),
             )
         }
-        Refusal::PreferredAway(group) => Answer::no(
+        Refusal::PreferredAway(group) => ControlReply::no(
             format!("no node that {} prefers is alive, willing and able", names.group(group)),
             "see `latido status`; end its standby with `latido failback` there",
         ),
         Refusal::StoppedByHand(group) => {
             let name = names.group(group);
-            Answer::no(
+            ControlReply::no(
                 format!("{name} was stopped by hand, on purpose"),
                 format!("start it again, on any node: `latido start --group {name}`"),
             )
         }
         Refusal::OlderVersion(node) => {
             let name = names.node(node);
-            Answer::no(
+            ControlReply::no(
                 format!("{name} runs an older version, which would start the group again"),
                 format!("restart Latido on {name} with the version that runs here, then try again"),
             )
         }
-        Refusal::ConfigurationsDiffer => Answer::no(
+        Refusal::ConfigurationsDiffer => ControlReply::no(
             "the nodes' configurations differ",
             "copy the same file to every node and run `latido reload` there",
         ),
-        Refusal::NoSuchKey(key) => Answer::no(
+        Refusal::NoSuchKey(key) => ControlReply::no(
             format!("the running daemon has no key {key}"),
             "add it to the key file (`latido key add`), then `latido reload`",
         ),
-        Refusal::NoSuchNode(node) => Answer::no(
+        Refusal::NoSuchNode(node) => ControlReply::no(
             format!("{} is this node, or owns no groups", names.node(node)),
             "name another node of the cluster",
         ),
-        Refusal::Fencing(node) => Answer::no(
+        Refusal::Fencing(node) => ControlReply::no(
             format!("node {} is being fenced already", names.node(node)),
             "see `latido status`",
         ),
-        Refusal::NodeIsThere(node) => Answer::no(
+        Refusal::NodeIsThere(node) => ControlReply::no(
             format!("node {} was heard just now: it is not dead", names.node(node)),
             "switch it off first, or use `latido standby` there",
         ),
-        Refusal::WordDoesNotCount => Answer::no(
+        Refusal::WordDoesNotCount => ControlReply::no(
             "under the rule majority nobody's word counts for a node's",
             "wait: its lease ends by itself, and the majority takes over",
         ),
         Refusal::Blocked(group) => {
             let name = names.group(group);
-            Answer::no(
+            ControlReply::no(
                 format!("{name} is blocked: a resource could not be stopped on its owner"),
                 format!("stop it there by hand, then `latido failback --group {name}` there"),
             )
@@ -437,7 +442,7 @@ mod tests {
         Names { groups: vec!["ftp".into(), "web".into()], ..Names::default() }
     }
 
-    fn ask(line: &str) -> Result<Option<Command>, Answer> {
+    fn ask(line: &str) -> Result<Option<Command>, ControlReply> {
         parse(line.as_bytes()).and_then(|request| command(&request, &names()))
     }
 

@@ -1,5 +1,5 @@
 //! What `latido status` says of the quorum rule: whether it is safe now, and why.
-use super::words::Word;
+use super::states::StateWord;
 use latido_core::Rule;
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 pub struct Quorum {
     /// The rule.
-    pub rule: Word<Rule>,
+    pub rule: StateWord<Rule>,
     /// Whether two nodes can never own one group at once.
     pub safe: bool,
     /// Why, or why not: one sentence.

@@ -1,16 +1,16 @@
 //! `latido status --json`: everything there is to know, with names instead of numbers.
 //!
 //! Within one `schema` number fields are only added; a reader ignores those it does not know.
-use super::board::BoardReport;
 use super::fence::FenceReport;
 use super::guards::{HeldBack, ReferenceReport};
 pub use super::quorum::Quorum;
+use super::states::{Mismatch, ResourceKind, ResourceState, StateWord};
 pub use super::watchdog::WatchdogReport;
-use super::words::{Mismatch, ResourceKind, ResourceState, Word};
+use super::witness_board::BoardReport;
 use super::{
     ConditionReport, DifferenceReport, LinesReport, RivalReport, SyncReport, UplinksReport,
 };
-use crate::{Cause, Level};
+use crate::{Level, SilenceCause};
 use latido_core::io::{LinkState, NodeState, Phase};
 use serde::{Deserialize, Serialize};
 
@@ -135,7 +135,7 @@ pub struct NodeReport {
     /// Its name.
     pub name: String,
     /// unknown, seen, alive, late, dead or left.
-    pub state: Word<NodeState>,
+    pub state: StateWord<NodeState>,
     /// It is the node that reports.
     pub me: bool,
     /// It takes nothing.
@@ -164,7 +164,7 @@ pub struct NodeReport {
     /// (which it calls by another name), nodes (its file calls them otherwise) or name (it runs
     /// under ours).
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub refused: Option<Word<Mismatch>>,
+    pub refused: Option<StateWord<Mismatch>>,
     /// How it can be fenced, and was.
     pub fence: FenceReport,
     /// The board that it runs on, if it is a witness on one.
@@ -206,7 +206,7 @@ pub struct PeerLinkReport {
     /// Its name.
     pub name: String,
     /// down, one-way or up.
-    pub state: Word<LinkState>,
+    pub state: StateWord<LinkState>,
     /// Its state is too young to mean anything: the nodes have just met, or one direction is ahead
     /// of the other.
     pub fresh: bool,
@@ -234,7 +234,7 @@ pub struct PeerLinkReport {
 #[serde(default)]
 pub struct WhyReport {
     /// us, hung, carrier, lines or silent: docs/how-it-works.md names what each means.
-    pub cause: Word<Cause>,
+    pub cause: StateWord<SilenceCause>,
     /// In words.
     pub text: String,
 }
@@ -264,11 +264,11 @@ pub struct GroupReport {
     /// Who owns it.
     pub owner: Option<String>,
     /// stopped, starting, running, stopping, blocked or unknown: what its owner does with it.
-    pub state: Word<Phase>,
+    pub state: StateWord<Phase>,
     /// The present or latest ownership.
     pub term: TermReport,
     /// What this node does with it.
-    pub local: Word<Phase>,
+    pub local: StateWord<Phase>,
     /// What is left of this node's lease.
     pub lease_left_ms: Option<u64>,
     /// After a power cut of its owner it starts elsewhere within this time.
@@ -327,10 +327,10 @@ pub struct ResourceReport {
     /// Its name.
     pub name: String,
     /// address, service, script, program, ocf, mount, drbd, route or source.
-    pub kind: Word<ResourceKind>,
+    pub kind: StateWord<ResourceKind>,
     /// running, stopped, failed, left-alone, unknown or stray: how it is on this node.
-    #[serde(skip_serializing_if = "Word::is_unsaid")]
-    pub state: Word<ResourceState>,
+    #[serde(skip_serializing_if = "StateWord::is_unsaid")]
+    pub state: StateWord<ResourceState>,
     /// Why, if it is not as it should be.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
@@ -424,11 +424,11 @@ pub struct EventReport {
     /// Seconds since the machine's start.
     pub boottime_s: f64,
     /// error, warning, notice, info or debug.
-    pub level: Word<Level>,
+    pub level: StateWord<Level>,
     /// What happened.
     pub text: String,
     /// Of an event that says why a node is silent: the cause, as in [`WhyReport`].
-    pub cause: Option<Word<Cause>>,
+    pub cause: Option<StateWord<SilenceCause>>,
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Single resources in a report: how each is on this node, and what needs somebody.
 use super::report::{GroupReport, Report, ResourceReport};
-use super::words::ResourceState;
+use super::states::ResourceState;
 use crate::span;
 use latido_core::time::Duration;
 

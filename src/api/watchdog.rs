@@ -1,6 +1,6 @@
 //! What `status` says of the watchdog, and its test.
 use super::report::Report;
-use super::words::{WatchdogKind, Word};
+use super::states::{StateWord, WatchdogKind};
 use crate::span;
 use latido_core::time::Duration;
 use latido_platform::watchdog::{Applies, WatchdogStatus};
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 pub struct WatchdogReport {
     /// none, device, software, manager or reboot: what applies, in the order of trust.
-    pub kind: Word<WatchdogKind>,
+    pub kind: StateWord<WatchdogKind>,
     /// The device.
     pub device: Option<String>,
     /// How it calls itself.
@@ -149,7 +149,7 @@ pub(super) fn problems(report: &Report) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_platform::watchdog::{Fact, Info};
+    use latido_platform::watchdog::{ArmedInfo, Fact};
 
     fn board(applies: Applies, bound: Option<u64>) -> WatchdogStatus {
         let board = WatchdogStatus::default();
@@ -160,11 +160,11 @@ mod tests {
     }
 
     fn device(stoppable: bool) -> Applies {
-        let info = Info {
+        let info = ArmedInfo {
             device: "/dev/watchdog0".into(),
             identity: "Broadcom".into(),
             stoppable,
-            ..Info::default()
+            ..ArmedInfo::default()
         };
         Applies::Device(info)
     }

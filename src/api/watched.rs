@@ -1,6 +1,6 @@
 //! Watched services: what the companion `monitor` works by, what it tells the engine, and how
 //! commands and the page ask it.
-use super::words::Word;
+use super::states::StateWord;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::AsRawFd;
@@ -102,7 +102,7 @@ pub struct WatchReport {
 
 /// How a watched service is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum ServiceHealth {
     /// It answers.
     Well,
     /// It does not, on at least one host.
@@ -122,7 +122,7 @@ pub struct WatchedService {
     /// What the configuration says of it.
     pub description: String,
     /// well, failing, untested or unknown.
-    pub state: Word<Standing>,
+    pub state: StateWord<ServiceHealth>,
     /// Unless it is well: the first line of what its monitor has said.
     pub summary: String,
     /// The beginning of the rest.
@@ -199,13 +199,13 @@ impl WatchesReport {
 impl WatchReport {
     /// Whether a service fails.
     pub fn is_failing(&self) -> bool {
-        self.services.iter().any(|service| service.state == Standing::Failing)
+        self.services.iter().any(|service| service.state == ServiceHealth::Failing)
     }
 
     /// Its services in Minotaur's order: what fails, what is disabled, and then by their names.
     pub fn in_order(&self) -> Vec<&WatchedService> {
         let rank = |it: &WatchedService| {
-            let (calm, on) = (it.state != Standing::Failing, it.disabled.is_none());
+            let (calm, on) = (it.state != ServiceHealth::Failing, it.disabled.is_none());
             format!("{}{}{}", u8::from(calm), u8::from(on), it.name)
         };
         let ranked = self.services.iter().map(|service| (rank(service), service));

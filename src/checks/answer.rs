@@ -1,5 +1,5 @@
 //! What came of a question, in words that are safe to show.
-use super::reach::Way;
+use super::connect::Egress;
 use latido_config::format_duration;
 use std::io;
 use std::time::{Duration, Instant};
@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 const TEXT_MAX: usize = 160;
 
 /// What was answered, if it was well.
-pub type Answer = Result<String, Trouble>;
+pub type CheckResult = Result<String, CheckError>;
 
 /// Why an answer is no good one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum CheckError {
     /// It does not work, for this reason.
     Bad(String),
     /// It could not be asked from here, for this reason. That says nothing about it: whoever would
@@ -20,23 +20,23 @@ pub enum Trouble {
     NotAsked(String),
 }
 
-impl Trouble {
+impl CheckError {
     /// In words.
     pub fn text(&self) -> &str {
         match self {
-            Trouble::Bad(text) | Trouble::NotAsked(text) => text,
+            CheckError::Bad(text) | CheckError::NotAsked(text) => text,
         }
     }
 }
 
 /// It does not work.
-pub(super) fn bad<T>(why: impl Into<String>) -> Result<T, Trouble> {
-    Err(Trouble::Bad(why.into()))
+pub(super) fn bad<T>(why: impl Into<String>) -> Result<T, CheckError> {
+    Err(CheckError::Bad(why.into()))
 }
 
 /// It could not be asked.
-pub(super) fn not_asked<T>(why: impl Into<String>) -> Result<T, Trouble> {
-    Err(Trouble::NotAsked(why.into()))
+pub(super) fn not_asked<T>(why: impl Into<String>) -> Result<T, CheckError> {
+    Err(CheckError::NotAsked(why.into()))
 }
 
 /// Text from outside, fit for a log, a terminal and a page: one line without anything that steers a
@@ -60,40 +60,40 @@ pub fn plain(text: &str) -> String {
 
 /// Until when the answer must be here, and by which way out it is asked.
 #[derive(Clone, Copy, Debug)]
-pub struct Limit {
+pub struct CheckLimit {
     end: Instant,
     whole: Duration,
-    way: Option<Way>,
+    way: Option<Egress>,
 }
 
-impl Limit {
+impl CheckLimit {
     /// So long from now on, by whichever way the kernel takes.
-    pub fn within(whole: Duration) -> Limit {
-        Limit { end: Instant::now() + whole, whole, way: None }
+    pub fn within(whole: Duration) -> CheckLimit {
+        CheckLimit { end: Instant::now() + whole, whole, way: None }
     }
 
     /// The question and its answer go by this way out, whichever this machine uses.
     #[must_use]
-    pub fn by(self, way: Way) -> Limit {
-        Limit { way: Some(way), ..self }
+    pub fn by(self, way: Egress) -> CheckLimit {
+        CheckLimit { way: Some(way), ..self }
     }
 
     /// Only so much longer, if more is left.
     #[must_use]
-    pub fn hurry(self, rest: Duration) -> Limit {
+    pub fn hurry(self, rest: Duration) -> CheckLimit {
         match self.left() {
-            Ok(left) if left > rest => Limit { way: self.way, ..Limit::within(rest) },
+            Ok(left) if left > rest => CheckLimit { way: self.way, ..CheckLimit::within(rest) },
             _ => self,
         }
     }
 
     /// The way out by which it is asked.
-    pub(super) fn way(&self) -> Option<Way> {
+    pub(super) fn way(&self) -> Option<Egress> {
         self.way
     }
 
     /// What is left of the time.
-    pub(super) fn left(&self) -> Result<Duration, Trouble> {
+    pub(super) fn left(&self) -> Result<Duration, CheckError> {
         match self.end.saturating_duration_since(Instant::now()) {
             Duration::ZERO => self.over(),
             left => Ok(left),
@@ -106,13 +106,13 @@ impl Limit {
     }
 
     /// The time is over.
-    pub(super) fn over<T>(&self) -> Result<T, Trouble> {
+    pub(super) fn over<T>(&self) -> Result<T, CheckError> {
         bad(format!("no answer within {}", format_duration(self.whole)))
     }
 
     /// What an error of a connection says about who should answer.
-    pub(super) fn judge(&self, error: &io::Error) -> Trouble {
-        Trouble::Bad(match error.kind() {
+    pub(super) fn judge(&self, error: &io::Error) -> CheckError {
+        CheckError::Bad(match error.kind() {
             io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => {
                 format!("no answer within {}", format_duration(self.whole))
             }

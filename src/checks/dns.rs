@@ -1,6 +1,6 @@
 //! Name servers: RFC 1035.
-use super::answer::{Answer, Limit, Trouble, bad, not_asked};
-use super::reach;
+use super::answer::{CheckError, CheckLimit, CheckResult, bad, not_asked};
+use super::connect;
 use rustix::rand::{GetRandomFlags, getrandom};
 use smoltcp::wire::{
     DnsFlags, DnsOpcode, DnsPacket, DnsQueryType, DnsQuestion, DnsRcode, DnsRecord, DnsRecordData,
@@ -10,7 +10,7 @@ use std::net::IpAddr;
 
 /// What a name server says of a name.
 #[derive(Debug, PartialEq, Eq)]
-struct Reply {
+struct DnsReply {
     code: DnsRcode,
     addresses: Vec<IpAddr>,
     /// There are more than fit into the datagram.
@@ -24,7 +24,7 @@ struct Reply {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Records {
     /// Why it tells none.
-    pub refusal: Option<Trouble>,
+    pub refusal: Option<CheckError>,
     /// The name is in a zone of its own.
     pub authoritative: bool,
     /// It has told none, and would not by TCP.
@@ -39,8 +39,13 @@ pub struct Records {
 ///
 /// # Errors
 /// It does not answer.
-pub fn records(server: &str, name: &str, kind: u16, limit: Limit) -> Result<Records, Trouble> {
-    let Reply { code, addresses, cut, authoritative, others } =
+pub fn records(
+    server: &str,
+    name: &str,
+    kind: u16,
+    limit: CheckLimit,
+) -> Result<Records, CheckError> {
+    let DnsReply { code, addresses, cut, authoritative, others } =
         exchange((server, super::DNS_PORT), name, kind.into(), limit)?;
     let refusal = (code != DnsRcode::NoError).then(|| refusal(code, name));
     let is_empty = addresses.is_empty() && others.is_empty() && !cut;
@@ -52,8 +57,8 @@ pub(super) fn ask(
     (host, port): (&str, u16),
     name: &str,
     wanted: Option<&str>,
-    limit: Limit,
-) -> Answer {
+    limit: CheckLimit,
+) -> CheckResult {
     let address = match wanted.map(str::parse::<IpAddr>) {
         None => None,
         Some(Ok(address)) => Some(address),
@@ -77,7 +82,7 @@ pub(super) fn ask(
 }
 
 /// Whether it answers for a name, even if with the word that there is none of that name.
-pub(super) fn knows(server: (&str, u16), name: &str, limit: Limit) -> Answer {
+pub(super) fn knows(server: (&str, u16), name: &str, limit: CheckLimit) -> CheckResult {
     match exchange(server, name, DnsQueryType::A, limit)?.code {
         DnsRcode::NoError | DnsRcode::NXDomain => Ok("it answers".to_owned()),
         code => Err(refusal(code, name)),
@@ -85,7 +90,11 @@ pub(super) fn knows(server: (&str, u16), name: &str, limit: Limit) -> Answer {
 }
 
 /// The IPv4 addresses of a name, as this server knows them.
-pub(super) fn find(server: (&str, u16), name: &str, limit: Limit) -> Result<Vec<IpAddr>, Trouble> {
+pub(super) fn find(
+    server: (&str, u16),
+    name: &str,
+    limit: CheckLimit,
+) -> Result<Vec<IpAddr>, CheckError> {
     let reply = exchange(server, name, DnsQueryType::A, limit)?;
     match reply.code {
         DnsRcode::NoError if !reply.addresses.is_empty() => Ok(reply.addresses),
@@ -98,8 +107,8 @@ fn exchange(
     server: (&str, u16),
     name: &str,
     kind: DnsQueryType,
-    limit: Limit,
-) -> Result<Reply, Trouble> {
+    limit: CheckLimit,
+) -> Result<DnsReply, CheckError> {
     let Some(labels) = labels(name) else { return not_asked(format!("`{name}` is no name")) };
     let mut id = [0; 2];
     if let Err(error) = getrandom(&mut id, GetRandomFlags::empty()) {
@@ -107,11 +116,11 @@ fn exchange(
     }
     let id = u16::from_ne_bytes(id);
     let request = request(id, &labels, kind);
-    reach::exchange(server, &request, limit, |reply| parse(reply, id))
+    connect::exchange(server, &request, limit, |reply| parse(reply, id))
 }
 
-fn refusal(code: DnsRcode, name: &str) -> Trouble {
-    Trouble::Bad(match code {
+fn refusal(code: DnsRcode, name: &str) -> CheckError {
+    CheckError::Bad(match code {
         DnsRcode::NXDomain => format!("it says that there is no {name} (NXDOMAIN)"),
         DnsRcode::ServFail => format!("it cannot find {name} out (SERVFAIL)"),
         DnsRcode::Refused => format!("it refuses to tell {name} (REFUSED)"),
@@ -144,7 +153,7 @@ fn request(id: u16, labels: &[u8], type_: DnsQueryType) -> Vec<u8> {
 }
 
 /// `None`: it is no answer to this question.
-fn parse(reply: &[u8], id: u16) -> Option<Reply> {
+fn parse(reply: &[u8], id: u16) -> Option<DnsReply> {
     let packet = DnsPacket::new_checked(reply).ok()?;
     let flags = packet.flags();
     if packet.transaction_id() != id || !flags.contains(DnsFlags::RESPONSE) {
@@ -167,7 +176,7 @@ fn parse(reply: &[u8], id: u16) -> Option<Reply> {
     }
     let cut = flags.contains(DnsFlags::TRUNCATED);
     let authoritative = flags.contains(DnsFlags::AUTHORITATIVE);
-    Some(Reply { code: packet.rcode(), addresses, cut, authoritative, others })
+    Some(DnsReply { code: packet.rcode(), addresses, cut, authoritative, others })
 }
 
 #[cfg(test)]
@@ -190,7 +199,7 @@ mod tests {
     fn asked(
         wanted: Option<&str>,
         answer: impl Fn(&[u8]) -> Vec<Vec<u8>> + Send + 'static,
-    ) -> Answer {
+    ) -> CheckResult {
         let server = UdpSocket::bind("127.0.0.1:0").expect("a port of loopback");
         let port = server.local_addr().expect("its address").port();
         server.set_read_timeout(Some(Duration::from_secs(10))).expect("a limit");
@@ -203,7 +212,7 @@ mod tests {
             }
             server
         });
-        let limit = Limit::within(Duration::from_millis(300));
+        let limit = CheckLimit::within(Duration::from_millis(300));
         let answer = ask(("127.0.0.1", port), "www.example.org", wanted, limit);
         serving.join().expect("no panic");
         answer
@@ -218,7 +227,10 @@ mod tests {
         assert_eq!(other, bad("www.example.org is 192.0.2.7, not 192.0.2.8"));
         for (code, word) in [(2, "SERVFAIL"), (3, "NXDOMAIN"), (5, "REFUSED")] {
             let answer = asked(None, move |question| vec![answered(question, code)]);
-            assert!(matches!(&answer, Err(Trouble::Bad(why)) if why.contains(word)), "{answer:?}");
+            assert!(
+                matches!(&answer, Err(CheckError::Bad(why)) if why.contains(word)),
+                "{answer:?}"
+            );
         }
     }
 

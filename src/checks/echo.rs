@@ -1,6 +1,6 @@
 //! Echo requests: ICMP and ICMPv6.
-use super::answer::{Answer, Limit, Trouble, not_asked};
-use super::reach;
+use super::answer::{CheckError, CheckLimit, CheckResult, not_asked};
+use super::connect;
 use latido_platform::echoes::Echoes;
 use latido_platform::process::wait_readable;
 use std::os::fd::AsFd;
@@ -10,17 +10,17 @@ use std::time::Duration;
 const AGAIN: Duration = Duration::from_secs(1);
 
 /// Asks until something comes back.
-pub(super) fn ask(host: &str, limit: Limit) -> Answer {
-    let addresses = reach::find(host, 0, limit)?;
+pub(super) fn ask(host: &str, limit: CheckLimit) -> CheckResult {
+    let addresses = connect::find(host, 0, limit)?;
     let Some(address) = addresses.first().map(|address| address.ip()) else {
         return not_asked(format!("{host} has no address"));
     };
     let mut echoes = Echoes::open(address).map_err(|error| {
         let why = format!("no echo request can be sent: {error}; it takes root, or CAP_NET_RAW");
-        Trouble::NotAsked(why)
+        CheckError::NotAsked(why)
     })?;
     if let Some(way) = limit.way() {
-        way.lead(&echoes).map_err(|error| Trouble::NotAsked(error.to_string()))?;
+        way.lead(&echoes).map_err(|error| CheckError::NotAsked(error.to_string()))?;
     }
     loop {
         let round = limit.hurry(AGAIN);

@@ -1,7 +1,7 @@
 //! Services that greet: they are heard out, asked what costs nothing, and left as their protocols
 //! want it, so that their logs stay clean.
-use super::answer::{Answer, Limit, Trouble, bad, clean};
-use super::reach::{self, Connection};
+use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean};
+use super::connect::{self, TimedStream};
 use latido_config::Protocol;
 use std::io::{BufReader, Write};
 use std::net::IpAddr;
@@ -12,13 +12,13 @@ const LINES_MAX: usize = 100;
 /// So long the answer to a farewell is waited for, at most: the check is over by then.
 const FAREWELL: Duration = Duration::from_millis(500);
 
-type Talk = BufReader<Connection>;
+type LineReader = BufReader<TimedStream>;
 
 /// Asks a service. `ntp` is asked by [`super::ntp`].
-pub(super) fn ask(protocol: Protocol, host: &str, port: u16, limit: Limit) -> Answer {
-    let connection = Connection::open(host, port, limit)?;
+pub(super) fn ask(protocol: Protocol, host: &str, port: u16, limit: CheckLimit) -> CheckResult {
+    let connection = TimedStream::open(host, port, limit)?;
     let local = connection.local();
-    let mut talk = reach::reader(connection);
+    let mut talk = connect::reader(connection);
     let (said, farewell) = match protocol {
         Protocol::Tcp | Protocol::Ntp => return Ok("it takes connections".to_owned()),
         Protocol::Smtp => {
@@ -46,12 +46,12 @@ fn literal(address: IpAddr) -> String {
     }
 }
 
-fn say(talk: &mut Talk, words: &str, limit: Limit) -> Result<(), Trouble> {
+fn say(talk: &mut LineReader, words: &str, limit: CheckLimit) -> Result<(), CheckError> {
     talk.get_mut().write_all(words.as_bytes()).map_err(|error| limit.judge(&error))
 }
 
-fn line(talk: &mut Talk, limit: Limit) -> Result<String, Trouble> {
-    match reach::line(talk) {
+fn line(talk: &mut LineReader, limit: CheckLimit) -> Result<String, CheckError> {
+    match connect::line(talk) {
         Ok(Some(line)) => Ok(String::from_utf8_lossy(&line).into_owned()),
         Ok(None) => bad("it hung up without a word"),
         Err(error) => Err(limit.judge(&error)),
@@ -59,7 +59,7 @@ fn line(talk: &mut Talk, limit: Limit) -> Result<String, Trouble> {
 }
 
 /// One line that begins with one of these words.
-fn greeting(talk: &mut Talk, words: &[&str], limit: Limit) -> Answer {
+fn greeting(talk: &mut LineReader, words: &[&str], limit: CheckLimit) -> CheckResult {
     let said = line(talk, limit)?;
     match words.iter().any(|word| said.starts_with(word)) {
         true => Ok(clean(said.as_bytes())),
@@ -68,7 +68,7 @@ fn greeting(talk: &mut Talk, words: &[&str], limit: Limit) -> Answer {
 }
 
 /// A reply with this number: `220 ready`, or `220-…` and more lines up to `220 …`.
-fn reply(talk: &mut Talk, number: &str, limit: Limit) -> Answer {
+fn reply(talk: &mut LineReader, number: &str, limit: CheckLimit) -> CheckResult {
     let first = greeting(talk, &[number], limit)?;
     if first.as_bytes().get(3) != Some(&b'-') {
         return Ok(first);
@@ -82,7 +82,7 @@ fn reply(talk: &mut Talk, number: &str, limit: Limit) -> Answer {
     bad(format!("its answer does not end: {first}"))
 }
 
-fn ssh(talk: &mut Talk, limit: Limit) -> Answer {
+fn ssh(talk: &mut LineReader, limit: CheckLimit) -> CheckResult {
     for _ in 0..LINES_MAX {
         let said = line(talk, limit)?;
         if said.starts_with("SSH-") {
@@ -97,10 +97,10 @@ fn ssh(talk: &mut Talk, limit: Limit) -> Answer {
 }
 
 /// What comes of it changes nothing.
-fn leave(talk: &mut Talk, farewell: &str) {
+fn leave(talk: &mut LineReader, farewell: &str) {
     if talk.get_mut().write_all(farewell.as_bytes()).is_ok() {
         talk.get_mut().hurry(FAREWELL);
-        let _ = reach::line(talk);
+        let _ = connect::line(talk);
     }
 }
 
@@ -109,9 +109,9 @@ mod tests {
     use super::*;
     use crate::mock::{Act, Mock, closed_port};
 
-    fn asked(protocol: Protocol, acts: &[Act]) -> (Answer, String) {
+    fn asked(protocol: Protocol, acts: &[Act]) -> (CheckResult, String) {
         let mock = Mock::start(acts);
-        let limit = Limit::within(Duration::from_millis(300));
+        let limit = CheckLimit::within(Duration::from_millis(300));
         let answer = ask(protocol, "127.0.0.1", mock.port(), limit);
         (answer, mock.heard())
     }
@@ -157,7 +157,7 @@ mod tests {
                 (Act::Forever(b"220-more\r\n"), ""),
             ] {
                 let (answer, _) = asked(protocol, &[act]);
-                let Err(Trouble::Bad(why)) = answer else { panic!("{protocol:?}: {answer:?}") };
+                let Err(CheckError::Bad(why)) = answer else { panic!("{protocol:?}: {answer:?}") };
                 assert!(why.contains(word) && !why.contains('\0'), "{protocol:?}: {why}");
             }
         }
@@ -165,9 +165,9 @@ mod tests {
 
     #[test]
     fn where_nobody_listens_the_connection_is_refused() {
-        let limit = Limit::within(Duration::from_secs(5));
+        let limit = CheckLimit::within(Duration::from_secs(5));
         let answer = ask(Protocol::Tcp, "127.0.0.1", closed_port(), limit);
-        let Err(Trouble::Bad(why)) = answer else { panic!("{answer:?}") };
+        let Err(CheckError::Bad(why)) = answer else { panic!("{answer:?}") };
         assert!(why.contains("refused"), "{why}");
     }
 }

@@ -1,8 +1,8 @@
 //! Web pages. Plain ones are asked for here; for the others this machine's `curl` is called,
 //! because every library for TLS needs a C compiler for each kind of machine.
-use super::answer::{Answer, Limit, Trouble, bad, clean, not_asked};
-use super::program::Running;
-use super::reach::{self, Connection};
+use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
+use super::connect::{self, TimedStream};
+use super::program::CheckProcess;
 use latido_platform::user::User;
 use std::io::{self, BufRead, Write};
 use std::process::Command;
@@ -17,7 +17,7 @@ const OWN_TROUBLES: [&str; 5] = ["(2)", "(3)", "(5)", "(6)", "(77)"];
 
 /// What is asked for, and what must come.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Page<'a> {
+pub(super) struct HttpCheck<'a> {
     pub(super) url: &'a str,
     pub(super) status: Option<u16>,
     pub(super) contains: Option<&'a str>,
@@ -25,12 +25,12 @@ pub(super) struct Page<'a> {
 }
 
 /// Asks for a page; `user`: whom `curl` runs as.
-pub(super) fn ask(page: Page<'_>, user: Option<&User>, limit: Limit) -> Answer {
-    match Address::parse(page.url) {
+pub(super) fn ask(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -> CheckResult {
+    match HttpTarget::parse(page.url) {
         Some(address) => {
-            let mut connection = Connection::open(address.host, address.port, limit)?;
+            let mut connection = TimedStream::open(address.host, address.port, limit)?;
             connection.write_all(address.request().as_bytes()).map_err(|it| limit.judge(&it))?;
-            judge(page, &mut reach::reader(connection), limit)
+            judge(page, &mut connect::reader(connection), limit)
         }
         None => by_curl(page, user, limit),
     }
@@ -38,7 +38,7 @@ pub(super) fn ask(page: Page<'_>, user: Option<&User>, limit: Limit) -> Answer {
 
 /// Where a plain page is.
 #[derive(Debug, PartialEq, Eq)]
-struct Address<'a> {
+struct HttpTarget<'a> {
     host: &'a str,
     port: u16,
     /// Host and port as they are written.
@@ -46,9 +46,9 @@ struct Address<'a> {
     path: &'a str,
 }
 
-impl Address<'_> {
+impl HttpTarget<'_> {
     /// `None`: it is not a plain one. With a user's name it takes more than a few lines, too.
-    fn parse(url: &str) -> Option<Address<'_>> {
+    fn parse(url: &str) -> Option<HttpTarget<'_>> {
         let rest = url.strip_prefix("http://")?;
         let rest = rest.split('#').next()?;
         let (site, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
@@ -60,7 +60,7 @@ impl Address<'_> {
             None => site.split_once(':').map_or((site, None), |(host, port)| (host, Some(port))),
         };
         let port = port.map_or(Some(80), |port| port.parse().ok())?;
-        (!host.is_empty()).then_some(Address { host, port, site, path })
+        (!host.is_empty()).then_some(HttpTarget { host, port, site, path })
     }
 
     fn request(&self) -> String {
@@ -77,7 +77,7 @@ impl Address<'_> {
 
 /// How long a page is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Length {
+enum BodyLength {
     /// Until the end of the connection.
     Open,
     Bytes(u64),
@@ -86,7 +86,7 @@ enum Length {
 }
 
 /// Reads an answer, and says whether it is the wanted one.
-fn judge(page: Page<'_>, answer: &mut impl BufRead, limit: Limit) -> Answer {
+fn judge(page: HttpCheck<'_>, answer: &mut impl BufRead, limit: CheckLimit) -> CheckResult {
     let (status, said, length) = head(answer, limit)?;
     let fine = page.status.map_or(status < 400, |wanted| status == wanted);
     if !fine {
@@ -102,8 +102,11 @@ fn judge(page: Page<'_>, answer: &mut impl BufRead, limit: Limit) -> Answer {
 }
 
 /// The status, also in words, and how long the page is.
-fn head(answer: &mut impl BufRead, limit: Limit) -> Result<(u16, String, Length), Trouble> {
-    let mut line = || match reach::line(answer) {
+fn head(
+    answer: &mut impl BufRead,
+    limit: CheckLimit,
+) -> Result<(u16, String, BodyLength), CheckError> {
+    let mut line = || match connect::line(answer) {
         Ok(Some(line)) => Ok(line),
         Ok(None) => bad("it hung up without an answer"),
         Err(error) => Err(limit.judge(&error)),
@@ -115,7 +118,7 @@ fn head(answer: &mut impl BufRead, limit: Limit) -> Result<(u16, String, Length)
         let said = text.strip_prefix("HTTP/").and_then(|rest| rest.split_once(' '));
         let status = said.and_then(|(_, said)| said.get(..3)?.parse::<u16>().ok());
         let (Some((_, said)), Some(status)) = (said, status) else { return Err(no_answer(&text)) };
-        let mut length = Length::Open;
+        let mut length = BodyLength::Open;
         for number in 0.. {
             let field = line()?;
             let field = String::from_utf8_lossy(&field);
@@ -127,9 +130,9 @@ fn head(answer: &mut impl BufRead, limit: Limit) -> Result<(u16, String, Length)
             }
             let (name, value) = field.split_once(':').unwrap_or_default();
             if name.eq_ignore_ascii_case("transfer-encoding") {
-                length = Length::Chunked;
-            } else if name.eq_ignore_ascii_case("content-length") && length == Length::Open {
-                length = value.trim().parse().map_or(Length::Open, Length::Bytes);
+                length = BodyLength::Chunked;
+            } else if name.eq_ignore_ascii_case("content-length") && length == BodyLength::Open {
+                length = value.trim().parse().map_or(BodyLength::Open, BodyLength::Bytes);
             }
         }
         if !(100..200).contains(&status) || status == 101 {
@@ -139,25 +142,25 @@ fn head(answer: &mut impl BufRead, limit: Limit) -> Result<(u16, String, Length)
 }
 
 /// What came is no answer of a web server; `curl` may have said why there is none.
-fn no_answer(text: &str) -> Trouble {
+fn no_answer(text: &str) -> CheckError {
     let Some(why) = text.strip_prefix("curl: ") else {
-        return Trouble::Bad(format!("this is no web server: {}", clean(text.as_bytes())));
+        return CheckError::Bad(format!("this is no web server: {}", clean(text.as_bytes())));
     };
     let said = clean(why.as_bytes());
     if OWN_TROUBLES.iter().any(|code| why.starts_with(code)) {
-        return Trouble::NotAsked(format!("curl: {said}"));
+        return CheckError::NotAsked(format!("curl: {said}"));
     }
-    Trouble::Bad(said)
+    CheckError::Bad(said)
 }
 
 /// Whether `part` stands in the page. Only as much of it is kept as `part` is long.
-fn find(page: &mut impl BufRead, length: Length, part: &[u8]) -> io::Result<bool> {
+fn find(page: &mut impl BufRead, length: BodyLength, part: &[u8]) -> io::Result<bool> {
     let (mut kept, mut read) = (Vec::new(), 0);
     loop {
         let mut left = match length {
-            Length::Open => u64::MAX,
-            Length::Bytes(bytes) => bytes,
-            Length::Chunked => chunk(page)?,
+            BodyLength::Open => u64::MAX,
+            BodyLength::Bytes(bytes) => bytes,
+            BodyLength::Chunked => chunk(page)?,
         };
         if left == 0 {
             return Ok(false);
@@ -176,23 +179,23 @@ fn find(page: &mut impl BufRead, length: Length, part: &[u8]) -> io::Result<bool
             }
             kept.drain(..kept.len().saturating_sub(part.len() - 1));
         }
-        if length != Length::Chunked {
+        if length != BodyLength::Chunked {
             return Ok(false);
         }
-        reach::line(page)?;
+        connect::line(page)?;
     }
 }
 
 /// The size of the next piece.
 fn chunk(page: &mut impl BufRead) -> io::Result<u64> {
-    let line = reach::line(page)?.unwrap_or_default();
+    let line = connect::line(page)?.unwrap_or_default();
     let text = String::from_utf8_lossy(&line);
     let size = text.split(';').next().unwrap_or_default().trim();
     u64::from_str_radix(size, 16).map_err(|_| io::ErrorKind::UnexpectedEof.into())
 }
 
 /// `curl` hands on what the server says, byte by byte.
-fn by_curl(page: Page<'_>, user: Option<&User>, limit: Limit) -> Answer {
+fn by_curl(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -> CheckResult {
     let mut command = Command::new("curl");
     // The first one: what somebody has in ~/.curlrc is not meant for this.
     command.args(["--disable", "--silent", "--show-error", "--include", "--raw", "--http1.1"]);
@@ -203,8 +206,8 @@ fn by_curl(page: Page<'_>, user: Option<&User>, limit: Limit) -> Answer {
         command.arg("--insecure");
     }
     command.args(["--url", page.url]);
-    match Running::start(command, user, limit) {
-        Ok(running) => judge(page, &mut reach::reader(running), limit),
+    match CheckProcess::start(command, user, limit) {
+        Ok(running) => judge(page, &mut connect::reader(running), limit),
         Err(error) if error.kind() == io::ErrorKind::NotFound => not_asked(
             "this machine has no `curl`, which asks such servers: install it (apt install curl)",
         ),
@@ -218,24 +221,24 @@ mod tests {
     use crate::mock::{Act, Mock};
     use std::time::Duration;
 
-    fn asked(acts: &[Act], status: Option<u16>, contains: Option<&str>) -> (Answer, String) {
+    fn asked(acts: &[Act], status: Option<u16>, contains: Option<&str>) -> (CheckResult, String) {
         let mock = Mock::start(acts);
         let url = format!("http://127.0.0.1:{}?a=b#c", mock.port());
-        let page = Page { url: &url, status, contains, verify: true };
-        let answer = ask(page, None, Limit::within(Duration::from_millis(300)));
+        let page = HttpCheck { url: &url, status, contains, verify: true };
+        let answer = ask(page, None, CheckLimit::within(Duration::from_millis(300)));
         (answer, mock.heard())
     }
 
     #[test]
     fn an_address_is_taken_apart() {
-        let whole = Address::parse("http://[2001:db8::1]:8080/a?b#c");
+        let whole = HttpTarget::parse("http://[2001:db8::1]:8080/a?b#c");
         let site = "[2001:db8::1]:8080";
-        let known = Address { host: "2001:db8::1", port: 8080, site, path: "/a?b" };
+        let known = HttpTarget { host: "2001:db8::1", port: 8080, site, path: "/a?b" };
         assert_eq!(whole, Some(known));
-        let short = Address::parse("http://web");
-        assert_eq!(short, Some(Address { host: "web", port: 80, site: "web", path: "" }));
+        let short = HttpTarget::parse("http://web");
+        assert_eq!(short, Some(HttpTarget { host: "web", port: 80, site: "web", path: "" }));
         for other in ["https://web/", "http://me:secret@web/", "http://wéb/", "http://web:x/"] {
-            assert_eq!(Address::parse(other), None, "{other}");
+            assert_eq!(HttpTarget::parse(other), None, "{other}");
         }
     }
 
@@ -250,7 +253,7 @@ mod tests {
         assert!(heard.starts_with("GET /?a=b HTTP/1.1\r\nHost: 127.0.0.1:"), "{heard}");
         // The size of a piece is no part of the page.
         let (answer, _) = asked(&[Hear, Say(CHUNKED)], None, Some("welco\r\n6"));
-        assert!(matches!(answer, Err(Trouble::Bad(why)) if why.contains("does not stand")));
+        assert!(matches!(answer, Err(CheckError::Bad(why)) if why.contains("does not stand")));
 
         let failed = "HTTP/1.0 500 Internal Server Error\r\n\r\n";
         let (answer, _) = asked(&[Hear, Say(failed)], None, None);
@@ -276,19 +279,22 @@ mod tests {
             (vec![Hear, fine, Say("Transfer-Encoding: chunked\r\n\r\nxyz\r\n")], "hung up"),
         ] {
             let (answer, _) = asked(&acts, None, Some("welcome"));
-            let Err(Trouble::Bad(why)) = answer else { panic!("{acts:?}: {answer:?}") };
+            let Err(CheckError::Bad(why)) = answer else { panic!("{acts:?}: {answer:?}") };
             assert!(why.contains(word), "{acts:?}: {why}");
         }
         let endless = [Hear, fine, Say("\r\n"), Forever(b"and so on, and so on, and so on ")];
         let (answer, _) = asked(&endless, None, Some("welcome"));
-        assert!(matches!(answer, Err(Trouble::Bad(_))), "{answer:?}");
+        assert!(matches!(answer, Err(CheckError::Bad(_))), "{answer:?}");
     }
 
     #[test]
     fn what_curl_says_is_told_apart() {
-        assert!(matches!(no_answer("curl: (6) Could not resolve host: x"), Trouble::NotAsked(_)));
+        assert!(matches!(
+            no_answer("curl: (6) Could not resolve host: x"),
+            CheckError::NotAsked(_)
+        ));
         let expired = "curl: (60) SSL certificate problem: certificate has expired\n";
-        let Trouble::Bad(why) = no_answer(expired) else { panic!() };
+        let CheckError::Bad(why) = no_answer(expired) else { panic!() };
         assert_eq!(why, "(60) SSL certificate problem: certificate has expired");
     }
 }

@@ -5,6 +5,7 @@
 //! `monitor` everybody's services.
 mod answer;
 pub mod companion;
+mod connect;
 mod dns;
 mod echo;
 mod greeting;
@@ -13,15 +14,14 @@ mod http;
 mod mock;
 mod ntp;
 mod program;
-mod reach;
-mod talk;
-mod verdict;
+mod rise_fall;
+mod transport;
 
-pub use answer::{Answer, Limit, Trouble, plain};
+pub use answer::{CheckError, CheckLimit, CheckResult, plain};
+pub use connect::Egress;
 pub use dns::{Records, records};
-pub use reach::Way;
-pub use talk::{converse, exchange};
-pub use verdict::Verdict;
+pub use rise_fall::RiseFall;
+pub use transport::{converse, exchange};
 
 use latido_config::{Check, Protocol, Question};
 use latido_platform::user::User;
@@ -32,14 +32,18 @@ const DNS_PORT: u16 = 53;
 
 /// Asks once, and waits for the answer no longer than the check says. `user`: whom programs run as
 /// for which nobody is named; `None`: as this process does.
-pub fn ask(check: &Check, user: Option<&User>) -> Answer {
-    let limit = Limit::within(check.timeout);
+pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
+    let limit = CheckLimit::within(check.timeout);
     match &check.question {
         Question::Service { protocol: Protocol::Ntp, host, port } => ntp::ask(host, *port, limit),
         Question::Service { protocol, host, port } => greeting::ask(*protocol, host, *port, limit),
         Question::Http { url, status, contains, verify } => {
             let contains = contains.as_deref();
-            http::ask(http::Page { url, status: *status, contains, verify: *verify }, user, limit)
+            http::ask(
+                http::HttpCheck { url, status: *status, contains, verify: *verify },
+                user,
+                limit,
+            )
         }
         Question::Icmp { host } => echo::ask(host, limit),
         Question::Dns { host, port, name, answer } => {
@@ -47,14 +51,14 @@ pub fn ask(check: &Check, user: Option<&User>) -> Answer {
         }
         Question::Exec { command, user: None } => program::ask(command, user, limit),
         Question::Exec { command, user: Some(name) } => {
-            let user = User::find(name, None).map_err(Trouble::NotAsked)?;
+            let user = User::find(name, None).map_err(CheckError::NotAsked)?;
             program::ask(command, Some(&user), limit)
         }
     }
 }
 
 /// Asks a name server for the address of a name. That there is no such name is an answer, too.
-pub fn ask_names(server: Ipv4Addr, name: &str, limit: Limit) -> Answer {
+pub fn ask_names(server: Ipv4Addr, name: &str, limit: CheckLimit) -> CheckResult {
     dns::knows((&server.to_string(), DNS_PORT), name, limit)
 }
 
@@ -62,21 +66,22 @@ pub fn ask_names(server: Ipv4Addr, name: &str, limit: Limit) -> Answer {
 ///
 /// # Errors
 /// It knows none, or does not answer.
-pub fn look_up(server: Ipv4Addr, name: &str, limit: Limit) -> Result<Vec<IpAddr>, Trouble> {
+pub fn look_up(server: Ipv4Addr, name: &str, limit: CheckLimit) -> Result<Vec<IpAddr>, CheckError> {
     dns::find((&server.to_string(), DNS_PORT), name, limit)
 }
 
 /// Sends echo requests to a machine until it answers.
-pub fn ask_echo(machine: Ipv4Addr, limit: Limit) -> Answer {
+pub fn ask_echo(machine: Ipv4Addr, limit: CheckLimit) -> CheckResult {
     echo::ask(&machine.to_string(), limit)
 }
 
 /// Asks for a plain page (`http://…`) with this text in it. Who leads to another page is not well:
 /// so do those who want a login first.
-pub fn ask_page(url: &str, contains: Option<&str>, limit: Limit) -> Answer {
-    let said = http::ask(http::Page { url, status: None, contains, verify: true }, None, limit)?;
+pub fn ask_page(url: &str, contains: Option<&str>, limit: CheckLimit) -> CheckResult {
+    let said =
+        http::ask(http::HttpCheck { url, status: None, contains, verify: true }, None, limit)?;
     match said.starts_with('3') {
-        true => Err(Trouble::Bad(format!("{said}: it leads to another page"))),
+        true => Err(CheckError::Bad(format!("{said}: it leads to another page"))),
         false => Ok(said),
     }
 }

@@ -1,6 +1,6 @@
 //! Time servers: RFC 5905.
-use super::answer::{Answer, Limit, bad, clean, not_asked};
-use super::reach;
+use super::answer::{CheckLimit, CheckResult, bad, clean, not_asked};
+use super::connect;
 use rustix::rand::{GetRandomFlags, getrandom};
 
 const LENGTH: usize = 48;
@@ -11,7 +11,7 @@ const FROM_SERVER: u8 = 4;
 const NO_TIME: u8 = 3;
 
 /// Asks for the time, and looks whether the server knows it.
-pub(super) fn ask(host: &str, port: u16, limit: Limit) -> Answer {
+pub(super) fn ask(host: &str, port: u16, limit: CheckLimit) -> CheckResult {
     let mut request = [0; LENGTH];
     // The server repeats the time of our sending, which need not be one.
     if let Err(error) = getrandom(&mut request[40..], GetRandomFlags::empty()) {
@@ -22,7 +22,7 @@ pub(super) fn ask(host: &str, port: u16, limit: Limit) -> Answer {
         let whole = reply.first_chunk::<LENGTH>()?;
         (whole[0] & 7 == FROM_SERVER && whole[24..32] == request[40..]).then_some(*whole)
     };
-    let reply = reach::exchange((host, port), &request, limit, ours)?;
+    let reply = connect::exchange((host, port), &request, limit, ours)?;
     match (reply[0] >> 6, reply[1]) {
         (_, 0) => bad(format!("it refuses: {}", clean(&reply[12..16]))),
         (NO_TIME, _) | (_, 16..) => bad("it does not know the time itself"),
@@ -37,7 +37,7 @@ mod tests {
     use std::time::Duration;
 
     /// A server that changes these bytes of a good answer.
-    fn asked(changes: &'static [(usize, u8)]) -> Answer {
+    fn asked(changes: &'static [(usize, u8)]) -> CheckResult {
         let server = UdpSocket::bind("127.0.0.1:0").expect("a port of loopback");
         let port = server.local_addr().expect("its address").port();
         server.set_read_timeout(Some(Duration::from_secs(10))).expect("a limit");
@@ -52,7 +52,7 @@ mod tests {
             server.send_to(&bytes, from).expect("sent");
             server
         });
-        let answer = ask("127.0.0.1", port, Limit::within(Duration::from_millis(300)));
+        let answer = ask("127.0.0.1", port, CheckLimit::within(Duration::from_millis(300)));
         serving.join().expect("no panic");
         answer
     }

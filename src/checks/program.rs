@@ -1,8 +1,8 @@
 //! Programs that answer: plug-ins as Nagios has them, and `curl`.
-use super::answer::{Answer, Limit, Trouble, bad, clean, not_asked};
-use super::reach;
+use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
+use super::connect;
 use latido_platform::permissions::refuse_strangers;
-use latido_platform::process::{Child, End, Launch, spawn_as, wait_readable};
+use latido_platform::process::{Child, ChildExit, Launch, spawn_as, wait_readable};
 use latido_platform::user::User;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;
@@ -16,29 +16,29 @@ const LOOK: Duration = Duration::from_millis(20);
 
 /// A program and what it prints. When it is dropped, the program and all that it has started in its
 /// session ends.
-pub(super) struct Running {
+pub(super) struct CheckProcess {
     child: Child,
     pipe: OwnedFd,
-    limit: Limit,
+    limit: CheckLimit,
 }
 
-impl Running {
+impl CheckProcess {
     /// `user`: whom it runs as, if not as this process.
     pub(super) fn start(
         mut command: Command,
         user: Option<&User>,
-        limit: Limit,
-    ) -> io::Result<Running> {
+        limit: CheckLimit,
+    ) -> io::Result<CheckProcess> {
         let user = user.filter(|user| user.uid != rustix::process::geteuid().as_raw());
         if let Some(user) = user {
             command.envs(user.environment());
         }
         let (child, pipe) = spawn_as(command, &Launch { user, ..Launch::default() })?;
-        Ok(Running { child, pipe, limit })
+        Ok(CheckProcess { child, pipe, limit })
     }
 
     /// How it ends; it is killed when its time is over.
-    fn end(&mut self) -> Result<End, Trouble> {
+    fn end(&mut self) -> Result<ChildExit, CheckError> {
         loop {
             if let Some(end) = self.child.ended() {
                 return Ok(end);
@@ -48,7 +48,7 @@ impl Running {
     }
 }
 
-impl Read for Running {
+impl Read for CheckProcess {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         loop {
             // In this order: what it printed before its end is in the pipe when the end is seen.
@@ -67,7 +67,7 @@ impl Read for Running {
     }
 }
 
-impl Drop for Running {
+impl Drop for CheckProcess {
     fn drop(&mut self) {
         if self.child.ended().is_none() {
             self.child.kill(Duration::ZERO);
@@ -77,7 +77,7 @@ impl Drop for Running {
 
 /// Runs a plug-in: 0 and 1 (a warning) are well, everything else is not. `user`: whom it runs as,
 /// if not as this process.
-pub(super) fn ask(command: &[String], user: Option<&User>, limit: Limit) -> Answer {
+pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) -> CheckResult {
     let Some((program, arguments)) = command.split_first() else { return not_asked("no program") };
     let is_root = user.map_or_else(|| rustix::process::geteuid().as_raw(), |user| user.uid) == 0;
     if is_root && let Err(why) = refuse_strangers(Path::new(program)) {
@@ -85,15 +85,15 @@ pub(super) fn ask(command: &[String], user: Option<&User>, limit: Limit) -> Answ
     }
     let mut asked = Command::new(program);
     asked.args(arguments);
-    let running = match Running::start(asked, user, limit) {
+    let running = match CheckProcess::start(asked, user, limit) {
         Ok(running) => running,
         Err(error) => {
             let name = user.map_or(String::new(), |user| format!(" as {}", user.name));
             return not_asked(format!("{program} cannot be run{name}: {error}"));
         }
     };
-    let mut output = reach::reader(running);
-    let first = reach::line(&mut output).map_err(|error| limit.judge(&error))?;
+    let mut output = connect::reader(running);
+    let first = connect::line(&mut output).map_err(|error| limit.judge(&error))?;
     let said = clean(&first.unwrap_or_default());
     // The rest is read, so that the program can end, and not kept.
     loop {
@@ -104,13 +104,13 @@ pub(super) fn ask(command: &[String], user: Option<&User>, limit: Limit) -> Answ
         }
     }
     match output.get_mut().end()? {
-        End::Exited(0) => Ok(said),
-        End::Exited(1) => {
+        ChildExit::Exited(0) => Ok(said),
+        ChildExit::Exited(1) => {
             Ok(format!("{said} (exit code 1: a warning, which is well)").trim().into())
         }
-        End::Exited(code) if said.is_empty() => bad(format!("exit code {code}")),
-        End::Exited(code) => bad(format!("{said} (exit code {code})")),
-        End::Signalled(signal) => bad(format!("it was killed by signal {signal}")),
+        ChildExit::Exited(code) if said.is_empty() => bad(format!("exit code {code}")),
+        ChildExit::Exited(code) => bad(format!("{said} (exit code {code})")),
+        ChildExit::Signalled(signal) => bad(format!("it was killed by signal {signal}")),
     }
 }
 
@@ -119,9 +119,9 @@ mod tests {
     use super::*;
     use std::time::Instant;
 
-    fn asked(script: &str, limit: Duration) -> Answer {
+    fn asked(script: &str, limit: Duration) -> CheckResult {
         let command = ["/bin/sh", "-c", script].map(str::to_owned);
-        ask(&command, None, Limit::within(limit))
+        ask(&command, None, CheckLimit::within(limit))
     }
 
     #[test]
@@ -139,8 +139,8 @@ mod tests {
         let asked_at = Instant::now();
         assert_eq!(asked("echo fine; sleep 5 &", soon).as_deref(), Ok("fine"));
         assert!(asked_at.elapsed() < Duration::from_secs(5), "whoever keeps the output open");
-        let missing = ask(&["/nowhere".to_owned()], None, Limit::within(soon));
-        assert!(matches!(missing, Err(Trouble::NotAsked(_))), "{missing:?}");
+        let missing = ask(&["/nowhere".to_owned()], None, CheckLimit::within(soon));
+        assert!(matches!(missing, Err(CheckError::NotAsked(_))), "{missing:?}");
     }
 
     #[test]

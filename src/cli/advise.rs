@@ -1,7 +1,7 @@
 //! `latido advise`: times that suit the network, from what the heartbeats have shown.
-use super::Where;
+use super::DaemonArgs;
 use latido_api::link_stats::{
-    Advice, Bound, Measured, Now, Peer, TARGET, TOO_FEW, Verdict, advise, lines,
+    Advice, Bound, Confidence, CurrentTiming, Measured, PeerStats, TARGET, TOO_FEW, advise, lines,
 };
 use latido_api::{Client, ClientError, MeasuredReport, span};
 use latido_core::time::Duration;
@@ -18,7 +18,7 @@ Exit codes: 0 recommended, 1 too little data, 2 usage, 3 no daemon runs, 4 it ca
 /// Recommend interval, warn and dead, from the silences between the heartbeats so far.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct AdviseArgs {
     /// For programs: one line of JSON, the histograms with it.
     #[arg(long)]
     json: bool,
@@ -26,7 +26,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "N", default_value_t = TARGET, value_parser = alarms)]
     alarms: f64,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
 fn alarms(text: &str) -> Result<f64, String> {
@@ -35,17 +35,17 @@ fn alarms(text: &str) -> Result<f64, String> {
 }
 
 #[derive(Serialize)]
-struct Advised<'a> {
+struct AdviceOutput<'a> {
     schema: u32,
     node: &'a str,
     source: &'a str,
     /// In force now.
-    times: Now,
+    times: CurrentTiming,
     advice: &'a Advice,
     measured: &'a Measured,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &AdviseArgs) -> ExitCode {
     let asked = Client::connect(&args.place.runtime_dir).and_then(|mut client| client.measured());
     let report = match asked {
         Ok(report) => report,
@@ -61,7 +61,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
     };
     let advice = advise(&report.measured, &report.times, args.alarms);
     let text = if args.json {
-        let answer = Advised {
+        let answer = AdviceOutput {
             schema: report.schema,
             node: &report.node,
             source: &report.source,
@@ -111,7 +111,7 @@ fn screen(report: &MeasuredReport, advice: &Advice) -> String {
         "  By the data alone, without its tail carried on: at most {} a year (95 %).",
         year(advice.proven_per_year)
     );
-    if advice.verdict == Verdict::Short {
+    if advice.verdict == Confidence::Short {
         let _ = writeln!(
             text,
             "  Measured for {} only: {} a year cannot be claimed before {}. Ask again then.",
@@ -143,7 +143,7 @@ fn basis(report: &MeasuredReport) -> String {
     )
 }
 
-fn peer_lines(peer: &Peer) -> String {
+fn peer_lines(peer: &PeerStats) -> String {
     let mut text = String::new();
     let rows = std::iter::once((format!("{}, any link", peer.name), &peer.gaps));
     let links = peer.links.iter().map(|link| (format!("  {}", link.name), &link.gaps));
@@ -216,21 +216,21 @@ fn round(number: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_api::link_stats::MeasuredGaps;
+    use latido_api::link_stats::SpanHistogram;
 
     fn report(count: u64, heartbeat: bool) -> MeasuredReport {
-        let gaps = MeasuredGaps {
+        let gaps = SpanHistogram {
             observed_s: count as f64 / 10.0,
             count,
             longest_us: 130_000,
             buckets: vec![(98_304, 106_496, count - count / 10), (122_880, 131_072, count / 10)],
         };
-        let peer = Peer { name: "laptop".into(), gaps, ..Peer::default() };
+        let peer = PeerStats { name: "laptop".into(), gaps, ..PeerStats::default() };
         MeasuredReport {
             ok: true,
             node: "pi".into(),
             heartbeat,
-            times: Now {
+            times: CurrentTiming {
                 interval_us: 100_000,
                 warn_us: 300_000,
                 dead_us: 1_000_000,

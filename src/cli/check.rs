@@ -1,11 +1,11 @@
 //! `latido check`: everything that is wrong with a configuration, and what it means if nothing is.
-mod answers;
-mod cable;
+mod direct_links;
 mod drbd;
+mod duplicate_addresses;
 mod fence;
 mod guards;
-mod here;
 mod interfaces;
+mod local_machine;
 mod notify;
 mod now;
 mod ocf;
@@ -21,10 +21,12 @@ mod witness;
 
 pub use times::Tried;
 
+pub use crate::released::program::cli_check::*;
+
 use latido_config::lease::KERNEL_LIFETIME;
 use latido_config::{
-    Config, Deaf, Diagnostic, Failback, Link, Loaded, Medium, Rule, Severity, Source, about,
-    colours, deaf_links, describe, disagreements, format_duration, load,
+    ConfigSource, Diagnostic, Failback, Link, LinkMismatch, Loaded, Medium, NodeConfig, Rule,
+    Severity, about, colours, deaf_links, describe, disagreements, format_duration, load,
 };
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -48,7 +50,7 @@ const SHORT_DEAD: &str =
 /// Given several (one of each node), it compares them too.
 #[derive(clap::Args, Debug, Default)]
 #[command(after_help = AFTER)]
-pub struct Args {
+pub struct CheckArgs {
     /// A latido.toml, which may be given once for each node; or a witness.toml
     #[arg(long, value_name = "FILE")]
     pub config: Vec<PathBuf>,
@@ -80,9 +82,9 @@ pub struct Args {
 
 /// What came of a check.
 #[derive(Debug)]
-pub struct Outcome {
+pub struct ConfigCheck {
     /// Each configuration and what was said about it.
-    pub checked: Vec<(Source, Loaded)>,
+    pub checked: Vec<(ConfigSource, Loaded)>,
     /// What differs between them.
     pub differences: Vec<String>,
     /// What to do about each of them.
@@ -93,7 +95,7 @@ pub struct Outcome {
     pub notes: Vec<String>,
 }
 
-impl Outcome {
+impl ConfigCheck {
     /// Whether a node would not start, or not find its peer. What stops one group alone does not
     /// count: the service manager asks this before each start, and the others are to be served.
     pub fn failed(&self) -> bool {
@@ -138,7 +140,7 @@ impl Outcome {
             let slow = takeover::slow(config).into_iter().map(|one| one.say(config));
             loaded.diagnostics.extend(slow);
             if let Ok(node) = config.find_node(name) {
-                let (found, notes) = here::look(config, node);
+                let (found, notes) = local_machine::look(config, node);
                 loaded.diagnostics.extend(found);
                 loaded.diagnostics.extend(super::mon::look_here(config));
                 self.notes.extend(notes);
@@ -205,7 +207,7 @@ impl Outcome {
 
 /// Reads a configuration. A group that no node can ever serve keeps a daemon from nothing else, but
 /// whoever asks whether it works must not be told yes.
-fn read(source: &Source) -> Loaded {
+fn read(source: &ConfigSource) -> Loaded {
     let mut loaded = load(source);
     for found in loaded.diagnostics.iter_mut().filter(|found| found.stops_group) {
         found.severity = Severity::Error;
@@ -216,8 +218,8 @@ fn read(source: &Source) -> Loaded {
 }
 
 /// Checks, and compares each configuration with the first.
-pub fn check(sources: Vec<Source>) -> Outcome {
-    let mut checked: Vec<(Source, Loaded)> =
+pub fn check(sources: Vec<ConfigSource>) -> ConfigCheck {
+    let mut checked: Vec<(ConfigSource, Loaded)> =
         sources.into_iter().map(|source| (source.clone(), read(&source))).collect();
     let mut differing = Vec::new();
     let mut readable = checked.iter_mut().filter(|(_, loaded)| loaded.config.is_some());
@@ -225,7 +227,7 @@ pub fn check(sources: Vec<Source>) -> Outcome {
         for (source, loaded) in readable {
             let Loaded { config: Some(other), diagnostics } = loaded else { continue };
             differing.extend(disagreements(first, other));
-            for Deaf { difference, alone, word } in deaf_links(first, other) {
+            for LinkMismatch { difference, alone, word } in deaf_links(first, other) {
                 if alone {
                     differing.push(difference);
                     continue;
@@ -238,11 +240,11 @@ pub fn check(sources: Vec<Source>) -> Outcome {
         }
     }
     let (differences, cures) = differing.into_iter().map(|one| (one.what, one.cure)).unzip();
-    Outcome { checked, differences, cures, gate: Tried::default(), notes: Vec::new() }
+    ConfigCheck { checked, differences, cures, gate: Tried::default(), notes: Vec::new() }
 }
 
 /// Runs the command: 0, or 1 with errors.
-pub fn run(args: Args) -> ExitCode {
+pub fn run(args: CheckArgs) -> ExitCode {
     if let Some(path) = &args.mon {
         return super::mon::check(path, args.json);
     }
@@ -250,11 +252,12 @@ pub fn run(args: Args) -> ExitCode {
     if !copiers.is_empty() {
         return super::copiers::check(&copiers, args.json);
     }
-    let mut sources: Vec<Source> = args.config.into_iter().map(Source::Latido).collect();
-    let heartbeat = args.ha_dir.into_iter().map(Source::Heartbeat);
+    let mut sources: Vec<ConfigSource> =
+        args.config.into_iter().map(ConfigSource::Latido).collect();
+    let heartbeat = args.ha_dir.into_iter().map(ConfigSource::Heartbeat);
     sources.extend(heartbeat.map(|source| source.with_scripts(args.prefer_scripts)));
     if sources.is_empty() {
-        match Source::find(None, None) {
+        match ConfigSource::find(None, None) {
             Ok(source) => sources.push(source),
             Err(message) => {
                 eprintln!("latido: {message}");
@@ -262,7 +265,7 @@ pub fn run(args: Args) -> ExitCode {
             }
         }
     }
-    if let [Source::Latido(file)] = &sources[..]
+    if let [ConfigSource::Latido(file)] = &sources[..]
         && witness::is_one(file)
     {
         return witness::run(file, args.json);
@@ -294,7 +297,7 @@ pub(super) fn plural(count: usize, what: &str) -> String {
     format!("{count} {what}{}", if count == 1 { "" } else { "s" })
 }
 
-fn json_of(source: &Source, loaded: &Loaded, tried: &Tried) -> serde_json::Value {
+fn json_of(source: &ConfigSource, loaded: &Loaded, tried: &Tried) -> serde_json::Value {
     let diagnostics: Vec<_> = loaded.diagnostics.iter().map(Diagnostic::json).collect();
     serde_json::json!({
         "source": source.path().to_string_lossy(),
@@ -305,7 +308,7 @@ fn json_of(source: &Source, loaded: &Loaded, tried: &Tried) -> serde_json::Value
     })
 }
 
-fn json_summary(config: &Config, tried: &Tried) -> serde_json::Value {
+fn json_summary(config: &NodeConfig, tried: &Tried) -> serde_json::Value {
     let groups: Vec<_> = config
         .groups
         .iter()
@@ -339,12 +342,12 @@ fn json_summary(config: &Config, tried: &Tried) -> serde_json::Value {
 }
 
 /// Names of the nodes with these indices.
-fn names<'a>(config: &'a Config, indices: &[usize]) -> Vec<&'a str> {
+fn names<'a>(config: &'a NodeConfig, indices: &[usize]) -> Vec<&'a str> {
     indices.iter().filter_map(|index| config.nodes.get(*index)).map(String::as_str).collect()
 }
 
 /// The nodes as people think of them: the first group's preference, then the others.
-fn preferred_order(config: &Config) -> Vec<&str> {
+fn preferred_order(config: &NodeConfig) -> Vec<&str> {
     let prefer = config.groups.first().map_or(&[][..], |group| &group.prefer);
     let mut order = names(config, prefer);
     for node in &config.nodes {
@@ -356,7 +359,7 @@ fn preferred_order(config: &Config) -> Vec<&str> {
 }
 
 /// What the configuration means.
-fn summary(config: &Config, tried: &Tried) -> String {
+fn summary(config: &NodeConfig, tried: &Tried) -> String {
     let timing = &config.timing;
     let show = format_duration;
     let mut text = format!("cluster   {}\n", config.cluster);
@@ -442,12 +445,12 @@ fn rule_cost(rule: Rule) -> &'static str {
     }
 }
 
-fn describe_link(config: &Config, link: &Link) -> String {
+fn describe_link(config: &NodeConfig, link: &Link) -> String {
     let cable = if link.direct { "; a cable from machine to machine" } else { "" };
     format!("{}{cable}", describe_medium(config, link))
 }
 
-fn describe_medium(config: &Config, link: &Link) -> String {
+fn describe_medium(config: &NodeConfig, link: &Link) -> String {
     match &link.medium {
         Medium::Broadcast { port, .. } => format!("{} (UDP port {port})", link.name),
         Medium::Multicast { port, group, ttl, .. } => {

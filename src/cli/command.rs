@@ -1,8 +1,8 @@
 //! Commands that change something: they wait for the outcome and report it.
-use super::{Where, switchover};
+use super::{DaemonArgs, switchover};
 use crate::setup::doctor::gate;
 use latido_api::report::{GroupReport, NodeReport, Report};
-use latido_api::words::Word;
+use latido_api::states::StateWord;
 use latido_api::{Client, ClientError, Order, group_problem};
 use latido_core::io::{NodeState, Phase};
 use latido_engine::remove_left_ways;
@@ -59,15 +59,15 @@ Exit codes: 0 they run, 1 refused or failed, 3 no daemon runs here";
 
 /// Where, and how long to wait.
 #[derive(clap::Args, Clone, Debug)]
-struct Patience {
+struct WaitArgs {
     /// Wait at most so long for the outcome [default: 60, and as long as files are copied]
     #[arg(long, value_name = "SECONDS")]
     wait: Option<u32>,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
-impl Patience {
+impl WaitArgs {
     fn seconds(&self) -> u32 {
         self.wait.unwrap_or(60)
     }
@@ -79,7 +79,7 @@ impl Patience {
 
 /// Which groups.
 #[derive(clap::Args, Clone, Debug)]
-struct Groups {
+struct GroupArgs {
     /// Only this group; may be given several times.
     #[arg(long = "group", value_name = "NAME")]
     names: Vec<String>,
@@ -91,12 +91,12 @@ macro_rules! moving {
         #[command(after_help = $help)]
         pub(super) struct $name {
             #[command(flatten)]
-            groups: Groups,
+            groups: GroupArgs,
             /// Move the groups even if their newest files cannot be copied first.
             #[arg(long)]
             force: bool,
             #[command(flatten)]
-            patience: Patience,
+            patience: WaitArgs,
         }
 
         pub(super) fn $run(args: &$name) -> ExitCode {
@@ -114,9 +114,9 @@ moving!(FailbackArgs, FAILBACK, failback, Order::Failback);
 #[command(after_help = STOP)]
 pub(super) struct StopArgs {
     #[command(flatten)]
-    groups: Groups,
+    groups: GroupArgs,
     #[command(flatten)]
-    patience: Patience,
+    patience: WaitArgs,
 }
 
 #[derive(clap::Args, Clone, Debug)]
@@ -126,10 +126,10 @@ pub(super) struct StartArgs {
     #[arg(long = "group", value_name = "NAME", required = true)]
     names: Vec<String>,
     #[command(flatten)]
-    patience: Patience,
+    patience: WaitArgs,
 }
 
-fn force(names: &[String], patience: &Patience) -> Result<(), Trouble> {
+fn force(names: &[String], patience: &WaitArgs) -> Result<(), CommandError> {
     Client::connect(&patience.place.runtime_dir)?.order(Order::Force, names)?;
     Ok(())
 }
@@ -148,7 +148,7 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
     // Its runtime directory may go with the daemon.
     let gate = Tag::of_directory(&args.patience.place.runtime_dir);
     let outcome = match end_daemon(&args.patience) {
-        Err(Trouble::Client(ClientError::NotRunning(path))) => {
+        Err(CommandError::Client(ClientError::NotRunning(path))) => {
             match latido_node::run_dir::supervisor(&args.patience.place.runtime_dir) {
                 Some((pid, process)) => end_supervisor(pid, &process, args.patience.seconds()),
                 None => Ok(nothing_runs(&path, &args.patience.place.runtime_dir)),
@@ -187,45 +187,45 @@ fn with_gate(text: String, places: &[String]) -> String {
 
 /// Why a command did not come to its end.
 #[derive(Debug)]
-pub(super) enum Trouble {
+pub(super) enum CommandError {
     Client(ClientError),
     Failed(String),
 }
 
-impl std::fmt::Display for Trouble {
+impl std::fmt::Display for CommandError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Trouble::Client(error) => error.fmt(f),
-            Trouble::Failed(why) => why.fmt(f),
+            CommandError::Client(error) => error.fmt(f),
+            CommandError::Failed(why) => why.fmt(f),
         }
     }
 }
 
-impl From<ClientError> for Trouble {
+impl From<ClientError> for CommandError {
     fn from(error: ClientError) -> Self {
-        Trouble::Client(error)
+        CommandError::Client(error)
     }
 }
 
-pub(super) fn conclude(order: Order, outcome: Result<String, Trouble>) -> ExitCode {
+pub(super) fn conclude(order: Order, outcome: Result<String, CommandError>) -> ExitCode {
     conclude_as(order.word(), outcome)
 }
 
 /// The same for what is called otherwise on the command line.
-pub(super) fn conclude_as(word: &str, outcome: Result<String, Trouble>) -> ExitCode {
+pub(super) fn conclude_as(word: &str, outcome: Result<String, CommandError>) -> ExitCode {
     let (text, code) = match outcome {
         Ok(text) => {
             super::show(&format!("{word}: {text}\n"));
             return ExitCode::from(super::DONE);
         }
-        Err(Trouble::Client(ClientError::Refused(answer))) => {
+        Err(CommandError::Client(ClientError::Refused(answer))) => {
             (format!("refused: {}", ClientError::Refused(answer)), super::FAILED)
         }
-        Err(Trouble::Client(ClientError::NotRunning(path))) => {
+        Err(CommandError::Client(ClientError::NotRunning(path))) => {
             (ClientError::NotRunning(path).to_string(), super::NOT_RUNNING)
         }
-        Err(Trouble::Client(error)) => (error.to_string(), super::FAILED),
-        Err(Trouble::Failed(why)) => (why, super::FAILED),
+        Err(CommandError::Client(error)) => (error.to_string(), super::FAILED),
+        Err(CommandError::Failed(why)) => (why, super::FAILED),
     };
     super::complain(format_args!("{word}: {text}"));
     ExitCode::from(code)
@@ -236,20 +236,24 @@ pub(super) fn carry_out(
     order: Order,
     groups: &[String],
     wait: u32,
-    place: &Where,
-) -> Result<String, Trouble> {
-    move_groups(order, groups, &Patience { wait: Some(wait), place: place.clone() })
+    place: &DaemonArgs,
+) -> Result<String, CommandError> {
+    move_groups(order, groups, &WaitArgs { wait: Some(wait), place: place.clone() })
 }
 
-fn move_groups(order: Order, names: &[String], patience: &Patience) -> Result<String, Trouble> {
+fn move_groups(
+    order: Order,
+    names: &[String],
+    patience: &WaitArgs,
+) -> Result<String, CommandError> {
     let mut client = Client::connect(&patience.place.runtime_dir)?;
     let before = client.status()?;
-    let mut course = Course::new(order, before.clone(), names);
+    let mut course = PendingCommand::new(order, before.clone(), names);
     if let Err(error) = client.order(order, names) {
         let lacking = switchover::lacking(&before, names);
         return Err(match (error, lacking) {
             (error @ ClientError::Refused(_), Some(why)) => {
-                Trouble::Failed(format!("refused: {error}\n{why}"))
+                CommandError::Failed(format!("refused: {error}\n{why}"))
             }
             (error, _) => error.into(),
         });
@@ -264,7 +268,7 @@ fn move_groups(order: Order, names: &[String], patience: &Patience) -> Result<St
         if let Ok(report) = &report {
             if let Some(why) = switchover::refusal(&before, report, &course.names()) {
                 switchover::call_off(&mut client, order, &before, names);
-                return Err(Trouble::Failed(why));
+                return Err(CommandError::Failed(why));
             }
             copying = report.groups.iter().any(switchover::is_copying);
             if copying && patience.wait.is_none() {
@@ -273,16 +277,16 @@ fn move_groups(order: Order, names: &[String], patience: &Patience) -> Result<St
         }
         match report {
             Ok(report) => match course.look(&report) {
-                Verdict::Done(text) => return Ok(timed(&text, started)),
-                Verdict::Failed(text) => return Err(Trouble::Failed(text)),
-                Verdict::Pending(text) => {
+                CommandState::Done(text) => return Ok(timed(&text, started)),
+                CommandState::Failed(text) => return Err(CommandError::Failed(text)),
+                CommandState::Pending(text) => {
                     if last.replace(text.clone()).is_some_and(|before| before != text) {
                         moved = Instant::now();
                     }
                     if moved.elapsed() >= STUCK
                         && let Some(why) = course.stuck(&report)
                     {
-                        return Err(Trouble::Failed(why));
+                        return Err(CommandError::Failed(why));
                     }
                 }
             },
@@ -299,7 +303,7 @@ fn move_groups(order: Order, names: &[String], patience: &Patience) -> Result<St
                 switchover::call_off(&mut client, order, &before, names);
                 state += "; files were still being copied, so the switchover is called off";
             }
-            return Err(Trouble::Failed(format!(
+            return Err(CommandError::Failed(format!(
                 "not done after {} s: {state}; see `latido status`",
                 patience.seconds()
             )));
@@ -314,21 +318,21 @@ pub(super) fn timed(text: &str, started: Instant) -> String {
 
 /// What has become of a command so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Verdict {
+enum CommandState {
     Pending(String),
     Done(String),
     Failed(String),
 }
 
 /// One command on its way.
-struct Course {
+struct PendingCommand {
     order: Order,
     /// The groups to look at, the term of each before, and whether it has left this node meanwhile.
     groups: Vec<(String, u32, bool)>,
 }
 
-impl Course {
-    fn new(order: Order, before: Report, names: &[String]) -> Course {
+impl PendingCommand {
+    fn new(order: Order, before: Report, names: &[String]) -> PendingCommand {
         let mine = |group: &GroupReport| group.owner.as_deref() == Some(before.node.as_str());
         let concerned = |group: &&GroupReport| {
             // What somebody has stopped on purpose is no part of `all`.
@@ -343,17 +347,17 @@ impl Course {
             .filter(concerned)
             .map(|group| (group.name.clone(), group.term.count, !mine(group)))
             .collect();
-        Course { order, groups }
+        PendingCommand { order, groups }
     }
 
-    fn look(&mut self, now: &Report) -> Verdict {
+    fn look(&mut self, now: &Report) -> CommandState {
         if self.groups.is_empty() {
-            return Verdict::Done("this node owned nothing to hand over; accepted".into());
+            return CommandState::Done("this node owned nothing to hand over; accepted".into());
         }
         let (mut done, mut pending) = (Vec::new(), Vec::new());
         for (name, term, left) in &mut self.groups {
             let Some(group) = now.groups.iter().find(|group| group.name == *name) else {
-                return Verdict::Failed(format!("{name} is not configured any more"));
+                return CommandState::Failed(format!("{name} is not configured any more"));
             };
             // The group has left this node and come back between two looks.
             let moved = group.term.count != *term;
@@ -361,7 +365,7 @@ impl Course {
             let verdict = match self.order {
                 Order::StopGroup => stopped(group, now),
                 _ if group.stopped_by_hand => {
-                    Verdict::Failed(format!("{name} was stopped by hand meanwhile"))
+                    CommandState::Failed(format!("{name} was stopped by hand meanwhile"))
                 }
                 Order::StartGroup => started(group, now),
                 Order::Standby => handed_over(group, now, left),
@@ -369,31 +373,31 @@ impl Course {
                     between_others(group, now).unwrap_or_else(|| arrived(self.order, group, now))
                 }
                 // It was here, and went back where it came from.
-                Order::Failback if group.failed_here => Verdict::Failed(failed_here(name)),
+                Order::Failback if group.failed_here => CommandState::Failed(failed_here(name)),
                 _ => arrived(self.order, group, now),
             };
             match verdict {
-                Verdict::Done(text) => done.push(text),
-                Verdict::Pending(text) => pending.push(text),
-                Verdict::Failed(text) => return Verdict::Failed(text),
+                CommandState::Done(text) => done.push(text),
+                CommandState::Pending(text) => pending.push(text),
+                CommandState::Failed(text) => return CommandState::Failed(text),
             }
         }
         if pending.is_empty() {
-            Verdict::Done(done.join(", "))
+            CommandState::Done(done.join(", "))
         } else {
-            Verdict::Pending(pending.join(", "))
+            CommandState::Pending(pending.join(", "))
         }
     }
 }
 
-impl Course {
+impl PendingCommand {
     fn names(&self) -> Vec<&str> {
         self.groups.iter().map(|group| group.0.as_str()).collect()
     }
 
     /// Why nothing will move any more; `None`: something is still under way.
     fn stuck(&self, now: &Report) -> Option<String> {
-        let busy = |state: &Word<Phase>| state.known().is_some_and(is_under_way);
+        let busy = |state: &StateWord<Phase>| state.known().is_some_and(is_under_way);
         let groups = || {
             let ours = |group: &&GroupReport| self.groups.iter().any(|it| it.0 == group.name);
             now.groups.iter().filter(ours)
@@ -431,24 +435,24 @@ pub(super) fn is_under_way(phase: Phase) -> bool {
 }
 
 /// Stopped everywhere, as far as it is known.
-fn stopped(group: &GroupReport, now: &Report) -> Verdict {
+fn stopped(group: &GroupReport, now: &Report) -> CommandState {
     let name = &group.name;
     if group.state == Phase::Blocked || group.local == Phase::Blocked {
-        return Verdict::Failed(blocked(name, group.owner.as_deref().unwrap_or(&now.node)));
+        return CommandState::Failed(blocked(name, group.owner.as_deref().unwrap_or(&now.node)));
     }
     if !group.may_still_run_on.is_empty() {
         let why = group_problem(group, now).unwrap_or_else(|| state(group));
-        return Verdict::Failed(why);
+        return CommandState::Failed(why);
     }
     if !group.stopped_by_hand || group.owner.is_some() || group.local != Phase::Stopped {
-        return Verdict::Pending(state(group));
+        return CommandState::Pending(state(group));
     }
     let away = |node: &&NodeReport| {
         let there = node.me || node.is_accounted_for();
         !there && group.prefer.contains(&node.name)
     };
     let away: Vec<&str> = now.nodes.iter().filter(away).map(|node| node.name.as_str()).collect();
-    Verdict::Done(match away.is_empty() {
+    CommandState::Done(match away.is_empty() {
         true => format!("{name} is stopped"),
         false => format!(
             "{name} is stopped here ({}, not heard now, learns it when it is back)",
@@ -458,31 +462,31 @@ fn stopped(group: &GroupReport, now: &Report) -> Verdict {
 }
 
 /// Runs again, wherever it belongs.
-fn started(group: &GroupReport, now: &Report) -> Verdict {
+fn started(group: &GroupReport, now: &Report) -> CommandState {
     let name = &group.name;
     match group.owner.as_deref() {
-        Some(owner) if group.state == Phase::Blocked => Verdict::Failed(blocked(name, owner)),
+        Some(owner) if group.state == Phase::Blocked => CommandState::Failed(blocked(name, owner)),
         Some(owner) if group.state == Phase::Running => {
-            Verdict::Done(format!("{name} runs on {owner}"))
+            CommandState::Done(format!("{name} runs on {owner}"))
         }
         None if group.failed_here && group.candidates.is_empty() => {
-            Verdict::Failed(group_problem(group, now).unwrap_or_else(|| state(group)))
+            CommandState::Failed(group_problem(group, now).unwrap_or_else(|| state(group)))
         }
-        _ => Verdict::Pending(state(group)),
+        _ => CommandState::Pending(state(group)),
     }
 }
 
-fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> Verdict {
+fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> CommandState {
     let name = &group.name;
     if group.local == Phase::Blocked {
-        return Verdict::Failed(blocked(name, &now.node));
+        return CommandState::Failed(blocked(name, &now.node));
     }
     if group.may_still_run_on.contains(&now.node) {
         let owner = group.owner.as_deref().filter(|owner| *owner != now.node);
         // It moves all the same; a moment later the new owner is known.
         return match owner.filter(|_| group.state == Phase::Running) {
-            None => Verdict::Pending(state(group)),
-            Some(owner) => Verdict::Failed(format!(
+            None => CommandState::Pending(state(group)),
+            Some(owner) => CommandState::Failed(format!(
                 "{name} runs on {owner} now, but a resource could not be stopped here and may run \
                  twice: stop it here by hand (the daemon's log names it), then: latido failback \
                  --group {name}"
@@ -491,7 +495,7 @@ fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> Verdict {
     }
     // It ran here before the command, so it was away meanwhile and has come back.
     if group.failed_here && group.owner.is_none() {
-        return Verdict::Failed(format!(
+        return CommandState::Failed(format!(
             "{name} runs nowhere: the other node did not keep it, and then it failed to start \
              here; both logs name the resource. Mend it, then: latido failback --group {name}"
         ));
@@ -500,11 +504,11 @@ fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> Verdict {
         Some(owner) if owner != now.node => {
             *left = true;
             if group.state == Phase::Running && group.local == Phase::Stopped {
-                return Verdict::Done(format!("{name} handed over to {owner}"));
+                return CommandState::Done(format!("{name} handed over to {owner}"));
             }
         }
         Some(_) if *left && group.state == Phase::Running => {
-            return Verdict::Failed(format!(
+            return CommandState::Failed(format!(
                 "{name} came back to {}: the other node did not keep it; see its log",
                 now.node
             ));
@@ -512,7 +516,7 @@ fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> Verdict {
         Some(_) => {}
         None => *left = true,
     }
-    Verdict::Pending(state(group))
+    CommandState::Pending(state(group))
 }
 
 /// Where a group goes back to.
@@ -523,29 +527,29 @@ fn home<'a>(group: &'a GroupReport, now: &'a Report) -> &'a String {
 
 /// A group that neither runs here nor belongs here cannot be moved from here: this node only
 /// forgets its own failure.
-fn between_others(group: &GroupReport, now: &Report) -> Option<Verdict> {
+fn between_others(group: &GroupReport, now: &Report) -> Option<CommandState> {
     let (name, owner, home) = (&group.name, group.owner.as_ref()?, home(group, now));
     let third = *owner != now.node && *home != now.node && owner != home;
     third.then(|| {
-        Verdict::Done(format!(
+        CommandState::Done(format!(
             "{name} may run here again; it runs on {owner}. To move it to {home}, ask there"
         ))
     })
 }
 
-fn arrived(order: Order, group: &GroupReport, now: &Report) -> Verdict {
+fn arrived(order: Order, group: &GroupReport, now: &Report) -> CommandState {
     let name = &group.name;
     let target = if order == Order::Takeover { &now.node } else { home(group, now) };
     if group.state == Phase::Blocked || group.local == Phase::Blocked {
-        return Verdict::Failed(blocked(name, group.owner.as_deref().unwrap_or(&now.node)));
+        return CommandState::Failed(blocked(name, group.owner.as_deref().unwrap_or(&now.node)));
     }
     if group.failed_here && *target == now.node {
-        return Verdict::Failed(failed_here(name));
+        return CommandState::Failed(failed_here(name));
     }
     if group.owner.as_ref() == Some(target) && group.state == Phase::Running {
-        return Verdict::Done(format!("{name} runs on {target}"));
+        return CommandState::Done(format!("{name} runs on {target}"));
     }
-    Verdict::Pending(state(group))
+    CommandState::Pending(state(group))
 }
 
 fn failed_here(name: &str) -> String {
@@ -567,7 +571,7 @@ pub(super) fn state(group: &GroupReport) -> String {
     format!("{} is {} (owner: {owner})", group.name, group.state)
 }
 
-fn end_daemon(patience: &Patience) -> Result<String, Trouble> {
+fn end_daemon(patience: &WaitArgs) -> Result<String, CommandError> {
     let mut client = Client::connect(&patience.place.runtime_dir)?;
     let before = client.status()?;
     // The processes are opened while they certainly run: the kernel gives a number to a new process
@@ -591,7 +595,7 @@ fn end_daemon(patience: &Patience) -> Result<String, Trouble> {
             if Instant::now() >= deadline {
                 let runs = |group: &&GroupReport| group.local != Phase::Stopped;
                 let busy = last.groups.iter().filter(runs).map(state);
-                return Err(Trouble::Failed(format!(
+                return Err(CommandError::Failed(format!(
                     "not ended after {} s: {}; it goes on by itself, see its log",
                     patience.seconds(),
                     busy.collect::<Vec<_>>().join(", ")
@@ -604,31 +608,35 @@ fn end_daemon(patience: &Patience) -> Result<String, Trouble> {
     outcome_of_end(&last.node, &latido_node::run_dir::not_stopped(runtime), started)
 }
 
-fn outcome_of_end(node: &str, not_stopped: &[String], started: Instant) -> Result<String, Trouble> {
+fn outcome_of_end(
+    node: &str,
+    not_stopped: &[String],
+    started: Instant,
+) -> Result<String, CommandError> {
     if not_stopped.is_empty() {
         return Ok(timed(&format!("{node} has ended"), started));
     }
-    Err(Trouble::Failed(format!(
+    Err(CommandError::Failed(format!(
         "{node} has ended, but {}; stop it by hand, its log names the resource",
         not_stopped.join(", ")
     )))
 }
 
 /// Ends a supervisor whose engine does not stay up.
-fn end_supervisor(pid: u32, process: &OwnedFd, wait: u32) -> Result<String, Trouble> {
+fn end_supervisor(pid: u32, process: &OwnedFd, wait: u32) -> Result<String, CommandError> {
     let started = Instant::now();
     match pidfd_send_signal(process, Signal::TERM) {
         // It has ended meanwhile.
         Ok(()) | Err(rustix::io::Errno::SRCH) => {}
         Err(error) => {
             let why = format!("cannot end the supervisor, process {pid}: {error}; ask as root");
-            return Err(Trouble::Failed(why));
+            return Err(CommandError::Failed(why));
         }
     }
     while !ended(process) {
         if started.elapsed() >= Duration::from_secs(wait.into()) {
             let why = format!("the supervisor, process {pid}, has not ended after {wait} s");
-            return Err(Trouble::Failed(format!("{why}; see its log")));
+            return Err(CommandError::Failed(format!("{why}; see its log")));
         }
     }
     let text = "the supervisor has ended; its engine had not stayed up, so look (and in the log) \
@@ -668,15 +676,15 @@ mod tests {
         Report { node: "pi".into(), groups, ..Report::default() }
     }
 
-    fn done(text: &str) -> Verdict {
-        Verdict::Done(text.into())
+    fn done(text: &str) -> CommandState {
+        CommandState::Done(text.into())
     }
 
     #[test]
     fn standby_is_done_when_the_other_node_runs_it() {
         let before =
             report(&[("ftp", "pi", "running", "running"), ("web", "debian", "running", "stopped")]);
-        let mut course = Course::new(Order::Standby, before, &[]);
+        let mut course = PendingCommand::new(Order::Standby, before, &[]);
         for (owner, state, local) in [
             ("pi", "running", "running"),
             ("pi", "stopping", "stopping"),
@@ -684,7 +692,7 @@ mod tests {
             ("debian", "starting", "stopped"),
         ] {
             let look = course.look(&report(&[("ftp", owner, state, local)]));
-            assert!(matches!(look, Verdict::Pending(_)), "{owner} {state}: {look:?}");
+            assert!(matches!(look, CommandState::Pending(_)), "{owner} {state}: {look:?}");
         }
         let look = course.look(&report(&[("ftp", "debian", "running", "stopped")]));
         assert_eq!(look, done("ftp handed over to debian"));
@@ -693,39 +701,45 @@ mod tests {
     #[test]
     fn standby_that_comes_back_or_blocks_has_failed() {
         let before = || report(&[("ftp", "pi", "running", "running")]);
-        let mut course = Course::new(Order::Standby, before(), &[]);
-        assert!(matches!(course.look(&before()), Verdict::Pending(_)));
+        let mut course = PendingCommand::new(Order::Standby, before(), &[]);
+        assert!(matches!(course.look(&before()), CommandState::Pending(_)));
         let mut again = before();
         again.groups[0].term.count += 2;
-        let look = Course::new(Order::Standby, before(), &[]).look(&again);
-        assert!(matches!(look, Verdict::Failed(_)), "between two looks: {look:?}");
+        let look = PendingCommand::new(Order::Standby, before(), &[]).look(&again);
+        assert!(matches!(look, CommandState::Failed(_)), "between two looks: {look:?}");
         let mut nowhere = report(&[("ftp", "", "stopped", "stopped")]);
         nowhere.groups[0].failed_here = true;
-        let look = Course::new(Order::Standby, before(), &[]).look(&nowhere);
-        assert!(matches!(look, Verdict::Failed(ref text) if text.contains("nowhere")), "{look:?}");
+        let look = PendingCommand::new(Order::Standby, before(), &[]).look(&nowhere);
+        assert!(
+            matches!(look, CommandState::Failed(ref text) if text.contains("nowhere")),
+            "{look:?}"
+        );
         course.look(&report(&[("ftp", "debian", "starting", "stopped")]));
         let look = course.look(&before());
         assert!(
-            matches!(look, Verdict::Failed(ref text) if text.contains("came back")),
+            matches!(look, CommandState::Failed(ref text) if text.contains("came back")),
             "{look:?}"
         );
-        let mut course = Course::new(Order::Standby, before(), &[]);
+        let mut course = PendingCommand::new(Order::Standby, before(), &[]);
         let look = course.look(&report(&[("ftp", "pi", "blocked", "blocked")]));
-        assert!(matches!(look, Verdict::Failed(ref text) if text.contains("by hand")), "{look:?}");
+        assert!(
+            matches!(look, CommandState::Failed(ref text) if text.contains("by hand")),
+            "{look:?}"
+        );
     }
 
     #[test]
     fn takeover_and_failback_are_done_at_their_targets() {
         let before = || report(&[("ftp", "debian", "running", "stopped")]);
-        let mut course = Course::new(Order::Takeover, before(), &["ftp".into()]);
-        assert!(matches!(course.look(&before()), Verdict::Pending(_)));
+        let mut course = PendingCommand::new(Order::Takeover, before(), &["ftp".into()]);
+        assert!(matches!(course.look(&before()), CommandState::Pending(_)));
         let here = report(&[("ftp", "pi", "running", "running")]);
         assert_eq!(course.look(&here), done("ftp runs on pi"));
         let mut failed = before();
         failed.groups[0].failed_here = true;
-        assert!(matches!(course.look(&failed), Verdict::Failed(_)));
+        assert!(matches!(course.look(&failed), CommandState::Failed(_)));
 
-        let mut course = Course::new(Order::Failback, here, &[]);
+        let mut course = PendingCommand::new(Order::Failback, here, &[]);
         assert_eq!(course.look(&before()), done("ftp runs on debian"));
         // The first of the list is away: the next one is the target.
         let mut alone = report(&[("ftp", "pi", "running", "running")]);
@@ -733,31 +747,36 @@ mod tests {
         assert_eq!(course.look(&alone), done("ftp runs on pi"));
 
         // It came here, did not start, and went back.
-        let mut course = Course::new(Order::Failback, before(), &[]);
+        let mut course = PendingCommand::new(Order::Failback, before(), &[]);
         let mut again = failed;
         again.groups[0].term.count += 2;
         again.groups[0].candidates = vec!["debian".into()];
-        assert!(matches!(course.look(&again), Verdict::Failed(_)));
+        assert!(matches!(course.look(&again), CommandState::Failed(_)));
     }
 
     #[test]
     fn a_third_node_says_who_can_move_it() {
         let mut before = report(&[("ftp", "pc", "running", "stopped")]);
         before.groups[0].candidates.push("pc".into());
-        let look = Course::new(Order::Failback, before.clone(), &[]).look(&before);
-        assert!(matches!(look, Verdict::Done(ref text) if text.contains("to debian")), "{look:?}");
+        let look = PendingCommand::new(Order::Failback, before.clone(), &[]).look(&before);
+        assert!(
+            matches!(look, CommandState::Done(ref text) if text.contains("to debian")),
+            "{look:?}"
+        );
         // Ours until now, it may stop over anywhere.
         let ours = report(&[("ftp", "pi", "running", "running")]);
         before.groups[0].term.count += 1;
-        let look = Course::new(Order::Failback, ours, &[]).look(&before);
-        assert!(matches!(look, Verdict::Pending(_)), "{look:?}");
+        let look = PendingCommand::new(Order::Failback, ours, &[]).look(&before);
+        assert!(matches!(look, CommandState::Pending(_)), "{look:?}");
     }
 
     #[test]
     fn nothing_to_hand_over_is_said() {
         let before = report(&[("ftp", "debian", "running", "stopped")]);
-        let mut course = Course::new(Order::Standby, before.clone(), &["ftp".into()]);
-        assert!(matches!(course.look(&before), Verdict::Done(text) if text.contains("nothing")));
+        let mut course = PendingCommand::new(Order::Standby, before.clone(), &["ftp".into()]);
+        assert!(
+            matches!(course.look(&before), CommandState::Done(text) if text.contains("nothing"))
+        );
     }
 
     #[test]
@@ -765,7 +784,7 @@ mod tests {
         assert!(outcome_of_end("pi", &[], Instant::now()).is_ok());
         let left = ["group ftp could not be stopped here and is blocked".to_owned()];
         let text = match outcome_of_end("pi", &left, Instant::now()) {
-            Err(Trouble::Failed(text)) => text,
+            Err(CommandError::Failed(text)) => text,
             other => panic!("{other:?}"),
         };
         assert!(text.contains("group ftp") && text.contains("by hand"), "{text}");

@@ -1,7 +1,7 @@
 //! `latido condition`: tells a fact about this node that groups can need.
-use super::Where;
-use super::command::{Trouble, conclude};
-use latido_api::{Client, Order, Request};
+use super::DaemonArgs;
+use super::command::{CommandError, conclude};
+use latido_api::{Client, ControlRequest, Order};
 use latido_config::parse_duration;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -22,7 +22,7 @@ Exit codes: 0 noted, 1 refused, 3 no daemon runs here";
 /// Arguments of `latido condition`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct ConditionArgs {
     /// Its name, as `needs` of a group has it.
     name: String,
     /// How it is.
@@ -35,16 +35,16 @@ pub(super) struct Args {
     #[arg(long = "for", value_name = "TIME", value_parser = parse_duration)]
     lasts: Option<Duration>,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
-    let request = Request {
+pub(super) fn run(args: &ConditionArgs) -> ExitCode {
+    let request = ControlRequest {
         name: Some(args.name.clone()),
         state: Some(args.state.clone()),
         why: args.why.clone(),
         for_ms: args.lasts.map(millis),
-        ..Request::of(Order::Condition)
+        ..ControlRequest::of(Order::Condition)
     };
     conclude(
         Order::Condition,
@@ -58,7 +58,11 @@ pub(super) fn millis(span: Duration) -> u64 {
 }
 
 /// Sends a request whose answer is all that there is to wait for.
-pub(super) fn send(place: &Where, request: &Request, done: &str) -> Result<String, Trouble> {
+pub(super) fn send(
+    place: &DaemonArgs,
+    request: &ControlRequest,
+    done: &str,
+) -> Result<String, CommandError> {
     let answer = Client::connect(&place.runtime_dir)?.send(request)?;
     Ok(match answer.note {
         Some(note) if done.is_empty() => note,

@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// A file, and what it is.
-type File = (Copier, PathBuf);
+type CopierFile = (Copier, PathBuf);
 
 /// The files that were named.
-pub(super) fn files(incron: &[PathBuf], lsyncd: &[PathBuf]) -> Vec<File> {
+pub(super) fn files(incron: &[PathBuf], lsyncd: &[PathBuf]) -> Vec<CopierFile> {
     let incron = incron.iter().map(|path| (Copier::Incron, path.clone()));
     incron.chain(lsyncd.iter().map(|path| (Copier::Lsyncd, path.clone()))).collect()
 }
@@ -24,8 +24,8 @@ fn is_well(copied: &Copied) -> bool {
 
 /// Says line by line what has a counterpart, and what has none: 0, or 1 with errors or if nothing
 /// has.
-pub(super) fn check(files: &[File], json: bool) -> ExitCode {
-    let read: Vec<(&File, Copied)> =
+pub(super) fn check(files: &[CopierFile], json: bool) -> ExitCode {
+    let read: Vec<(&CopierFile, Copied)> =
         files.iter().map(|file| (file, read_copier(file.0, &file.1))).collect();
     let ok = read.iter().all(|(_, copied)| is_well(copied));
     let text = match json {
@@ -80,7 +80,7 @@ fn text_of(path: &Path, copied: &Copied) -> String {
 }
 
 /// Prints the tables; everything else goes to stderr.
-pub(super) fn migrate(files: &[File], group: Option<&str>) -> ExitCode {
+pub(super) fn migrate(files: &[CopierFile], group: Option<&str>) -> ExitCode {
     let mut text = String::new();
     for (copier, path) in files {
         let copied = read_copier(*copier, path);

@@ -1,5 +1,5 @@
 //! `latido ddns`: names in the Internet, and whether whoever answers for them was told.
-use super::command::{Trouble, conclude_as};
+use super::command::{CommandError, conclude_as};
 use super::notify::note;
 use latido_api::Client;
 use latido_api::history::Record;
@@ -23,41 +23,41 @@ Exit codes: 0 done, 1 refused; 3 no daemon runs here";
 /// Arguments of `latido ddns`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct DdnsArgs {
     #[command(subcommand)]
-    what: What,
+    what: DdnsCommand,
     /// Runtime directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum DdnsCommand {
     /// Show which address each name has, as this node knows it.
     List,
     /// Have every name told again, also to those who have refused.
     Again,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &DdnsArgs) -> ExitCode {
     let place = &args.runtime_dir;
     match &args.what {
-        What::List => conclude_as("ddns list", list(place)),
-        What::Again => conclude_as("ddns again", again(place)),
+        DdnsCommand::List => conclude_as("ddns list", list(place)),
+        DdnsCommand::Again => conclude_as("ddns again", again(place)),
     }
 }
 
-fn names(place: &Path) -> Result<Vec<NameReport>, Trouble> {
+fn names(place: &Path) -> Result<Vec<NameReport>, CommandError> {
     let names = names_told(&Client::connect(place)?.desk()?);
     if names.is_empty() {
         let why = "no names are kept right; add a [[ddns]] to the configuration, then `latido \
                    reload`: docs/ddns.md";
-        return Err(Trouble::Failed(why.to_owned()));
+        return Err(CommandError::Failed(why.to_owned()));
     }
     Ok(names)
 }
 
-fn list(place: &Path) -> Result<String, Trouble> {
+fn list(place: &Path) -> Result<String, CommandError> {
     let line = |one: &NameReport| {
         let addresses: Vec<String> = one.addresses.iter().map(ToString::to_string).collect();
         let ago = one.told.map(|ago| format_duration(Duration::from_secs(ago.as_secs())));
@@ -84,7 +84,7 @@ fn list(place: &Path) -> Result<String, Trouble> {
     Ok(format!("{count}{}", names.iter().map(line).collect::<String>()))
 }
 
-fn again(place: &Path) -> Result<String, Trouble> {
+fn again(place: &Path) -> Result<String, CommandError> {
     names(place)?;
     let me = UnixStream::pair().ok().and_then(|(end, _other)| user::behind(&end));
     let (cause, by) = (Some(ASKED_AGAIN.to_owned()), me);

@@ -3,12 +3,14 @@ mod fault;
 mod picture;
 mod table;
 
+pub use crate::released::program::cli_demo::*;
+
 use clap::{Args as ClapArgs, ValueEnum};
-use fault::{Fault, Measure};
-use latido_config::{Diagnostic, Severity, Source, differences, load, print_all};
+use fault::{DemoFault, FaultParams};
+use latido_config::{ConfigSource, Diagnostic, Severity, differences, load, print_all};
 use latido_lab::client::Probe;
-use latido_lab::error::{Doing, Result};
-use latido_lab::pair::{Link, Pair, Settings, Step};
+use latido_lab::error::{ErrorContext, LabResult};
+use latido_lab::pair::{Pair, PairLink, PairSettings, StepResult};
 use latido_lab::{Switch, heartbeat, permission, process, wait};
 use latido_platform::signal::{self, Signals};
 use std::collections::BTreeMap;
@@ -20,10 +22,10 @@ use std::time::{Duration, Instant};
 /// Arguments of `latido demo`.
 #[derive(ClapArgs, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub struct Args {
+pub struct DemoArgs {
     /// Bring about this fault instead of the story's; may be given several times.
     #[arg(long, value_name = "NAME", value_enum)]
-    fault: Vec<Fault>,
+    fault: Vec<DemoFault>,
     /// Do everything so many times, each in a laboratory built anew.
     #[arg(long, value_name = "N", default_value_t = 1,
         value_parser = clap::value_parser!(u32).range(1..=10_000))]
@@ -81,18 +83,18 @@ enum ProbeName {
 
 /// Everything measured in one run.
 #[derive(Clone, Debug, Default)]
-struct Run {
+struct DemoRun {
     /// From the start of the daemons to the first answer.
     start: Duration,
     /// Whether the preferred node owned then.
-    steps: Vec<Step>,
+    steps: Vec<StepResult>,
     /// What each node's daemon used, of `steady`.
-    usage: BTreeMap<String, Used>,
+    usage: BTreeMap<String, DaemonUsage>,
 }
 
 /// What a node's daemon used.
 #[derive(Clone, Copy, Debug)]
-struct Used {
+struct DaemonUsage {
     cpu: Duration,
     during: Duration,
     pss_kib: u64,
@@ -102,7 +104,7 @@ struct Used {
 const INTERRUPTED: u8 = 130;
 
 /// Runs the demo: 0 done, 1 when it could not be done, 130 interrupted.
-pub fn run(args: &Args) -> ExitCode {
+pub fn run(args: &DemoArgs) -> ExitCode {
     match demo(args) {
         Ok(()) => ExitCode::SUCCESS,
         Err(_) if wait::is_interrupted() => {
@@ -118,10 +120,10 @@ pub fn run(args: &Args) -> ExitCode {
 
 /// What is wrong with the original files. They are checked where they are, so that what is said
 /// names them; that they are private does not matter, since the copy is.
-fn faults_of(dir: &Path) -> Result<Vec<Diagnostic>> {
+fn faults_of(dir: &Path) -> LabResult<Vec<Diagnostic>> {
     let (mut found, mut configs) = (Vec::new(), Vec::new());
     for dir in heartbeat::directories(dir)? {
-        let loaded = load(&Source::Heartbeat(dir));
+        let loaded = load(&ConfigSource::Heartbeat(dir));
         let is_fault = |one: &Diagnostic| one.is_error() && !one.is_about_permissions();
         if loaded.diagnostics.iter().any(is_fault) {
             found.extend(loaded.diagnostics.into_iter().filter(|one| !one.is_about_permissions()));
@@ -139,7 +141,7 @@ fn faults_of(dir: &Path) -> Result<Vec<Diagnostic>> {
 }
 
 /// From now on SIGINT and SIGTERM end what waits, and the laboratory goes in order.
-fn end_on_signals() -> Result<()> {
+fn end_on_signals() -> LabResult<()> {
     let signals = Signals::install(&[signal::INTERRUPT, signal::TERMINATE])
         .doing("installing signal handlers")?;
     let listen = move || {
@@ -154,13 +156,13 @@ fn end_on_signals() -> Result<()> {
     std::thread::Builder::new().spawn(listen).map(drop).doing("starting a thread")
 }
 
-fn demo(args: &Args) -> Result<()> {
+fn demo(args: &DemoArgs) -> LabResult<()> {
     if let Some(dir) = &args.ha_dir {
         let found = faults_of(dir)?;
         if !found.is_empty() {
             print_all(&found);
             let message = format!("{} has errors: correct them first", dir.display());
-            return Err(latido_lab::Error::new(message));
+            return Err(latido_lab::LabError::new(message));
         }
     }
     // Before there are threads: a user namespace wants one alone.
@@ -168,7 +170,7 @@ fn demo(args: &Args) -> Result<()> {
     end_on_signals()?;
     let program = std::env::current_exe().doing("finding the program itself")?;
     let faults = match args.fault.as_slice() {
-        [] => vec![Fault::Switchover, Fault::PowerCut],
+        [] => vec![DemoFault::Switchover, DemoFault::PowerCut],
         chosen => chosen.to_vec(),
     };
     let mut runs = Vec::new();
@@ -189,7 +191,7 @@ fn say(line: &str) {
     let _ = writeln!(stdout(), "{line}");
 }
 
-fn one_run(args: &Args, program: &Path, faults: &[Fault]) -> Result<Run> {
+fn one_run(args: &DemoArgs, program: &Path, faults: &[DemoFault]) -> LabResult<DemoRun> {
     let told = !args.json && args.runs == 1;
     let begun = Instant::now();
     let mut tell = |line: &str| {
@@ -211,13 +213,13 @@ fn one_run(args: &Args, program: &Path, faults: &[Fault]) -> Result<Run> {
                 say(&sooner(&settings));
             }
             let only = picture::only(&paths);
-            let measure = Measure { dead: settings.dead, seconds, failback: true, only };
+            let measure = FaultParams { dead: settings.dead, seconds, failback: true, only };
             (Pair::start(program, &settings)?, measure)
         }
         Some(dir) => {
-            let copy = heartbeat::Copy::of(dir, args.fast)?;
-            let path = |(link, name, heartbeats)| picture::Path { link, name, heartbeats };
-            let paths: Vec<picture::Path> = copy.paths().into_iter().map(path).collect();
+            let copy = heartbeat::HeartbeatFiles::of(dir, args.fast)?;
+            let path = |(link, name, heartbeats)| picture::DemoPath { link, name, heartbeats };
+            let paths: Vec<picture::DemoPath> = copy.paths().into_iter().map(path).collect();
             if told {
                 introduce(&copy.nodes(), &paths);
             }
@@ -225,18 +227,19 @@ fn one_run(args: &Args, program: &Path, faults: &[Fault]) -> Result<Run> {
                 tell(line);
             }
             let only = picture::only(&paths);
-            let measure = Measure { dead: copy.dead(), seconds, failback: copy.failback(), only };
+            let measure =
+                FaultParams { dead: copy.dead(), seconds, failback: copy.failback(), only };
             (copy.start(program, settings.switch, settings.probe)?, measure)
         }
     };
     let (pair, measure) = pair;
     let started = Instant::now();
     let owner = pair.ready(measure.dead * 5 + Duration::from_secs(20))?;
-    let mut run = Run { start: started.elapsed(), ..Run::default() };
+    let mut run = DemoRun { start: started.elapsed(), ..DemoRun::default() };
     tell(&format!("{owner} has the address {} and serves the client.", pair.address()));
     for &fault in faults {
-        let before = (fault == Fault::Steady).then(|| usage(&pair));
-        let mut report = |step: Step| {
+        let before = (fault == DemoFault::Steady).then(|| usage(&pair));
+        let mut report = |step: StepResult| {
             if told {
                 say(&format!("{:10}  {}", "", table::sentence(&step)));
             }
@@ -252,10 +255,10 @@ fn one_run(args: &Args, program: &Path, faults: &[Fault]) -> Result<Run> {
     Ok(run)
 }
 
-fn settings(args: &Args, faults: &[Fault]) -> Settings {
+fn settings(args: &DemoArgs, faults: &[DemoFault]) -> PairSettings {
     let dead = Duration::from_millis(args.dead);
     let relay = faults.iter().any(|fault| fault.switch() == Switch::Relay);
-    Settings {
+    PairSettings {
         interval: Duration::from_millis(args.interval),
         dead,
         initial_dead: (dead * 5).max(Duration::from_secs(5)),
@@ -265,22 +268,22 @@ fn settings(args: &Args, faults: &[Fault]) -> Settings {
             ProbeName::Http => Probe::Http,
             ProbeName::Udp => Probe::Udp,
         }),
-        ..Settings::default()
+        ..PairSettings::default()
     }
 }
 
 impl LinkName {
-    fn link(self) -> Link {
+    fn link(self) -> PairLink {
         match self {
-            LinkName::Lan => Link::Lan,
-            LinkName::Crossover => Link::Crossover,
-            LinkName::Serial => Link::Serial,
+            LinkName::Lan => PairLink::Lan,
+            LinkName::Crossover => PairLink::Crossover,
+            LinkName::Serial => PairLink::Serial,
         }
     }
 }
 
 /// The paths of the demo's own configuration: the LAN, which clients need, and what was chosen.
-fn paths(links: &[LinkName]) -> Vec<picture::Path> {
+fn paths(links: &[LinkName]) -> Vec<picture::DemoPath> {
     let all = [
         (LinkName::Lan, "LAN"),
         (LinkName::Crossover, "crossover cable"),
@@ -289,14 +292,14 @@ fn paths(links: &[LinkName]) -> Vec<picture::Path> {
     let path = |(link, name): (LinkName, &str)| {
         let heartbeats = links.contains(&link);
         let there = heartbeats || link == LinkName::Lan;
-        there.then(|| picture::Path { link: link.link(), name: name.into(), heartbeats })
+        there.then(|| picture::DemoPath { link: link.link(), name: name.into(), heartbeats })
     };
     all.into_iter().filter_map(path).collect()
 }
 
 /// What the crossover cable is good for.
-fn sooner(settings: &Settings) -> String {
-    let asked = settings.links.len() > 1 && settings.links.contains(&Link::Crossover);
+fn sooner(settings: &PairSettings) -> String {
+    let asked = settings.links.len() > 1 && settings.links.contains(&PairLink::Crossover);
     let Some(warn) = settings.warn().filter(|_| asked) else { return String::new() };
     format!(
         "When the crossover cable goes dark as well, {} ms of silence are enough.\n",
@@ -304,7 +307,7 @@ fn sooner(settings: &Settings) -> String {
     )
 }
 
-fn introduce(nodes: &[String; 2], paths: &[picture::Path]) {
+fn introduce(nodes: &[String; 2], paths: &[picture::DemoPath]) {
     say("Two machines and a client, all on this computer, in network namespaces of their own:\n");
     say(&picture::draw(nodes, paths));
     say("");
@@ -330,11 +333,11 @@ fn used_since(
     since: Instant,
     before: &BTreeMap<String, (Duration, u64)>,
     after: &BTreeMap<String, (Duration, u64)>,
-) -> BTreeMap<String, Used> {
+) -> BTreeMap<String, DaemonUsage> {
     let during = since.elapsed();
     let used = |(name, (cpu, pss_kib)): (&String, &(Duration, u64))| {
         let cpu = cpu.saturating_sub(before.get(name)?.0);
-        Some((name.clone(), Used { cpu, during, pss_kib: *pss_kib }))
+        Some((name.clone(), DaemonUsage { cpu, during, pss_kib: *pss_kib }))
     };
     after.iter().filter_map(used).collect()
 }

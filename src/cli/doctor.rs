@@ -1,8 +1,8 @@
 //! `latido doctor`: what is wrong with this machine, and the cure.
 use super::complain;
-use crate::setup::doctor::{Finding, Level, look};
+use crate::setup::doctor::{Finding, FindingLevel, look};
 use crate::setup::{detect, named};
-use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, Source, load, load_for_another};
+use latido_config::{ConfigSource, HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, load, load_for_another};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -16,7 +16,7 @@ Exit codes: 0 nothing that stops it from working, 1 a fault was found, 2 usage";
 /// Look at this machine: what would keep a node from doing its duty, and the cure.
 #[derive(clap::Args, Debug)]
 #[command(after_help = HELP)]
-pub(super) struct Args {
+pub(super) struct DoctorArgs {
     /// The kind of machine [default: as it says itself]
     #[arg(long, value_name = "NAME")]
     board: Option<String>,
@@ -32,7 +32,7 @@ pub(super) struct Args {
 }
 
 /// Runs the command.
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     let profile = match &args.board {
         Some(name) => match named(name) {
             Ok(profile) => Some(profile),
@@ -54,10 +54,11 @@ pub(super) fn run(args: &Args) -> ExitCode {
     }
     let heartbeat = at(&args.root, Path::new(HA_DIR));
     let written = file.exists() || heartbeat.join("ha.cf").exists();
-    let source = if file.exists() { Source::Latido(file) } else { Source::Heartbeat(heartbeat) };
+    let source =
+        if file.exists() { ConfigSource::Latido(file) } else { ConfigSource::Heartbeat(heartbeat) };
     let Loaded { config, diagnostics } = match &source {
         // What it names stands on that card, not here.
-        Source::Latido(file) if args.root != Path::new("/") => {
+        ConfigSource::Latido(file) if args.root != Path::new("/") => {
             let keys = at(&args.root, Path::new(KEYS_FILE));
             load_for_another(file, Some(&keys).filter(|keys| keys.exists()).map(|keys| &**keys))
         }
@@ -68,7 +69,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
         let error = diagnostics.iter().find(|found| found.is_error());
         findings.push(Finding {
             topic: "config",
-            level: Level::Fault,
+            level: FindingLevel::Fault,
             what: error.map_or_else(|| "it has errors".to_owned(), ToString::to_string),
             cure: "latido check shows all of it; what it asks of this machine was not looked at"
                 .to_owned(),
@@ -76,7 +77,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
     }
     let answer = if args.json { format!("{}\n", json(&findings)) } else { text(&findings) };
     let shown = super::show(&answer);
-    let fault = findings.iter().any(|finding| finding.level == Level::Fault);
+    let fault = findings.iter().any(|finding| finding.level == FindingLevel::Fault);
     if fault || !shown { ExitCode::from(super::FAILED) } else { ExitCode::SUCCESS }
 }
 
@@ -99,7 +100,7 @@ fn text(findings: &[Finding]) -> String {
         }
     }
     let count = |level| findings.iter().filter(|finding| finding.level == level).count();
-    let (faults, warnings) = (count(Level::Fault), count(Level::Warning));
+    let (faults, warnings) = (count(FindingLevel::Fault), count(FindingLevel::Warning));
     let plural = |count: usize| if count == 1 { "" } else { "s" };
     text + &format!("{faults} fault{}, {warnings} warning{}\n", plural(faults), plural(warnings))
 }

@@ -2,9 +2,9 @@
 //! data.
 pub(super) mod fence_peer;
 
-use super::Where;
+use super::DaemonArgs;
 use latido_api::{Client, groups_with};
-use latido_node::resource::drbd::{self, Data, Peer};
+use latido_node::resource::drbd::{self, DrbdPeer, DrbdResource};
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -25,16 +25,16 @@ fenced, 1 it is not fenced";
 /// Arguments of `latido drbd`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct DrbdArgs {
     #[command(subcommand)]
-    what: What,
+    what: DrbdCommand,
     /// Runtime directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum DrbdCommand {
     /// Show the DRBD resources of this node.
     Status,
     /// Let one node's data win where both were written; type it on both nodes.
@@ -49,19 +49,19 @@ enum What {
         yes_really: bool,
     },
     /// DRBD's fence-peer handler: have the peer's data marked as outdated, by the heartbeat links.
-    FencePeer(fence_peer::Args),
+    FencePeer(fence_peer::FencePeerArgs),
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
-    let place = Where { runtime_dir: args.runtime_dir.clone() };
+pub(super) fn run(args: &DrbdArgs) -> ExitCode {
+    let place = DaemonArgs { runtime_dir: args.runtime_dir.clone() };
     let done = match &args.what {
-        What::Status => status(),
-        What::FencePeer(call) => {
+        DrbdCommand::Status => status(),
+        DrbdCommand::FencePeer(call) => {
             let (code, why) = fence_peer::run(call, &args.runtime_dir);
             super::complain(why);
             return ExitCode::from(code);
         }
-        What::Resolve { name, keep, yes_really } => resolve(&place, name, keep, *yes_really),
+        DrbdCommand::Resolve { name, keep, yes_really } => resolve(&place, name, keep, *yes_really),
     };
     match done {
         Ok(text) if super::show(&text) => ExitCode::from(super::DONE),
@@ -84,7 +84,7 @@ fn status() -> Result<String, String> {
 }
 
 /// A resource, and a line for each of its peers.
-fn lines(name: &str, data: &Data) -> String {
+fn lines(name: &str, data: &DrbdResource) -> String {
     let obstacle = data.obstacle();
     let role = match (data.primary, &obstacle) {
         (true, None) => "writable here",
@@ -96,7 +96,7 @@ fn lines(name: &str, data: &Data) -> String {
     let own = disks(data.volumes.iter().map(|volume| volume.disk.as_str()).collect());
     let mut text = format!("{name:<16} {role}, data {own}\n");
     text.extend(obstacle.map(|why| format!("    {why}\n")));
-    for Peer { name, connection, primary, disks: there, behind, .. } in &data.peers {
+    for DrbdPeer { name, connection, primary, disks: there, behind, .. } in &data.peers {
         let name = if name.is_empty() { "peer" } else { name };
         let role = if *primary { ", writable there" } else { "" };
         let there = disks(there.iter().map(String::as_str).collect());
@@ -112,7 +112,7 @@ fn lines(name: &str, data: &Data) -> String {
 
 /// What is done on a node.
 #[derive(Debug, PartialEq, Eq)]
-enum Plan {
+enum ResolvePlan {
     /// These, one after the other, as arguments of `drbdadm`.
     Steps(Vec<Vec<String>>),
     /// It is not possible yet, or not needed.
@@ -120,9 +120,9 @@ enum Plan {
 }
 
 /// What makes `keep` win, on this node, which is `keep` itself or not.
-fn plan(name: &str, data: &Data, kept: bool) -> Plan {
+fn plan(name: &str, data: &DrbdResource, kept: bool) -> ResolvePlan {
     if data.is_connected() {
-        return Plan::Not(format!("{name} is connected: there is nothing to resolve"));
+        return ResolvePlan::Not(format!("{name} is connected: there is nothing to resolve"));
     }
     let step = |words: &[&str]| {
         words.iter().copied().chain([name]).map(str::to_owned).collect::<Vec<String>>()
@@ -137,12 +137,16 @@ fn plan(name: &str, data: &Data, kept: bool) -> Plan {
     match kept {
         false => steps.push(step(&["connect", "--discard-my-data"])),
         true if data.is_alone() => steps.push(step(&["connect"])),
-        true => return Plan::Not(format!("{name} waits for its peer already: nothing to do here")),
+        true => {
+            return ResolvePlan::Not(format!(
+                "{name} waits for its peer already: nothing to do here"
+            ));
+        }
     }
-    Plan::Steps(steps)
+    ResolvePlan::Steps(steps)
 }
 
-fn resolve(place: &Where, name: &str, keep: &str, sure: bool) -> Result<String, String> {
+fn resolve(place: &DaemonArgs, name: &str, keep: &str, sure: bool) -> Result<String, String> {
     let report = Client::connect(&place.runtime_dir).and_then(|mut client| client.status()).ok();
     let me = match &report {
         Some(report) => report.node.clone(),
@@ -171,8 +175,8 @@ fn resolve(place: &Where, name: &str, keep: &str, sure: bool) -> Result<String, 
     let others = if others.is_empty() { "the other node".to_owned() } else { others };
     let same = format!("latido drbd resolve {name} --keep {keep} --yes-really");
     let steps = match plan(name, &data, kept) {
-        Plan::Steps(steps) => steps,
-        Plan::Not(why) => return Ok(format!("{why}. On {others}: {same}\n")),
+        ResolvePlan::Steps(steps) => steps,
+        ResolvePlan::Not(why) => return Ok(format!("{why}. On {others}: {same}\n")),
     };
     if !sure {
         let steps: Vec<String> =

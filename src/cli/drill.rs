@@ -1,15 +1,15 @@
 //! `latido drill`: puts a pair that serves nobody through what it must bear.
-mod deeds;
-mod hands;
-mod looks;
-mod silence;
+mod disruptive_steps;
+mod manual_steps;
+mod outage_timer;
+mod read_only_steps;
 
-use super::Where;
-use super::command::{Trouble, carry_out};
+use super::DaemonArgs;
+use super::command::{CommandError, carry_out};
 use clap::ValueEnum;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, Order};
-use latido_config::{Config, load, source_of};
+use latido_config::{NodeConfig, load, source_of};
 use std::io::Write as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -37,10 +37,10 @@ Exit codes: 0 nothing failed, 1 a step failed, 2 usage, 3 no daemon runs here";
 /// Put a pair that serves nobody through what it must bear, and report.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = HELP)]
-pub(super) struct Args {
+pub(super) struct DrillArgs {
     /// This is meant, too; once for each.
     #[arg(long, value_name = "STEP", value_enum)]
-    yes_really: Vec<Danger>,
+    yes_really: Vec<Disruption>,
     /// Somebody stands at the machines: says which cable to pull, and looks at lamps and button.
     #[arg(long)]
     hands: bool,
@@ -51,12 +51,12 @@ pub(super) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
 /// What ends something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Danger {
+enum Disruption {
     /// Kill this node's engine.
     Engine,
     /// Cut the other node's power.
@@ -67,52 +67,52 @@ enum Danger {
 
 /// What a step came to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Outcome {
+enum DrillOutcome {
     Passed(String),
     Failed { what: String, cure: String },
     LeftOut(String),
 }
 
-impl Outcome {
-    fn failed(what: impl Into<String>, cure: impl Into<String>) -> Outcome {
-        Outcome::Failed { what: what.into(), cure: cure.into() }
+impl DrillOutcome {
+    fn failed(what: impl Into<String>, cure: impl Into<String>) -> DrillOutcome {
+        DrillOutcome::Failed { what: what.into(), cure: cure.into() }
     }
 
     fn word(&self) -> &'static str {
         match self {
-            Outcome::Passed(_) => "passed",
-            Outcome::Failed { .. } => "FAILED",
-            Outcome::LeftOut(_) => "left out",
+            DrillOutcome::Passed(_) => "passed",
+            DrillOutcome::Failed { .. } => "FAILED",
+            DrillOutcome::LeftOut(_) => "left out",
         }
     }
 }
 
 /// One step, in the order in which they are done: those that only look come first.
-type Step = (&'static str, fn(&Drill, &Report) -> Outcome);
-const LOOKS: [Step; 5] = [
-    ("state", looks::state),
-    ("links", looks::links),
-    ("health", looks::health),
-    ("watchdog", looks::watchdog),
-    ("fence", looks::fence),
+type DrillStep = (&'static str, fn(&Drill, &Report) -> DrillOutcome);
+const LOOKS: [DrillStep; 5] = [
+    ("state", read_only_steps::state),
+    ("links", read_only_steps::links),
+    ("health", read_only_steps::health),
+    ("watchdog", read_only_steps::watchdog),
+    ("fence", read_only_steps::fence),
 ];
 /// These move groups, so they want a pair that is in order.
-const DEEDS: [Step; 5] = [
-    ("switchover", deeds::switchover),
-    ("engine", deeds::engine),
-    ("cables", hands::cables),
-    ("panel", hands::panel),
-    ("power", deeds::power),
+const DEEDS: [DrillStep; 5] = [
+    ("switchover", disruptive_steps::switchover),
+    ("engine", disruptive_steps::engine),
+    ("cables", manual_steps::cables),
+    ("panel", manual_steps::panel),
+    ("power", disruptive_steps::power),
 ];
 
 /// What every step has at hand.
 struct Drill {
-    args: Args,
+    args: DrillArgs,
     /// As the daemon has read it; `None`: it cannot be read any more.
-    config: Option<Config>,
+    config: Option<NodeConfig>,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &DrillArgs) -> ExitCode {
     let settled =
         Client::connect(&args.place.runtime_dir).and_then(|mut client| client.settled_status());
     let report = match settled {
@@ -131,16 +131,16 @@ pub(super) fn run(args: &Args) -> ExitCode {
     for (name, step) in LOOKS {
         drill.note(&mut done, name, step(&drill, &report));
     }
-    let in_order = matches!(done[0].1, Outcome::Passed(_));
+    let in_order = matches!(done[0].1, DrillOutcome::Passed(_));
     for (name, step) in DEEDS {
         let outcome = match in_order.then(|| drill.settled()) {
-            None => Outcome::LeftOut(OUT_OF_ORDER.into()),
+            None => DrillOutcome::LeftOut(OUT_OF_ORDER.into()),
             Some(Ok(report)) => step(&drill, &report),
-            Some(Err(why)) => Outcome::failed(why, "see `latido status` and the log"),
+            Some(Err(why)) => DrillOutcome::failed(why, "see `latido status` and the log"),
         };
         drill.note(&mut done, name, outcome);
     }
-    let last = deeds::reset(&drill, in_order);
+    let last = disruptive_steps::reset(&drill, in_order);
     if let Err(outcome) = &last {
         drill.note(&mut done, "reset", outcome.clone());
     }
@@ -149,25 +149,25 @@ pub(super) fn run(args: &Args) -> ExitCode {
     if let Ok(bound) = last {
         // Where it works, this does not come back.
         let mut done = Vec::new();
-        drill.note(&mut done, "reset", deeds::wait_for_reset(&drill, bound));
+        drill.note(&mut done, "reset", disruptive_steps::wait_for_reset(&drill, bound));
         drill.conclude(&report.node, &done);
         failed = true;
     }
     ExitCode::from(if failed { super::FAILED } else { super::DONE })
 }
 
-fn status(place: &Where) -> Result<Report, ClientError> {
+fn status(place: &DaemonArgs) -> Result<Report, ClientError> {
     Client::connect(&place.runtime_dir)?.status()
 }
 
-type Done = Vec<(&'static str, Outcome)>;
+type DrillResults = Vec<(&'static str, DrillOutcome)>;
 
-fn any_failed(done: &Done) -> bool {
-    done.iter().any(|(_, outcome)| matches!(outcome, Outcome::Failed { .. }))
+fn any_failed(done: &DrillResults) -> bool {
+    done.iter().any(|(_, outcome)| matches!(outcome, DrillOutcome::Failed { .. }))
 }
 
 impl Drill {
-    fn means(&self, danger: Danger) -> bool {
+    fn means(&self, danger: Disruption) -> bool {
         self.args.yes_really.contains(&danger)
     }
 
@@ -178,7 +178,7 @@ impl Drill {
     /// Gives an order about groups and waits for its outcome.
     fn order(&self, order: Order, groups: &[String]) -> Result<String, String> {
         carry_out(order, groups, self.args.wait, &self.args.place)
-            .map_err(|trouble: Trouble| format!("{}: {trouble}", order.word()))
+            .map_err(|trouble: CommandError| format!("{}: {trouble}", order.word()))
     }
 
     /// Asks the daemon until `look` finds what it wants; the engine may be away meanwhile.
@@ -199,7 +199,7 @@ impl Drill {
     fn settled(&self) -> Result<Report, String> {
         let mut last = None;
         let found = self.until(|report| {
-            last = looks::disorder(report);
+            last = read_only_steps::disorder(report);
             last.is_none().then(|| report.clone())
         });
         found.ok_or_else(|| last.unwrap_or_else(|| "the daemon does not answer".into()))
@@ -210,31 +210,33 @@ impl Drill {
         let _ = writeln!(std::io::stderr(), ">>> {text}");
     }
 
-    fn note(&self, done: &mut Done, name: &'static str, outcome: Outcome) {
+    fn note(&self, done: &mut DrillResults, name: &'static str, outcome: DrillOutcome) {
         if !self.args.json {
             let _ = std::io::stdout().write_all(line(name, &outcome).as_bytes());
         }
         done.push((name, outcome));
     }
 
-    fn conclude(&self, node: &str, done: &Done) {
+    fn conclude(&self, node: &str, done: &DrillResults) {
         let text = if self.args.json { json(node, done) } else { summary(done) };
         // Whoever closed the pipe does not want to read it.
         let _ = writeln!(std::io::stdout(), "{text}");
     }
 }
 
-fn line(name: &str, outcome: &Outcome) -> String {
+fn line(name: &str, outcome: &DrillOutcome) -> String {
     let word = outcome.word();
     match outcome {
-        Outcome::Passed(text) | Outcome::LeftOut(text) => format!("{word:8}  {name:10}  {text}\n"),
-        Outcome::Failed { what, cure } => {
+        DrillOutcome::Passed(text) | DrillOutcome::LeftOut(text) => {
+            format!("{word:8}  {name:10}  {text}\n")
+        }
+        DrillOutcome::Failed { what, cure } => {
             format!("{word:8}  {name:10}  {what}\n{:20}  -> {cure}\n", "")
         }
     }
 }
 
-fn summary(done: &Done) -> String {
+fn summary(done: &DrillResults) -> String {
     let count = |word| done.iter().filter(|(_, outcome)| outcome.word() == word).count();
     format!(
         "{} passed, {} failed, {} left out",
@@ -244,11 +246,11 @@ fn summary(done: &Done) -> String {
     )
 }
 
-fn json(node: &str, done: &Done) -> String {
-    let step = |(name, outcome): &(&str, Outcome)| {
+fn json(node: &str, done: &DrillResults) -> String {
+    let step = |(name, outcome): &(&str, DrillOutcome)| {
         let (text, cure) = match outcome {
-            Outcome::Passed(text) | Outcome::LeftOut(text) => (text, None),
-            Outcome::Failed { what, cure } => (what, Some(cure)),
+            DrillOutcome::Passed(text) | DrillOutcome::LeftOut(text) => (text, None),
+            DrillOutcome::Failed { what, cure } => (what, Some(cure)),
         };
         let outcome = outcome.word().to_lowercase();
         serde_json::json!({ "step": name, "outcome": outcome, "text": text, "cure": cure })
@@ -263,10 +265,10 @@ mod tests {
 
     #[test]
     fn the_report_names_what_failed_and_its_cure() {
-        let done: Done = vec![
-            ("links", Outcome::Passed("eth0 works".into())),
-            ("fence", Outcome::failed("no answer", "mend it")),
-            ("power", Outcome::LeftOut("not named".into())),
+        let done: DrillResults = vec![
+            ("links", DrillOutcome::Passed("eth0 works".into())),
+            ("fence", DrillOutcome::failed("no answer", "mend it")),
+            ("power", DrillOutcome::LeftOut("not named".into())),
         ];
         assert_eq!(summary(&done), "1 passed, 1 failed, 1 left out");
         assert!(line("fence", &done[1].1).contains("\n                      -> mend it"));

@@ -2,20 +2,20 @@
 mod rules;
 mod screen;
 mod steps;
-mod story;
+mod timeline;
 mod times;
 
 use latido_api::history;
 use latido_core::time::{Duration, Instant};
-use latido_recorder::{Reason, Record, records};
+use latido_recorder::{Dump, DumpReason, records};
 use serde::Serialize;
 use std::fs;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use story::Story;
-use times::Times;
+use timeline::Timeline;
+use times::RecordClock;
 
 const AFTER: &str = "\
 The daemon keeps a record of the last minutes before a takeover, before a takeover that was held
@@ -41,7 +41,7 @@ const TOGETHER: Duration = Duration::from_micros(5_000_000);
 /// Why did this node take a group over, or not? The minutes before it, replayed.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct ExplainArgs {
     /// A record's number or time, as --list shows them [default: the latest].
     #[arg(conflicts_with_all = ["record", "list"])]
     event: Option<String>,
@@ -68,7 +68,7 @@ pub(super) struct Args {
     state_dir: PathBuf,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &ExplainArgs) -> ExitCode {
     let dir = records::dir(&args.state_dir);
     let done = match (&args.record, args.list) {
         (_, true) => list(&dir, args.json),
@@ -91,7 +91,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
 
 /// A record as `--list` shows it.
 #[derive(Serialize)]
-struct Listed {
+struct ListedRecord {
     number: u32,
     at_us: u64,
     wall_us: u64,
@@ -102,7 +102,7 @@ struct Listed {
 }
 
 /// Those that can be read, the oldest first.
-fn listed(dir: &Path) -> Result<Vec<Listed>, String> {
+fn listed(dir: &Path) -> Result<Vec<ListedRecord>, String> {
     match fs::read_dir(dir) {
         Ok(_) => {}
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -111,14 +111,14 @@ fn listed(dir: &Path) -> Result<Vec<Listed>, String> {
     let mut listed = Vec::new();
     for (number, path) in records::all(dir) {
         let (text, time, at, wall, boot) = match records::read(&path) {
-            Ok(Record { head, .. }) => {
+            Ok(Dump { head, .. }) => {
                 let first = head.reasons.first().cloned().unwrap_or_default();
-                let time = Times::of(&head).full(first.at);
+                let time = RecordClock::of(&head).full(first.at);
                 (first.text, time, first.at.micros(), head.wall_at(first.at), head.boot)
             }
             Err(error) => (format!("cannot be read: {error}"), "?".into(), 0, 0, String::new()),
         };
-        listed.push(Listed { number, at_us: at, wall_us: wall, boot, text, time });
+        listed.push(ListedRecord { number, at_us: at, wall_us: wall, boot, text, time });
     }
     Ok(listed)
 }
@@ -132,7 +132,7 @@ fn list(dir: &Path, json: bool) -> Result<bool, String> {
     if listed.is_empty() {
         return Ok(super::show(&format!("{}\n", nothing(dir))));
     }
-    let line = |one: &Listed| {
+    let line = |one: &ListedRecord| {
         let head = format!("{:>4}  {}  ", one.number, one.time);
         super::status::wrapped(&head, &" ".repeat(head.chars().count()), &one.text)
     };
@@ -148,9 +148,9 @@ fn nothing(dir: &Path) -> String {
 }
 
 /// The record that `event` names, and its number; the latest if it names none.
-fn find(dir: &Path, event: Option<&str>) -> Result<(u32, Record), String> {
+fn find(dir: &Path, event: Option<&str>) -> Result<(u32, Dump), String> {
     let listed = listed(dir)?;
-    let named = |one: &&Listed| match event {
+    let named = |one: &&ListedRecord| match event {
         None => true,
         Some(event) => event.parse() == Ok(one.number) || is_time(event, &one.time),
     };
@@ -166,13 +166,13 @@ fn find(dir: &Path, event: Option<&str>) -> Result<(u32, Record), String> {
 }
 
 /// Which of a record's reasons is explained: what `event` was, or what began last.
-fn reason(record: &Record, event: Option<Instant>) -> usize {
+fn reason(record: &Dump, event: Option<Instant>) -> usize {
     let reasons = &record.head.reasons;
     let Some(event) = event else {
-        let apart = |pair: &[Reason]| pair[1].at.since(pair[0].at) > TOGETHER;
+        let apart = |pair: &[DumpReason]| pair[1].at.since(pair[0].at) > TOGETHER;
         return reasons.windows(2).rposition(apart).map_or(0, |before| before + 1);
     };
-    let apart = |reason: &Reason| reason.at.micros().abs_diff(event.micros());
+    let apart = |reason: &DumpReason| reason.at.micros().abs_diff(event.micros());
     let nearest = reasons.iter().enumerate().min_by_key(|(_, reason)| apart(reason));
     nearest.map_or(0, |(at, _)| at)
 }
@@ -183,7 +183,7 @@ fn before(
     event: u64,
     dir: &Path,
     state_dir: &Path,
-) -> Result<((u32, Record), Option<Instant>), String> {
+) -> Result<((u32, Dump), Option<Instant>), String> {
     let places = history::places(state_dir);
     if places.is_empty() {
         let place = state_dir.display();
@@ -212,7 +212,7 @@ fn is_time(text: &str, time: &str) -> bool {
     text.contains(['-', ':', '.']) && (time.starts_with(text) || clock.starts_with(text))
 }
 
-fn open(path: &Path) -> Result<Record, String> {
+fn open(path: &Path) -> Result<Dump, String> {
     records::read(path).map_err(|error| unread(path, &error))
 }
 
@@ -226,15 +226,15 @@ fn unread(path: &Path, error: &io::Error) -> String {
 
 /// Whether the replay came to the same decisions.
 fn explain(
-    record: &Record,
+    record: &Dump,
     (number, event): (Option<u32>, Option<Instant>),
-    args: &Args,
+    args: &ExplainArgs,
 ) -> Result<bool, String> {
     let about = reason(record, event);
     if let Some(file) = &args.export {
         return export(record, file);
     }
-    let story = if args.all { steps::show(record) } else { Story::of(record, about) };
+    let story = if args.all { steps::show(record) } else { Timeline::of(record, about) };
     let story = story.map_err(|why| format!("{}{why}", screen::known(record)))?;
     let text = match (args.json, args.all) {
         (true, _) => screen::json(record, number, &story),
@@ -245,7 +245,7 @@ fn explain(
 }
 
 /// Writes a file for others. One that is there already is left alone.
-fn export(record: &Record, file: &Path) -> Result<bool, String> {
+fn export(record: &Dump, file: &Path) -> Result<bool, String> {
     let why = |error: io::Error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
             format!("{} is there already: choose another name, or remove it", file.display())

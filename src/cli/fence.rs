@@ -1,6 +1,6 @@
 //! `latido fence` and `latido confirm-dead`: what decides about a machine's life.
-use super::Where;
-use super::command::{Trouble, conclude};
+use super::DaemonArgs;
+use super::command::{CommandError, conclude};
 use latido_api::report::{NodeReport, Report};
 use latido_api::{Client, Order};
 use latido_core::Rule;
@@ -34,7 +34,7 @@ pub(super) struct FenceArgs {
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     wait: u32,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
 #[derive(clap::Args, Clone, Debug)]
@@ -46,7 +46,7 @@ pub(super) struct ConfirmArgs {
     #[arg(long)]
     yes_really: bool,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
 pub(super) fn confirm_dead(args: &ConfirmArgs) -> ExitCode {
@@ -59,7 +59,11 @@ pub(super) fn confirm_dead(args: &ConfirmArgs) -> ExitCode {
 }
 
 /// Has a node's power switched off and on, and waits for the outcome.
-pub(super) fn switch_off(node: &str, wait: u32, place: &Where) -> Result<String, Trouble> {
+pub(super) fn switch_off(
+    node: &str,
+    wait: u32,
+    place: &DaemonArgs,
+) -> Result<String, CommandError> {
     shoot(&FenceArgs { node: node.into(), yes_really: true, wait, place: place.clone() })
 }
 
@@ -67,7 +71,7 @@ pub(super) fn fence(args: &FenceArgs) -> ExitCode {
     conclude(Order::Fence, shoot(args))
 }
 
-fn shoot(args: &FenceArgs) -> Result<String, Trouble> {
+fn shoot(args: &FenceArgs) -> Result<String, CommandError> {
     let mut client = Client::connect(&args.place.runtime_dir)?;
     let before = fenced(&client.status()?, &args.node).map_or(0, |node| node.fence.count);
     client.order_node(Order::Fence, &args.node, args.yes_really)?;
@@ -85,13 +89,15 @@ fn shoot(args: &FenceArgs) -> Result<String, Trouble> {
                     _ => format!("pull its plug, then: latido confirm-dead {}", args.node),
                 };
                 let (node, why) = (&args.node, &last.text);
-                Err(Trouble::Failed(format!("{node} could not be switched off: {why}; {cure}")))
+                Err(CommandError::Failed(format!(
+                    "{node} could not be switched off: {why}; {cure}"
+                )))
             };
         }
         std::thread::sleep(LOOK);
     }
     let text = format!("not done after {} s; see `latido status`", args.wait);
-    Err(Trouble::Failed(text))
+    Err(CommandError::Failed(text))
 }
 
 fn fenced<'a>(report: &'a Report, name: &str) -> Option<&'a NodeReport> {

@@ -1,6 +1,6 @@
 //! `latido image add`: Latido on a mounted card.
 use super::complain;
-use crate::setup::card::{Cargo, add};
+use crate::setup::card::{CardContents, add};
 use crate::setup::named;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -14,20 +14,20 @@ Exit codes: 0 done, 1 refused (nothing was written) or failed, 2 usage";
 
 /// Put Latido onto a mounted Raspberry Pi OS card.
 #[derive(clap::Args, Debug)]
-pub(super) struct Args {
+pub(super) struct ImageArgs {
     #[command(subcommand)]
-    what: What,
+    what: ImageCommand,
 }
 
 #[derive(clap::Subcommand, Debug)]
-enum What {
+enum ImageCommand {
     /// Program, unit, configuration and UART settings
     #[command(after_help = HELP)]
-    Add(AddArgs),
+    Add(ImageAddArgs),
 }
 
 #[derive(clap::Args, Debug)]
-struct AddArgs {
+struct ImageAddArgs {
     /// The kind of machine that the card is for
     #[arg(long, value_name = "NAME")]
     board: String,
@@ -52,9 +52,9 @@ struct AddArgs {
 }
 
 /// Runs the command.
-pub(super) fn run(args: &Args) -> ExitCode {
-    let What::Add(args) = &args.what;
-    let cargo = Cargo {
+pub(super) fn run(args: &ImageArgs) -> ExitCode {
+    let ImageCommand::Add(args) = &args.what;
+    let cargo = CardContents {
         program: &args.program,
         config: args.config.as_deref(),
         keys: args.keys.as_deref(),

@@ -1,6 +1,6 @@
 //! `latido init`: a first latido.toml for this machine.
 use super::complain;
-use crate::setup::{Profile, Wish, detect, first_config, named};
+use crate::setup::{InitialConfig, Profile, detect, first_config, named};
 use latido_config::{Diagnostic, KEYS_FILE, LATIDO_TOML, load_for_another};
 use std::fs;
 use std::io::Write;
@@ -19,7 +19,7 @@ Exit codes: 0 written, 1 refused or failed, 2 usage";
 /// Write a first latido.toml for this machine.
 #[derive(clap::Args, Debug)]
 #[command(after_help = HELP)]
-pub(super) struct Args {
+pub(super) struct InitArgs {
     /// The kind of machine
     #[arg(long, value_name = "NAME")]
     board: Option<String>,
@@ -47,7 +47,7 @@ pub(super) struct Args {
 }
 
 /// Runs the command.
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &InitArgs) -> ExitCode {
     match write(args) {
         Ok(text) => {
             super::show(&text);
@@ -60,7 +60,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
     }
 }
 
-fn write(args: &Args) -> Result<String, String> {
+fn write(args: &InitArgs) -> Result<String, String> {
     let profile = board(args.board.as_deref())?;
     let uname = rustix::system::uname();
     let node = args.node.clone().unwrap_or_else(|| uname.nodename().to_string_lossy().into_owned());
@@ -75,7 +75,7 @@ fn write(args: &Args) -> Result<String, String> {
             known.or_else(routed).or_else(usual).ok_or("name the interface with --interface")?
         }
     };
-    let wish = Wish {
+    let wish = InitialConfig {
         cluster: args.cluster.clone(),
         nodes: [node, args.peer.clone()],
         interface,

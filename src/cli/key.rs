@@ -1,11 +1,11 @@
 //! `latido key`: another key for a cluster that runs, without a lost heartbeat.
-use super::command::Trouble;
+use super::command::CommandError;
 use super::keygen;
 use super::reload::{WAIT, read_again};
 use clap::Subcommand;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, HEARD};
-use latido_config::{KeyFile, Source, source_of};
+use latido_config::{ConfigSource, KeyFile, source_of};
 use std::io::{IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -31,13 +31,13 @@ Exit codes: 0 done, 1 refused or failed: nothing has changed, 2 usage, 3 no daem
 /// Rotate the cluster's keys: add, use, retire; or list who has which.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct KeyArgs {
     #[command(subcommand)]
-    deed: Deed,
+    deed: KeyCommand,
 }
 
 #[derive(Subcommand, Clone, Debug)]
-enum Deed {
+enum KeyCommand {
     /// Add a key: it is accepted, and not used yet.
     Add {
         /// Its number [default: the next one].
@@ -54,25 +54,25 @@ enum Deed {
         #[arg(long)]
         show: bool,
         #[command(flatten)]
-        place: Place,
+        place: KeySourceArgs,
     },
     /// Seal with a key that every node has.
     Use {
         /// Its number.
         number: u8,
         #[command(flatten)]
-        apart: Apart,
+        apart: SkipArgs,
         #[command(flatten)]
-        place: Place,
+        place: KeySourceArgs,
     },
     /// Remove a key that no node uses any more.
     Retire {
         /// Its number.
         number: u8,
         #[command(flatten)]
-        apart: Apart,
+        apart: SkipArgs,
         #[command(flatten)]
-        place: Place,
+        place: KeySourceArgs,
     },
     /// Show the keys' numbers, who uses which, and who accepts which. No secrets.
     List {
@@ -80,13 +80,13 @@ enum Deed {
         #[arg(long)]
         json: bool,
         #[command(flatten)]
-        place: Place,
+        place: KeySourceArgs,
     },
 }
 
 /// Whom not to wait for.
 #[derive(clap::Args, Clone, Debug)]
-struct Apart {
+struct SkipArgs {
     /// Do not wait for this node or witness: it is off, and gets the new file before it starts
     /// again. Repeatable.
     #[arg(long, value_name = "NODE")]
@@ -98,7 +98,7 @@ struct Apart {
 
 /// Which configuration, and which daemon.
 #[derive(clap::Args, Clone, Debug)]
-struct Place {
+struct KeySourceArgs {
     /// Configuration file [default: the running daemon's].
     #[arg(long, value_name = "FILE", conflicts_with = "ha_dir")]
     config: Option<PathBuf>,
@@ -106,47 +106,47 @@ struct Place {
     #[arg(long, value_name = "DIR")]
     ha_dir: Option<PathBuf>,
     #[command(flatten)]
-    daemon: super::Where,
+    daemon: super::DaemonArgs,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &KeyArgs) -> ExitCode {
     let done = match &args.deed {
-        Deed::Add { number, from, out, show, place } => {
-            let made = Made { number: *number, from: from.as_deref() };
+        KeyCommand::Add { number, from, out, show, place } => {
+            let made = NewKeyArgs { number: *number, from: from.as_deref() };
             add(&made, out.as_deref(), *show, place)
         }
-        Deed::Use { number, apart, place } => change_to(*number, apart, place),
-        Deed::Retire { number, apart, place } => retire(*number, apart, place),
-        Deed::List { json, place } => list(*json, place),
+        KeyCommand::Use { number, apart, place } => change_to(*number, apart, place),
+        KeyCommand::Retire { number, apart, place } => retire(*number, apart, place),
+        KeyCommand::List { json, place } => list(*json, place),
     };
     let (text, code) = match done {
         Ok(text) => {
             super::show(&text);
             return ExitCode::from(super::DONE);
         }
-        Err(Trouble::Client(error @ ClientError::NotRunning(_))) => {
+        Err(CommandError::Client(error @ ClientError::NotRunning(_))) => {
             (error.to_string(), super::NOT_RUNNING)
         }
-        Err(Trouble::Client(error @ ClientError::Refused(_))) => {
+        Err(CommandError::Client(error @ ClientError::Refused(_))) => {
             (format!("refused: {error}"), super::FAILED)
         }
-        Err(Trouble::Client(error)) => (error.to_string(), super::FAILED),
-        Err(Trouble::Failed(why)) => (why, super::FAILED),
+        Err(CommandError::Client(error)) => (error.to_string(), super::FAILED),
+        Err(CommandError::Failed(why)) => (why, super::FAILED),
     };
     super::complain(format_args!("key: {text}"));
     ExitCode::from(code)
 }
 
 /// What the commands work on: the key file, and the running daemon, if there is one.
-struct Target {
+struct KeyTarget {
     client: Option<(Client, Report)>,
     file: KeyFile,
-    source: Source,
+    source: ConfigSource,
     runtime_dir: PathBuf,
 }
 
-impl Target {
-    fn open(place: &Place) -> Result<Target, Trouble> {
+impl KeyTarget {
+    fn open(place: &KeySourceArgs) -> Result<KeyTarget, CommandError> {
         let runtime_dir = place.daemon.runtime_dir.clone();
         let client = match Client::connect(&runtime_dir) {
             Ok(mut client) => {
@@ -159,12 +159,11 @@ impl Target {
         let named = place.config.is_some() || place.ha_dir.is_some();
         let source = match &client {
             Some((_, report)) if !named => source_of(&report.config.source),
-            _ => {
-                Source::find(place.config.clone(), place.ha_dir.clone()).map_err(Trouble::Failed)?
-            }
+            _ => ConfigSource::find(place.config.clone(), place.ha_dir.clone())
+                .map_err(CommandError::Failed)?,
         };
-        let file = KeyFile::of(&source).map_err(Trouble::Failed)?;
-        Ok(Target { client, file, source, runtime_dir })
+        let file = KeyFile::of(&source).map_err(CommandError::Failed)?;
+        Ok(KeyTarget { client, file, source, runtime_dir })
     }
 
     /// Between two heartbeats.
@@ -174,13 +173,13 @@ impl Target {
     }
 
     /// The daemon, or why it is needed.
-    fn daemon(&mut self, offline: bool) -> Result<Option<&mut (Client, Report)>, Trouble> {
+    fn daemon(&mut self, offline: bool) -> Result<Option<&mut (Client, Report)>, CommandError> {
         match (&mut self.client, offline) {
             (Some(client), _) => Ok(Some(client)),
             (None, true) => Ok(None),
             (None, false) => {
                 let path = latido_api::socket_path(&self.runtime_dir);
-                Err(Trouble::Client(ClientError::NotRunning(path)))
+                Err(CommandError::Client(ClientError::NotRunning(path)))
             }
         }
     }
@@ -189,19 +188,19 @@ impl Target {
     fn carry_out(
         mut self,
         change: impl FnOnce(&mut KeyFile) -> Result<(), String>,
-    ) -> Result<String, Trouble> {
+    ) -> Result<String, CommandError> {
         let path = self.file.path().to_owned();
         let before = std::fs::read(&path).map_err(|error| {
-            Trouble::Failed(format!("{} cannot be read: {error}", path.display()))
+            CommandError::Failed(format!("{} cannot be read: {error}", path.display()))
         })?;
-        change(&mut self.file).and_then(|()| self.file.store()).map_err(Trouble::Failed)?;
+        change(&mut self.file).and_then(|()| self.file.store()).map_err(CommandError::Failed)?;
         if self.client.is_none() {
             return Ok(format!("{}: changed; no daemon runs here", path.display()));
         }
         let taken = read_again(&self.runtime_dir, true, WAIT);
         if taken.is_err() {
             restore(&path, &before).map_err(|error| {
-                Trouble::Failed(format!(
+                CommandError::Failed(format!(
                     "the daemon did not take {} over, and what it was cannot be written back \
                      ({error}): look at it, then `latido reload`",
                     path.display()
@@ -218,28 +217,35 @@ fn restore(path: &Path, text: &[u8]) -> Result<(), String> {
 }
 
 /// Where a new key comes from.
-struct Made<'a> {
+struct NewKeyArgs<'a> {
     number: Option<u8>,
     from: Option<&'a Path>,
 }
 
-fn add(made: &Made<'_>, out: Option<&Path>, show: bool, place: &Place) -> Result<String, Trouble> {
-    let target = Target::open(place)?;
+fn add(
+    made: &NewKeyArgs<'_>,
+    out: Option<&Path>,
+    show: bool,
+    place: &KeySourceArgs,
+) -> Result<String, CommandError> {
+    let target = KeyTarget::open(place)?;
     let others = others(&target);
     let line = match made.from {
-        Some(from) => target.file.news(&read(from)?).map_err(Trouble::Failed)?,
+        Some(from) => target.file.news(&read(from)?).map_err(CommandError::Failed)?,
         None => {
             let number = made.number.or(target.file.free_number());
             let number = number.ok_or_else(|| {
-                Trouble::Failed("every number is taken: `latido key retire` old keys".to_owned())
+                CommandError::Failed(
+                    "every number is taken: `latido key retire` old keys".to_owned(),
+                )
             })?;
-            target.file.new_line(number, &keygen::draw().map_err(Trouble::Failed)?)
+            target.file.new_line(number, &keygen::draw().map_err(CommandError::Failed)?)
         }
     };
     let (path, mut number) = (target.file.path().to_owned(), 0);
     // Written first: if it cannot be written, nothing has changed yet.
     if let Some(out) = out {
-        keygen::write(out, &format!("{line}\n"), false).map_err(Trouble::Failed)?;
+        keygen::write(out, &format!("{line}\n"), false).map_err(CommandError::Failed)?;
     }
     let done = target.carry_out(|file| file.add(&line).map(|added| number = added));
     let note = match done {
@@ -268,7 +274,7 @@ fn add(made: &Made<'_>, out: Option<&Path>, show: bool, place: &Place) -> Result
     Ok(text)
 }
 
-fn read(from: &Path) -> Result<String, Trouble> {
+fn read(from: &Path) -> Result<String, CommandError> {
     let mut text = String::new();
     let read = if from == Path::new("-") {
         let mut input = std::io::stdin();
@@ -279,12 +285,12 @@ fn read(from: &Path) -> Result<String, Trouble> {
     } else {
         std::fs::File::open(from).and_then(|file| file.take(1 << 17).read_to_string(&mut text))
     };
-    let say = |error| Trouble::Failed(format!("{} cannot be read: {error}", from.display()));
+    let say = |error| CommandError::Failed(format!("{} cannot be read: {error}", from.display()));
     read.map(|_| text).map_err(say)
 }
 
 /// The other voters' names as they are listed.
-fn others(target: &Target) -> String {
+fn others(target: &KeyTarget) -> String {
     let Some((_, report)) = &target.client else { return "every other node".to_owned() };
     voters(report).collect::<Vec<_>>().join(" and ")
 }
@@ -295,29 +301,29 @@ fn voters(report: &Report) -> impl Iterator<Item = String> {
 }
 
 /// Those of `missing` who are waited for.
-fn awaited(missing: impl Iterator<Item = String>, apart: &Apart) -> Vec<String> {
+fn awaited(missing: impl Iterator<Item = String>, apart: &SkipArgs) -> Vec<String> {
     let spared = |name: &String| apart.without.iter().any(|other| other.eq_ignore_ascii_case(name));
     missing.filter(|name| !spared(name)).collect()
 }
 
-fn change_to(number: u8, apart: &Apart, place: &Place) -> Result<String, Trouble> {
-    let mut target = Target::open(place)?;
+fn change_to(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String, CommandError> {
+    let mut target = KeyTarget::open(place)?;
     if target.file.active() == number {
         return Ok(format!("key {number} is in use already\n"));
     }
     // What is not in the file needs no asking.
     if !target.file.numbers().contains(&number) {
-        target.file.choose(number).map_err(Trouble::Failed)?;
+        target.file.choose(number).map_err(CommandError::Failed)?;
     }
     let before = target.file.active();
     let others = others(&target);
     if let Some((client, report)) = target.daemon(apart.offline)? {
         let opened =
-            client.who_accepts(number)?.ok_or_else(|| Trouble::Failed(ENDLESS.to_owned()))?;
+            client.who_accepts(number)?.ok_or_else(|| CommandError::Failed(ENDLESS.to_owned()))?;
         let lacks = awaited(voters(report).filter(|name| !opened.contains(name)), apart);
         if !lacks.is_empty() {
             let names = lacks.join(" and ");
-            return Err(Trouble::Failed(format!(
+            return Err(CommandError::Failed(format!(
                 "refused: {names} did not open a frame sealed with key {number}, and would be \
                  locked out; put the key there first (copy {}, then there `latido reload`), or, if \
                  it is off for long: --without {}",
@@ -333,11 +339,11 @@ fn change_to(number: u8, apart: &Apart, place: &Place) -> Result<String, Trouble
     ))
 }
 
-fn retire(number: u8, apart: &Apart, place: &Place) -> Result<String, Trouble> {
-    let mut target = Target::open(place)?;
+fn retire(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String, CommandError> {
+    let mut target = KeyTarget::open(place)?;
     let active = target.file.active();
     if number == active || target.file.line(number).is_none() {
-        return Err(Trouble::Failed(match target.file.retire(number) {
+        return Err(CommandError::Failed(match target.file.retire(number) {
             Err(why) => format!("refused: {why}"),
             Ok(()) => format!("there is no key {number}"),
         }));
@@ -346,7 +352,7 @@ fn retire(number: u8, apart: &Apart, place: &Place) -> Result<String, Trouble> {
     let interval = target.interval();
     if let Some((client, report)) = target.daemon(apart.offline)? {
         if report.key == number {
-            return Err(Trouble::Failed(format!(
+            return Err(CommandError::Failed(format!(
                 "refused: the running daemon still seals with key {number}: `latido reload` first"
             )));
         }
@@ -355,7 +361,7 @@ fn retire(number: u8, apart: &Apart, place: &Place) -> Result<String, Trouble> {
         let started = Instant::now();
         while let Err(refusal) = is_unused(number, active, report, apart) {
             if started.elapsed() > patience {
-                return Err(Trouble::Failed(refusal));
+                return Err(CommandError::Failed(refusal));
             }
             std::thread::sleep(LOOK);
             *report = client.status()?;
@@ -366,7 +372,7 @@ fn retire(number: u8, apart: &Apart, place: &Place) -> Result<String, Trouble> {
 }
 
 /// Why the others would be locked out without this key, if they would.
-fn is_unused(number: u8, active: u8, report: &Report, apart: &Apart) -> Result<(), String> {
+fn is_unused(number: u8, active: u8, report: &Report, apart: &SkipArgs) -> Result<(), String> {
     let all = || report.nodes.iter().chain(&report.witnesses).filter(|node| !node.me);
     let silent = all().filter(|node| !node.is_heard()).map(|node| node.name.clone());
     let silent = awaited(silent, apart);
@@ -390,8 +396,8 @@ fn is_unused(number: u8, active: u8, report: &Report, apart: &Apart) -> Result<(
     ))
 }
 
-fn list(json: bool, place: &Place) -> Result<String, Trouble> {
-    let mut target = Target::open(place)?;
+fn list(json: bool, place: &KeySourceArgs) -> Result<String, CommandError> {
+    let mut target = KeyTarget::open(place)?;
     let (active, numbers) = (target.file.active(), target.file.numbers());
     let mut keys = Vec::new();
     for number in numbers {
@@ -402,7 +408,7 @@ fn list(json: bool, place: &Place) -> Result<String, Trouble> {
             used = using.map(|node| node.name.clone()).collect();
             match client.who_accepts(number) {
                 Ok(Some(opened)) => (accepted, known) = (opened, true),
-                Ok(None) => return Err(Trouble::Failed(ENDLESS.to_owned())),
+                Ok(None) => return Err(CommandError::Failed(ENDLESS.to_owned())),
                 // The daemon has not read it yet.
                 Err(ClientError::Refused(_)) => {}
                 Err(other) => return Err(other.into()),

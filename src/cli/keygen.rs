@@ -1,5 +1,7 @@
 //! `latido keygen`: a new key, in a file that only its owner may read.
-use latido_config::{KEYS_FILE, Keys, NewFile, Outlives, directory, key_file};
+pub use crate::released::program::cli_keygen::*;
+
+use latido_config::{ClusterKeys, Durability, KEYS_FILE, NewFile, directory, key_file};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -7,7 +9,7 @@ use std::{fs, io};
 
 /// Make the cluster's key; copy the file to every node.
 #[derive(clap::Args, Debug)]
-pub struct Args {
+pub struct KeygenArgs {
     /// The file to write
     #[arg(long, value_name = "FILE", default_value = KEYS_FILE)]
     pub file: PathBuf,
@@ -17,7 +19,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub fn run(args: Args) -> ExitCode {
+pub fn run(args: KeygenArgs) -> ExitCode {
     match generate(&args.file, args.force) {
         Ok(()) => {
             super::show(&format!(
@@ -41,7 +43,7 @@ pub fn generate(path: &Path, force: bool) -> Result<(), String> {
             path.display()
         ));
     }
-    let keys = Keys { authenticated: true, active: 1, keys: vec![(1, draw()?)] };
+    let keys = ClusterKeys { authenticated: true, active: 1, keys: vec![(1, draw()?)] };
     write(path, &key_file(&keys), force)
 }
 
@@ -82,8 +84,8 @@ pub(super) fn write(path: &Path, text: &str, force: bool) -> Result<(), String> 
     }
     let new = NewFile::write(path, text.as_bytes(), 0o600).map_err(say)?;
     let named = match force {
-        true => new.replace(Outlives::PowerCut),
-        false => new.name_if_free(Outlives::PowerCut),
+        true => new.replace(Durability::PowerCut),
+        false => new.name_if_free(Durability::PowerCut),
     };
     named.map_err(say)
 }

@@ -1,9 +1,9 @@
 //! `latido link test`: what is wrong with a cable, in words.
-use crate::linktest::{self, Plan, Verdict};
+use crate::linktest::{self, LinkTestPlan, LinkVerdict};
 use clap::Subcommand;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError};
-use latido_config::{Config, Link, Source, link_of, source_of};
+use latido_config::{ConfigSource, Link, NodeConfig, link_of, source_of};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -23,20 +23,20 @@ Exit codes: 0 it works, 1 it does not: what was found and where to look, 2 usage
 
 /// Test a link: wiring, speed, firewall, key.
 #[derive(clap::Args, Debug)]
-pub(super) struct Args {
+pub(super) struct LinkArgs {
     #[command(subcommand)]
-    deed: Deed,
+    deed: LinkCommand,
 }
 
 #[derive(Subcommand, Debug)]
-enum Deed {
-    Test(TestArgs),
+enum LinkCommand {
+    Test(LinkTestArgs),
 }
 
 /// Send and receive on one link, and say what is wrong with it.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER)]
-struct TestArgs {
+struct LinkTestArgs {
     /// A link's name; or `serial`, `udp` or `ethernet`, and the device or interface.
     #[arg(required = true, num_args = 1.., value_name = "LINK")]
     link: Vec<String>,
@@ -69,11 +69,11 @@ struct TestArgs {
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
     #[command(flatten)]
-    place: super::Where,
+    place: super::DaemonArgs,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
-    let Deed::Test(args) = &args.deed;
+pub(super) fn run(args: &LinkArgs) -> ExitCode {
+    let LinkCommand::Test(args) = &args.deed;
     match test(args) {
         Ok(verdict) => {
             super::show(&shown(&verdict, args.json));
@@ -81,8 +81,8 @@ pub(super) fn run(args: &Args) -> ExitCode {
         }
         Err(refusal) => {
             let (why, code) = match refusal {
-                Refusal::Usage(why) => (why, super::USAGE),
-                Refusal::Failed(why) => (why, super::FAILED),
+                LinkTestError::Usage(why) => (why, super::USAGE),
+                LinkTestError::Failed(why) => (why, super::FAILED),
             };
             super::complain(format_args!("link test: {why}"));
             ExitCode::from(code)
@@ -91,32 +91,36 @@ pub(super) fn run(args: &Args) -> ExitCode {
 }
 
 /// Why there is no verdict, in words.
-enum Refusal {
+enum LinkTestError {
     /// What was asked for makes no sense.
     Usage(String),
     /// It does, and could not be done.
     Failed(String),
 }
 
-impl From<String> for Refusal {
-    fn from(why: String) -> Refusal {
-        Refusal::Failed(why)
+impl From<String> for LinkTestError {
+    fn from(why: String) -> LinkTestError {
+        LinkTestError::Failed(why)
     }
 }
 
 /// What is asked for.
-enum Wanted {
+enum LinkSelection {
     /// A link of the configuration.
     Named(String),
     /// One that is described.
     Kind { device: String, serial: bool, link: Box<Link> },
 }
 
-impl Wanted {
-    fn of(args: &TestArgs) -> Result<Wanted, String> {
+impl LinkSelection {
+    fn of(args: &LinkTestArgs) -> Result<LinkSelection, String> {
         let text = |value: &str| linktest::quoted(value);
-        let kind = |device: &String, serial, toml: String| -> Result<Wanted, String> {
-            Ok(Wanted::Kind { device: device.clone(), serial, link: Box::new(link_of(&toml)?) })
+        let kind = |device: &String, serial, toml: String| -> Result<LinkSelection, String> {
+            Ok(LinkSelection::Kind {
+                device: device.clone(),
+                serial,
+                link: Box::new(link_of(&toml)?),
+            })
         };
         misfit(args)?;
         Ok(match &args.link[..] {
@@ -143,23 +147,23 @@ impl Wanted {
             [word] if matches!(word.as_str(), "serial" | "udp" | "ethernet") => {
                 return Err(format!("`{word}` which? Name the device or interface after it"));
             }
-            words => Wanted::Named(words.join(" ")),
+            words => LinkSelection::Named(words.join(" ")),
         })
     }
 
     /// Whether a link of this name is meant.
     fn means(&self, name: &str) -> bool {
         match self {
-            Wanted::Named(wanted) => wanted == name,
-            Wanted::Kind { device, serial: true, .. } => same_device(device, name),
+            LinkSelection::Named(wanted) => wanted == name,
+            LinkSelection::Kind { device, serial: true, .. } => same_device(device, name),
             // On another port of the interface the daemon would hear our frames as a namesake's.
-            Wanted::Kind { device, .. } => name.split(' ').next() == Some(device),
+            LinkSelection::Kind { device, .. } => name.split(' ').next() == Some(device),
         }
     }
 }
 
 /// Refuses an option that the kind of link has no use for.
-fn misfit(args: &TestArgs) -> Result<(), String> {
+fn misfit(args: &LinkTestArgs) -> Result<(), String> {
     let kind = args.link.first().filter(|_| args.link.len() == 2).map(String::as_str);
     let given = [
         ("--baud", args.baud.is_some(), "serial"),
@@ -183,8 +187,8 @@ fn same_device(one: &str, two: &str) -> bool {
     one == two || real(one) == real(two)
 }
 
-fn test(args: &TestArgs) -> Result<Verdict, Refusal> {
-    let wanted = Wanted::of(args).map_err(Refusal::Usage)?;
+fn test(args: &LinkTestArgs) -> Result<LinkVerdict, LinkTestError> {
+    let wanted = LinkSelection::of(args).map_err(LinkTestError::Usage)?;
     let running = daemon(args)?;
     if let Some(report) = &running
         && let Some(verdict) = linktest::asked(report, |name| wanted.means(name))
@@ -193,11 +197,11 @@ fn test(args: &TestArgs) -> Result<Verdict, Refusal> {
     }
     let config = configuration(args, running.as_ref())?;
     let link = match &wanted {
-        Wanted::Kind { link, .. } => Link::clone(link),
-        Wanted::Named(name) => match &config {
-            Some((config, _)) => named(config, name, args.baud).map_err(Refusal::Usage)?,
+        LinkSelection::Kind { link, .. } => Link::clone(link),
+        LinkSelection::Named(name) => match &config {
+            Some((config, _)) => named(config, name, args.baud).map_err(LinkTestError::Usage)?,
             None => {
-                return Err(Refusal::Usage(format!(
+                return Err(LinkTestError::Usage(format!(
                     "{name}: a link's name needs a configuration: name it with --config FILE or \
                      --ha-dir DIR, or say `serial DEV`, `udp INTERFACE` or `ethernet INTERFACE`"
                 )));
@@ -205,10 +209,10 @@ fn test(args: &TestArgs) -> Result<Verdict, Refusal> {
         },
     };
     let patience = Duration::from_secs(args.seconds.into());
-    Ok(linktest::test(&Plan { link, config, patience })?)
+    Ok(linktest::test(&LinkTestPlan { link, config, patience })?)
 }
 
-fn daemon(args: &TestArgs) -> Result<Option<Report>, String> {
+fn daemon(args: &LinkTestArgs) -> Result<Option<Report>, String> {
     match Client::connect(&args.place.runtime_dir).and_then(|mut client| client.settled_status()) {
         Ok(report) => Ok(Some(report)),
         Err(ClientError::NotRunning(_)) => Ok(None),
@@ -218,13 +222,13 @@ fn daemon(args: &TestArgs) -> Result<Option<Report>, String> {
 
 /// The configuration and this node's place in it, if there is one or one is named.
 fn configuration(
-    args: &TestArgs,
+    args: &LinkTestArgs,
     running: Option<&Report>,
-) -> Result<Option<(Config, usize)>, String> {
+) -> Result<Option<(NodeConfig, usize)>, String> {
     let named = args.config.is_some() || args.ha_dir.is_some();
     let source = match running {
         Some(report) if !named => Ok(source_of(&report.config.source)),
-        _ => Source::find(args.config.clone(), args.ha_dir.clone()),
+        _ => ConfigSource::find(args.config.clone(), args.ha_dir.clone()),
     };
     let source = match source {
         Ok(source) => source,
@@ -243,7 +247,7 @@ fn configuration(
     Ok(Some((config, me)))
 }
 
-fn named(config: &Config, name: &str, baud: Option<u32>) -> Result<Link, String> {
+fn named(config: &NodeConfig, name: &str, baud: Option<u32>) -> Result<Link, String> {
     let found = config.links.iter().find(|link| link.name == name).cloned();
     let Some(link) = found else {
         let names: Vec<&str> = config.links.iter().map(|link| link.name.as_str()).collect();
@@ -258,7 +262,7 @@ fn named(config: &Config, name: &str, baud: Option<u32>) -> Result<Link, String>
     }
 }
 
-fn shown(verdict: &Verdict, json: bool) -> String {
+fn shown(verdict: &LinkVerdict, json: bool) -> String {
     if json {
         let text = serde_json::to_string(verdict).unwrap_or_default();
         return text + "\n";

@@ -1,8 +1,8 @@
 //! `latido maintenance`: everything is watched, and nothing is touched.
-use super::Where;
+use super::DaemonArgs;
 use super::command::conclude;
 use super::condition::{millis, send};
-use latido_api::{Order, Request};
+use latido_api::{ControlRequest, Order};
 use latido_config::parse_duration;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -20,7 +20,7 @@ Exit codes: 0 done, 1 refused, 3 no daemon runs here";
 /// Arguments of `latido maintenance`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct MaintenanceArgs {
     /// Whether people are at work on this machine.
     #[arg(value_parser = ["on", "off"])]
     state: String,
@@ -28,14 +28,14 @@ pub(super) struct Args {
     #[arg(long = "for", value_name = "TIME", value_parser = parse_duration)]
     lasts: Option<Duration>,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
-    let request = Request {
+pub(super) fn run(args: &MaintenanceArgs) -> ExitCode {
+    let request = ControlRequest {
         state: Some(args.state.clone()),
         for_ms: args.lasts.map(millis),
-        ..Request::of(Order::Maintenance)
+        ..ControlRequest::of(Order::Maintenance)
     };
     conclude(Order::Maintenance, send(&args.place, &request, &args.state))
 }

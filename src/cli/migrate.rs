@@ -1,9 +1,11 @@
 //! `latido migrate`: Heartbeat's files as a `latido.toml`, and those of incron, lsyncd and mon as
 //! parts of one.
+pub use crate::released::program::cli_migrate::*;
+
 use super::keygen;
 use latido_config::{
-    Config, HA_DIR, KEYS_FILE, Kind, Loaded, Severity, Source, key_file, load, migrate_with_keys,
-    print_all,
+    ConfigSource, HA_DIR, KEYS_FILE, Loaded, NodeConfig, ResourceSpec, Severity, key_file, load,
+    migrate_with_keys, print_all,
 };
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -11,7 +13,7 @@ use std::process::ExitCode;
 /// Print the latido.toml that means the same as Heartbeat's files, or the parts of it that do what
 /// incron, lsyncd and mon do.
 #[derive(clap::Args, Debug)]
-pub struct Args {
+pub struct MigrateArgs {
     /// The Heartbeat directory (ha.cf, haresources, authkeys); default /etc/ha.d
     #[arg(long, value_name = "DIR")]
     pub ha_dir: Option<PathBuf>,
@@ -43,7 +45,7 @@ pub struct Args {
 }
 
 /// Runs the command: the file goes to stdout, everything else to stderr.
-pub fn run(args: Args) -> ExitCode {
+pub fn run(args: MigrateArgs) -> ExitCode {
     if let Some(path) = &args.mon {
         return super::mon::migrate(path);
     }
@@ -52,7 +54,7 @@ pub fn run(args: Args) -> ExitCode {
         return super::copiers::migrate(&copiers, args.group.as_deref());
     }
     let dir = args.ha_dir.unwrap_or_else(|| PathBuf::from(latido_config::HA_DIR));
-    let loaded = load(&Source::Heartbeat(dir.clone()).with_scripts(args.prefer_scripts));
+    let loaded = load(&ConfigSource::Heartbeat(dir.clone()).with_scripts(args.prefer_scripts));
     let Some(text) = convert(&dir, &loaded, args.keys.as_deref(), args.place.as_deref()) else {
         print_all(&loaded.diagnostics);
         eprintln!("latido: {} has errors: correct them first", dir.display());
@@ -117,7 +119,7 @@ pub fn convert(
 }
 
 /// Replaces the scripts' directory of a copy; returns what has to be said about it.
-fn place_scripts(config: &mut Config, dir: &Path, place: Option<&Path>) -> Option<String> {
+fn place_scripts(config: &mut NodeConfig, dir: &Path, place: Option<&Path>) -> Option<String> {
     let absolute = |dir: &Path| std::path::absolute(dir).unwrap_or_else(|_| dir.to_path_buf());
     let here = absolute(dir).join("resource.d");
     if place.is_none() && absolute(dir) == Path::new(HA_DIR) {
@@ -129,7 +131,7 @@ fn place_scripts(config: &mut Config, dir: &Path, place: Option<&Path>) -> Optio
     };
     let mut found = false;
     for resource in config.groups.iter_mut().flat_map(|group| &mut group.resources) {
-        let (Kind::Service { script_dirs, .. } | Kind::Script { script_dirs, .. }) =
+        let (ResourceSpec::Service { script_dirs, .. } | ResourceSpec::Script { script_dirs, .. }) =
             &mut resource.kind
         else {
             continue;

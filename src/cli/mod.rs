@@ -42,6 +42,8 @@ mod witness;
 
 pub use run::RunArgs;
 
+pub use crate::released::program::cli::*;
+
 use clap::{Args, CommandFactory as _, Parser, Subcommand};
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -81,11 +83,11 @@ Exit codes:
 )]
 struct Cli {
     #[command(subcommand)]
-    command: Command,
+    command: CliCommand,
 }
 
 #[derive(Subcommand)]
-enum Command {
+enum CliCommand {
     /// Run the daemon in the foreground.
     Run(RunArgs),
     /// The engine process that `run` starts and watches.
@@ -117,18 +119,18 @@ enum Command {
     #[cfg(feature = "desk")]
     #[command(hide = true)]
     Desk,
-    Check(check::Args),
+    Check(check::CheckArgs),
     /// Show nodes, links and groups; problems first.
-    Status(status::Args),
+    Status(status::StatusArgs),
     /// Show what has happened, with causes and durations.
-    Events(history::events::Args),
+    Events(history::events::EventsArgs),
     /// Show how much of the time each group was served.
-    Report(history::report::Args),
+    Report(history::report::ReportArgs),
     /// Say who may log in on the page.
     #[cfg(feature = "desk")]
-    Page(page::Args),
-    Advise(advise::Args),
-    Explain(explain::Args),
+    Page(page::PageArgs),
+    Advise(advise::AdviseArgs),
+    Explain(explain::ExplainArgs),
     /// Hand groups over to another node.
     Standby(command::StandbyArgs),
     /// Take groups over to this node.
@@ -140,53 +142,53 @@ enum Command {
     /// Let groups run again that were stopped with `stop --group`.
     Start(command::StartArgs),
     /// Show the resources of this node; start one again, or forget its failures.
-    Resource(resource::Args),
+    Resource(resource::ResourceArgs),
     /// Watch everything and touch nothing, while people are at work on this machine.
-    Maintenance(maintenance::Args),
+    Maintenance(maintenance::MaintenanceArgs),
     /// Say that something that groups need is good or bad on this node.
-    Condition(condition::Args),
+    Condition(condition::ConditionArgs),
     /// Show the data of DRBD resources; decide whose is kept where two nodes have different data.
-    Drbd(drbd::Args),
+    Drbd(drbd::DrbdArgs),
     /// Show files that are the same on all nodes of a group; set up how they are copied.
-    Sync(sync::Args),
+    Sync(sync::SyncArgs),
     /// Show the ways out to the Internet; choose one.
-    Uplink(uplink::Args),
+    Uplink(uplink::UplinkArgs),
     /// Show the watched services; test, acknowledge, disable and enable them.
     #[cfg(feature = "monitor")]
-    Monitor(monitor::Args),
+    Monitor(monitor::MonitorArgs),
     /// Tell a watch how a service is, as mon's traps do.
     #[cfg(feature = "monitor")]
-    Trap(trap::Args),
+    Trap(trap::TrapArgs),
     /// Show what people were told of; try whether they are reached.
     #[cfg(feature = "desk")]
-    Notify(notify::Args),
+    Notify(notify::NotifyArgs),
     /// Show names in the Internet that lead to whoever serves; have them told again.
     #[cfg(feature = "desk")]
-    Ddns(ddns::Args),
+    Ddns(ddns::DdnsArgs),
     /// Read the configuration again.
     Reload(reload::ReloadArgs),
     /// Switch a node's power off and on, now.
     Fence(fence::FenceArgs),
     /// Vouch that a node is off, so that its groups can be taken over.
     ConfirmDead(fence::ConfirmArgs),
-    Migrate(migrate::Args),
+    Migrate(migrate::MigrateArgs),
     /// See a pair fail over on this machine: nothing to configure, nothing left behind.
-    Demo(demo::Args),
-    Keygen(keygen::Args),
-    Key(key::Args),
-    Link(link::Args),
-    Init(init::Args),
-    Doctor(doctor::Args),
-    Drill(drill::Args),
-    Image(image::Args),
-    Witness(witness::Args),
+    Demo(demo::DemoArgs),
+    Keygen(keygen::KeygenArgs),
+    Key(key::KeyArgs),
+    Link(link::LinkArgs),
+    Init(init::InitArgs),
+    Doctor(doctor::DoctorArgs),
+    Drill(drill::DrillArgs),
+    Image(image::ImageArgs),
+    Witness(witness::WitnessArgs),
     /// Have the watchdog handed over; prove that it resets this machine.
-    Watchdog(watchdog::Args),
+    Watchdog(watchdog::WatchdogArgs),
 }
 
 /// Which daemon is meant.
 #[derive(Args, Clone, Debug)]
-pub struct Where {
+pub struct DaemonArgs {
     /// Runtime directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     pub runtime_dir: PathBuf,
@@ -213,61 +215,63 @@ pub fn main() -> ExitCode {
         return code;
     }
     match Cli::parse().command {
-        Command::Run(args) => run::run(&args),
-        Command::Engine(args) => run::engine(&args),
-        Command::Output { file } => {
+        CliCommand::Run(args) => run::run(&args),
+        CliCommand::Engine(args) => run::engine(&args),
+        CliCommand::Output { file } => {
             latido_node::resource::read_on(&file);
             ExitCode::SUCCESS
         }
-        Command::Hooks => {
+        CliCommand::Hooks => {
             latido_node::logging::call();
             ExitCode::SUCCESS
         }
-        Command::ResourceAction { action } => ExitCode::from(latido_node::resource::act(&action)),
-        Command::Watch { user } => ExitCode::from(latido_checks::companion::run(user)),
+        CliCommand::ResourceAction { action } => {
+            ExitCode::from(latido_node::resource::act(&action))
+        }
+        CliCommand::Watch { user } => ExitCode::from(latido_checks::companion::run(user)),
         #[cfg(feature = "desk")]
-        Command::Desk => ExitCode::from(latido_web::run()),
-        Command::Check(args) => check::run(args),
-        Command::Status(args) => status::run(&args),
-        Command::Events(args) => history::events::run(&args),
-        Command::Report(args) => history::report::run(&args),
+        CliCommand::Desk => ExitCode::from(latido_web::run()),
+        CliCommand::Check(args) => check::run(args),
+        CliCommand::Status(args) => status::run(&args),
+        CliCommand::Events(args) => history::events::run(&args),
+        CliCommand::Report(args) => history::report::run(&args),
         #[cfg(feature = "desk")]
-        Command::Page(args) => page::run(&args),
-        Command::Advise(args) => advise::run(&args),
-        Command::Explain(args) => explain::run(&args),
-        Command::Standby(args) => command::standby(&args),
-        Command::Takeover(args) => command::takeover(&args),
-        Command::Failback(args) => command::failback(&args),
-        Command::Stop(args) => command::stop(&args),
-        Command::Start(args) => command::start(&args),
-        Command::Resource(args) => resource::run(&args),
-        Command::Maintenance(args) => maintenance::run(&args),
-        Command::Condition(args) => condition::run(&args),
-        Command::Drbd(args) => drbd::run(&args),
-        Command::Sync(args) => sync::run(&args),
-        Command::Uplink(args) => uplink::run(&args),
+        CliCommand::Page(args) => page::run(&args),
+        CliCommand::Advise(args) => advise::run(&args),
+        CliCommand::Explain(args) => explain::run(&args),
+        CliCommand::Standby(args) => command::standby(&args),
+        CliCommand::Takeover(args) => command::takeover(&args),
+        CliCommand::Failback(args) => command::failback(&args),
+        CliCommand::Stop(args) => command::stop(&args),
+        CliCommand::Start(args) => command::start(&args),
+        CliCommand::Resource(args) => resource::run(&args),
+        CliCommand::Maintenance(args) => maintenance::run(&args),
+        CliCommand::Condition(args) => condition::run(&args),
+        CliCommand::Drbd(args) => drbd::run(&args),
+        CliCommand::Sync(args) => sync::run(&args),
+        CliCommand::Uplink(args) => uplink::run(&args),
         #[cfg(feature = "monitor")]
-        Command::Monitor(args) => monitor::run(&args),
+        CliCommand::Monitor(args) => monitor::run(&args),
         #[cfg(feature = "monitor")]
-        Command::Trap(args) => trap::run(&args),
+        CliCommand::Trap(args) => trap::run(&args),
         #[cfg(feature = "desk")]
-        Command::Notify(args) => notify::run(&args),
+        CliCommand::Notify(args) => notify::run(&args),
         #[cfg(feature = "desk")]
-        Command::Ddns(args) => ddns::run(&args),
-        Command::Reload(args) => reload::reload(&args),
-        Command::Fence(args) => fence::fence(&args),
-        Command::ConfirmDead(args) => fence::confirm_dead(&args),
-        Command::Migrate(args) => migrate::run(args),
-        Command::Demo(args) => demo::run(&args),
-        Command::Keygen(args) => keygen::run(args),
-        Command::Key(args) => key::run(&args),
-        Command::Link(args) => link::run(&args),
-        Command::Init(args) => init::run(&args),
-        Command::Doctor(args) => doctor::run(&args),
-        Command::Drill(args) => drill::run(&args),
-        Command::Image(args) => image::run(&args),
-        Command::Witness(args) => witness::run(&args),
-        Command::Watchdog(args) => watchdog::run(&args),
+        CliCommand::Ddns(args) => ddns::run(&args),
+        CliCommand::Reload(args) => reload::reload(&args),
+        CliCommand::Fence(args) => fence::fence(&args),
+        CliCommand::ConfirmDead(args) => fence::confirm_dead(&args),
+        CliCommand::Migrate(args) => migrate::run(args),
+        CliCommand::Demo(args) => demo::run(&args),
+        CliCommand::Keygen(args) => keygen::run(args),
+        CliCommand::Key(args) => key::run(&args),
+        CliCommand::Link(args) => link::run(&args),
+        CliCommand::Init(args) => init::run(&args),
+        CliCommand::Doctor(args) => doctor::run(&args),
+        CliCommand::Drill(args) => drill::run(&args),
+        CliCommand::Image(args) => image::run(&args),
+        CliCommand::Witness(args) => witness::run(&args),
+        CliCommand::Watchdog(args) => watchdog::run(&args),
     }
 }
 

@@ -2,8 +2,8 @@
 use super::check::plural;
 use latido_api::Client;
 use latido_api::report::Report;
-use latido_config::monitor::{AlertBy, Auth, MON_PORT, Plan, complete_plan, read_mon_cf};
-use latido_config::{Config, Diagnostic, Severity, colours, plan_of, print_all};
+use latido_config::monitor::{AlertBy, Auth, MON_PORT, MonPlan, complete_plan, read_mon_cf};
+use latido_config::{Diagnostic, NodeConfig, Severity, colours, plan_of, print_all};
 use latido_platform::user::User;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,7 +13,7 @@ use std::process::ExitCode;
 const ROOM: usize = 120 << 10;
 
 /// A `mon.cf` and its `auth.cf`.
-fn read(path: &Path) -> (Plan, Option<Auth>, Vec<Diagnostic>) {
+fn read(path: &Path) -> (MonPlan, Option<Auth>, Vec<Diagnostic>) {
     let (plan, mut found) = read_mon_cf(path);
     let (auth, more) = Auth::of(&plan);
     found.extend(more);
@@ -68,7 +68,7 @@ pub(super) fn migrate(path: &Path) -> ExitCode {
 }
 
 /// The whole plan of a configuration, its rules, and what is to be said of them.
-fn complete(config: &Config) -> (Plan, Option<Auth>, Vec<Diagnostic>) {
+fn complete(config: &NodeConfig) -> (MonPlan, Option<Auth>, Vec<Diagnostic>) {
     let groups: Vec<String> = config.groups.iter().map(|group| group.name.clone()).collect();
     let (plan, mut found) = complete_plan(&config.monitor, config.source.path(), Some(&groups));
     let (auth, more) = Auth::of(&plan);
@@ -77,7 +77,7 @@ fn complete(config: &Config) -> (Plan, Option<Auth>, Vec<Diagnostic>) {
 }
 
 /// What `latido check` finds on a node. None of it keeps the node from starting.
-pub(super) fn look_here(config: &Config) -> Vec<Diagnostic> {
+pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
     if !config.monitor.is_wanted() {
         return Vec::new();
     }
@@ -112,7 +112,7 @@ pub(super) fn look_here(config: &Config) -> Vec<Diagnostic> {
 }
 
 /// Whether `restart.alert` finds a resource by this name, or by `GROUP/NAME`.
-fn has_resource(config: &Config, name: &str) -> bool {
+fn has_resource(config: &NodeConfig, name: &str) -> bool {
     config.groups.iter().any(|group| {
         let within = name.strip_prefix(&format!("{}/", group.name));
         let mut all = group.resources.iter();
@@ -128,7 +128,7 @@ pub(super) fn mistake(runtime: &Path) -> Option<String> {
 }
 
 /// Lines for the summary of `latido check`.
-pub(super) fn summary(config: &Config) -> String {
+pub(super) fn summary(config: &NodeConfig) -> String {
     if !config.monitor.is_wanted() {
         return String::new();
     }
@@ -136,7 +136,7 @@ pub(super) fn summary(config: &Config) -> String {
     lines(&plan, auth.as_ref())
 }
 
-fn lines(plan: &Plan, auth: Option<&Auth>) -> String {
+fn lines(plan: &MonPlan, auth: Option<&Auth>) -> String {
     let watches = plan.watches.iter().filter(|watch| !watch.services.is_empty()).count();
     let services = plural(plan.services().count(), "service");
     let mut text = format!("watches   {watches}, with {services}\n");

@@ -1,7 +1,7 @@
 //! `latido monitor`: the watched services.
-use super::Where;
-use super::command::{Trouble, conclude_as};
-use latido_api::watched::{self, Overview, Standing, WatchReport, WatchedService, escape};
+use super::DaemonArgs;
+use super::command::{CommandError, conclude_as};
+use latido_api::watched::{self, Overview, ServiceHealth, WatchReport, WatchedService, escape};
 use latido_api::{Client, span};
 use latido_core::time;
 use std::path::{Path, PathBuf};
@@ -26,16 +26,16 @@ const LOOK: Duration = Duration::from_millis(200);
 /// Arguments of `latido monitor`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct MonitorArgs {
     #[command(subcommand)]
-    what: What,
+    what: MonitorCommand,
     /// Runtime directory of the daemon.
     #[arg(long, global = true, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     runtime_dir: PathBuf,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum MonitorCommand {
     /// Show every service, or those of one watch.
     List {
         /// A watch, or WATCH/SERVICE.
@@ -84,20 +84,22 @@ enum What {
     Watcher,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
-    let place = || place(&Where { runtime_dir: args.runtime_dir.clone() });
+pub(super) fn run(args: &MonitorArgs) -> ExitCode {
+    let place = || place(&DaemonArgs { runtime_dir: args.runtime_dir.clone() });
     let (word, done) = match &args.what {
-        What::Run => return ExitCode::from(latido_mon::run()),
-        What::Watcher => return ExitCode::from(latido_mon::run_watcher()),
-        What::List { name, json } => {
+        MonitorCommand::Run => return ExitCode::from(latido_mon::run()),
+        MonitorCommand::Watcher => return ExitCode::from(latido_mon::run_watcher()),
+        MonitorCommand::List { name, json } => {
             ("list", place().and_then(|it| list(&it, name.as_deref(), *json)))
         }
-        What::Test { name, alert: false } => ("test", place().and_then(|it| test(&it, name))),
+        MonitorCommand::Test { name, alert: false } => {
+            ("test", place().and_then(|it| test(&it, name)))
+        }
         what => {
             let word = match what {
-                What::Test { .. } => "test",
-                What::Ack { .. } => "ack",
-                What::Disable { .. } => "disable",
+                MonitorCommand::Test { .. } => "test",
+                MonitorCommand::Ack { .. } => "ack",
+                MonitorCommand::Disable { .. } => "disable",
                 _ => "enable",
             };
             return conclude_as(
@@ -113,16 +115,16 @@ pub(super) fn run(args: &Args) -> ExitCode {
 }
 
 /// The directory of the running daemon's companion.
-pub(super) fn place(daemon: &Where) -> Result<PathBuf, Trouble> {
+pub(super) fn place(daemon: &DaemonArgs) -> Result<PathBuf, CommandError> {
     let settings = Client::connect(&daemon.runtime_dir)?.monitor_settings()?;
     match settings.plan.is_empty() {
-        true => Err(Trouble::Failed("nothing is watched here: see docs/mon.md".to_owned())),
+        true => Err(CommandError::Failed("nothing is watched here: see docs/mon.md".to_owned())),
         false => Ok(settings.place),
     }
 }
 
-fn overview(place: &Path) -> Result<Overview, Trouble> {
-    Overview::of(place).map_err(Trouble::Failed)
+fn overview(place: &Path) -> Result<Overview, CommandError> {
+    Overview::of(place).map_err(CommandError::Failed)
 }
 
 /// `WATCH SERVICE`, of `WATCH/SERVICE`; mon's own ways to write it are understood, too.
@@ -130,7 +132,7 @@ fn service(name: &str) -> String {
     name.replacen(['/', ':', ','], " ", 1)
 }
 
-fn order(place: &Path, what: &What) -> Result<String, Trouble> {
+fn order(place: &Path, what: &MonitorCommand) -> Result<String, CommandError> {
     let known = overview(place)?;
     let subject = |name: &str| match name {
         _ if known.watches.iter().any(|watch| watch.name == name) => format!("watch {name}"),
@@ -138,23 +140,23 @@ fn order(place: &Path, what: &What) -> Result<String, Trouble> {
         _ => format!("host {name}"),
     };
     let (commands, note) = match what {
-        What::Test { name, .. } => {
+        MonitorCommand::Test { name, .. } => {
             (vec![format!("test alert {} 1", service(name))], "its alerts are being sent")
         }
-        What::Ack { name, why } => {
+        MonitorCommand::Ack { name, why } => {
             let command = format!("ack {} {}", service(name), escape(&why.join(" ")));
             (vec![command], "no more alerts until it has been well")
         }
-        What::Disable { name, why } => {
+        MonitorCommand::Disable { name, why } => {
             let why = format!("because {}", escape(why.as_deref().unwrap_or_default()));
             (vec![why, format!("disable {}", subject(name))], "until `latido monitor enable`")
         }
-        What::Enable { name: Some(name), .. } => {
+        MonitorCommand::Enable { name: Some(name), .. } => {
             (vec![format!("enable {}", subject(name))], "done")
         }
         _ => (everything(&known), "nothing is disabled"),
     };
-    watched::ask(place, &commands).map_err(Trouble::Failed)?;
+    watched::ask(place, &commands).map_err(CommandError::Failed)?;
     Ok(note.to_owned())
 }
 
@@ -171,7 +173,7 @@ fn everything(known: &Overview) -> Vec<String> {
 }
 
 /// Keeps only what a name means.
-fn narrow(known: &mut Overview, name: &str) -> Result<(), Trouble> {
+fn narrow(known: &mut Overview, name: &str) -> Result<(), CommandError> {
     let name = service(name);
     let (watch, service) = name.split_once(' ').unwrap_or((&name, ""));
     known.watches.retain_mut(|known| {
@@ -179,11 +181,11 @@ fn narrow(known: &mut Overview, name: &str) -> Result<(), Trouble> {
         known.name == watch && !known.services.is_empty()
     });
     let none = || format!("{} is not watched: see `latido monitor list`", name.replace(' ', "/"));
-    if known.watches.is_empty() { Err(Trouble::Failed(none())) } else { Ok(()) }
+    if known.watches.is_empty() { Err(CommandError::Failed(none())) } else { Ok(()) }
 }
 
 /// The text, and whether all is well.
-fn list(place: &Path, name: Option<&str>, json: bool) -> Result<(String, bool), Trouble> {
+fn list(place: &Path, name: Option<&str>, json: bool) -> Result<(String, bool), CommandError> {
     let mut known = overview(place)?;
     name.map_or(Ok(()), |name| narrow(&mut known, name))?;
     let text = match json {
@@ -193,7 +195,7 @@ fn list(place: &Path, name: Option<&str>, json: bool) -> Result<(String, bool), 
     Ok((text, !known.watches.iter().any(WatchReport::is_failing)))
 }
 
-fn test(place: &Path, name: &str) -> Result<(String, bool), Trouble> {
+fn test(place: &Path, name: &str) -> Result<(String, bool), CommandError> {
     let look = || {
         let mut known = overview(place)?;
         narrow(&mut known, name).map(|()| known)
@@ -206,14 +208,14 @@ fn test(place: &Path, name: &str) -> Result<(String, bool), Trouble> {
     let known = look()?;
     let watch = &known.watches[0];
     if let Some(by) = watch.disabled.as_ref().or(known.stopped.then_some(&watch.name)) {
-        return Err(Trouble::Failed(format!(
+        return Err(CommandError::Failed(format!(
             "it is disabled ({by}): `latido monitor enable` first"
         )));
     }
     let asked = watch.services.iter().filter(|service| service.next_in_s.is_some());
     let commands: Vec<String> =
         asked.map(|it| format!("test monitor {} {}", watch.name, it.name)).collect();
-    watched::ask(place, &commands).map_err(Trouble::Failed)?;
+    watched::ask(place, &commands).map_err(CommandError::Failed)?;
     let began = Instant::now();
     while began.elapsed() < PATIENCE {
         let known = look()?;
@@ -225,7 +227,7 @@ fn test(place: &Path, name: &str) -> Result<(String, bool), Trouble> {
     }
     let why = "no answer yet: its monitor is slow, or it is not asked now (`depend`, \
                `exclude_period`, no host is left)";
-    Err(Trouble::Failed(why.to_owned()))
+    Err(CommandError::Failed(why.to_owned()))
 }
 
 fn screen(known: &Overview) -> String {
@@ -250,7 +252,7 @@ fn screen(known: &Overview) -> String {
             let ago = |time: u64| long(known.now.saturating_sub(time));
             let state = match (service.failing_since, service.last) {
                 (Some(since), _) => format!("FAILS for {}", ago(since)),
-                (None, Some(last)) if service.state == Standing::Well => {
+                (None, Some(last)) if service.state == ServiceHealth::Well => {
                     format!("well {} ago", ago(last))
                 }
                 _ => service.state.to_string(),

@@ -1,10 +1,10 @@
 //! `latido notify`: what people were told of, and whether they are reached at all.
-use super::command::{Trouble, conclude_as};
+use super::command::{CommandError, conclude_as};
 use latido_api::history::Record;
-use latido_api::{Client, DeskReport, Order, Request};
+use latido_api::{Client, ControlRequest, DeskReport, Order};
 use latido_config::Notify;
 use latido_platform::user;
-use latido_web::{Open, open_notices, way_labels};
+use latido_web::{OpenIncident, open_notices, way_labels};
 use std::collections::BTreeSet;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
@@ -27,16 +27,16 @@ Exit codes: 0 done, 1 refused, or a test has failed; 3 no daemon runs here";
 /// Arguments of `latido notify`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct NotifyArgs {
     #[command(subcommand)]
-    what: What,
+    what: NotifyCommand,
     /// Runtime directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum NotifyCommand {
     /// Show what needs somebody.
     List,
     /// Say that you take care of something: it is not told again.
@@ -48,35 +48,35 @@ enum What {
     Test,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &NotifyArgs) -> ExitCode {
     let place = &args.runtime_dir;
     match &args.what {
-        What::List => conclude_as("notify list", list(place)),
-        What::Ack { subject } => conclude_as("notify ack", acknowledge(place, subject)),
-        What::Test => conclude_as("notify test", test(place)),
+        NotifyCommand::List => conclude_as("notify list", list(place)),
+        NotifyCommand::Ack { subject } => conclude_as("notify ack", acknowledge(place, subject)),
+        NotifyCommand::Test => conclude_as("notify test", test(place)),
     }
 }
 
 /// What the desk of this node works by; refused if nobody is told anything.
-fn known(client: &mut Client) -> Result<DeskReport, Trouble> {
+fn known(client: &mut Client) -> Result<DeskReport, CommandError> {
     let known = client.desk()?;
     if known.desk.notify.is_empty() {
         let why = "nobody is told anything; add a [[notify]] to the configuration, then `latido \
                    reload`: docs/notifications.md";
-        return Err(Trouble::Failed(why.to_owned()));
+        return Err(CommandError::Failed(why.to_owned()));
     }
     Ok(known)
 }
 
-fn open(place: &Path) -> Result<Vec<Open>, Trouble> {
+fn open(place: &Path) -> Result<Vec<OpenIncident>, CommandError> {
     let mut client = Client::connect(place)?;
     let known = known(&mut client)?;
     Ok(open_notices(&known.place, &client.status()?))
 }
 
-fn list(place: &Path) -> Result<String, Trouble> {
+fn list(place: &Path) -> Result<String, CommandError> {
     let open = open(place)?;
-    let line = |one: &Open| {
+    let line = |one: &OpenIncident| {
         let by = one.by.as_ref().map(|by| format!(", {by} takes care of it")).unwrap_or_default();
         format!("\n  {}  {} (since {}{by})", one.subject, one.text, one.since)
     };
@@ -86,7 +86,7 @@ fn list(place: &Path) -> Result<String, Trouble> {
     })
 }
 
-fn acknowledge(place: &Path, subject: &str) -> Result<String, Trouble> {
+fn acknowledge(place: &Path, subject: &str) -> Result<String, CommandError> {
     let open = open(place)?;
     let exact = open.iter().find(|one| one.subject == subject);
     let mut similar = open.iter().filter(|one| one.subject.contains(subject));
@@ -95,7 +95,7 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, Trouble> {
         let all = if all.is_empty() { "nothing".to_owned() } else { all.join(", ") };
         let why =
             format!("`{subject}` names nothing that needs somebody, or several things: {all}");
-        return Err(Trouble::Failed(why));
+        return Err(CommandError::Failed(why));
     };
     let subject = found.subject.as_str();
     // Whoever has logged in, also if he has become root since.
@@ -109,14 +109,14 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, Trouble> {
 }
 
 /// Notes in the history what somebody has said.
-pub(super) fn note(place: &Path, event: Record) -> Result<(), Trouble> {
-    let request = Request { event: Some(event), ..Request::of(Order::Note) };
+pub(super) fn note(place: &Path, event: Record) -> Result<(), CommandError> {
+    let request = ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) };
     Client::connect(place)?.send(&request)?;
     Ok(())
 }
 
 /// Has the desk try each way, and prints what comes of it.
-fn test(place: &Path) -> Result<String, Trouble> {
+fn test(place: &Path) -> Result<String, CommandError> {
     let mut client = Client::connect(place)?;
     let notify: Vec<Notify> = known(&mut client)?.desk.notify;
     let mut waiting: BTreeSet<String> = way_labels(&notify).into_iter().collect();
@@ -153,6 +153,6 @@ fn test(place: &Path) -> Result<String, Trouble> {
     }
     match failed + waiting.len() {
         0 => Ok(format!("all {all} work; did the message arrive?")),
-        bad => Err(Trouble::Failed(format!("{bad} of {all} failed; the lines above say why"))),
+        bad => Err(CommandError::Failed(format!("{bad} of {all} failed; the lines above say why"))),
     }
 }

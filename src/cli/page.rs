@@ -1,5 +1,5 @@
 //! `latido page user`: who may log in on the page.
-use latido_config::{NewFile, Outlives, Page, Source, load_without_keys};
+use latido_config::{ConfigSource, Durability, NewFile, Page, load_without_keys};
 use latido_platform::terminal;
 use latido_web::hash;
 use std::path::PathBuf;
@@ -22,17 +22,17 @@ Exit codes: 0 done, 1 refused";
 /// Arguments of `latido page`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct PageArgs {
     #[command(subcommand)]
-    what: What,
+    what: PageCommand,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum PageCommand {
     /// Who may log in.
     User {
         #[command(subcommand)]
-        order: Order,
+        order: UserCommand,
         /// The file of users [default: as [page] has it].
         #[arg(long, value_name = "FILE", global = true)]
         file: Option<PathBuf>,
@@ -40,7 +40,7 @@ enum What {
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum Order {
+enum UserCommand {
     /// Let somebody in, or give somebody another password: it is asked for, or read from stdin.
     Add {
         /// The name.
@@ -55,8 +55,8 @@ enum Order {
     List,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
-    let What::User { order, file } = &args.what;
+pub(super) fn run(args: &PageArgs) -> ExitCode {
+    let PageCommand::User { order, file } = &args.what;
     match carry_out(order, file.clone().unwrap_or_else(usual)) {
         Ok(text) if super::show(&text) => ExitCode::from(super::DONE),
         Ok(_) => ExitCode::from(super::FAILED),
@@ -69,13 +69,13 @@ pub(super) fn run(args: &Args) -> ExitCode {
 
 /// The file that the configuration names.
 fn usual() -> PathBuf {
-    let source = Source::find(None, None).ok();
+    let source = ConfigSource::find(None, None).ok();
     let config = source.and_then(|source| load_without_keys(&source).config);
     let page = config.and_then(|config| config.desk.page);
     page.map_or_else(|| Page::USERS.into(), |page| page.users)
 }
 
-fn carry_out(order: &Order, path: PathBuf) -> Result<String, String> {
+fn carry_out(order: &UserCommand, path: PathBuf) -> Result<String, String> {
     let shown = path.display();
     let text = match std::fs::read_to_string(&path) {
         Ok(text) => text,
@@ -85,15 +85,15 @@ fn carry_out(order: &Order, path: PathBuf) -> Result<String, String> {
     let of = |line: &str| line.split_once(':').map(|(name, _)| name.to_owned());
     let names: Vec<String> = text.lines().filter_map(of).collect();
     let (name, line) = match order {
-        Order::List if names.is_empty() => {
+        UserCommand::List if names.is_empty() => {
             return Ok(format!("nobody may log in yet ({shown}): latido page user add NAME\n"));
         }
-        Order::List => return Ok(names.join("\n") + "\n"),
-        Order::Remove { name } if !names.contains(name) => {
+        UserCommand::List => return Ok(names.join("\n") + "\n"),
+        UserCommand::Remove { name } if !names.contains(name) => {
             return Err(format!("there is no user {name} in {shown}"));
         }
-        Order::Remove { name } => (name, None),
-        Order::Add { name } => {
+        UserCommand::Remove { name } => (name, None),
+        UserCommand::Add { name } => {
             let odd = |c: char| c == ':' || c == '#' || c.is_control() || c.is_whitespace();
             if name.is_empty() || name.len() > 64 || name.contains(odd) {
                 return Err("a name has 1 to 64 letters without blanks, `:` and `#`".to_owned());
@@ -107,7 +107,7 @@ fn carry_out(order: &Order, path: PathBuf) -> Result<String, String> {
         std::fs::create_dir_all(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
     }
     NewFile::write(&path, whole.as_bytes(), 0o600)
-        .and_then(|file| file.replace(Outlives::PowerCut))
+        .and_then(|file| file.replace(Durability::PowerCut))
         .map_err(|error| format!("{shown}: {error}; run this as root"))?;
     let done = if line.is_some() { "may log in" } else { "may log in no more" };
     Ok(format!("{name} {done}; copy {shown} to the other nodes\n"))

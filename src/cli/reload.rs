@@ -1,6 +1,6 @@
 //! `latido reload`: has the file read again, and tells what has become of the groups that run here.
-use super::Where;
-use super::command::{Trouble, conclude, is_under_way, state, timed};
+use super::DaemonArgs;
+use super::command::{CommandError, conclude, is_under_way, state, timed};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, Order};
 use latido_core::io::Phase;
@@ -34,13 +34,15 @@ pub(super) struct ReloadArgs {
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT)]
     wait: u32,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
 pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
     let done = read_again(&args.place.runtime_dir, false, args.wait);
     let checked = |note| match super::mon::mistake(&args.place.runtime_dir) {
-        Some(mistake) => Err(Trouble::Failed(format!("latido.toml is in force, but {mistake}"))),
+        Some(mistake) => {
+            Err(CommandError::Failed(format!("latido.toml is in force, but {mistake}")))
+        }
         None => Ok(note),
     };
     conclude(Order::Reload, done.and_then(checked))
@@ -48,7 +50,11 @@ pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
 
 /// What has changed is in force once a new engine answers, and done once it has started what is
 /// new.
-pub(super) fn read_again(runtime_dir: &Path, sure: bool, wait: u32) -> Result<String, Trouble> {
+pub(super) fn read_again(
+    runtime_dir: &Path,
+    sure: bool,
+    wait: u32,
+) -> Result<String, CommandError> {
     let mut client = Client::connect(runtime_dir)?;
     let before = client.status()?;
     let started = Instant::now();
@@ -57,7 +63,7 @@ pub(super) fn read_again(runtime_dir: &Path, sure: bool, wait: u32) -> Result<St
         Err(ClientError::Lost(_, error))
             if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) =>
         {
-            return Err(Trouble::Failed(format!(
+            return Err(CommandError::Failed(format!(
                 "not in force after {} s: a group that changes is still being started or stopped; \
                  it goes on by itself, see `latido status`",
                 started.elapsed().as_secs()
@@ -77,7 +83,7 @@ pub(super) fn read_again(runtime_dir: &Path, sure: bool, wait: u32) -> Result<St
             match outcome(&before, &report) {
                 Some(Ok(())) if is_claiming(&before, &report) && read.elapsed() < CLAIMED => {}
                 Some(Ok(())) => break,
-                Some(Err(why)) => return Err(Trouble::Failed(format!("in force, but {why}"))),
+                Some(Err(why)) => return Err(CommandError::Failed(format!("in force, but {why}"))),
                 None => course = Some(busy(&report)),
             }
         }
@@ -85,10 +91,10 @@ pub(super) fn read_again(runtime_dir: &Path, sure: bool, wait: u32) -> Result<St
             None if read.elapsed() >= ENGINE_BACK => {
                 let seconds = ENGINE_BACK.as_secs();
                 let why = format!("the new engine does not answer after {seconds} s; see its log");
-                return Err(Trouble::Failed(why));
+                return Err(CommandError::Failed(why));
             }
             Some(busy) if started.elapsed() >= patience => {
-                return Err(Trouble::Failed(format!(
+                return Err(CommandError::Failed(format!(
                     "in force, but not done after {wait} s: {busy}; see `latido status`"
                 )));
             }

@@ -1,10 +1,10 @@
 //! `latido resource`: the resources of this node, one by one.
-use super::Where;
-use super::command::{Trouble, conclude};
+use super::DaemonArgs;
+use super::command::{CommandError, conclude};
 use super::condition::send;
 use latido_api::report::{Report, ResourceReport};
-use latido_api::words::ResourceState;
-use latido_api::{Client, Order, Request, span};
+use latido_api::states::ResourceState;
+use latido_api::{Client, ControlRequest, Order, span};
 use latido_core::time::Duration;
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -30,16 +30,16 @@ Exit codes: 0 done, 1 refused, 3 no daemon runs here";
 /// Arguments of `latido resource`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct ResourceArgs {
     #[command(subcommand)]
-    what: What,
+    what: ResourceCommand,
     /// Runtime directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum ResourceCommand {
     /// Show every resource: how it is on this node, and by what its end would be noticed.
     List,
     /// Stop a resource that runs here, and start it again, with what depends on it.
@@ -54,16 +54,18 @@ enum What {
     },
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
-    let place = Where { runtime_dir: args.runtime_dir.clone() };
+pub(super) fn run(args: &ResourceArgs) -> ExitCode {
+    let place = DaemonArgs { runtime_dir: args.runtime_dir.clone() };
     let order = |order: Order, name: &String| {
-        let request = Request { name: Some(name.clone()), ..Request::of(order) };
+        let request = ControlRequest { name: Some(name.clone()), ..ControlRequest::of(order) };
         conclude(order, send(&place, &request, ""))
     };
     match &args.what {
-        What::Restart { name } => conclude(Order::RestartResource, restart(&place, name)),
-        What::Clear { name } => order(Order::ClearResource, name),
-        What::List => {
+        ResourceCommand::Restart { name } => {
+            conclude(Order::RestartResource, restart(&place, name))
+        }
+        ResourceCommand::Clear { name } => order(Order::ClearResource, name),
+        ResourceCommand::List => {
             let status = Client::connect(&place.runtime_dir).and_then(|mut client| client.status());
             match status {
                 Ok(report) if super::show(&table(&report)) => ExitCode::from(super::DONE),
@@ -75,8 +77,8 @@ pub(super) fn run(args: &Args) -> ExitCode {
 }
 
 /// Has a resource started again, and waits until it runs or has failed.
-fn restart(place: &Where, name: &str) -> Result<String, Trouble> {
-    let look = || -> Result<Option<ResourceReport>, Trouble> {
+fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
+    let look = || -> Result<Option<ResourceReport>, CommandError> {
         let groups = Client::connect(&place.runtime_dir)?.status()?.groups;
         let all = groups.into_iter().flat_map(|group| {
             let title = group.name;
@@ -85,14 +87,15 @@ fn restart(place: &Where, name: &str) -> Result<String, Trouble> {
         Ok(all.into_iter().find(|(title, one)| title == name || one.name == name).map(|it| it.1))
     };
     let before = look()?.unwrap_or_default();
-    let request = Request { name: Some(name.into()), ..Request::of(Order::RestartResource) };
+    let request =
+        ControlRequest { name: Some(name.into()), ..ControlRequest::of(Order::RestartResource) };
     let said = send(place, &request, "")?;
     let begun = Instant::now();
     while begun.elapsed() < PATIENCE {
         let now = look()?.unwrap_or_default();
         if now.last_failure_time != before.last_failure_time {
             let why = now.last_failure.unwrap_or_default();
-            return Err(Trouble::Failed(format!("{name}: {why}")));
+            return Err(CommandError::Failed(format!("{name}: {why}")));
         }
         if now.run != before.run && now.state == ResourceState::Running {
             return Ok(format!("{name} runs again"));

@@ -1,10 +1,10 @@
 //! `latido run`: the daemon in the foreground.
 use clap::Args;
-use latido_config::Source;
-use latido_engine::supervisor::{self, Guard, Patience, Plan};
-use latido_node::logging::notify::Notify;
+use latido_config::ConfigSource;
+use latido_engine::supervisor::{self, LeaseGuard, RestartPolicy, SupervisorPlan};
+use latido_node::logging::systemd::SdNotify;
 use latido_platform::gate::Tag;
-use latido_platform::presence::{Part, Presence};
+use latido_platform::other_daemons::{Presence, ProcessRole};
 use latido_platform::signal::{self, Signals};
 use std::ffi::OsString;
 use std::os::unix::fs::DirBuilderExt;
@@ -56,8 +56,8 @@ impl RunArgs {
     ///
     /// # Errors
     /// None is named and none is at the usual places; the text says what to do.
-    pub fn source(&self) -> Result<Source, String> {
-        Source::find(self.config.clone(), self.ha_dir.clone())
+    pub fn source(&self) -> Result<ConfigSource, String> {
+        ConfigSource::find(self.config.clone(), self.ha_dir.clone())
             .map(|source| source.with_scripts(self.prefer_scripts))
     }
 
@@ -106,23 +106,23 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
             return ExitCode::from(super::FAILED);
         }
     };
-    let plan = Plan {
+    let plan = SupervisorPlan {
         // Not the path: a package upgrade may have replaced the file, and a crash is not the
         // moment to change versions.
         program: "/proc/self/exe".into(),
         args: args.engine(),
         hold_back: true,
         refused: refused(),
-        patience: Patience::default(),
+        patience: RestartPolicy::default(),
     };
-    let mut hands = Guard::new(args.runtime_dir.clone());
-    let _shown = show(args, Part::Supervisor);
+    let mut hands = LeaseGuard::new(args.runtime_dir.clone());
+    let _shown = show(args, ProcessRole::Supervisor);
     let code = supervisor::run(&plan, &signals, &mut hands);
     latido_api::watched::wait_for_last_alerts(&args.runtime_dir);
     if code != 0 && reboots_on_failure() {
         // An end before that is a failure to systemd whatever the exit code, and this machine would
         // start, fail and reboot for ever.
-        Notify::from_env().ready();
+        SdNotify::from_env().ready();
     }
     ExitCode::from(code)
 }
@@ -141,7 +141,7 @@ fn reboots_on_failure() -> bool {
 
 /// Lets others know that the runtime directory is at work. It may be refused: then its lock alone
 /// keeps others away.
-fn show(args: &RunArgs, part: Part) -> Option<Presence> {
+fn show(args: &RunArgs, part: ProcessRole) -> Option<Presence> {
     // Its name counts, and may lead elsewhere. If it cannot be made, the engine says why.
     let _ = std::fs::DirBuilder::new().recursive(true).mode(0o755).create(&args.runtime_dir);
     Presence::show(Tag::of_directory(&args.runtime_dir), part).ok()
@@ -151,7 +151,7 @@ fn show(args: &RunArgs, part: Part) -> Option<Presence> {
 pub(super) fn engine(args: &RunArgs) -> ExitCode {
     latido_platform::sched::keep_for_myself();
     latido_platform::closer::connect();
-    let _shown = show(args, Part::Engine);
+    let _shown = show(args, ProcessRole::Engine);
     // If the file cannot be found, because somebody is replacing it, the copy of the configuration
     // in force is used.
     let source =
@@ -163,7 +163,7 @@ pub(super) fn engine(args: &RunArgs) -> ExitCode {
             return ExitCode::from(supervisor::EXIT_CONFIG);
         }
     };
-    let options = latido_engine::Options {
+    let options = latido_engine::EngineOptions {
         source,
         node: args.node.clone(),
         runtime_dir: args.runtime_dir.clone(),
@@ -174,7 +174,7 @@ pub(super) fn engine(args: &RunArgs) -> ExitCode {
 
 #[cfg(test)]
 mod tests {
-    use crate::cli::{Cli, Command};
+    use crate::cli::{Cli, CliCommand};
     use clap::Parser;
 
     #[test]
@@ -185,7 +185,7 @@ mod tests {
             "latido run --ha-dir=/etc/ha.d --node=-odd",
             "latido run --ha-dir /etc/ha.d --prefer-scripts",
         ] {
-            let Command::Run(run) = Cli::try_parse_from(line.split(' ')).expect(line).command
+            let CliCommand::Run(run) = Cli::try_parse_from(line.split(' ')).expect(line).command
             else {
                 panic!()
             };
@@ -193,7 +193,7 @@ mod tests {
             assert_eq!(again[0], "engine");
             // The engine reads its arguments as `run` does.
             again.splice(..1, ["latido".into(), "run".into()]);
-            let Command::Run(engine) = Cli::try_parse_from(again).expect(line).command else {
+            let CliCommand::Run(engine) = Cli::try_parse_from(again).expect(line).command else {
                 panic!()
             };
             assert_eq!(run, engine, "{line}");

@@ -1,7 +1,7 @@
 //! `latido status`: one screen that answers "is all well, and if not, what do I do?"
 mod fence;
 
-use super::Where;
+use super::DaemonArgs;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::{Client, ClientError, guards, problems, span};
 use latido_core::io::LinkState;
@@ -20,7 +20,7 @@ Exit codes: 0 the daemon runs (even if there are problems), 3 it does not, 4 it 
 /// Arguments of `latido status`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct StatusArgs {
     /// For programs: one line of JSON.
     #[arg(long)]
     json: bool,
@@ -28,13 +28,13 @@ pub(super) struct Args {
     #[arg(long, short, conflicts_with = "json")]
     watch: bool,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
 /// Between two looks.
 const WATCH: std::time::Duration = std::time::Duration::from_secs(1);
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &StatusArgs) -> ExitCode {
     if args.watch {
         return watch(args);
     }
@@ -69,7 +69,7 @@ pub(super) fn run(args: &Args) -> ExitCode {
 }
 
 /// The same screen again and again, until somebody ends it.
-fn watch(args: &Args) -> ExitCode {
+fn watch(args: &StatusArgs) -> ExitCode {
     loop {
         let connected = Client::connect(&args.place.runtime_dir);
         let report = connected.and_then(|mut client| client.status());

@@ -3,13 +3,13 @@ mod kept;
 mod preview;
 mod resolve;
 
-use super::command::{Trouble, conclude_as};
+use super::command::{CommandError, conclude_as};
 use super::status::wrapped;
 use latido_api::report::Report;
 use latido_api::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings, span};
 use latido_config::{SYNC_DOOR, parse_duration};
 use latido_core::time::Duration;
-use latido_sync::Files;
+use latido_sync::GroupFiles;
 use std::io::{BufRead as _, Write as _};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
@@ -43,16 +43,16 @@ Exit codes: 0 done, 1 refused or failed, 3 no daemon runs here";
 /// Arguments of `latido sync`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct SyncArgs {
     #[command(subcommand)]
-    what: What,
+    what: SyncCommand,
     /// Runtime directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum SyncCommand {
     /// Have the nodes exchange the keys by which they copy files.
     #[command(after_help = SETUP)]
     Setup {
@@ -76,7 +76,7 @@ enum What {
         json: bool,
     },
     /// Decide whose files count, after a conflict or when a node is lost.
-    Resolve(resolve::Args),
+    Resolve(resolve::SyncResolveArgs),
     /// Show how old the files are on each node.
     Status {
         /// For programs: one line of JSON.
@@ -90,7 +90,7 @@ enum What {
         group: Option<String>,
     },
     /// List, restore, acknowledge or remove conflict copies.
-    Kept(kept::Args),
+    Kept(kept::SyncKeptArgs),
     /// Copies the files; the engine starts it.
     #[command(hide = true)]
     Run,
@@ -105,27 +105,27 @@ enum What {
     },
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &SyncArgs) -> ExitCode {
     let done = match &args.what {
-        What::Run => return ExitCode::from(latido_sync::run()),
-        What::Serve { node, place } => {
+        SyncCommand::Run => return ExitCode::from(latido_sync::run()),
+        SyncCommand::Serve { node, place } => {
             return ExitCode::from(latido_sync::serve(node, &args.runtime_dir, place));
         }
-        What::Setup { wait, dry_run, yes } => {
+        SyncCommand::Setup { wait, dry_run, yes } => {
             return conclude_as("sync setup", set_up(&args.runtime_dir, *wait, *dry_run, *yes));
         }
-        What::Resolve(resolve) => {
+        SyncCommand::Resolve(resolve) => {
             return conclude_as("sync resolve", resolve::run(resolve, &args.runtime_dir));
         }
-        What::Pending { group, json } => {
+        SyncCommand::Pending { group, json } => {
             match pending(&args.runtime_dir, group.as_deref(), *json) {
                 Ok(text) => Ok(text),
                 Err(trouble) => return conclude_as("sync pending", Err(trouble)),
             }
         }
-        What::Kept(kept) => return kept::run(kept, &args.runtime_dir),
-        What::Status { json } => status(&args.runtime_dir, *json),
-        What::Now { group } => now(&args.runtime_dir, group.as_deref().unwrap_or_default()),
+        SyncCommand::Kept(kept) => return kept::run(kept, &args.runtime_dir),
+        SyncCommand::Status { json } => status(&args.runtime_dir, *json),
+        SyncCommand::Now { group } => now(&args.runtime_dir, group.as_deref().unwrap_or_default()),
     };
     match done {
         Ok(text) if super::show(&text) => ExitCode::from(super::DONE),
@@ -138,27 +138,28 @@ pub(super) fn run(args: &Args) -> ExitCode {
 }
 
 /// What the daemon knows of the cluster's files.
-struct Cluster {
+struct SyncContext {
     settings: SyncSettings,
     report: Report,
 }
 
-impl Cluster {
-    fn ask(runtime: &Path) -> Result<Cluster, Trouble> {
+impl SyncContext {
+    fn ask(runtime: &Path) -> Result<SyncContext, CommandError> {
         let mut client = Client::connect(runtime)?;
-        Ok(Cluster { settings: client.sync_settings()?, report: client.status()? })
+        Ok(SyncContext { settings: client.sync_settings()?, report: client.status()? })
     }
 
     /// The files of one group, or of all that have any.
-    fn files(&self, name: Option<&str>) -> Result<Vec<Files<'_>>, Trouble> {
-        let Cluster { settings, report } = self;
+    fn files(&self, name: Option<&str>) -> Result<Vec<GroupFiles<'_>>, CommandError> {
+        let SyncContext { settings, report } = self;
         let copied = |name: &str| settings.syncs.iter().any(|sync| sync.group == name);
         let groups = report.groups.iter().filter(|group| copied(&group.name));
         let groups = groups.filter(|group| name.is_none_or(|name| group.name == name));
-        let all: Vec<Files<'_>> = groups.map(|group| Files { settings, report, group }).collect();
+        let all: Vec<GroupFiles<'_>> =
+            groups.map(|group| GroupFiles { settings, report, group }).collect();
         if all.is_empty() {
             let of = name.map_or(String::new(), |name| format!(" of {name}"));
-            return Err(Trouble::Failed(format!(
+            return Err(CommandError::Failed(format!(
                 "no files{of} are copied: see `latido sync status`"
             )));
         }
@@ -166,8 +167,8 @@ impl Cluster {
     }
 }
 
-fn pending(runtime: &Path, group: Option<&str>, json: bool) -> Result<String, Trouble> {
-    let (cluster, mut sum) = (Cluster::ask(runtime)?, 0);
+fn pending(runtime: &Path, group: Option<&str>, json: bool) -> Result<String, CommandError> {
+    let (cluster, mut sum) = (SyncContext::ask(runtime)?, 0);
     let mut text = String::new();
     for one in cluster.files(group)? {
         let listed = one.pending(&mut |file| {
@@ -182,7 +183,7 @@ fn pending(runtime: &Path, group: Option<&str>, json: bool) -> Result<String, Tr
                 }
             });
         });
-        listed.map_err(Trouble::Failed)?;
+        listed.map_err(CommandError::Failed)?;
     }
     if !json {
         // The list only has changes that the owner has seen; the rest is in these lines.
@@ -196,8 +197,8 @@ fn set_up(
     wait: std::time::Duration,
     dry: bool,
     yes: bool,
-) -> Result<String, Trouble> {
-    let replaces = preview::show_plan(&Cluster::ask(runtime)?);
+) -> Result<String, CommandError> {
+    let replaces = preview::show_plan(&SyncContext::ask(runtime)?);
     if dry {
         return Ok("dry run, nothing was changed".to_owned());
     }
@@ -206,10 +207,10 @@ fn set_up(
     }
     let mut client = Client::connect(runtime)?;
     let mut say = |line: &str| _ = super::show(&format!("{line}\n"));
-    latido_sync::set_up(&mut client, wait, &mut say)?.map_err(Trouble::Failed)
+    latido_sync::set_up(&mut client, wait, &mut say)?.map_err(CommandError::Failed)
 }
 
-type Done = Result<String, (u8, String)>;
+type CommandResult = Result<String, (u8, String)>;
 
 fn report(runtime_dir: &Path) -> Result<Report, (u8, String)> {
     use latido_api::ClientError::NotRunning;
@@ -219,7 +220,7 @@ fn report(runtime_dir: &Path) -> Result<Report, (u8, String)> {
     })
 }
 
-fn status(runtime_dir: &Path, json: bool) -> Done {
+fn status(runtime_dir: &Path, json: bool) -> CommandResult {
     let report = report(runtime_dir)?;
     if json {
         let text = serde_json::to_string(&report.syncs).unwrap_or_default();
@@ -237,7 +238,7 @@ fn status(runtime_dir: &Path, json: bool) -> Done {
     Ok(text + &lines(&report))
 }
 
-fn now(runtime_dir: &Path, group: &str) -> Done {
+fn now(runtime_dir: &Path, group: &str) -> CommandResult {
     let none = |error: std::io::Error| {
         let why = format!("the companion `sync` is not reached: {error}; see `latido status`");
         (super::FAILED, why)

@@ -1,6 +1,6 @@
 //! `latido trap send`: tells a watch how a service is.
-use super::Where;
-use super::command::{Trouble, conclude_as};
+use super::DaemonArgs;
+use super::command::{CommandError, conclude_as};
 use latido_api::watched;
 use latido_config::monitor::MON_PORT;
 use latido_mon::Trap;
@@ -25,20 +25,20 @@ const REFUSAL: Duration = Duration::from_millis(100);
 /// Arguments of `latido trap`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct TrapArgs {
     #[command(subcommand)]
-    what: What,
+    what: TrapCommand,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum TrapCommand {
     /// Send one.
     #[command(after_help = AFTER)]
-    Send(Send),
+    Send(TrapSendArgs),
 }
 
 #[derive(clap::Args, Clone, Debug)]
-struct Send {
+struct TrapSendArgs {
     /// WATCH/SERVICE.
     service: String,
     /// One line that says how it is.
@@ -58,15 +58,15 @@ struct Send {
     #[arg(long, value_name = "FILE", requires = "user")]
     password_file: Option<PathBuf>,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
-pub(super) fn run(Args { what: What::Send(args) }: &Args) -> ExitCode {
+pub(super) fn run(TrapArgs { what: TrapCommand::Send(args) }: &TrapArgs) -> ExitCode {
     conclude_as("trap send", send(args))
 }
 
-fn send(args: &Send) -> Result<String, Trouble> {
-    let wrong = || Trouble::Failed(format!("write `{}` as WATCH/SERVICE", args.service));
+fn send(args: &TrapSendArgs) -> Result<String, CommandError> {
+    let wrong = || CommandError::Failed(format!("write `{}` as WATCH/SERVICE", args.service));
     let (watch, service) = args.service.split_once(['/', ':']).ok_or_else(wrong)?;
     let trap = Trap {
         watch: watch.to_owned(),
@@ -77,19 +77,19 @@ fn send(args: &Send) -> Result<String, Trouble> {
     };
     let Some(to) = &args.to else {
         watched::ask(&super::monitor::place(&args.place)?, &[trap.command()])
-            .map_err(Trouble::Failed)?;
+            .map_err(CommandError::Failed)?;
         return Ok("taken".to_owned());
     };
     let read = |file: &PathBuf| {
         let cure = "name a file that holds the password, and that you may read";
         std::fs::read_to_string(file)
-            .map_err(|why| Trouble::Failed(format!("{}: {why}; {cure}", file.display())))
+            .map_err(|why| CommandError::Failed(format!("{}: {why}; {cure}", file.display())))
     };
     let password = args.password_file.as_ref().map(read).transpose()?;
     let user = args.user.as_deref().zip(password.as_deref().map(str::trim));
     let datagram = trap.datagram(super::history::now() as u64, user);
     let sent = post(to, datagram.as_bytes()).map(|address| format!("sent to {address}"));
-    sent.map_err(|error| Trouble::Failed(format!("{to}: {error}")))
+    sent.map_err(|error| CommandError::Failed(format!("{to}: {error}")))
 }
 
 fn post(to: &str, datagram: &[u8]) -> io::Result<SocketAddr> {

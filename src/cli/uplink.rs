@@ -1,10 +1,10 @@
 //! `latido uplink`: the ways out to the Internet.
-use super::Where;
-use super::command::{Trouble, conclude_as};
+use super::DaemonArgs;
+use super::command::{CommandError, conclude_as};
 use super::status::wrapped;
 use latido_api::report::Report;
 use latido_api::{
-    Client, ClientError, Order, Request, UplinkReport, UplinkState, UplinksReport, span,
+    Client, ClientError, ControlRequest, Order, UplinkReport, UplinkState, UplinksReport, span,
 };
 use latido_core::time;
 use std::fmt::Write as _;
@@ -29,48 +29,48 @@ const LOOK: Duration = Duration::from_millis(50);
 /// Arguments of `latido uplink`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct UplinkArgs {
     #[command(subcommand)]
-    what: What,
+    what: UplinkCommand,
 }
 
 #[derive(clap::Subcommand, Clone, Debug)]
-enum What {
+enum UplinkCommand {
     /// Show the ways out, best first, and which one is used.
     Status {
         /// For programs: one line of JSON.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
-        place: Where,
+        place: DaemonArgs,
     },
     /// Use this way out as long as it works.
     Use {
         /// Its name.
         name: String,
         #[command(flatten)]
-        place: Where,
+        place: DaemonArgs,
     },
     /// Use the best way out that works.
     Auto {
         #[command(flatten)]
-        place: Where,
+        place: DaemonArgs,
     },
     /// Asks the ways out, and chooses; the engine starts it.
     #[command(hide = true)]
     Run,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &UplinkArgs) -> ExitCode {
     match &args.what {
-        What::Status { json, place } => status(*json, place),
-        What::Use { name, place } => conclude_as("uplink use", wish(Some(name), place)),
-        What::Auto { place } => conclude_as("uplink auto", wish(None, place)),
-        What::Run => ExitCode::from(latido_uplink::run()),
+        UplinkCommand::Status { json, place } => status(*json, place),
+        UplinkCommand::Use { name, place } => conclude_as("uplink use", wish(Some(name), place)),
+        UplinkCommand::Auto { place } => conclude_as("uplink auto", wish(None, place)),
+        UplinkCommand::Run => ExitCode::from(latido_uplink::run()),
     }
 }
 
-fn status(json: bool, place: &Where) -> ExitCode {
+fn status(json: bool, place: &DaemonArgs) -> ExitCode {
     let report = Client::connect(&place.runtime_dir).and_then(|mut client| client.status());
     let uplinks = match report {
         Ok(report) => report.uplinks,
@@ -164,9 +164,10 @@ fn ways(report: &UplinksReport) -> String {
 }
 
 /// Has a way used from now on, and waits until that is in force.
-fn wish(name: Option<&str>, place: &Where) -> Result<String, Trouble> {
+fn wish(name: Option<&str>, place: &DaemonArgs) -> Result<String, CommandError> {
     let mut client = Client::connect(&place.runtime_dir)?;
-    let request = Request { name: name.map(str::to_owned), ..Request::of(Order::UseUplink) };
+    let request =
+        ControlRequest { name: name.map(str::to_owned), ..ControlRequest::of(Order::UseUplink) };
     client.send(&request)?;
     let end = Instant::now() + PATIENCE;
     loop {
@@ -184,7 +185,7 @@ fn wish(name: Option<&str>, place: &Where) -> Result<String, Trouble> {
         }
         if Instant::now() >= end {
             let why = "noted, but nobody watches the ways out just now: see `latido status`";
-            return Err(Trouble::Failed(why.to_owned()));
+            return Err(CommandError::Failed(why.to_owned()));
         }
         std::thread::sleep(LOOK);
     }

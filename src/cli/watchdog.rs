@@ -1,10 +1,10 @@
 //! `latido watchdog`: has the device handed over, and proves that it resets this machine.
-use super::Where;
-use super::command::{Trouble, conclude};
+use super::DaemonArgs;
+use super::command::{CommandError, conclude};
 use clap::Subcommand;
 use latido_api::{Client, ClientError, Order};
-use latido_config::{Outlives, replace_file};
-use latido_platform::watchdog::{APART, Marks, Wanted, holder, open};
+use latido_config::{Durability, replace_file};
+use latido_platform::watchdog::{APART, ResetTest, WatchdogRequest, holder, open};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -54,22 +54,22 @@ other one: where the watchdog works, this command does not come back. How long i
 in the state directory: the next start of the daemon counts with it, `latido status` names it.";
 
 #[derive(clap::Args, Clone, Debug)]
-pub(super) struct Args {
+pub(super) struct WatchdogArgs {
     #[command(subcommand)]
-    what: What,
+    what: WatchdogCommand,
 }
 
 #[derive(Subcommand, Clone, Debug)]
-enum What {
+enum WatchdogCommand {
     /// Show, or write, what hands the watchdog over to Latido.
-    Setup(SetupArgs),
+    Setup(WatchdogSetupArgs),
     /// Prove that the watchdog resets this machine: it resets this machine.
-    Test(TestArgs),
+    Test(WatchdogTestArgs),
 }
 
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = SETUP)]
-struct SetupArgs {
+struct WatchdogSetupArgs {
     /// Write it.
     #[arg(long)]
     write: bool,
@@ -86,7 +86,7 @@ struct SetupArgs {
 
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = TEST)]
-struct TestArgs {
+struct WatchdogTestArgs {
     /// It is meant: this machine is reset.
     #[arg(long)]
     yes_really: bool,
@@ -100,12 +100,12 @@ struct TestArgs {
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
     #[command(flatten)]
-    place: Where,
+    place: DaemonArgs,
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &WatchdogArgs) -> ExitCode {
     match &args.what {
-        What::Setup(args) => match setup(args) {
+        WatchdogCommand::Setup(args) => match setup(args) {
             Ok(text) if super::show(&text) => ExitCode::from(super::DONE),
             Ok(_) => ExitCode::from(super::FAILED),
             Err(why) => {
@@ -113,11 +113,11 @@ pub(super) fn run(args: &Args) -> ExitCode {
                 ExitCode::from(super::FAILED)
             }
         },
-        What::Test(args) => conclude(Order::WatchdogTest, test(args)),
+        WatchdogCommand::Test(args) => conclude(Order::WatchdogTest, test(args)),
     }
 }
 
-fn setup(args: &SetupArgs) -> Result<String, String> {
+fn setup(args: &WatchdogSetupArgs) -> Result<String, String> {
     let (path, content) = if args.manager { MANAGER } else { HAND_OVER };
     let mut text = String::new();
     let own_machine = args.root == Path::new("/");
@@ -160,10 +160,10 @@ fn write(path: &Path, content: &str) -> std::io::Result<()> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }
-    replace_file(path, content.as_bytes(), 0o644, Outlives::PowerCut)
+    replace_file(path, content.as_bytes(), 0o644, Durability::PowerCut)
 }
 
-fn test(args: &TestArgs) -> Result<String, Trouble> {
+fn test(args: &WatchdogTestArgs) -> Result<String, CommandError> {
     let mut client = match Client::connect(&args.place.runtime_dir) {
         Ok(client) => client,
         Err(ClientError::NotRunning(_)) => return test_alone(args),
@@ -179,41 +179,41 @@ fn test(args: &TestArgs) -> Result<String, Trouble> {
     });
     wait(Duration::from_millis(bound) + MARGIN, marks);
     client.order_meant(Order::WatchdogResume, true)?;
-    Err(Trouble::Failed(format!(
+    Err(CommandError::Failed(format!(
         "this machine was NOT reset within {bound} ms: its watchdog protects nothing. It is petted \
          again; look at its driver (`dmesg`) and try another device"
     )))
 }
 
-fn test_alone(args: &TestArgs) -> Result<String, Trouble> {
+fn test_alone(args: &WatchdogTestArgs) -> Result<String, CommandError> {
     let device = args.device.display();
     if !args.yes_really {
-        return Err(Trouble::Failed(format!(
+        return Err(CommandError::Failed(format!(
             "this opens {device} and leaves it alone: this machine is reset {} s later, and what \
              runs here ends without being stopped. If that is what you want: latido watchdog test \
              --yes-really",
             args.timeout
         )));
     }
-    let wanted = Wanted {
+    let wanted = WatchdogRequest {
         device: args.device.clone(),
         timeout: Duration::from_secs(args.timeout.into()),
         pretimeout: None,
     };
-    let armed = open(&wanted).map_err(|refused| Trouble::Failed(refused.to_string()))?;
+    let armed = open(&wanted).map_err(|refused| CommandError::Failed(refused.to_string()))?;
     let info = armed.info().clone();
     super::show(&format!("{device} ({}), timeout {} s\n", info.identity, info.said.as_secs()));
     wait(info.timeout + MARGIN, begin(&args.state_dir, &info.identity, info.said));
     let stopped = if armed.disarm() { "It is stopped again" } else { "It goes on" };
-    Err(Trouble::Failed(format!(
+    Err(CommandError::Failed(format!(
         "this machine was NOT reset within {} s: {device} protects nothing. {stopped}",
         info.timeout.as_secs()
     )))
 }
 
 /// Notes from now on how long it takes.
-fn begin(state_dir: &Path, identity: &str, timeout: Duration) -> Option<Marks> {
-    let marks = Marks::begin(state_dir, identity, timeout);
+fn begin(state_dir: &Path, identity: &str, timeout: Duration) -> Option<ResetTest> {
+    let marks = ResetTest::begin(state_dir, identity, timeout);
     let say = |error: &std::io::Error| {
         let place = state_dir.display();
         super::complain(format_args!("how long it takes is not kept in {place}: {error}"));
@@ -222,7 +222,7 @@ fn begin(state_dir: &Path, identity: &str, timeout: Duration) -> Option<Marks> {
 }
 
 /// Says every second how long it still takes.
-fn wait(span: Duration, mut marks: Option<Marks>) {
+fn wait(span: Duration, mut marks: Option<ResetTest>) {
     let end = Instant::now() + span;
     let mut told = u64::MAX;
     while let Some(left) = end.checked_duration_since(Instant::now()) {
@@ -247,7 +247,7 @@ mod tests {
 
     fn setup_in(root: &Path, write: bool, manager: bool) -> String {
         let device = "/dev/no-such-watchdog".into();
-        setup(&SetupArgs { write, manager, device, root: root.to_owned() }).expect("done")
+        setup(&WatchdogSetupArgs { write, manager, device, root: root.to_owned() }).expect("done")
     }
 
     #[test]
@@ -267,14 +267,14 @@ mod tests {
 
     #[test]
     fn a_test_without_the_word_opens_nothing() {
-        let args = TestArgs {
+        let args = WatchdogTestArgs {
             yes_really: false,
             device: "/dev/null".into(),
             timeout: 1,
             state_dir: "/nowhere".into(),
-            place: Where { runtime_dir: "/nowhere".into() },
+            place: DaemonArgs { runtime_dir: "/nowhere".into() },
         };
-        let Err(Trouble::Failed(why)) = test(&args) else { panic!("not refused") };
+        let Err(CommandError::Failed(why)) = test(&args) else { panic!("not refused") };
         assert!(why.contains("--yes-really"), "{why}");
     }
 }

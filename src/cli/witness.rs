@@ -34,7 +34,7 @@ SIGTERM and SIGINT end it. Exit codes: 0 ended by a signal, 1 failed: one line s
 /// Run a witness: a vote without a node, so that two nodes have a majority.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER, args_conflicts_with_subcommands = true)]
-pub(super) struct Args {
+pub(super) struct WitnessArgs {
     #[command(subcommand)]
     board: Option<BoardCommand>,
     /// A file with name, clusters and links; what stands on the command line is added to it.
@@ -60,7 +60,7 @@ pub(super) struct Args {
 /// Witnesses that are boards of their own.
 #[derive(clap::Subcommand, Debug)]
 enum BoardCommand {
-    Provision(provision::Args),
+    Provision(provision::ProvisionArgs),
     Identify(provision::IdentifyArgs),
 }
 
@@ -98,10 +98,10 @@ fn serial(text: &str) -> Result<Medium, String> {
     if !(50..=4_000_000).contains(&baud) {
         return Err(format!("{baud} baud: 50 to 4000000"));
     }
-    Ok(Medium::Serial { device: device.into(), baud, line: latido_config::Line::default() })
+    Ok(Medium::Serial { device: device.into(), baud, line: latido_config::SerialLine::default() })
 }
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &WitnessArgs) -> ExitCode {
     match &args.board {
         Some(BoardCommand::Provision(args)) => return provision::run(args),
         Some(BoardCommand::Identify(args)) => return provision::identify(args),
@@ -139,7 +139,7 @@ mod tests {
         assert_eq!(udp("eth0:7000"), eth0(7000));
         assert!(udp("eth0:0").is_err() && udp("eth0:x").is_err() && udp(":694").is_err());
         let line = |device: &str, baud| {
-            let line = latido_config::Line::default();
+            let line = latido_config::SerialLine::default();
             Ok(Medium::Serial { device: device.into(), baud, line })
         };
         assert_eq!(serial("/dev/ttyUSB0"), line("/dev/ttyUSB0", 115_200));

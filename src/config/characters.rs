@@ -14,17 +14,17 @@ pub(super) enum Syntax {
 }
 
 /// A place in a text, in bytes, and what stands there.
-pub(super) type Found = (usize, char);
+pub(super) type CharAt = (usize, char);
 
 /// A text as the parsers want it.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Plain {
+pub(super) struct PlainText {
     /// As long as the original.
     pub(super) text: String,
     /// Typographic quotes that stood for straight ones.
-    pub(super) quotes: Vec<Found>,
+    pub(super) quotes: Vec<CharAt>,
     /// Invisible characters within a word or a text.
-    pub(super) hidden: Vec<Found>,
+    pub(super) hidden: Vec<CharAt>,
 }
 
 /// What people call a character that is not what it looks like, and what was meant by it: `None` is
@@ -113,7 +113,7 @@ pub(super) fn false_blank(bytes: &[u8]) -> Option<usize> {
 
 /// What the reader is in the middle of.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum State {
+enum ScanState {
     Between,
     Comment,
     /// A text that ends with this quote, or with its line.
@@ -126,24 +126,29 @@ enum State {
 
 /// The text with blanks for what looks like blanks, and straight quotes for typographic ones where
 /// those cannot be meant.
-pub(super) fn plain(text: &str, syntax: Syntax) -> Plain {
-    let mut reader =
-        Reader { text, syntax, state: State::Between, last: None, plain: Plain::default() };
+pub(super) fn plain(text: &str, syntax: Syntax) -> PlainText {
+    let mut reader = CharScanner {
+        text,
+        syntax,
+        state: ScanState::Between,
+        last: None,
+        plain: PlainText::default(),
+    };
     let mut chars = text.char_indices();
     while let Some((at, c)) = chars.next() {
         let rest = &text[at..];
-        if let (State::Between | State::Long(_), '"' | '\'') = (reader.state, c)
+        if let (ScanState::Between | ScanState::Long(_), '"' | '\'') = (reader.state, c)
             && syntax == Syntax::Toml
             && rest.chars().take(3).eq([c; 3])
-            && !matches!(reader.state, State::Long(quote) if quote != c)
+            && !matches!(reader.state, ScanState::Long(quote) if quote != c)
         {
-            let inside = reader.state != State::Between;
-            reader.state = if inside { State::Between } else { State::Long(c) };
+            let inside = reader.state != ScanState::Between;
+            reader.state = if inside { ScanState::Between } else { ScanState::Long(c) };
             reader.plain.text.push_str(&rest[..3]);
             chars.nth(1);
             continue;
         }
-        if c == '\\' && matches!(reader.state, State::Text('"') | State::Long('"')) {
+        if c == '\\' && matches!(reader.state, ScanState::Text('"') | ScanState::Long('"')) {
             reader.plain.text.push(c);
             if let Some((_, escaped)) = chars.next() {
                 reader.plain.text.push(escaped);
@@ -156,49 +161,57 @@ pub(super) fn plain(text: &str, syntax: Syntax) -> Plain {
     reader.plain
 }
 
-struct Reader<'a> {
+struct CharScanner<'a> {
     text: &'a str,
     syntax: Syntax,
-    state: State,
+    state: ScanState,
     /// The last typographic quote within a text.
-    last: Option<Found>,
-    plain: Plain,
+    last: Option<CharAt>,
+    plain: PlainText,
 }
 
-impl Reader<'_> {
+impl CharScanner<'_> {
     fn take(&mut self, at: usize, c: char) {
         let quote = odd(c).and_then(|(_, meant)| meant).filter(|meant| matches!(meant, '"' | '\''));
         match (self.state, c) {
-            (State::Between | State::Text(_) | State::Typographic(_) | State::Comment, '\n') => {
+            (
+                ScanState::Between
+                | ScanState::Text(_)
+                | ScanState::Typographic(_)
+                | ScanState::Comment,
+                '\n',
+            ) => {
                 self.end_of_line();
-                self.state = State::Between;
+                self.state = ScanState::Between;
             }
-            (State::Between, '#') => self.state = State::Comment,
-            (State::Between, '"' | '\'') if self.syntax == Syntax::Toml => {
-                (self.state, self.last) = (State::Text(c), None);
+            (ScanState::Between, '#') => self.state = ScanState::Comment,
+            (ScanState::Between, '"' | '\'') if self.syntax == Syntax::Toml => {
+                (self.state, self.last) = (ScanState::Text(c), None);
             }
-            (State::Between, _) if self.syntax == Syntax::Toml && quote.is_some() => {
+            (ScanState::Between, _) if self.syntax == Syntax::Toml && quote.is_some() => {
                 let straight = quote.unwrap_or('"');
-                self.state = State::Typographic(straight);
+                self.state = ScanState::Typographic(straight);
                 // Blanks before an opening quote, and after a closing one, mean nothing.
                 self.fill(c.len_utf8() - 1);
                 self.plain.text.push(straight);
                 self.plain.quotes.push((at, c));
                 return;
             }
-            (State::Typographic(open), _) if quote == Some(open) || c == open => {
-                self.state = State::Between;
+            (ScanState::Typographic(open), _) if quote == Some(open) || c == open => {
+                self.state = ScanState::Between;
                 self.plain.text.push(open);
                 self.fill(c.len_utf8() - 1);
                 return;
             }
-            (State::Text(open), _) if c == open => self.state = State::Between,
-            (State::Text(open), _) if quote == Some(open) => self.last = Some((at, c)),
-            (State::Comment, _) if c.is_control() && c != '\t' => return self.fill(c.len_utf8()),
+            (ScanState::Text(open), _) if c == open => self.state = ScanState::Between,
+            (ScanState::Text(open), _) if quote == Some(open) => self.last = Some((at, c)),
+            (ScanState::Comment, _) if c.is_control() && c != '\t' => {
+                return self.fill(c.len_utf8());
+            }
             _ => {}
         }
-        if self.state != State::Comment && self.is_hidden(at, c) {
-            let word = self.state == State::Between;
+        if self.state != ScanState::Comment && self.is_hidden(at, c) {
+            let word = self.state == ScanState::Between;
             if word && (odd(c).is_some_and(|(_, meant)| meant.is_some()) || self.at_edge(at, c)) {
                 return self.fill(c.len_utf8());
             }
@@ -209,7 +222,7 @@ impl Reader<'_> {
 
     /// A text that began with a straight quote and has not ended: a typographic one was to end it.
     fn end_of_line(&mut self) {
-        if let (State::Text(open), Some((at, c))) = (self.state, self.last.take()) {
+        if let (ScanState::Text(open), Some((at, c))) = (self.state, self.last.take()) {
             let pad = " ".repeat(c.len_utf8() - 1);
             self.plain.text.replace_range(at..at + c.len_utf8(), &format!("{open}{pad}"));
             self.plain.quotes.push((at, c));

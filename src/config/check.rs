@@ -1,4 +1,4 @@
-//! Checks that the parts of a configuration fit together. Only this makes a [`Config`].
+//! Checks that the parts of a configuration fit together. Only this makes a [`NodeConfig`].
 mod direct;
 mod order;
 mod pins;
@@ -10,8 +10,8 @@ use super::raw::{Raw, RawGroup, RawResource, RawTiming};
 use super::suggest::did_you_mean;
 use super::values::{INTERFACE_MAX, format_duration, hosts, unusable};
 use super::{
-    Address, Config, Group, Kind, Link, Medium, Resource, Rule, Source, Timing, fence, references,
-    watchdog,
+    AddressConfig, ConfigSource, GroupConfig, Link, Medium, NodeConfig, Resource, ResourceSpec,
+    Rule, Timing, fence, references, watchdog,
 };
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use std::net::{IpAddr, Ipv4Addr};
@@ -68,7 +68,7 @@ pub(super) fn ends_by_kill(script: &str) -> bool {
 }
 
 /// Checks a configuration; `None` if there is any error, now or reported before.
-pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<Config> {
+pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
     check_nodes(&raw, report);
     check_timing(&raw.timing, report);
     serial::complete_buses(&mut raw);
@@ -83,13 +83,13 @@ pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<Config> {
     let mut nodes: Vec<String> = raw.nodes.iter().map(|node| node.value.clone()).collect();
     nodes.sort();
     let fencing = fence::make(&raw, &nodes);
-    let groups: Vec<Group> =
+    let groups: Vec<GroupConfig> =
         raw.groups.into_iter().map(|group| make_group(group, &nodes)).collect();
     let keys = raw.keys?;
     if report.errors() > 0 {
         return None;
     }
-    let config = Config {
+    let config = NodeConfig {
         source: raw.source,
         cluster: raw.cluster,
         nodes,
@@ -267,7 +267,7 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
     let media = &raw.links;
     if media.is_empty() && !raw.links_unread {
         let cure = match raw.source {
-            Source::Latido(_) => {
+            ConfigSource::Latido(_) => {
                 "add `[[link]]` with `udp = \"broadcast\"` and `interface = \"eth0\"`"
             }
             _ => "add a line such as `bcast eth0` or `serial /dev/ttyS0`",
@@ -411,7 +411,7 @@ fn check_groups(raw: &Raw, report: &mut Diagnostics) {
             report.error(condition.at, message, CONDITION_NAME);
         }
         for resource in &group.resources {
-            if let Kind::Address(address) = &resource.kind {
+            if let ResourceSpec::Address(address) = &resource.kind {
                 check_address(address, resource.at, report);
             }
             check_unique(resource, index, &seen, groups, report);
@@ -443,7 +443,7 @@ fn check_preference(group: &RawGroup, nodes: &[Located<String>], report: &mut Di
     }
 }
 
-fn check_address(address: &Address, at: At, report: &mut Diagnostics) {
+fn check_address(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     if let Some(why) = unusable(address.address, address.prefix) {
         let cure = match hosts(address.address, address.prefix) {
             Some((first, last)) => {
@@ -508,7 +508,7 @@ fn check_colons(label: &str, at: At, report: &mut Diagnostics) {
 }
 
 /// A mask and a broadcast address of two different networks: one of them is mistyped.
-fn check_broadcast(address: &Address, at: At, report: &mut Diagnostics) {
+fn check_broadcast(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     let (IpAddr::V4(own), Some(IpAddr::V4(broadcast)), Some(bits @ 1..=30)) =
         (address.address, address.broadcast, address.prefix)
     else {
@@ -538,9 +538,9 @@ fn check_unique(
     report: &mut Diagnostics,
 ) {
     let same = |other: &&(&RawResource, usize)| match (&resource.kind, &other.0.kind) {
-        (Kind::Address(a), Kind::Address(b)) => a.address == b.address,
-        (Kind::Service { name: a, .. }, Kind::Service { name: b, .. }) => a == b,
-        (Kind::Mount(a), Kind::Mount(b)) => {
+        (ResourceSpec::Address(a), ResourceSpec::Address(b)) => a.address == b.address,
+        (ResourceSpec::Service { name: a, .. }, ResourceSpec::Service { name: b, .. }) => a == b,
+        (ResourceSpec::Mount(a), ResourceSpec::Mount(b)) => {
             // A group may mount several parts of its disk.
             a.directory == b.directory || other.1 != group && a.is_disk() && a.device == b.device
         }
@@ -551,12 +551,14 @@ fn check_unique(
     let name = resource.name();
     let owner = groups.get(*other).map_or("", |group| &group.name.value);
     match resource.kind {
-        Kind::Address(_) => {
+        ResourceSpec::Address(_) => {
             let message = format!("{name} belongs to group {owner} already (line {line})");
             report.error(resource.at, message, "an address belongs to one group");
         }
         // Heartbeat's files go on as they did.
-        Kind::Mount(_) | Kind::Drbd(_) if group != *other && resource.replaces.is_none() => {
+        ResourceSpec::Mount(_) | ResourceSpec::Drbd(_)
+            if group != *other && resource.replaces.is_none() =>
+        {
             let message =
                 format!("{name}: its disk belongs to group {owner} already (line {line})");
             let cure = "two nodes that write to one disk destroy it: put both into one group";
@@ -575,7 +577,7 @@ fn check_unique(
     }
 }
 
-fn make_group(group: RawGroup, nodes: &[String]) -> Group {
+fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
     let prefer = group
         .prefer
         .iter()
@@ -599,25 +601,29 @@ fn make_group(group: RawGroup, nodes: &[String]) -> Group {
         .collect();
     let needs = group.needs.into_iter().map(|condition| condition.value).collect();
     let (failback, objective) = (group.failback, group.objective);
-    Group { name: group.name.value, prefer, failback, resources, needs, objective }
+    GroupConfig { name: group.name.value, prefer, failback, resources, needs, objective }
 }
 
 /// How long a start or stop may take unless something else is written. What `replaces` a script has
 /// the time of a script: nodes that run that one compare it.
-pub(super) fn default_timeout(kind: &Kind, replaces: Option<&str>) -> Duration {
+pub(super) fn default_timeout(kind: &ResourceSpec, replaces: Option<&str>) -> Duration {
     match kind {
         _ if replaces.is_some() => SERVICE_TIMEOUT,
-        Kind::Address(_) | Kind::Route(_) | Kind::Source(_) => ADDRESS_TIMEOUT,
+        ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => {
+            ADDRESS_TIMEOUT
+        }
         _ => SERVICE_TIMEOUT,
     }
 }
 
 /// How people call a resource.
-pub(super) fn resource_name(kind: &Kind) -> String {
+pub(super) fn resource_name(kind: &ResourceSpec) -> String {
     match kind {
-        Kind::Address(Address { address, prefix, .. }) => format_prefixed(*address, *prefix),
-        Kind::Service { name, .. } => name.clone(),
-        Kind::Script { script, args, .. } => {
+        ResourceSpec::Address(AddressConfig { address, prefix, .. }) => {
+            format_prefixed(*address, *prefix)
+        }
+        ResourceSpec::Service { name, .. } => name.clone(),
+        ResourceSpec::Script { script, args, .. } => {
             let mut name = script.display().to_string();
             for arg in args {
                 name.push_str("::");
@@ -625,12 +631,12 @@ pub(super) fn resource_name(kind: &Kind) -> String {
             }
             name
         }
-        Kind::Run(run) => run.name(),
-        Kind::Ocf(ocf) => ocf.title(),
-        Kind::Mount(mount) => mount.directory.display().to_string(),
-        Kind::Drbd(name) => format!("drbd {name}"),
-        Kind::Route(route) => format!("route {}", route.text()),
-        Kind::Source(address) => format!("source {address}"),
+        ResourceSpec::Run(run) => run.name(),
+        ResourceSpec::Ocf(ocf) => ocf.title(),
+        ResourceSpec::Mount(mount) => mount.directory.display().to_string(),
+        ResourceSpec::Drbd(name) => format!("drbd {name}"),
+        ResourceSpec::Route(route) => format!("route {}", route.text()),
+        ResourceSpec::Source(address) => format!("source {address}"),
     }
 }
 

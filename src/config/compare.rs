@@ -4,15 +4,16 @@
 //! and the log are each node's own, as long as the nodes hear each other.
 mod links;
 
-pub use links::{Deaf, deaf_links};
+pub use links::{LinkMismatch, deaf_links};
 
 use super::check::{format_prefixed, resource_name};
-use super::digest::{Setting, Value, tag_of};
+use super::digest::{Setting, SettingValue, tag_of};
 use super::{
-    Address, Config, Failback, Kind, Medium, Resource, Rule, StopFailure, format_duration,
+    AddressConfig, Failback, Medium, NodeConfig, Resource, ResourceSpec, Rule, StopFailure,
+    format_duration,
 };
 
-impl Config {
+impl NodeConfig {
     /// Tells this cluster's frames from another's; from the name alone.
     pub fn cluster_tag(&self) -> u32 {
         tag_of(&self.cluster)
@@ -24,8 +25,8 @@ impl Config {
     }
 
     /// How many vote by one of two configurations only.
-    pub fn voters_apart(&self, other: &Config) -> usize {
-        let alone = |one: &Config, other: &Config| {
+    pub fn voters_apart(&self, other: &NodeConfig) -> usize {
+        let alone = |one: &NodeConfig, other: &NodeConfig| {
             one.voters().filter(|name| !other.voters().any(|known| known == *name)).count()
         };
         alone(self, other) + alone(other, self)
@@ -81,14 +82,18 @@ pub(crate) fn failback_name(failback: Failback) -> &'static str {
 /// A resource in words; directories of scripts are left out, they are each node's own.
 pub fn describe(resource: &Resource) -> String {
     let text = match &resource.kind {
-        Kind::Address(address) => describe_address(address),
-        Kind::Service { name, .. } => format!("service {name}"),
-        Kind::Script { .. } => format!("script {}", resource.name),
-        Kind::Run(run) => run.command.join(" "),
-        Kind::Ocf(ocf) => format!("ocf {}", ocf.identity()),
-        Kind::Mount(mount) => format!("mount {} on {}", mount.device, mount.directory.display()),
+        ResourceSpec::Address(address) => describe_address(address),
+        ResourceSpec::Service { name, .. } => format!("service {name}"),
+        ResourceSpec::Script { .. } => format!("script {}", resource.name),
+        ResourceSpec::Run(run) => run.command.join(" "),
+        ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.identity()),
+        ResourceSpec::Mount(mount) => {
+            format!("mount {} on {}", mount.device, mount.directory.display())
+        }
         // Not its name: that may be a script's whose place it takes.
-        kind @ (Kind::Drbd(_) | Kind::Route(_) | Kind::Source(_)) => resource_name(kind),
+        kind @ (ResourceSpec::Drbd(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_)) => {
+            resource_name(kind)
+        }
     };
     with_limits(resource, text)
 }
@@ -113,7 +118,7 @@ fn with_limits(resource: &Resource, mut text: String) -> String {
     text
 }
 
-fn describe_address(address: &Address) -> String {
+fn describe_address(address: &AddressConfig) -> String {
     let mut text = format_prefixed(address.address, address.prefix);
     match (&address.label, &address.interface) {
         (Some(label), _) => text.push_str(&format!(" on {label}")),
@@ -157,21 +162,21 @@ fn label(setting: Setting<'_>) -> String {
 }
 
 /// How people read its value.
-fn show(value: &Value<'_>) -> String {
+fn show(value: &SettingValue<'_>) -> String {
     match value {
-        Value::Word(word) => (*word).to_owned(),
-        Value::Names(names) => names.join(", "),
-        Value::Prefer(nodes) => nodes.join(", then "),
-        Value::Is(yes) => if *yes { "yes" } else { "no" }.to_owned(),
-        Value::Time(span) => format_duration(*span),
-        Value::Settle(None) => "never (no ipfail)".to_owned(),
-        Value::Settle(Some(span)) => format_duration(*span),
-        Value::References(references) if references.hosts.is_empty() => "none".to_owned(),
-        Value::References(references) => {
+        SettingValue::Word(word) => (*word).to_owned(),
+        SettingValue::Names(names) => names.join(", "),
+        SettingValue::Prefer(nodes) => nodes.join(", then "),
+        SettingValue::Is(yes) => if *yes { "yes" } else { "no" }.to_owned(),
+        SettingValue::Time(span) => format_duration(*span),
+        SettingValue::Settle(None) => "never (no ipfail)".to_owned(),
+        SettingValue::Settle(Some(span)) => format_duration(*span),
+        SettingValue::References(references) if references.hosts.is_empty() => "none".to_owned(),
+        SettingValue::References(references) => {
             let names = (0..references.hosts.len()).map(|index| references.name(index));
             names.collect::<Vec<_>>().join(", ")
         }
-        Value::Resources(resources) => {
+        SettingValue::Resources(resources) => {
             resources.iter().map(compared).collect::<Vec<_>>().join(" → ")
         }
     }
@@ -187,12 +192,12 @@ pub struct Disagreement {
 }
 
 /// What two nodes' configurations disagree on, one line each; empty if they can work together.
-pub fn differences(a: &Config, b: &Config) -> Vec<String> {
+pub fn differences(a: &NodeConfig, b: &NodeConfig) -> Vec<String> {
     disagreements(a, b).into_iter().map(|found| found.what).collect()
 }
 
 /// The same with the cures.
-pub fn disagreements(a: &Config, b: &Config) -> Vec<Disagreement> {
+pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
     let (here, there) = (a.source.path().display(), b.source.path().display());
     let theirs = b.agreed();
     let heartbeat = a.source.is_heartbeat() && b.source.is_heartbeat();
@@ -215,7 +220,7 @@ pub fn disagreements(a: &Config, b: &Config) -> Vec<Disagreement> {
         }
     }
     if another_order(a, b) {
-        let names = |config: &Config| {
+        let names = |config: &NodeConfig| {
             let names: Vec<&str> = config.links.iter().map(|link| link.name.as_str()).collect();
             names.join(", ")
         };
@@ -248,7 +253,7 @@ fn heartbeats_cure(setting: Setting<'_>) -> &'static str {
 }
 
 /// Whether one of the nodes sends with a key that the other one does not accept.
-fn other_keys(a: &Config, b: &Config) -> Vec<Disagreement> {
+fn other_keys(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
     // With Heartbeat's files keys follow from the names of the nodes, too: where those differ,
     // nothing can be said about the secrets.
     let heartbeat = a.source.is_heartbeat() && b.source.is_heartbeat();
@@ -272,16 +277,17 @@ fn other_keys(a: &Config, b: &Config) -> Vec<Disagreement> {
 
 /// Whether both list the same links, but in another order: each would take a peer's word on one
 /// for its word on another. Links that only one of them has are its own affair.
-fn another_order(a: &Config, b: &Config) -> bool {
+fn another_order(a: &NodeConfig, b: &NodeConfig) -> bool {
     let differ = |mut ours: Vec<String>, mut theirs: Vec<String>| {
         let differ = ours != theirs;
         ours.sort();
         theirs.sort();
         differ && ours == theirs
     };
-    let names = |config: &Config| config.links.iter().map(|link| link.name.clone()).collect();
+    let names = |config: &NodeConfig| config.links.iter().map(|link| link.name.clone()).collect();
     // Interfaces and devices may be called otherwise there.
-    let ends = |config: &Config| config.links.iter().map(|link| both_ends(&link.medium)).collect();
+    let ends =
+        |config: &NodeConfig| config.links.iter().map(|link| both_ends(&link.medium)).collect();
     differ(names(a), names(b)) || differ(ends(a), ends(b))
 }
 

@@ -1,8 +1,8 @@
 //! `[[ddns]]`: names in the Internet that lead to whoever serves. The companion `desk` keeps them
 //! right.
-use super::desk::{Enclosed, Login, ca, list};
 use super::format_duration;
 use super::migrate::{quote, quote_path};
+use super::web::{InlinedFile, Login, ca, list};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub struct Ddns {
     /// How a name server's key seals.
     pub algorithm: TsigAlgorithm,
     /// Certificates of authorities, besides those that this machine trusts.
-    pub ca: Option<Enclosed>,
+    pub ca: Option<InlinedFile>,
 }
 
 /// Who answers for names.

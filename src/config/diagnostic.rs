@@ -212,7 +212,7 @@ impl<T> Located<T> {
     }
 }
 
-struct File {
+struct SourceFile {
     path: PathBuf,
     /// What may be shown: as long as what was parsed, secrets blanked out.
     text: String,
@@ -221,7 +221,7 @@ struct File {
 /// Files that were read, and what is to be said about them.
 #[derive(Default)]
 pub(super) struct Diagnostics {
-    files: Vec<File>,
+    files: Vec<SourceFile>,
     items: Vec<(At, Diagnostic)>,
     errors: usize,
 }
@@ -229,7 +229,7 @@ pub(super) struct Diagnostics {
 impl Diagnostics {
     /// Registers a file; `text` is shown in diagnostics. Returns its number.
     pub(super) fn file(&mut self, path: &Path, text: &str) -> usize {
-        self.files.push(File { path: path.to_path_buf(), text: text.to_string() });
+        self.files.push(SourceFile { path: path.to_path_buf(), text: text.to_string() });
         self.files.len() - 1
     }
 

@@ -4,7 +4,7 @@
 //! change, not even a blank (`tests/config/released.rs` holds the values). What people read about
 //! the same settings is worded in `compare`, and may change at any time.
 use super::compare::{failback_name, rule_name, stop_failure_name};
-use super::{Address, Config, Kind, References, Resource, Rule};
+use super::{AddressConfig, NodeConfig, References, Resource, ResourceSpec, Rule};
 use sha2::{Digest, Sha256};
 use std::time::Duration;
 
@@ -33,9 +33,10 @@ pub(super) enum Setting<'a> {
     Resources(&'a str),
 }
 
-/// What a setting is set to. Two values are the same if they are [hashed](Value::hashed) alike.
+/// What a setting is set to. Two values are the same if they are [hashed](SettingValue::hashed)
+/// alike.
 #[derive(Clone, Debug)]
-pub(super) enum Value<'a> {
+pub(super) enum SettingValue<'a> {
     /// A name, or a word of the configuration file.
     Word(&'a str),
     /// In the order of the file.
@@ -51,7 +52,7 @@ pub(super) enum Value<'a> {
     Resources(&'a [Resource]),
 }
 
-impl Config {
+impl NodeConfig {
     /// Of everything cluster-wide. Equal on two nodes whose files are equal.
     pub fn digest(&self) -> u32 {
         let words = self.agreed().into_iter().map(|(what, value)| [what.hashed(), value.hashed()]);
@@ -65,44 +66,44 @@ impl Config {
     }
 
     /// Everything cluster-wide, in a fixed order.
-    pub(super) fn agreed(&self) -> Vec<(Setting<'_>, Value<'_>)> {
+    pub(super) fn agreed(&self) -> Vec<(Setting<'_>, SettingValue<'_>)> {
         let (timing, references) = (&self.timing, &self.references);
         fn names(names: &[String]) -> Vec<&str> {
             names.iter().map(String::as_str).collect()
         }
         let mut settings = vec![
-            (Setting::Cluster, Value::Word(&self.cluster)),
-            (Setting::Nodes, Value::Names(names(&self.nodes))),
-            (Setting::Witnesses, Value::Names(names(&self.witnesses))),
-            (Setting::Interval, Value::Time(timing.interval)),
-            (Setting::Warn, Value::Time(timing.warn)),
-            (Setting::Dead, Value::Time(timing.dead)),
-            (Setting::InitialDead, Value::Time(timing.initial_dead)),
-            (Setting::FailbackDelay, Value::Time(timing.failback_delay)),
-            (Setting::Rule, Value::Word(rule_name(self.rule))),
-            (Setting::StopFailure, Value::Word(stop_failure_name(self.stop_failure))),
-            (Setting::Probe, Value::Is(self.probe)),
-            (Setting::References, Value::References(references)),
+            (Setting::Cluster, SettingValue::Word(&self.cluster)),
+            (Setting::Nodes, SettingValue::Names(names(&self.nodes))),
+            (Setting::Witnesses, SettingValue::Names(names(&self.witnesses))),
+            (Setting::Interval, SettingValue::Time(timing.interval)),
+            (Setting::Warn, SettingValue::Time(timing.warn)),
+            (Setting::Dead, SettingValue::Time(timing.dead)),
+            (Setting::InitialDead, SettingValue::Time(timing.initial_dead)),
+            (Setting::FailbackDelay, SettingValue::Time(timing.failback_delay)),
+            (Setting::Rule, SettingValue::Word(rule_name(self.rule))),
+            (Setting::StopFailure, SettingValue::Word(stop_failure_name(self.stop_failure))),
+            (Setting::Probe, SettingValue::Is(self.probe)),
+            (Setting::References, SettingValue::References(references)),
         ];
         if !references.hosts.is_empty() {
             settings.extend([
-                (Setting::ReferencesInterval, Value::Time(references.interval)),
-                (Setting::ReferencesDead, Value::Time(references.dead)),
-                (Setting::ReferencesSettle, Value::Settle(references.settle)),
+                (Setting::ReferencesInterval, SettingValue::Time(references.interval)),
+                (Setting::ReferencesDead, SettingValue::Time(references.dead)),
+                (Setting::ReferencesSettle, SettingValue::Settle(references.settle)),
             ]);
         }
         if self.rule == Rule::Fencing {
-            settings.push((Setting::FenceDelay, Value::Time(self.fencing.delay)));
+            settings.push((Setting::FenceDelay, SettingValue::Time(self.fencing.delay)));
         }
         let groups = self.groups.iter().map(|group| group.name.as_str()).collect();
-        settings.push((Setting::Groups, Value::Names(groups)));
+        settings.push((Setting::Groups, SettingValue::Names(groups)));
         for group in &self.groups {
             let nodes = group.prefer.iter().filter_map(|node| self.nodes.get(*node));
             let nodes = nodes.map(String::as_str).collect();
             settings.extend([
-                (Setting::Prefer(&group.name), Value::Prefer(nodes)),
-                (Setting::Failback(&group.name), Value::Word(failback_name(group.failback))),
-                (Setting::Resources(&group.name), Value::Resources(&group.resources)),
+                (Setting::Prefer(&group.name), SettingValue::Prefer(nodes)),
+                (Setting::Failback(&group.name), SettingValue::Word(failback_name(group.failback))),
+                (Setting::Resources(&group.name), SettingValue::Resources(&group.resources)),
             ]);
         }
         settings
@@ -159,23 +160,27 @@ impl Setting<'_> {
     }
 }
 
-impl Value<'_> {
+impl SettingValue<'_> {
     /// What is hashed for it.
     pub(super) fn hashed(&self) -> String {
         match self {
-            Value::Word(word) => (*word).to_owned(),
-            Value::Names(names) => names.join(", "),
-            Value::Prefer(nodes) => nodes.join(", then "),
-            Value::Is(yes) => if *yes { "yes" } else { "no" }.to_owned(),
-            Value::Time(span) => time(*span),
-            Value::Settle(settle) => settle.map_or_else(|| "never (no ipfail)".to_owned(), time),
-            Value::References(references) if references.hosts.is_empty() => "none".to_owned(),
-            Value::References(references) => {
+            SettingValue::Word(word) => (*word).to_owned(),
+            SettingValue::Names(names) => names.join(", "),
+            SettingValue::Prefer(nodes) => nodes.join(", then "),
+            SettingValue::Is(yes) => if *yes { "yes" } else { "no" }.to_owned(),
+            SettingValue::Time(span) => time(*span),
+            SettingValue::Settle(settle) => {
+                settle.map_or_else(|| "never (no ipfail)".to_owned(), time)
+            }
+            SettingValue::References(references) if references.hosts.is_empty() => {
+                "none".to_owned()
+            }
+            SettingValue::References(references) => {
                 let names: Vec<String> =
                     references.hosts.iter().map(|hosts| hosts.join(" or ")).collect();
                 names.join(", ")
             }
-            Value::Resources(resources) => {
+            SettingValue::Resources(resources) => {
                 resources.iter().map(resource).collect::<Vec<_>>().join(" → ")
             }
         }
@@ -213,20 +218,20 @@ fn what(resource: &Resource) -> (String, u64) {
     const SERVICE_LIMIT: u64 = 60;
     match &resource.kind {
         _ if resource.replaces.is_some() => (format!("script {}", resource.name), SERVICE_LIMIT),
-        Kind::Address(one) => (address(one), ADDRESS_LIMIT),
-        Kind::Service { name, .. } => (format!("service {name}"), SERVICE_LIMIT),
-        Kind::Script { script, args, .. } => {
+        ResourceSpec::Address(one) => (address(one), ADDRESS_LIMIT),
+        ResourceSpec::Service { name, .. } => (format!("service {name}"), SERVICE_LIMIT),
+        ResourceSpec::Script { script, args, .. } => {
             let words = std::iter::once(script.display().to_string()).chain(args.iter().cloned());
             (format!("script {}", words.collect::<Vec<_>>().join("::")), SERVICE_LIMIT)
         }
-        Kind::Run(run) => (format!("run {}", run.command.join(" ")), SERVICE_LIMIT),
-        Kind::Ocf(ocf) => (format!("ocf {}", ocf.identity()), SERVICE_LIMIT),
-        Kind::Mount(mount) => {
+        ResourceSpec::Run(run) => (format!("run {}", run.command.join(" ")), SERVICE_LIMIT),
+        ResourceSpec::Ocf(ocf) => (format!("ocf {}", ocf.identity()), SERVICE_LIMIT),
+        ResourceSpec::Mount(mount) => {
             (format!("mount {} on {}", mount.device, mount.directory.display()), SERVICE_LIMIT)
         }
-        Kind::Drbd(name) => (format!("drbd {name}"), SERVICE_LIMIT),
-        Kind::Route(route) => (format!("route {}", route.text()), ADDRESS_LIMIT),
-        Kind::Source(address) => (format!("source {address}"), ADDRESS_LIMIT),
+        ResourceSpec::Drbd(name) => (format!("drbd {name}"), SERVICE_LIMIT),
+        ResourceSpec::Route(route) => (format!("route {}", route.text()), ADDRESS_LIMIT),
+        ResourceSpec::Source(address) => (format!("source {address}"), ADDRESS_LIMIT),
     }
 }
 
@@ -241,7 +246,7 @@ fn resource(resource: &Resource) -> String {
     text
 }
 
-fn address(address: &Address) -> String {
+fn address(address: &AddressConfig) -> String {
     let mut text = address.address.to_string();
     let mut add =
         |word: &str, value: &dyn std::fmt::Display| text.push_str(&format!("{word}{value}"));

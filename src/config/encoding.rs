@@ -21,11 +21,11 @@ pub(super) fn decode(bytes: Vec<u8>) -> (Vec<u8>, bool) {
 }
 
 /// How two bytes make a unit.
-type Order = fn([u8; 2]) -> u16;
+type ByteOrder = fn([u8; 2]) -> u16;
 
 /// Whether it is UTF-16: by its byte-order mark, or because every other byte is zero, which no text
 /// has in any other encoding.
-fn order(bytes: &[u8]) -> Option<Order> {
+fn order(bytes: &[u8]) -> Option<ByteOrder> {
     match bytes {
         [0xff, 0xfe, ..] => return Some(u16::from_le_bytes),
         [0xfe, 0xff, ..] => return Some(u16::from_be_bytes),
@@ -41,7 +41,7 @@ fn order(bytes: &[u8]) -> Option<Order> {
     }
 }
 
-fn utf16(bytes: &[u8], order: Order) -> Vec<u8> {
+fn utf16(bytes: &[u8], order: ByteOrder) -> Vec<u8> {
     let units = bytes.chunks_exact(2).map(|pair| order([pair[0], pair[1]]));
     let letters = char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER));
     letters.collect::<String>().into_bytes()

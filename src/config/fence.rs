@@ -2,7 +2,7 @@
 use super::diagnostic::{At, Diagnostics, Located};
 use super::raw::Raw;
 use super::suggest::did_you_mean;
-use super::{Config, Group, Rule, StopFailure, agents, format_duration};
+use super::{GroupConfig, NodeConfig, Rule, StopFailure, fence_agents, format_duration};
 use latido_core::witness::power::RELAYS;
 use std::fmt;
 use std::path::PathBuf;
@@ -27,7 +27,7 @@ const DEVICES_MAX: usize = 32;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fencing {
     /// The devices, in the order in which they are tried.
-    pub devices: Vec<Device>,
+    pub devices: Vec<FenceDevice>,
     /// How long the node that is not the first to shoot waits.
     pub delay: Duration,
     /// How this machine ends itself when a resource cannot be stopped.
@@ -36,8 +36,8 @@ pub struct Fencing {
 
 /// Something that switches the power of nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Device {
-    /// Whose power: indices into [`Config::nodes`].
+pub struct FenceDevice {
+    /// Whose power: indices into [`NodeConfig::nodes`].
     pub nodes: Vec<usize>,
     /// What it is.
     pub kind: DeviceKind,
@@ -63,7 +63,7 @@ pub enum DeviceKind {
         /// Name or path.
         agent: String,
         /// Its options.
-        options: Options,
+        options: DeviceOptions,
     },
     /// A plug-in of cluster-glue's `stonith`.
     Stonith {
@@ -103,9 +103,9 @@ pub enum Method {
 
 /// Names and values; among them are passwords, so that they never show.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Options(pub Vec<(String, String)>);
+pub struct DeviceOptions(pub Vec<(String, String)>);
 
-impl fmt::Debug for Options {
+impl fmt::Debug for DeviceOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.0.iter().map(|(name, _)| name)).finish()
     }
@@ -115,7 +115,7 @@ impl fmt::Debug for Options {
 #[derive(Clone, PartialEq, Eq)]
 pub enum Parameters {
     /// By names and values.
-    Options(Options),
+    Options(DeviceOptions),
     /// By values in the plug-in's order.
     Line(String),
     /// By a file with such a line.
@@ -172,7 +172,7 @@ pub(super) struct RawDevice {
     pub(super) at: At,
     pub(super) nodes: Vec<Located<String>>,
     /// Its nodes are not known yet: the indices have no meaning.
-    pub(super) device: Device,
+    pub(super) device: FenceDevice,
 }
 
 /// The `stop_failure` that holds if none is written: it keeps the promise of the rule by the means
@@ -186,7 +186,7 @@ pub(super) fn default_stop_failure(rule: Rule, self_fence: bool) -> StopFailure 
     }
 }
 
-impl Device {
+impl FenceDevice {
     /// How people call it; without anything secret.
     pub fn name(&self) -> String {
         match &self.kind {
@@ -221,22 +221,22 @@ impl Device {
 
     /// Why its word proves nothing, if it is a device of that kind.
     pub fn proves_nothing(&self) -> Option<&'static str> {
-        self.program().and_then(agents::no_proof)
+        self.program().and_then(fence_agents::no_proof)
     }
 
     /// Whether what it confirms lets a group start elsewhere: not where it switches no power.
     pub fn counts(&self) -> bool {
-        self.program().is_none_or(agents::counts)
+        self.program().is_none_or(fence_agents::counts)
     }
 
     /// Whether it proves something by a reset alone.
     pub fn proves_by_reset(&self) -> bool {
-        self.program().is_some_and(agents::proves_by_reset)
+        self.program().is_some_and(fence_agents::proves_by_reset)
     }
 
     /// Whether nobody here knows what it does: its word is taken on trust.
     pub fn is_taken_on_trust(&self) -> bool {
-        self.program().is_some_and(|name| !agents::is_known(name))
+        self.program().is_some_and(|name| !fence_agents::is_known(name))
     }
 
     /// The longest time until it has confirmed or failed for good.
@@ -245,21 +245,21 @@ impl Device {
     }
 }
 
-impl Config {
+impl NodeConfig {
     /// The devices that switch `node`, in their order.
-    pub fn devices_of(&self, node: usize) -> impl Iterator<Item = &Device> {
+    pub fn devices_of(&self, node: usize) -> impl Iterator<Item = &FenceDevice> {
         self.fencing.devices.iter().filter(move |device| device.nodes.contains(&node))
     }
 
     /// Whether `node` is switched off and on under `majority` once nobody hears it any more.
     pub fn is_cycled(&self, node: usize) -> bool {
-        let proves = |device: &Device| device.proves_nothing().is_none();
+        let proves = |device: &FenceDevice| device.proves_nothing().is_none();
         self.rule == Rule::Majority && self.devices_of(node).any(proves)
     }
 
     /// Whether `group` is started only when the other nodes that can be switched off are stopped or
     /// off: something of it may go on there when the daemon was killed or hangs.
-    pub fn waits_for_power(&self, group: &Group) -> bool {
+    pub fn waits_for_power(&self, group: &GroupConfig) -> bool {
         let lasts = group.resources.iter().any(|resource| !resource.is_address());
         let cycled = (0..self.nodes.len()).any(|node| self.is_cycled(node));
         lasts && cycled && self.watchdog.is_none()
@@ -267,7 +267,7 @@ impl Config {
 
     /// The longest time that fencing `node` takes, all devices failing but the last.
     pub fn fence_time(&self, node: usize) -> Duration {
-        self.devices_of(node).map(Device::longest).sum()
+        self.devices_of(node).map(FenceDevice::longest).sum()
     }
 
     /// The same for the node that takes longest.
@@ -359,7 +359,7 @@ fn check_device(raw: &RawDevice, known: &[&str], witnesses: &[&str], report: &mu
     };
     let power =
         "use a device that cuts power: an outlet, a relay or a management board (docs/fencing.md)";
-    if let Some(what) = agents::not_power(name) {
+    if let Some(what) = fence_agents::not_power(name) {
         let message = format!("{name} {what}: the node keeps its power and goes on running");
         report.error(raw.at, message, power);
     }
@@ -448,7 +448,7 @@ fn check_delay(raw: &Raw, report: &mut Diagnostics) {
 /// What the delay must exceed, and the sum in words.
 fn least_delay(raw: &Raw) -> (Duration, String) {
     let of = |node: &Located<String>| {
-        let devices: Vec<&Device> = raw
+        let devices: Vec<&FenceDevice> = raw
             .fencing
             .devices
             .iter()
@@ -477,7 +477,10 @@ pub(super) fn make(raw: &Raw, nodes: &[String]) -> Fencing {
     };
     let device = |device: &RawDevice| {
         let place = |node: &Located<String>| nodes.iter().position(|one| *one == node.value);
-        Device { nodes: device.nodes.iter().filter_map(place).collect(), ..device.device.clone() }
+        FenceDevice {
+            nodes: device.nodes.iter().filter_map(place).collect(),
+            ..device.device.clone()
+        }
     };
     Fencing {
         devices: raw.fencing.devices.iter().map(device).collect(),

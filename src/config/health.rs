@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// When a machine is no longer fit.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Health {
+pub struct HealthLimits {
     /// From so many degrees Celsius on; fit again five degrees below. `None`: whatever it is.
     pub temperature: Option<u32>,
     /// Whether `temperature` is the default. It is then raised on a machine that bears more heat.
@@ -23,9 +23,9 @@ pub struct Health {
     pub recovers: Duration,
 }
 
-impl Default for Health {
-    fn default() -> Health {
-        Health {
+impl Default for HealthLimits {
+    fn default() -> HealthLimits {
+        HealthLimits {
             temperature: Some(85),
             usual_temperature: true,
             under_voltage: true,
@@ -38,7 +38,7 @@ impl Default for Health {
     }
 }
 
-impl Health {
+impl HealthLimits {
     /// The table as `latido.toml` has it.
     pub(super) fn table(&self, quote: impl Fn(&str) -> String) -> String {
         let number = |key: &str, value: Option<u32>| {

@@ -1,5 +1,5 @@
 //! Where the configuration is, and which of its nodes this machine is.
-use super::{Config, Source, files};
+use super::{ConfigSource, NodeConfig, files};
 use std::path::{Path, PathBuf};
 
 /// The configuration's usual place.
@@ -7,24 +7,24 @@ pub const LATIDO_TOML: &str = "/etc/latido/latido.toml";
 /// Heartbeat's usual directory, read when there is no [`LATIDO_TOML`].
 pub const HA_DIR: &str = "/etc/ha.d";
 
-impl Source {
+impl ConfigSource {
     /// What was asked for, else `/etc/latido/latido.toml`, else `/etc/ha.d`.
     ///
     /// The error says what to do.
-    pub fn find(config: Option<PathBuf>, ha_dir: Option<PathBuf>) -> Result<Source, String> {
+    pub fn find(config: Option<PathBuf>, ha_dir: Option<PathBuf>) -> Result<ConfigSource, String> {
         match (config, ha_dir) {
             (Some(_), Some(_)) => Err("--config and --ha-dir: choose one".to_string()),
             (Some(path), None) if path.is_dir() => Err(format!(
                 "{} is a directory: name the file in it, or use --ha-dir for Heartbeat's files",
                 path.display()
             )),
-            (Some(path), None) => Ok(Source::Latido(path)),
-            (None, Some(dir)) => Ok(Source::Heartbeat(dir)),
+            (Some(path), None) => Ok(ConfigSource::Latido(path)),
+            (None, Some(dir)) => Ok(ConfigSource::Heartbeat(dir)),
             (None, None) if Path::new(LATIDO_TOML).exists() => {
-                Ok(Source::Latido(PathBuf::from(LATIDO_TOML)))
+                Ok(ConfigSource::Latido(PathBuf::from(LATIDO_TOML)))
             }
             (None, None) if Path::new(HA_DIR).join("ha.cf").exists() => {
-                Ok(Source::Heartbeat(PathBuf::from(HA_DIR)))
+                Ok(ConfigSource::Heartbeat(PathBuf::from(HA_DIR)))
             }
             (None, None) => Err(format!(
                 "no configuration: there is neither {LATIDO_TOML} nor {HA_DIR}/ha.cf. `latido init \
@@ -37,28 +37,30 @@ impl Source {
     /// The same with the scripts of a Heartbeat directory run, where they are `preferred`, instead
     /// of what Latido has of its own.
     #[must_use]
-    pub fn with_scripts(self, preferred: bool) -> Source {
+    pub fn with_scripts(self, preferred: bool) -> ConfigSource {
         match self {
-            Source::Heartbeat(dir) if preferred => Source::HeartbeatScripts(dir),
+            ConfigSource::Heartbeat(dir) if preferred => ConfigSource::HeartbeatScripts(dir),
             other => other,
         }
     }
 
     /// Whether scripts are run also where Latido has something of its own for them.
     pub fn prefers_scripts(&self) -> bool {
-        matches!(self, Source::HeartbeatScripts(_))
+        matches!(self, ConfigSource::HeartbeatScripts(_))
     }
 
     /// The file or directory.
     pub fn path(&self) -> &Path {
         match self {
-            Source::Latido(path) | Source::Heartbeat(path) | Source::HeartbeatScripts(path) => path,
+            ConfigSource::Latido(path)
+            | ConfigSource::Heartbeat(path)
+            | ConfigSource::HeartbeatScripts(path) => path,
         }
     }
 }
 
-impl Config {
-    /// Which node this machine is: an index into [`Config::nodes`].
+impl NodeConfig {
+    /// Which node this machine is: an index into [`NodeConfig::nodes`].
     ///
     /// That is `name` if given; else the first line of Heartbeat's `nodeinfo` file; else
     /// `uname -n`. One of the two may have a domain that the other lacks. The error names the nodes
@@ -74,7 +76,7 @@ impl Config {
         })
     }
 
-    /// As [`Config::local_node`]; the error is the name and where it comes from.
+    /// As [`NodeConfig::local_node`]; the error is the name and where it comes from.
     pub fn find_node(&self, name: Option<&str>) -> Result<usize, String> {
         let (name, from) = match name {
             Some(name) => (name.to_string(), "--node".to_string()),

@@ -1,7 +1,7 @@
 //! Keys: the key file of `latido keygen`, and the derivation of frame keys from secrets.
 use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics};
-use super::{Keys, files};
+use super::{ClusterKeys, files};
 use hkdf::Hkdf;
 use sha2::Sha256;
 use std::path::Path;
@@ -45,7 +45,7 @@ pub fn monitor_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido monitor key v1", frame_key)
 }
 
-impl Keys {
+impl ClusterKeys {
     /// The keys of a companion, made by one of these functions; the active one first.
     pub fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {
         let mut keys: Vec<_> = self.keys.iter().map(|(number, key)| (*number, make(key))).collect();
@@ -63,8 +63,8 @@ fn key_for(purpose: &[u8], frame_key: &[u8; 32]) -> [u8; 32] {
 }
 
 /// The public key that a cluster without secrets uses.
-pub(super) fn unauthenticated() -> Keys {
-    Keys {
+pub(super) fn unauthenticated() -> ClusterKeys {
+    ClusterKeys {
         authenticated: false,
         active: UNAUTHENTICATED_ID,
         keys: vec![(UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY)],
@@ -72,7 +72,7 @@ pub(super) fn unauthenticated() -> Keys {
 }
 
 /// The text of a key file that holds `keys`; `read` reads it.
-pub fn key_file(keys: &Keys) -> String {
+pub fn key_file(keys: &ClusterKeys) -> String {
     let mut text = String::from("# Latido keys: keep secret, the same file on every node.\n");
     text.push_str(&format!("use {}\n", keys.active));
     for (id, key) in &keys.keys {
@@ -90,7 +90,7 @@ pub(super) fn wipe(secret: &mut [u8]) {
 }
 
 /// Reads a key file.
-pub(super) fn read(report: &mut Diagnostics, path: &Path) -> Option<Keys> {
+pub(super) fn read(report: &mut Diagnostics, path: &Path) -> Option<ClusterKeys> {
     let content = match files::read(path) {
         Ok(content) => content,
         Err(message) => {
@@ -120,7 +120,7 @@ pub(super) fn read(report: &mut Diagnostics, path: &Path) -> Option<Keys> {
 }
 
 /// Parses the text of a key file that is registered as `file`.
-fn parse(report: &mut Diagnostics, file: usize, text: &str) -> Option<Keys> {
+fn parse(report: &mut Diagnostics, file: usize, text: &str) -> Option<ClusterKeys> {
     let errors = report.errors();
     let mut active: Option<(u8, At)> = None;
     let mut keys: Vec<(u8, [u8; 32])> = Vec::new();
@@ -166,7 +166,7 @@ fn parse(report: &mut Diagnostics, file: usize, text: &str) -> Option<Keys> {
             report.error(at, format!("key {id} is to be used, but is not in the file"), FORM);
         }
         Some((active, _)) if report.errors() == errors => {
-            return Some(Keys { authenticated: true, active, keys });
+            return Some(ClusterKeys { authenticated: true, active, keys });
         }
         Some(_) => {}
     }
@@ -206,7 +206,7 @@ fn blank_out(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn parsed(text: &str) -> (Option<Keys>, String) {
+    fn parsed(text: &str) -> (Option<ClusterKeys>, String) {
         let mut report = Diagnostics::default();
         let file = report.file(Path::new("keys"), &blank_out(text));
         let keys = parse(&mut report, file, text);
@@ -216,8 +216,11 @@ mod tests {
 
     #[test]
     fn a_written_file_is_read_back() {
-        let keys =
-            Keys { authenticated: true, active: 7, keys: vec![(0, [1; 32]), (7, [0xab; 32])] };
+        let keys = ClusterKeys {
+            authenticated: true,
+            active: 7,
+            keys: vec![(0, [1; 32]), (7, [0xab; 32])],
+        };
         assert_eq!(parsed(&key_file(&keys)), (Some(keys), String::new()));
     }
 

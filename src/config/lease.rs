@@ -1,7 +1,7 @@
 //! The lease of a group and its worst takeover, and where each part of them comes from
 //! (docs/protocol.md, rule 8).
 use super::diagnostic::{Diagnostics, Located};
-use super::{Config, Group, Resource, Rule, StopFailure, Timing, format_duration, span};
+use super::{GroupConfig, NodeConfig, Resource, Rule, StopFailure, Timing, format_duration, span};
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ pub enum Silencer {
 
 /// A part of a time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Part {
+pub struct TimePart {
     /// What it is called.
     pub name: &'static str,
     /// How long it is.
@@ -29,9 +29,9 @@ pub struct Part {
     pub source: String,
 }
 
-impl Part {
-    fn new(name: &'static str, span: Duration, source: impl Into<String>) -> Part {
-        Part { name, span, source: source.into() }
+impl TimePart {
+    fn new(name: &'static str, span: Duration, source: impl Into<String>) -> TimePart {
+        TimePart { name, span, source: source.into() }
     }
 }
 
@@ -41,7 +41,7 @@ pub struct Account {
     /// All of it.
     pub total: Duration,
     /// Its parts; their sum is the total.
-    pub parts: Vec<Part>,
+    pub parts: Vec<TimePart>,
 }
 
 /// What has to happen before a lease ends.
@@ -59,12 +59,12 @@ struct Endings {
 
 impl Endings {
     /// The parts, in the order in which they happen.
-    fn parts(&self) -> Vec<Part> {
-        let mut parts = vec![Part::new("stop", self.stop, &*self.stop_source)];
+    fn parts(&self) -> Vec<TimePart> {
+        let mut parts = vec![TimePart::new("stop", self.stop, &*self.stop_source)];
         let takes = "until a machine that cannot stop it has reset itself";
-        parts.extend(self.reset.map(|span| Part::new("reset", span, takes)));
+        parts.extend(self.reset.map(|span| TimePart::new("reset", span, takes)));
         let bites = "its timeout: the kernel pets it once more for a daemon that is killed";
-        parts.extend(self.watchdog.map(|span| Part::new("watchdog", span, bites)));
+        parts.extend(self.watchdog.map(|span| TimePart::new("watchdog", span, bites)));
         parts
     }
 }
@@ -72,37 +72,37 @@ impl Endings {
 /// The lease with these endings.
 fn lease(timing: &Timing, endings: &Endings) -> Account {
     let mut parts = vec![
-        Part::new("dead", timing.dead, "[timing] dead: silence until an owner is given up"),
-        Part::new("interval", timing.interval, "[timing] interval: between two claims"),
-        Part::new("round trip", timing.interval, "claim and grant on their way: an interval"),
+        TimePart::new("dead", timing.dead, "[timing] dead: silence until an owner is given up"),
+        TimePart::new("interval", timing.interval, "[timing] interval: between two claims"),
+        TimePart::new("round trip", timing.interval, "claim and grant on their way: an interval"),
     ];
     parts.extend(endings.parts());
     let needed: Duration = parts.iter().map(|part| part.span).sum();
     let total = Duration::from_micros(latido_core::Config::lease_for(span(needed)).micros());
     let source = "2/98 of the lease: two clocks, each up to 1 % wrong";
-    parts.push(Part::new("clocks", total - needed, source));
+    parts.push(TimePart::new("clocks", total - needed, source));
     Account { total, parts }
 }
 
-impl Config {
+impl NodeConfig {
     /// The longest time that a stop of `group` takes, until nothing of it can be in two places.
     ///
     /// Addresses end by themselves: at the end of the lease, or their lifetime after they were last
     /// renewed. An orderly stop that is still under way at the end of the lease is broken off, and
     /// the processes are killed: so only the time for that counts.
-    pub fn stop_budget(&self, group: &Group, silencer: Silencer) -> Duration {
+    pub fn stop_budget(&self, group: &GroupConfig, silencer: Silencer) -> Duration {
         self.endings(group, silencer).stop
     }
 
     /// How long before the end of its lease this machine resets itself if `group` is not stopped;
     /// `None`: it does not. An address needs no reset.
-    pub fn reset_budget(&self, group: &Group) -> Option<Duration> {
+    pub fn reset_budget(&self, group: &GroupConfig) -> Option<Duration> {
         let asked = self.rule == Rule::Majority && self.stop_failure == StopFailure::Reset;
         let needs = group.resources.iter().any(|resource| !resource.is_address());
         self.reset_takes().filter(|_| asked && needs)
     }
 
-    fn endings(&self, group: &Group, silencer: Silencer) -> Endings {
+    fn endings(&self, group: &GroupConfig, silencer: Silencer) -> Endings {
         let (killed, undone) = group.kill_times();
         let stop = killed + undone;
         let mut parts = Vec::new();
@@ -140,17 +140,17 @@ impl Config {
     /// wrong by 1 %.
     ///
     /// The same as [`latido_core::Config::lease`].
-    pub fn lease(&self, group: &Group, silencer: Silencer) -> Account {
+    pub fn lease(&self, group: &GroupConfig, silencer: Silencer) -> Account {
         lease(&self.timing, &self.endings(group, silencer))
     }
 
     /// The longest time from a power cut of the owner until another node starts `group`.
-    pub fn takeover(&self, group: &Group, silencer: Silencer) -> Account {
-        let under_way = |what| Part::new("interval", self.timing.interval, what);
+    pub fn takeover(&self, group: &GroupConfig, silencer: Silencer) -> Account {
+        let under_way = |what| TimePart::new("interval", self.timing.interval, what);
         let parts = match self.rule {
             Rule::AssumeDead => {
                 let mut parts = vec![
-                    Part::new(
+                    TimePart::new(
                         "dead",
                         self.timing.dead,
                         "[timing] dead: silence until presumed dead",
@@ -163,28 +163,32 @@ impl Config {
             Rule::Fencing => {
                 let off = "until its power is off: every try of its devices but the last fails";
                 vec![
-                    Part::new(
+                    TimePart::new(
                         "dead",
                         self.timing.dead,
                         "[timing] dead: silence until it is fenced",
                     ),
                     under_way("[timing] interval: its last heartbeat is under way for so long"),
-                    Part::new("delay", self.fencing.delay, "fence_delay: the other one may shoot"),
-                    Part::new("fence", self.longest_fence(), off),
+                    TimePart::new(
+                        "delay",
+                        self.fencing.delay,
+                        "fence_delay: the other one may shoot",
+                    ),
+                    TimePart::new("fence", self.longest_fence(), off),
                 ]
             }
             Rule::Majority => {
                 let lease = self.lease(group, silencer).total;
                 let mut parts = vec![
-                    Part::new("lease", lease, "voters are bound by the owner's last claim"),
-                    Part::new("slow clock", lease / 99, "a voter's clock may be 1 % slow"),
+                    TimePart::new("lease", lease, "voters are bound by the owner's last claim"),
+                    TimePart::new("slow clock", lease / 99, "a voter's clock may be 1 % slow"),
                     under_way(
                         "the owner's last claim, or the last grant, is under way for so long",
                     ),
                 ];
                 if self.waits_for_power(group) {
                     let off = "its services may go on until its power is off: see [[fence]]";
-                    parts.push(Part::new("fence", self.longest_fence(), off));
+                    parts.push(TimePart::new("fence", self.longest_fence(), off));
                 }
                 parts
             }
@@ -238,14 +242,14 @@ impl Config {
 
     /// How much longer than `dead` the probe of the addresses takes. It begins when the owner has
     /// been silent for `warn`.
-    fn probing(&self, group: &Group) -> Option<Part> {
+    fn probing(&self, group: &GroupConfig) -> Option<TimePart> {
         let timing = &self.timing;
         let window = latido_core::Config::ask_window_for(span(timing.dead));
         let window = Duration::from_micros(window.micros());
         let beyond = (timing.warn + window).saturating_sub(timing.dead);
         let asked = self.probe && group.has_address() && !beyond.is_zero();
         let source = "whether somebody still answers for its addresses is asked from `warn` on";
-        asked.then(|| Part::new("probe", beyond, source))
+        asked.then(|| TimePart::new("probe", beyond, source))
     }
 }
 
@@ -259,8 +263,8 @@ pub fn whole_ms(span: Duration) -> Duration {
 mod tests {
     use super::*;
     use crate::{
-        Address, Failback, Fencing, Keys, Kind, Log, Monitoring, Mount, References, SelfFence,
-        Source,
+        AddressConfig, ClusterKeys, ConfigSource, Failback, Fencing, Log, Monitoring, Mount,
+        References, ResourceSpec, SelfFence,
     };
     use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};
     use latido_core::{GroupSettings, Settings};
@@ -275,31 +279,31 @@ mod tests {
     }
 
     fn address(stop: u64) -> Resource {
-        let kind = Kind::Address(Address::new([10, 0, 0, 1].into()));
+        let kind = ResourceSpec::Address(AddressConfig::new([10, 0, 0, 1].into()));
         Resource { stop_timeout: ms(stop), ..Resource::new(kind) }
     }
 
     /// A service that is killed within so long.
     fn service(kill: u64) -> Resource {
-        let kind = Kind::Service { name: "httpd".into(), script_dirs: Vec::new() };
+        let kind = ResourceSpec::Service { name: "httpd".into(), script_dirs: Vec::new() };
         let monitoring = Monitoring { kill_timeout: Some(ms(kill)), ..Monitoring::default() };
         Resource { monitoring, ..Resource::new(kind) }
     }
 
     fn disk() -> Resource {
-        Resource::new(Kind::Mount(Mount { directory: "/srv".into(), ..Mount::default() }))
+        Resource::new(ResourceSpec::Mount(Mount { directory: "/srv".into(), ..Mount::default() }))
     }
 
-    fn group(resources: Vec<Resource>) -> Group {
+    fn group(resources: Vec<Resource>) -> GroupConfig {
         let (prefer, needs) = (vec![0], Vec::new());
         let failback = Failback::Manual;
-        Group { name: "web".into(), prefer, failback, resources, needs, objective: None }
+        GroupConfig { name: "web".into(), prefer, failback, resources, needs, objective: None }
     }
 
-    fn config(rule: Rule, timing: [u64; 3], groups: Vec<Group>) -> Config {
+    fn config(rule: Rule, timing: [u64; 3], groups: Vec<GroupConfig>) -> NodeConfig {
         let [interval, warn, dead] = timing.map(ms);
-        Config {
-            source: Source::Latido("latido.toml".into()),
+        NodeConfig {
+            source: ConfigSource::Latido("latido.toml".into()),
             cluster: "test".into(),
             nodes: ["a", "b", "c"].map(str::to_owned).to_vec(),
             witnesses: Vec::new(),
@@ -320,13 +324,13 @@ mod tests {
             panel: crate::Panel::default(),
             health: None,
             hooks: None,
-            desk: crate::Desk::default(),
+            desk: crate::WebConfig::default(),
             syncs: Vec::new(),
             uplinks: Vec::new(),
             monitor: Default::default(),
             programs: Vec::new(),
             environment: Vec::new(),
-            keys: Keys { authenticated: true, active: 1, keys: vec![(1, [1; 32])] },
+            keys: ClusterKeys { authenticated: true, active: 1, keys: vec![(1, [1; 32])] },
             links: Vec::new(),
             groups,
             log: Log::default(),

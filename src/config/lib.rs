@@ -1,8 +1,7 @@
-//! Files → `Raw` (with lines) → one checked [`Config`].
+//! Files → `Raw` (with lines) → one checked [`NodeConfig`].
 //!
-//! Everything above reads only [`Config`]; it is the same whether it came from `latido.toml` or
+//! Everything above reads only [`NodeConfig`]; it is the same whether it came from `latido.toml` or
 //! from Heartbeat's `ha.cf`, `haresources` and `authkeys`.
-mod agents;
 mod announcing;
 mod characters;
 mod check;
@@ -10,32 +9,32 @@ mod checks;
 mod compare;
 mod copiers;
 mod ddns;
-mod desk;
 mod diagnostic;
 mod digest;
 mod encoding;
 mod fence;
+mod fence_agents;
 mod files;
 mod health;
 mod heartbeat;
 mod hooks;
 mod identity;
 mod keys;
-mod kinds;
 mod latido;
 pub mod lease;
 pub mod line;
+mod locate;
 mod mac;
 mod migrate;
 pub mod monitor;
 mod monitoring;
 mod outline;
 mod panel;
-mod place;
 mod programs;
 mod raw;
 mod references;
 mod replace;
+mod resource_kinds;
 mod rotation;
 mod settings;
 mod suggest;
@@ -43,47 +42,45 @@ mod sync;
 mod uplink;
 mod values;
 mod watchdog;
+mod web;
 mod witness;
 
 pub use announcing::Announcing;
 pub use check::SERVICE_TIMEOUT;
 pub use check::{CONDITION_NAME, is_condition};
 pub use checks::{Check, Protocol, Question};
-pub use compare::{Deaf, Disagreement, deaf_links, differences, disagreements};
+pub use compare::{Disagreement, LinkMismatch, deaf_links, differences, disagreements};
 pub use compare::{describe, other_spelling, rule_name};
 pub use copiers::{Copied, Copier, read_copier};
 pub use ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};
-pub use desk::{
-    Desk, Enclosed, Login, Mail, Metrics, Mqtt, Notify, PAGE_PORT, Page, Security, Tls, Way,
-    Webhook,
-};
 pub use diagnostic::colours;
 pub use diagnostic::{Diagnostic, Severity, log_all, print_all};
 pub use digest::subject;
 pub use digest::{name_hash, tag_of};
 pub use fence::{
-    Device, DeviceKind, Fencing, Method, Options, Parameters, Relay, SelfFence, TIMEOUT, TRIES,
+    DeviceKind, DeviceOptions, FenceDevice, Fencing, Method, Parameters, Relay, SelfFence, TIMEOUT,
+    TRIES,
 };
-pub use health::Health;
+pub use health::HealthLimits;
 pub use hooks::EVENTS;
 pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{desk_key, monitor_key, sync_key};
-pub use kinds::drbd_condition;
-pub use kinds::{Mount, Ocf, Route, Run};
 pub use latido::{ETHERTYPE, PORT, link_of, plan_of};
-pub use line::{Bus, Direction, Flow, Line, Modem, Pace};
+pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
+pub use locate::about;
 pub use mac::Mac;
 pub use migrate::{KEYS_FILE, migrate, migrate_with_keys};
 pub use monitoring::{Monitoring, Stray};
 pub use outline::Cost;
-pub use outline::{Difference, differences as file_differences, identity, resources_told};
+pub use outline::{ConfigDifference, differences as file_differences, identity, resources_told};
 pub use panel::{Panel, Wire};
-pub use place::about;
 pub use programs::Program;
 pub use references::References;
-pub use replace::{NewFile, Outlives, directory, replace_file};
+pub use replace::{Durability, NewFile, directory, replace_file};
+pub use resource_kinds::drbd_condition;
+pub use resource_kinds::{Mount, Ocf, Route, RunSpec};
 pub use rotation::KeyFile;
 pub use rotation::source_of;
 pub use settings::core_config;
@@ -93,8 +90,12 @@ pub use sync::SYNC_DOOR;
 pub use sync::{FileSync, SYNC_PORT, WhenUnsure};
 pub use uplink::{UPLINK_CONDITION, Uplink};
 pub use values::{format_duration, parse_duration};
-pub use watchdog::Watchdog;
-pub use witness::{CLUSTERS_MAX, Ward, WitnessConfig};
+pub use watchdog::WatchdogConfig;
+pub use web::{
+    InlinedFile, Login, Mail, Metrics, Mqtt, Notify, NotifyMethod, PAGE_PORT, Page, Security, Tls,
+    WebConfig, Webhook,
+};
+pub use witness::{CLUSTERS_MAX, ServedCluster, WitnessConfig};
 
 /// The quorum rule, and what becomes of a group that cannot be stopped: as the core has them.
 pub use latido_core::{Rule, StopFailure};
@@ -105,9 +106,9 @@ use std::time::Duration;
 
 /// A checked configuration.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Config {
+pub struct NodeConfig {
     /// Where it was read from.
-    pub source: Source,
+    pub source: ConfigSource,
     /// The cluster's name; frames of another cluster are not ours.
     pub cluster: String,
     /// Names of the nodes, lower-case, sorted: a node's place is its `NodeId`.
@@ -128,13 +129,13 @@ pub struct Config {
     /// Devices that switch nodes off, and what this machine does to itself.
     pub fencing: Fencing,
     /// What resets this machine when the engine no longer vouches for it.
-    pub watchdog: Option<Watchdog>,
+    pub watchdog: Option<WatchdogConfig>,
     /// Heartbeat wires, between the two nodes of a pair.
     pub wires: Vec<Wire>,
     /// Lamps and a button.
     pub panel: Panel,
     /// When this machine is no longer fit.
-    pub health: Option<Health>,
+    pub health: Option<HealthLimits>,
     /// What is called when something happens.
     pub hooks: Option<Hooks>,
     /// Programs that run beside the daemon, whoever owns what.
@@ -142,35 +143,35 @@ pub struct Config {
     /// What scripts are told besides: names and values.
     pub environment: Vec<(String, String)>,
     /// The page, figures and notifications.
-    pub desk: Desk,
+    pub desk: WebConfig,
     /// Files that are the same on all nodes of a group.
     pub syncs: Vec<FileSync>,
     /// Ways out to the Internet, best first.
     pub uplinks: Vec<Uplink>,
     /// Whose services are watched, without what its `mon_cf` adds.
-    pub monitor: monitor::Plan,
+    pub monitor: monitor::MonPlan,
     /// Keys that seal the frames.
-    pub keys: Keys,
+    pub keys: ClusterKeys,
     /// Heartbeat links, in the order of the file.
     pub links: Vec<Link>,
     /// Resource groups, in the order of the file.
-    pub groups: Vec<Group>,
+    pub groups: Vec<GroupConfig>,
     /// Where the log goes besides stderr.
     pub log: Log,
     /// Real-time priority (SCHED_RR, 1 to 99) of the engine; `None`: ordinary scheduling.
     pub realtime: Option<u8>,
 }
 
-impl Config {
+impl NodeConfig {
     /// The addresses of all groups.
-    pub fn addresses(&self) -> impl Iterator<Item = &Address> {
+    pub fn addresses(&self) -> impl Iterator<Item = &AddressConfig> {
         self.groups.iter().flat_map(|group| &group.resources).filter_map(Resource::address)
     }
 }
 
 /// The files a configuration came from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Source {
+pub enum ConfigSource {
     /// A `latido.toml`.
     Latido(PathBuf),
     /// A directory with `ha.cf`, `haresources` and `authkeys`.
@@ -196,7 +197,7 @@ pub struct Timing {
 
 /// Keys that seal the frames.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Keys {
+pub struct ClusterKeys {
     /// False for Heartbeat's `crc`: anybody can make frames; every status output says so.
     pub authenticated: bool,
     /// The key that sends; one of `keys`.
@@ -205,13 +206,13 @@ pub struct Keys {
     pub keys: Vec<(u8, [u8; 32])>,
 }
 
-impl Drop for Keys {
+impl Drop for ClusterKeys {
     fn drop(&mut self) {
         self.keys.iter_mut().for_each(|key| keys::wipe(&mut key.1));
     }
 }
 
-impl std::fmt::Debug for Keys {
+impl std::fmt::Debug for ClusterKeys {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let ids: Vec<u8> = self.keys.iter().map(|key| key.0).collect();
         f.debug_struct("Keys")
@@ -289,7 +290,7 @@ pub enum Medium {
         /// Speed in baud.
         baud: u32,
         /// How it is wired and used.
-        line: Line,
+        line: SerialLine,
     },
 }
 
@@ -314,10 +315,10 @@ pub fn interface_of(medium: &Medium) -> Option<&str> {
 
 /// Resources that move together.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Group {
+pub struct GroupConfig {
     /// Its name, unique.
     pub name: String,
-    /// Nodes that may own it, best first: indices into [`Config::nodes`].
+    /// Nodes that may own it, best first: indices into [`NodeConfig::nodes`].
     pub prefer: Vec<usize>,
     /// Whether it returns to the best node on its own.
     pub failback: Failback,
@@ -344,7 +345,7 @@ pub struct Resource {
     /// How people call it: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
     pub name: String,
     /// What it is.
-    pub kind: Kind,
+    pub kind: ResourceSpec,
     /// Longest time a start may take.
     pub start_timeout: Duration,
     /// Longest time a stop may take, all its attempts together.
@@ -358,7 +359,7 @@ pub struct Resource {
     pub replaces: Option<String>,
 }
 
-impl Group {
+impl GroupConfig {
     /// Whether an address moves with it.
     pub fn has_address(&self) -> bool {
         self.resources.iter().any(Resource::is_address)
@@ -382,7 +383,7 @@ impl Group {
 
 impl Resource {
     /// A resource of which nothing else is said.
-    pub fn new(kind: Kind) -> Resource {
+    pub fn new(kind: ResourceSpec) -> Resource {
         let timeout = check::default_timeout(&kind, None);
         Resource {
             name: check::resource_name(&kind),
@@ -396,9 +397,9 @@ impl Resource {
     }
 
     /// The address that it is; `None`: something else.
-    pub fn address(&self) -> Option<&Address> {
+    pub fn address(&self) -> Option<&AddressConfig> {
         match &self.kind {
-            Kind::Address(address) => Some(address),
+            ResourceSpec::Address(address) => Some(address),
             _ => None,
         }
     }
@@ -412,16 +413,16 @@ impl Resource {
     /// may what a script does besides that is known for it.
     pub fn ends_by_kill(&self) -> bool {
         match &self.kind {
-            Kind::Service { .. } | Kind::Run(_) => true,
-            Kind::Script { script, .. } => {
+            ResourceSpec::Service { .. } | ResourceSpec::Run(_) => true,
+            ResourceSpec::Script { script, .. } => {
                 check::ends_by_kill(&script.file_name().unwrap_or_default().to_string_lossy())
             }
-            Kind::Ocf(ocf) => check::ends_by_kill(&ocf.agent),
-            Kind::Address(_)
-            | Kind::Mount(_)
-            | Kind::Drbd(_)
-            | Kind::Route(_)
-            | Kind::Source(_) => false,
+            ResourceSpec::Ocf(ocf) => check::ends_by_kill(&ocf.agent),
+            ResourceSpec::Address(_)
+            | ResourceSpec::Mount(_)
+            | ResourceSpec::Drbd(_)
+            | ResourceSpec::Route(_)
+            | ResourceSpec::Source(_) => false,
         }
     }
 
@@ -429,10 +430,12 @@ impl Resource {
     /// would take. `None`: it ends by itself, or may stay.
     pub fn kill_timeout(&self) -> Option<Duration> {
         let usual = match &self.kind {
-            Kind::Address(_) | Kind::Route(_) | Kind::Source(_) => return None,
+            ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => {
+                return None;
+            }
             _ if self.ends_by_kill() => Duration::from_secs(1),
             // What was written to a disk goes there first.
-            Kind::Mount(_) | Kind::Drbd(_) => Duration::from_secs(5),
+            ResourceSpec::Mount(_) | ResourceSpec::Drbd(_) => Duration::from_secs(5),
             // Only its script knows how to end it.
             _ => self.stop_timeout,
         };
@@ -442,9 +445,9 @@ impl Resource {
 
 /// The kinds of resources.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ResourceSpec {
     /// An IP address on an interface.
-    Address(Address),
+    Address(AddressConfig),
     /// A service by its name: systemd unit, `resource.d` or `/etc/init.d` script.
     Service {
         /// Unit or script name, without `.service`.
@@ -462,7 +465,7 @@ pub enum Kind {
         script_dirs: Vec<PathBuf>,
     },
     /// A program in the foreground.
-    Run(Run),
+    Run(RunSpec),
     /// An OCF resource agent.
     Ocf(Ocf),
     /// A file system.
@@ -477,7 +480,7 @@ pub enum Kind {
 
 /// An IP address that moves.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Address {
+pub struct AddressConfig {
     /// The address.
     pub address: IpAddr,
     /// Prefix length; `None`: that of the route to it, else 32 or 128.
@@ -496,10 +499,10 @@ pub struct Address {
     pub spare: bool,
 }
 
-impl Address {
+impl AddressConfig {
     /// An address of which nothing else is said.
     pub fn new(address: IpAddr) -> Self {
-        Address {
+        AddressConfig {
             address,
             prefix: None,
             interface: None,
@@ -542,7 +545,7 @@ enum KeyRing<'a> {
 #[derive(Clone, Debug)]
 pub struct Loaded {
     /// The configuration; `None` if there are errors.
-    pub config: Option<Config>,
+    pub config: Option<NodeConfig>,
     /// All errors and warnings: file by file, errors first, in the order of the lines.
     pub diagnostics: Vec<Diagnostic>,
 }
@@ -550,11 +553,11 @@ pub struct Loaded {
 /// Reads and checks a `latido.toml` that is meant for another machine: with `keys` as the key file
 /// that it names, or without one.
 pub fn load_for_another(path: &Path, keys: Option<&Path>) -> Loaded {
-    load_with(&Source::Latido(path.to_owned()), keys.map_or(KeyRing::Elsewhere, KeyRing::Is))
+    load_with(&ConfigSource::Latido(path.to_owned()), keys.map_or(KeyRing::Elsewhere, KeyRing::Is))
 }
 
 /// Reads and checks a configuration without its keys, for who does not need them.
-pub fn load_without_keys(source: &Source) -> Loaded {
+pub fn load_without_keys(source: &ConfigSource) -> Loaded {
     load_with(source, KeyRing::Elsewhere)
 }
 
@@ -566,15 +569,15 @@ pub fn check_keys(path: &Path) -> Vec<Diagnostic> {
 }
 
 /// Reads and checks a configuration: all of it, whatever is wrong with a part.
-pub fn load(source: &Source) -> Loaded {
+pub fn load(source: &ConfigSource) -> Loaded {
     load_with(source, KeyRing::Named)
 }
 
-fn load_with(source: &Source, ring: KeyRing<'_>) -> Loaded {
+fn load_with(source: &ConfigSource, ring: KeyRing<'_>) -> Loaded {
     let mut report = diagnostic::Diagnostics::default();
     let raw = match source {
-        Source::Latido(path) => latido::read(path, ring, &mut report),
-        Source::Heartbeat(_) | Source::HeartbeatScripts(_) => {
+        ConfigSource::Latido(path) => latido::read(path, ring, &mut report),
+        ConfigSource::Heartbeat(_) | ConfigSource::HeartbeatScripts(_) => {
             heartbeat::read(source, ring, &mut report)
         }
     };

@@ -1,6 +1,6 @@
 //! Serial lines: how they are wired, what a frame costs on them, and how the nodes of one bus take
 //! turns.
-use super::{Config, Link, Medium, micros};
+use super::{Link, Medium, NodeConfig, micros};
 use latido_core::framing;
 use latido_core::id::{Incarnation, LinkSet, NodeId, Term};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX, VOTERS_MAX};
@@ -22,7 +22,7 @@ const TURNS: u32 = 4;
 
 /// How a serial line is wired and used.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Line {
+pub struct SerialLine {
     /// Hardware flow control.
     pub flow: Flow,
     /// Which modem lines tell of the peer.
@@ -78,7 +78,7 @@ pub enum Direction {
 
 /// The times of a bus, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Pace {
+pub struct BusTiming {
     /// Nodes that take turns.
     pub stations: u8,
     /// One byte on the wire.
@@ -91,10 +91,10 @@ pub struct Pace {
 
 impl Bus {
     /// The times at this speed.
-    pub fn pace(&self, baud: u32) -> Pace {
+    pub fn pace(&self, baud: u32) -> BusTiming {
         let byte = BITS_PER_BYTE * 1_000_000 / u64::from(baud.max(1));
         let own = micros(LATENCY) + FIFO * byte;
-        Pace {
+        BusTiming {
             stations: self.stations.max(2),
             byte: byte.max(1),
             frame: bytes_us(u64::from(self.frame), baud),
@@ -103,7 +103,7 @@ impl Bus {
     }
 }
 
-impl Pace {
+impl BusTiming {
     /// The longest time from a node's turn to its next: everybody sends a usual frame.
     pub fn turn(&self) -> Duration {
         let each = self.frame.saturating_add(self.slot);
@@ -136,7 +136,7 @@ impl Medium {
     }
 }
 
-impl Config {
+impl NodeConfig {
     /// Which of the heartbeats `link` carries: every one, or every n-th if it is too slow.
     pub fn every(&self, link: &Link) -> u8 {
         link.medium.every_of(self.timing.interval, self.frame_on_line())

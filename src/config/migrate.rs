@@ -5,9 +5,9 @@ use super::check::{default_timeout, format_prefixed};
 use super::compare::{failback_name, rule_name, stop_failure_name};
 use super::programs::environment_table;
 use super::{
-    Address, Announcing, Bus, Check, Config, Direction, ETHERTYPE, FileSync, Flow, Group, Hooks,
-    Kind, Line, Link, Log, Medium, Modem, Monitoring, Program, Resource, Rule, Source, Uplink,
-    Wire, format_duration,
+    AddressConfig, Announcing, Bus, Check, ConfigSource, Direction, ETHERTYPE, FileSync, Flow,
+    GroupConfig, Hooks, Link, Log, Medium, Modem, Monitoring, NodeConfig, Program, Resource,
+    ResourceSpec, Rule, SerialLine, Uplink, Wire, format_duration,
 };
 use std::path::Path;
 
@@ -16,14 +16,14 @@ pub const KEYS_FILE: &str = "/etc/latido/keys";
 
 /// The configuration as the text of a `latido.toml` that means the same.
 ///
-/// It names `/etc/latido/keys` as the key file (see [`super::key_file`]): a [`Config`] holds the
-/// keys, but not the path that they were read from.
-pub fn migrate(config: &Config) -> String {
+/// It names `/etc/latido/keys` as the key file (see [`super::key_file`]): a [`NodeConfig`] holds
+/// the keys, but not the path that they were read from.
+pub fn migrate(config: &NodeConfig) -> String {
     migrate_with_keys(config, Path::new(KEYS_FILE))
 }
 
 /// The same, with the keys in another file.
-pub fn migrate_with_keys(config: &Config, keys: &Path) -> String {
+pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     let mut text = String::new();
     match config.realtime {
         Some(priority) => text.push_str(&format!("realtime = {priority}\n")),
@@ -132,7 +132,7 @@ fn write_link(text: &mut String, link: &Link) {
 }
 
 /// What is not as usual on a serial line.
-fn write_line(text: &mut String, line: &Line) {
+fn write_line(text: &mut String, line: &SerialLine) {
     if let Some(Bus { direction, slot, .. }) = &line.bus {
         text.push_str("mode = \"rs485\"\n");
         if *direction == Direction::Rts {
@@ -154,7 +154,7 @@ fn write_line(text: &mut String, line: &Line) {
     }
 }
 
-fn write_group(text: &mut String, config: &Config, group: &Group) {
+fn write_group(text: &mut String, config: &NodeConfig, group: &GroupConfig) {
     let prefer: Vec<String> = group
         .prefer
         .iter()
@@ -188,8 +188,8 @@ fn resource_fields(resource: &Resource) -> Vec<String> {
     let list = |items: Vec<String>| format!("[{}]", items.join(", "));
     let mut fields = Vec::new();
     let dirs = match &resource.kind {
-        Kind::Address(address) => {
-            let Address { interface, label, broadcast, .. } = address;
+        ResourceSpec::Address(address) => {
+            let AddressConfig { interface, label, broadcast, .. } = address;
             let name = format_prefixed(address.address, address.prefix);
             fields.push(format!("address = {}", quote(&name)));
             fields.extend(interface.iter().map(|name| format!("interface = {}", quote(name))));
@@ -198,11 +198,11 @@ fn resource_fields(resource: &Resource) -> Vec<String> {
             fields.extend(announcing_fields(address));
             &[][..]
         }
-        Kind::Service { name, script_dirs } => {
+        ResourceSpec::Service { name, script_dirs } => {
             fields.push(format!("service = {}", quote(name)));
             script_dirs
         }
-        Kind::Script { script, args, script_dirs } => {
+        ResourceSpec::Script { script, args, script_dirs } => {
             fields.push(format!("script = {}", quote_path(script)));
             if !args.is_empty() {
                 let args = args.iter().map(|arg| quote(arg)).collect();
@@ -210,27 +210,27 @@ fn resource_fields(resource: &Resource) -> Vec<String> {
             }
             script_dirs
         }
-        Kind::Run(run) => {
+        ResourceSpec::Run(run) => {
             fields.extend(run.fields());
             &[][..]
         }
-        Kind::Ocf(ocf) => {
+        ResourceSpec::Ocf(ocf) => {
             fields.extend(ocf.fields());
             &[][..]
         }
-        Kind::Mount(mount) => {
+        ResourceSpec::Mount(mount) => {
             fields.extend(mount.fields());
             &[][..]
         }
-        Kind::Drbd(name) => {
+        ResourceSpec::Drbd(name) => {
             fields.push(format!("drbd = {}", quote(name)));
             &[][..]
         }
-        Kind::Route(route) => {
+        ResourceSpec::Route(route) => {
             fields.push(format!("route = {}", quote(&route.text())));
             &[][..]
         }
-        Kind::Source(address) => {
+        ResourceSpec::Source(address) => {
             fields.push(format!("source = \"{address}\""));
             &[][..]
         }
@@ -261,7 +261,7 @@ fn resource_fields(resource: &Resource) -> Vec<String> {
 }
 
 /// How its neighbours are told of it, as far as that is not as usual.
-fn announcing_fields(address: &Address) -> Vec<String> {
+fn announcing_fields(address: &AddressConfig) -> Vec<String> {
     let (usual, Announcing { every, check, neighbours }) =
         (Announcing::default(), &address.announcing);
     let mut fields = Vec::new();
@@ -323,9 +323,9 @@ pub(super) fn quote(text: &str) -> String {
     quoted
 }
 
-impl Source {
+impl ConfigSource {
     /// Whether it is a Heartbeat directory.
     pub fn is_heartbeat(&self) -> bool {
-        !matches!(self, Source::Latido(_))
+        !matches!(self, ConfigSource::Latido(_))
     }
 }

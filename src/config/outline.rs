@@ -5,7 +5,7 @@
 //! that call their cards otherwise have the same group.
 use super::compare::{failback_name, rule_name, stop_failure_name};
 use super::digest::{digest, name_hash};
-use super::{Config, Group, Kind, Resource, format_duration};
+use super::{GroupConfig, NodeConfig, Resource, ResourceSpec, format_duration};
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::outline::{GroupOutline, Outline, Parts};
 use latido_core::wire::NameHash;
@@ -19,7 +19,7 @@ const RESOURCES_OF: &str = "resources of group ";
 /// Between two of them.
 const THEN: &str = ", then ";
 
-impl Config {
+impl NodeConfig {
     /// What nodes with another file are told. Its text is kept for as long as the program runs: an
     /// engine reads one file.
     pub fn outline(&self) -> Outline {
@@ -44,7 +44,7 @@ impl Config {
         all
     }
 
-    fn group_outline(&self, group: &Group) -> GroupOutline {
+    fn group_outline(&self, group: &GroupConfig) -> GroupOutline {
         let nodes = group.prefer.iter().filter_map(|node| self.nodes.get(*node)).cloned();
         let resources = group.resources.iter().map(identity);
         let contents: Vec<String> = nodes.chain([String::from("own")]).chain(resources).collect();
@@ -62,7 +62,7 @@ impl Config {
     /// Everything cluster-wide, a line each: what it costs, what it is, its value.
     pub fn outline_text(&self) -> String {
         let mut text = String::new();
-        for Line { cost, what, value } in self.outline_lines() {
+        for OutlineLine { cost, what, value } in self.outline_lines() {
             let line = format!("{}{SEPARATOR}{what}{SEPARATOR}{value}\n", cost.letter());
             if text.len() + line.len() > TEXT_MAX {
                 break;
@@ -72,9 +72,10 @@ impl Config {
         text
     }
 
-    fn outline_lines(&self) -> Vec<Line> {
+    fn outline_lines(&self) -> Vec<OutlineLine> {
         let timing = &self.timing;
-        let line = |cost: Cost, what: &str, value: String| Line { cost, what: what.into(), value };
+        let line =
+            |cost: Cost, what: &str, value: String| OutlineLine { cost, what: what.into(), value };
         let mut lines = vec![
             line(Cost::Nodes, "nodes", self.nodes.join(", ")),
             line(Cost::Nodes, "witnesses", self.witnesses.join(", ")),
@@ -117,19 +118,19 @@ pub fn identity(resource: &Resource) -> String {
         return format!("script {}", script.replace("::", " "));
     }
     match &resource.kind {
-        Kind::Address(address) => address.address.to_string(),
-        Kind::Service { name, .. } => format!("service {name}"),
-        Kind::Script { script, args, .. } => {
+        ResourceSpec::Address(address) => address.address.to_string(),
+        ResourceSpec::Service { name, .. } => format!("service {name}"),
+        ResourceSpec::Script { script, args, .. } => {
             let name = script.file_name().unwrap_or(script.as_os_str()).to_string_lossy();
             format!("script {}", [&[name.into_owned()], &args[..]].concat().join(" "))
         }
-        Kind::Run(run) => format!("run {}", run.command.join(" ")),
-        Kind::Ocf(ocf) => format!("ocf {}", ocf.identity()),
+        ResourceSpec::Run(run) => format!("run {}", run.command.join(" ")),
+        ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.identity()),
         // The device may have another name there.
-        Kind::Mount(mount) => format!("mount {}", mount.directory.display()),
-        Kind::Drbd(name) => format!("drbd {name}"),
-        Kind::Route(route) => format!("route {}", route.text()),
-        Kind::Source(address) => format!("source {address}"),
+        ResourceSpec::Mount(mount) => format!("mount {}", mount.directory.display()),
+        ResourceSpec::Drbd(name) => format!("drbd {name}"),
+        ResourceSpec::Route(route) => format!("route {}", route.text()),
+        ResourceSpec::Source(address) => format!("source {address}"),
     }
 }
 
@@ -180,7 +181,7 @@ impl Cost {
     }
 }
 
-struct Line {
+struct OutlineLine {
     cost: Cost,
     what: String,
     value: String,
@@ -188,7 +189,7 @@ struct Line {
 
 /// Something that two files say differently.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
+pub struct ConfigDifference {
     /// What follows from it.
     pub cost: Cost,
     /// What: `dead`, `resources of group web`.
@@ -201,9 +202,9 @@ pub struct Difference {
 
 /// What two outlines in words disagree on. The other one is text from outside: a line that is none
 /// is left out.
-pub fn differences(ours: &str, theirs: &str) -> Vec<Difference> {
+pub fn differences(ours: &str, theirs: &str) -> Vec<ConfigDifference> {
     let (ours, theirs) = (read(ours), read(theirs));
-    let value = |lines: &[Line], what: &str| {
+    let value = |lines: &[OutlineLine], what: &str| {
         lines.iter().find(|line| line.what == what).map(|line| line.value.clone())
     };
     let mut found = Vec::new();
@@ -211,19 +212,19 @@ pub fn differences(ours: &str, theirs: &str) -> Vec<Difference> {
         let (here, there) = (value(&ours, &line.what), value(&theirs, &line.what));
         if here != there {
             let (cost, what) = (line.cost, line.what.clone());
-            found.push(Difference { cost, what, ours: here, theirs: there });
+            found.push(ConfigDifference { cost, what, ours: here, theirs: there });
         }
     }
     found
 }
 
-fn read(text: &str) -> Vec<Line> {
+fn read(text: &str) -> Vec<OutlineLine> {
     let line = |line: &str| {
         let mut parts = line.splitn(3, SEPARATOR);
         let letter = parts.next()?.chars().next()?;
         let cost = Cost::ALL.into_iter().find(|cost| cost.letter() == letter)?;
         let what = parts.next()?.to_owned();
-        Some(Line { cost, what, value: parts.next()?.to_owned() })
+        Some(OutlineLine { cost, what, value: parts.next()?.to_owned() })
     };
     text.lines().filter_map(line).collect()
 }

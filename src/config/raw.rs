@@ -5,14 +5,14 @@ use super::fence::RawFencing;
 use super::references::RawReferences;
 use super::watchdog::RawWatchdog;
 use super::{
-    Check, Desk, Failback, FileSync, Health, Hooks, Keys, Kind, Log, Medium, Monitoring, Panel,
-    Program, Rule, Source, StopFailure, Uplink, Wire,
+    Check, ClusterKeys, ConfigSource, Failback, FileSync, HealthLimits, Hooks, Log, Medium,
+    Monitoring, Panel, Program, ResourceSpec, Rule, StopFailure, Uplink, WebConfig, Wire,
 };
 use std::time::Duration;
 
 /// A configuration whose values are well-formed but not yet compared with each other.
 pub(super) struct Raw {
-    pub(super) source: Source,
+    pub(super) source: ConfigSource,
     /// Where to point at when something is missing.
     pub(super) whole: At,
     pub(super) cluster: String,
@@ -30,16 +30,16 @@ pub(super) struct Raw {
     pub(super) watchdog: Option<RawWatchdog>,
     pub(super) wires: Vec<Located<Wire>>,
     pub(super) panel: Panel,
-    pub(super) health: Option<Health>,
+    pub(super) health: Option<HealthLimits>,
     pub(super) hooks: Option<Hooks>,
     pub(super) programs: Vec<Program>,
     pub(super) environment: Vec<(String, String)>,
-    pub(super) desk: Desk,
+    pub(super) desk: WebConfig,
     pub(super) syncs: Vec<FileSync>,
     pub(super) uplinks: Vec<Uplink>,
-    pub(super) monitor: super::monitor::Plan,
+    pub(super) monitor: super::monitor::MonPlan,
     /// `None`: they could not be read, which has been reported.
-    pub(super) keys: Option<Keys>,
+    pub(super) keys: Option<ClusterKeys>,
     pub(super) links: Vec<Located<Medium>>,
     /// The places of those that are a cable from machine to machine.
     pub(super) direct: Vec<At>,
@@ -76,7 +76,7 @@ pub(super) struct RawResource {
     pub(super) at: At,
     /// The text itself.
     pub(super) written: String,
-    pub(super) kind: Kind,
+    pub(super) kind: ResourceSpec,
     pub(super) start_timeout: Option<Duration>,
     pub(super) stop_timeout: Option<Duration>,
     pub(super) monitoring: Monitoring,

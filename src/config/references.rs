@@ -3,7 +3,7 @@
 use super::check::resource_name;
 use super::diagnostic::{At, Diagnostics, Located};
 use super::raw::RawGroup;
-use super::{Config, Kind, Link, Medium, Rule, Timing, format_duration, values};
+use super::{Link, Medium, NodeConfig, ResourceSpec, Rule, Timing, format_duration, values};
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -163,7 +163,8 @@ fn warn_of_nodes(lists: &[Vec<Located<String>>], links: &[Link], report: &mut Di
 /// Why a host would say nothing about this node's connection.
 fn useless(host: &str, groups: &[RawGroup]) -> Option<String> {
     let address: IpAddr = host.parse().ok()?;
-    let moves = |kind: &Kind| matches!(kind, Kind::Address(own) if own.address == address);
+    let moves =
+        |kind: &ResourceSpec| matches!(kind, ResourceSpec::Address(own) if own.address == address);
     if address.is_loopback() || address.is_unspecified() {
         return Some("with this address every machine reaches only itself".to_string());
     }
@@ -185,7 +186,7 @@ pub(super) fn probe_by_default(rule: Rule) -> bool {
     rule == Rule::AssumeDead
 }
 
-impl Config {
+impl NodeConfig {
     /// `[references]` as text, empty without references.
     pub(super) fn references_table(&self, quote: impl Fn(&str) -> String) -> String {
         let References { hosts, interval, dead, settle } = &self.references;

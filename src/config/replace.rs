@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 /// What a file outlives once it was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outlives {
+pub enum Durability {
     /// The end of this program. Enough for what a boot of the machine makes void, and for threads
     /// that must not wait for a disk.
     Process,
@@ -22,7 +22,7 @@ pub enum Outlives {
 ///
 /// # Errors
 /// It could not be done; the file is as it was.
-pub fn replace_file(path: &Path, bytes: &[u8], mode: u32, outlives: Outlives) -> io::Result<()> {
+pub fn replace_file(path: &Path, bytes: &[u8], mode: u32, outlives: Durability) -> io::Result<()> {
     let new = with_suffix(path, ".new");
     // What a predecessor left that was ended before the rename.
     let _ = fs::remove_file(&new);
@@ -79,7 +79,7 @@ impl NewFile {
     ///
     /// # Errors
     /// It cannot be done; the old file is as it was.
-    pub fn replace(self, outlives: Outlives) -> io::Result<()> {
+    pub fn replace(self, outlives: Durability) -> io::Result<()> {
         self.finish(outlives, |place, path| fs::rename(place, path))
     }
 
@@ -87,7 +87,7 @@ impl NewFile {
     ///
     /// # Errors
     /// It cannot be done, or there is one ([`io::ErrorKind::AlreadyExists`]).
-    pub fn name_if_free(self, outlives: Outlives) -> io::Result<()> {
+    pub fn name_if_free(self, outlives: Durability) -> io::Result<()> {
         // Unlike a rename, a link never replaces what somebody else made meanwhile.
         self.finish(outlives, |place, path| {
             fs::hard_link(place, path)?;
@@ -97,18 +97,18 @@ impl NewFile {
 
     fn finish(
         self,
-        outlives: Outlives,
+        outlives: Durability,
         name: impl Fn(&Path, &Path) -> io::Result<()>,
     ) -> io::Result<()> {
-        if outlives == Outlives::PowerCut {
+        if outlives == Durability::PowerCut {
             // Before the rename: else the new name could reach the disk without the content.
             self.file.sync_all()?;
         }
         name(&self.place, &self.path)?;
         match outlives {
-            Outlives::Process => Ok(()),
+            Durability::Process => Ok(()),
             // The new name, too, must outlive the power.
-            Outlives::PowerCut => File::open(directory(&self.path))?.sync_all(),
+            Durability::PowerCut => File::open(directory(&self.path))?.sync_all(),
         }
     }
 }
@@ -167,17 +167,17 @@ mod tests {
     fn after_a_cut_in_the_middle_the_file_is_the_old_one_and_can_still_be_replaced() {
         let scratch = Scratch::new("cut");
         let path = scratch.0.join("note");
-        replace_file(&path, OLD, 0o600, Outlives::PowerCut).expect("written");
+        replace_file(&path, OLD, 0o600, Durability::PowerCut).expect("written");
         // Cut before, in, and after the writing of the content.
         for written in [&b""[..], b"new", b"new new"] {
             let place = with_suffix(&path, ".new");
             std::mem::forget(NewFile::create(place, &path, written, 0o600).expect("written"));
             assert_eq!(fs::read(&path).expect("there"), OLD);
-            replace_file(&path, OLD, 0o600, Outlives::Process)
+            replace_file(&path, OLD, 0o600, Durability::Process)
                 .expect("what is left is no obstacle");
             assert_eq!(scratch.files(), 1);
         }
-        replace_file(&path, b"new new", 0o600, Outlives::PowerCut).expect("replaced");
+        replace_file(&path, b"new new", 0o600, Durability::PowerCut).expect("replaced");
         assert_eq!(fs::read(&path).expect("there"), b"new new");
     }
 
@@ -186,7 +186,7 @@ mod tests {
         let scratch = Scratch::new("whole");
         let path = scratch.0.join("note");
         let versions = [vec![b'a'; 100_000], vec![b'b'; 70_000]];
-        replace_file(&path, &versions[0], 0o600, Outlives::Process).expect("written");
+        replace_file(&path, &versions[0], 0o600, Durability::Process).expect("written");
         let ends = AtomicBool::new(false);
         std::thread::scope(|scope| {
             let reader = scope.spawn(|| {
@@ -197,7 +197,7 @@ mod tests {
             });
             for turn in 0..500 {
                 let version = &versions[turn % 2];
-                replace_file(&path, version, 0o600, Outlives::Process).expect("replaced");
+                replace_file(&path, version, 0o600, Durability::Process).expect("replaced");
             }
             ends.store(true, Ordering::Relaxed);
             reader.join().expect("whole versions only");
@@ -208,20 +208,20 @@ mod tests {
     fn what_fails_leaves_the_old_file_and_nothing_else() {
         let scratch = Scratch::new("fails");
         let path = scratch.0.join("note");
-        replace_file(&path, OLD, 0o644, Outlives::Process).expect("written");
+        replace_file(&path, OLD, 0o644, Durability::Process).expect("written");
         assert_eq!(fs::metadata(&path).expect("there").permissions().mode() & 0o777, 0o644);
         let taken = NewFile::write(&path, b"new", 0o600).expect("written");
-        let error = taken.name_if_free(Outlives::PowerCut).expect_err("there is one");
+        let error = taken.name_if_free(Durability::PowerCut).expect_err("there is one");
         assert_eq!(error.kind(), io::ErrorKind::AlreadyExists);
         drop(NewFile::write(&path, b"new", 0o600).expect("written"));
         assert_eq!((fs::read(&path).expect("there"), scratch.files()), (OLD.to_vec(), 1));
         // A directory cannot be replaced by a file.
         fs::create_dir(scratch.0.join("directory")).expect("made");
-        replace_file(&scratch.0.join("directory"), b"", 0o600, Outlives::PowerCut)
+        replace_file(&scratch.0.join("directory"), b"", 0o600, Durability::PowerCut)
             .expect_err("a directory");
         assert_eq!(scratch.files(), 2);
         let free = NewFile::write(&scratch.0.join("free"), b"new", 0o600).expect("written");
-        free.name_if_free(Outlives::PowerCut).expect("free");
+        free.name_if_free(Durability::PowerCut).expect("free");
         assert_eq!(scratch.files(), 3);
     }
 }

@@ -2,14 +2,16 @@
 //! Heartbeat's `authkeys`. What is written was read again by the same code that the daemon uses.
 use super::characters::{self, Syntax};
 use super::diagnostic::Diagnostics;
-use super::{HA_DIR, Keys, NewFile, Outlives, Severity, Source, files, heartbeat, keys};
+use super::{
+    ClusterKeys, ConfigSource, Durability, HA_DIR, NewFile, Severity, files, heartbeat, keys,
+};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// Which kind of file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Form {
+enum KeyFileFormat {
     Latido,
     Authkeys,
 }
@@ -17,9 +19,9 @@ enum Form {
 /// A key file as it stands, and as it is to be. Secrets leave it by [`KeyFile::line`] alone.
 pub struct KeyFile {
     path: PathBuf,
-    form: Form,
+    form: KeyFileFormat,
     text: String,
-    keys: Keys,
+    keys: ClusterKeys,
 }
 
 impl Drop for KeyFile {
@@ -38,12 +40,12 @@ impl KeyFile {
     ///
     /// # Errors
     /// There is none, or it is faulty: what to do.
-    pub fn of(source: &Source) -> Result<KeyFile, String> {
+    pub fn of(source: &ConfigSource) -> Result<KeyFile, String> {
         let (path, form) = match source {
-            Source::Heartbeat(dir) | Source::HeartbeatScripts(dir) => {
-                (dir.join("authkeys"), Form::Authkeys)
+            ConfigSource::Heartbeat(dir) | ConfigSource::HeartbeatScripts(dir) => {
+                (dir.join("authkeys"), KeyFileFormat::Authkeys)
             }
-            Source::Latido(path) => (named(path)?, Form::Latido),
+            ConfigSource::Latido(path) => (named(path)?, KeyFileFormat::Latido),
         };
         // A link stays a link: what it leads to is changed.
         let path = fs::canonicalize(&path).unwrap_or(path);
@@ -75,7 +77,7 @@ impl KeyFile {
     }
 
     fn last_number(&self) -> u8 {
-        if self.form == Form::Authkeys { 15 } else { u8::MAX }
+        if self.form == KeyFileFormat::Authkeys { 15 } else { u8::MAX }
     }
 
     /// The lowest number above all that are used, or else the lowest that is free.
@@ -91,8 +93,8 @@ impl KeyFile {
     pub fn new_line(&self, number: u8, secret: &[u8; 32]) -> String {
         let hex: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
         match self.form {
-            Form::Latido => format!("{number} {hex}"),
-            Form::Authkeys => format!("{number} sha1 {hex}"),
+            KeyFileFormat::Latido => format!("{number} {hex}"),
+            KeyFileFormat::Authkeys => format!("{number} sha1 {hex}"),
         }
     }
 
@@ -210,19 +212,19 @@ impl KeyFile {
         let (text, keys) = read(new.place(), self.form)
             .map_err(|why| why.replace(&*new.place().to_string_lossy(), &path.to_string_lossy()))?;
         wipe(text);
-        new.replace(Outlives::PowerCut).map_err(say)?;
+        new.replace(Durability::PowerCut).map_err(say)?;
         self.keys = keys;
         Ok(())
     }
 }
 
 /// The text and what the daemon's reader makes of it.
-fn read(path: &Path, form: Form) -> Result<(String, Keys), String> {
+fn read(path: &Path, form: KeyFileFormat) -> Result<(String, ClusterKeys), String> {
     let mut report = Diagnostics::default();
     let keys = match form {
-        Form::Latido => keys::read(&mut report, path),
+        KeyFileFormat::Latido => keys::read(&mut report, path),
         // Which cluster it is does not matter to the form.
-        Form::Authkeys => heartbeat::authkeys::read(path, "", &mut report),
+        KeyFileFormat::Authkeys => heartbeat::authkeys::read(path, "", &mut report),
     };
     let found = report.finish();
     if let Some(error) = found.iter().find(|found| found.severity == Severity::Error) {
@@ -234,8 +236,8 @@ fn read(path: &Path, form: Form) -> Result<(String, Keys), String> {
         format!("{} is not UTF-8: what is in it would be lost; change it by hand", path.display())
     })?;
     let text = match form {
-        Form::Latido => characters::plain(&text, Syntax::Words).text,
-        Form::Authkeys => text,
+        KeyFileFormat::Latido => characters::plain(&text, Syntax::Words).text,
+        KeyFileFormat::Authkeys => text,
     };
     Ok((text, keys))
 }
@@ -268,11 +270,11 @@ fn number_of(line: &str) -> Option<u8> {
 }
 
 /// Whether the line says which key is used.
-fn chooses(line: &str, form: Form) -> bool {
+fn chooses(line: &str, form: KeyFileFormat) -> bool {
     let first = words(line).first().copied().unwrap_or("");
     match form {
-        Form::Latido => first == "use",
-        Form::Authkeys => first.starts_with('a'),
+        KeyFileFormat::Latido => first == "use",
+        KeyFileFormat::Authkeys => first.starts_with('a'),
     }
 }
 
@@ -289,9 +291,13 @@ fn renumbered(line: &str, number: u8) -> String {
 }
 
 /// Where the configuration of a report was read.
-pub fn source_of(place: &str) -> Source {
+pub fn source_of(place: &str) -> ConfigSource {
     let path = PathBuf::from(place);
-    if path.is_dir() || place == HA_DIR { Source::Heartbeat(path) } else { Source::Latido(path) }
+    if path.is_dir() || place == HA_DIR {
+        ConfigSource::Heartbeat(path)
+    } else {
+        ConfigSource::Latido(path)
+    }
 }
 
 #[cfg(test)]
@@ -316,7 +322,7 @@ mod tests {
     fn a_key_file_is_changed_line_by_line() {
         let text = format!("# ours\nuse 1  # since May\n1 {A} # old\n");
         let (dir, path) = place("toml", "keys", &text);
-        let source = Source::Latido(dir.join("latido.toml"));
+        let source = ConfigSource::Latido(dir.join("latido.toml"));
         let mut file = KeyFile::of(&source).expect("reads");
         assert_eq!((file.active(), file.free_number()), (1, Some(2)));
         let line = file.new_line(2, &[0xab; 32]);
@@ -352,7 +358,7 @@ mod tests {
     fn authkeys_too() {
         let text = "# both nodes\nauth 1\n1 sha1 a-secret-of-some-length\n";
         let (dir, path) = place("ha", "authkeys", text);
-        let source = Source::Heartbeat(dir.clone());
+        let source = ConfigSource::Heartbeat(dir.clone());
         let mut file = KeyFile::of(&source).expect("reads");
         let line = file.new_line(2, &[1; 32]);
         file.add(&line).expect("added");

@@ -1,6 +1,6 @@
 //! From the checked configuration to the core's settings.
 use super::lease::Silencer;
-use super::{Config, Failback, name_hash};
+use super::{Failback, NodeConfig, name_hash};
 use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};
 use latido_core::seal::Keys;
 use latido_core::time::Duration;
@@ -18,7 +18,7 @@ const FENCE_RETRY: Duration = Duration::from_millis(10_000);
 ///
 /// # Errors
 /// What the configuration check should have refused.
-pub fn core_config(config: &Config, me: usize) -> Result<latido_core::Config, String> {
+pub fn core_config(config: &NodeConfig, me: usize) -> Result<latido_core::Config, String> {
     settings(config, me, true, Silencer::Gate)
 }
 
@@ -29,7 +29,7 @@ pub fn core_config(config: &Config, me: usize) -> Result<latido_core::Config, St
 /// # Errors
 /// What the configuration check should have refused.
 pub fn settings(
-    config: &Config,
+    config: &NodeConfig,
     me: usize,
     in_force: bool,
     silencer: Silencer,
@@ -96,7 +96,7 @@ pub fn settings(
 
 /// How long a voter that lost its memory grants nothing. The claim that it forgot may be that of a
 /// node without the lease gate, whose lease is longer.
-fn blackout(config: &Config) -> Duration {
+fn blackout(config: &NodeConfig) -> Duration {
     let longer = config.groups.iter().filter_map(|group| {
         let lease = |silencer| config.lease(group, silencer).total;
         let (gated, ungated) = (lease(Silencer::Gate), lease(Silencer::Lifetime));

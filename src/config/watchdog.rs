@@ -1,7 +1,7 @@
 //! `[watchdog]`: what resets this machine when the engine no longer vouches for it.
 use super::diagnostic::{At, Diagnostics};
 use super::raw::Raw;
-use super::{Config, format_duration};
+use super::{NodeConfig, format_duration};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(3600);
 
 /// A watchdog.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Watchdog {
+pub struct WatchdogConfig {
     /// The device.
     pub device: PathBuf,
     /// What is asked of it; once it runs, what it says itself.
@@ -30,20 +30,20 @@ pub struct Watchdog {
     pub enable: Option<String>,
 }
 
-impl Default for Watchdog {
-    fn default() -> Watchdog {
+impl Default for WatchdogConfig {
+    fn default() -> WatchdogConfig {
         let (device, timeout) = (DEVICE.into(), TIMEOUT);
-        Watchdog { device, timeout, pretimeout: None, gpio: None, enable: None }
+        WatchdogConfig { device, timeout, pretimeout: None, gpio: None, enable: None }
     }
 }
 
 /// What was written about it.
 pub(super) struct RawWatchdog {
     pub(super) at: At,
-    pub(super) watchdog: Watchdog,
+    pub(super) watchdog: WatchdogConfig,
 }
 
-impl Config {
+impl NodeConfig {
     /// How long this machine's own reset takes, if it can reset itself.
     pub fn reset_takes(&self) -> Option<Duration> {
         let own = self.fencing.own.as_ref().map(|own| own.takes);

@@ -2,7 +2,7 @@
 use super::check::name_links;
 use super::diagnostic::{Diagnostic, Diagnostics};
 use super::latido::witness::read;
-use super::{Keys, Link, Medium, keys, tag_of, values};
+use super::{ClusterKeys, Link, Medium, keys, tag_of, values};
 use latido_core::limits::LINKS_MAX;
 use latido_core::witness::KEYS_MAX;
 use std::path::{Path, PathBuf};
@@ -16,20 +16,20 @@ pub struct WitnessConfig {
     /// Its name, as the clusters' configurations have it; lower-case.
     pub name: String,
     /// The clusters that it serves.
-    pub clusters: Vec<Ward>,
+    pub clusters: Vec<ServedCluster>,
     /// Its links.
     pub links: Vec<Link>,
 }
 
 /// A cluster that a witness serves.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ward {
+pub struct ServedCluster {
     /// The cluster's name.
     pub cluster: String,
     /// Its key file.
     pub file: PathBuf,
     /// Its keys.
-    pub keys: Keys,
+    pub keys: ClusterKeys,
 }
 
 impl WitnessConfig {
@@ -59,7 +59,7 @@ impl WitnessConfig {
         let clusters = wards
             .into_iter()
             .filter_map(|(cluster, file)| {
-                Some(Ward { keys: keys::read(&mut report, &file)?, cluster, file })
+                Some(ServedCluster { keys: keys::read(&mut report, &file)?, cluster, file })
             })
             .collect();
         let name = name.to_ascii_lowercase();
@@ -162,7 +162,7 @@ mod tests {
             Medium::Serial {
                 device: "/dev/ttyS9".into(),
                 baud: 9600,
-                line: crate::Line::default(),
+                line: crate::SerialLine::default(),
             },
         ];
         let (told, _) = WitnessConfig::load(None, Some("pico"), &clusters, &media);

@@ -12,32 +12,32 @@
 //! `ownership`, `voter` and `quorum`.
 use super::back_off::BackOff;
 use super::config::{Config, Identity};
-use super::electorate::VoterList;
+use super::duplicate_names::OwnName;
 use super::events::Events;
 use super::fence::Fence;
+use super::foreign_frames::Strangers;
 use super::group::{Group, JobKind};
 use super::guard::Guard;
 use super::hangup::HungUp;
 use super::id::LinkSet;
 use super::io::{Counters, Deadline, Input, Output, Reply, Timer};
 use super::jobs::Jobs;
+use super::last_reported::Told;
 use super::leases::Leases;
 use super::limits::{GROUPS_MAX, VOTERS_MAX};
-use super::names::OwnName;
 use super::outbox::Outbox;
 use super::outdating::Disks;
-use super::parting::Parting;
-use super::patience::Patience;
 use super::peer::Peer;
 use super::peer_configs::PeerConfigs;
 use super::power::PowerRequest;
 use super::quality::Reception;
 use super::rekey::Trying;
 use super::replicas::Replicas;
-use super::saving::Saving;
-use super::strangers::Strangers;
+use super::save_state::Saving;
+use super::shutdown::Parting;
+use super::startup_wait::Patience;
 use super::time::Instant;
-use super::told::Told;
+use super::voter_lists::VoterList;
 use super::wire::FrameBuf;
 
 /// The state machine of one node.

@@ -99,7 +99,7 @@ pub(super) struct Group {
     /// It could not be stopped here, and was released all the same: it may still run.
     pub(super) left: bool,
     /// Whether people want it stopped.
-    pub(super) word: super::wish::Word,
+    pub(super) word: super::admin_stop::Word,
     /// Asked of its owner until then; true: to be pinned.
     pub(super) wanted: Option<(Instant, bool)>,
     /// To be handed back to its preferred node now.

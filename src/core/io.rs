@@ -1,8 +1,8 @@
 //! The whole surface of the core: what goes in, what comes out, and what can be looked at.
 use super::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term};
 use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
-use super::newest::CopiesStatus;
 use super::replica::Replica;
+use super::replica_placement::CopiesStatus;
 use super::seal::Keys;
 use super::time::{Duration, Instant};
 use super::wire::NameHash;

@@ -153,16 +153,18 @@
 #![cfg_attr(not(test), no_std)]
 #![forbid(unsafe_code)]
 
+mod admin_stop;
 mod appendix;
 mod back_off;
 mod cluster;
 mod command;
 pub mod config;
-mod electorate;
+mod duplicate_names;
 mod events;
 mod failed_starts;
 mod fence;
 mod fitness;
+mod foreign_frames;
 pub mod framing;
 pub mod generation;
 mod group;
@@ -173,20 +175,18 @@ mod inspect;
 mod invariants;
 pub mod io;
 mod jobs;
+mod last_reported;
 mod leases;
 pub mod limits;
 mod links;
 mod memory;
 #[cfg_attr(not(feature = "_mutate"), allow(dead_code, unreachable_pub))]
 pub mod mutation;
-mod names;
-mod newest;
+mod one_way_peers;
 mod outbox;
 pub mod outdating;
 pub mod outline;
 mod ownership;
-mod parting;
-mod patience;
 mod pause;
 mod peer;
 mod peer_configs;
@@ -198,32 +198,32 @@ mod quorum;
 mod receive;
 mod rekey;
 pub mod replica;
+mod replica_placement;
 mod replicas;
-#[cfg(feature = "_record")]
-mod saved;
-mod saving;
+mod save_state;
 pub mod seal;
+mod shutdown;
+#[cfg(feature = "_record")]
+mod snapshot;
+mod startup_wait;
 mod status;
-mod strangers;
 mod switchover;
 pub mod time;
-mod told;
 mod transmit;
-mod voices;
 mod voter;
+mod voter_lists;
 mod watchdog;
 pub mod wire;
-mod wish;
 pub mod witness;
 
+pub use admin_stop::Wishes;
 pub use cluster::Cluster;
 pub use config::{Config, ConfigError, GroupSettings, Identity, Rule, Settings, StopFailure};
 #[doc(hidden)]
 pub use inspect::{Inspected, identify_body};
 pub use memory::{MEMORY_MAX, rename_groups};
-pub use newest::{Bar, CopiesStatus, CopyStatus};
 pub use outline::Outline;
+pub use replica_placement::{Bar, CopiesStatus, CopyStatus};
 #[cfg(feature = "_record")]
-pub use saved::seal_for_replay;
-pub use wish::Wishes;
+pub use snapshot::seal_for_replay;
 pub use witness::Witness;

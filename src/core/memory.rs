@@ -3,6 +3,7 @@
 //! Written to the runtime directory before any frame that depends on it, read back by the next
 //! incarnation of the same boot. Groups are found by the hash of their name, so that a changed
 //! configuration does not mistake one for another.
+use super::admin_stop::Wishes;
 use super::cluster::Cluster;
 use super::fence::{Fence, Seen};
 use super::group::Grant;
@@ -10,10 +11,9 @@ use super::id::{Incarnation, NodeId, Term};
 use super::io::Phase;
 use super::limits::{GROUPS_MAX, VOTERS_MAX};
 use super::mutation::{Mutation, on};
-use super::patience::{Legacy, LegacyAddition};
+use super::startup_wait::{Legacy, LegacyAddition};
 use super::time::{Duration, Instant};
 use super::wire::NameHash;
-use super::wish::Wishes;
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 

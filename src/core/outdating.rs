@@ -68,7 +68,7 @@ pub enum Step {
 
 /// What a peer has made of our request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Reply {
+pub enum DiskReply {
     /// No frame of its has come since.
     #[default]
     None,
@@ -85,7 +85,7 @@ pub struct Exchange {
     /// What we request.
     pub ours: Option<Request>,
     /// What came of that.
-    pub reply: Reply,
+    pub reply: DiskReply,
     /// What the peer requests.
     pub theirs: Option<Request>,
     /// What we answer.
@@ -111,7 +111,7 @@ pub type Disks = Vec<Disk, DISKS_MAX>;
 
 /// The section of a frame is a row of these.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-struct Entry {
+struct DiskEntry {
     disk: NameHash,
     to: NodeId,
     request: Option<Request>,
@@ -127,7 +127,7 @@ impl Exchange {
     }
 
     /// Takes what the peer's newest frame says; `echoed`: the newest of ours that it has heard.
-    fn hear(&mut self, entry: Option<Entry>, echoed: u64, restarted: bool) {
+    fn hear(&mut self, entry: Option<DiskEntry>, echoed: u64, restarted: bool) {
         let request = entry.and_then(|entry| entry.request);
         self.inherited = request.is_none() && (self.inherited || restarted) && self.is_owed();
         if !self.inherited {
@@ -138,9 +138,11 @@ impl Exchange {
             self.theirs = request;
         }
         self.reply = match (self.ours, entry.and_then(|entry| entry.answer)) {
-            (Some(ours), Some((number, answer))) if number == ours.number => Reply::Given(answer),
-            (Some(_), _) if echoed > self.before => Reply::Ignored,
-            _ => Reply::None,
+            (Some(ours), Some((number, answer))) if number == ours.number => {
+                DiskReply::Given(answer)
+            }
+            (Some(_), _) if echoed > self.before => DiskReply::Ignored,
+            _ => DiskReply::None,
         };
     }
 
@@ -169,7 +171,7 @@ impl Cluster {
             (Step::Ask(_, node, request), Some(disk)) => {
                 let exchange = &mut disk.peers[node.index()];
                 if exchange.ours.map(|ours| ours.number) != request.map(|new| new.number) {
-                    (exchange.reply, exchange.before) = (Reply::None, self.outbox.sent);
+                    (exchange.reply, exchange.before) = (DiskReply::None, self.outbox.sent);
                 }
                 self.outbox.urgent |= core::mem::replace(&mut exchange.ours, request) != request;
             }
@@ -196,7 +198,7 @@ impl Cluster {
         }
         let section = appendix::read(Mark::Disks, rest).unwrap_or_default();
         for disk in &mut self.disks {
-            let ours = |entry: &Entry| (entry.disk, entry.to) == (disk.name, self.config.me);
+            let ours = |entry: &DiskEntry| (entry.disk, entry.to) == (disk.name, self.config.me);
             let entry = entries(section).find(ours);
             let exchange = &mut disk.peers[header.node.index()];
             let before = exchange.said();
@@ -213,7 +215,7 @@ impl Cluster {
                 for (to, exchange) in NodeId::all().zip(&disk.peers) {
                     let (request, answer) = exchange.said();
                     if request.is_some() || answer.is_some() {
-                        let entry = Entry { disk: disk.name, to, request, answer };
+                        let entry = DiskEntry { disk: disk.name, to, request, answer };
                         let place = out.get_mut(len..).unwrap_or_default();
                         len += postcard::to_slice(&entry, place).map_or(0, |written| written.len());
                     }
@@ -242,7 +244,7 @@ impl Cluster {
 }
 
 /// The entries of a section, as far as they can be read.
-fn entries(mut section: &[u8]) -> impl Iterator<Item = Entry> {
+fn entries(mut section: &[u8]) -> impl Iterator<Item = DiskEntry> {
     core::iter::from_fn(move || {
         let (entry, rest) = postcard::take_from_bytes(section).ok()?;
         section = rest;

@@ -7,7 +7,7 @@ use super::group::{Claim, JobKind, part};
 use super::id::{GroupId, JobId, NodeId, Term};
 use super::io::{Event, Held, NodeState, Outcome, Phase, Reason, StopReason, Timer};
 use super::mutation::{Mutation, on};
-use super::newest::Duel;
+use super::replica_placement::Duel;
 use super::time::{Duration, Instant};
 
 /// A blocked stop is tried again after so long.

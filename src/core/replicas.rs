@@ -33,7 +33,7 @@ pub(super) struct Announced {
 
 /// The same in a frame.
 #[derive(Serialize, Deserialize)]
-struct Entry {
+struct ReplicaEntry {
     place: u8,
     integrity: Integrity,
     generation: Generation,
@@ -89,14 +89,21 @@ impl Announced {
         ]
     }
 
-    fn entry(mut self, id: GroupId) -> Entry {
+    fn entry(mut self, id: GroupId) -> ReplicaEntry {
         let flags = self.flags().iter().rev().fold(0, |bits, flag| bits << 1 | u16::from(**flag));
         let Replica { integrity, generation, decisions, .. } = self.replica;
-        Entry { place: id.into(), integrity, generation, decisions, flags, refusals: self.refusals }
+        ReplicaEntry {
+            place: id.into(),
+            integrity,
+            generation,
+            decisions,
+            flags,
+            refusals: self.refusals,
+        }
     }
 
-    fn of(entry: &Entry) -> Announced {
-        let Entry { integrity, generation, decisions, refusals, .. } = *entry;
+    fn of(entry: &ReplicaEntry) -> Announced {
+        let ReplicaEntry { integrity, generation, decisions, refusals, .. } = *entry;
         let replica = Replica { integrity, generation, decisions, ..Replica::default() };
         let mut announced = Announced { replica, refusals, ..Announced::default() };
         for (bit, flag) in announced.flags().into_iter().enumerate() {
@@ -185,7 +192,7 @@ impl Cluster {
             copies.awaited.set(node, listed.contains(id) && copies.of[node.index()].is_none());
         }
         // Bounded by the frame's length.
-        while let Ok((entry, more)) = postcard::take_from_bytes::<Entry>(entries) {
+        while let Ok((entry, more)) = postcard::take_from_bytes::<ReplicaEntry>(entries) {
             entries = more;
             let id = places.get(usize::from(entry.place)).copied().flatten();
             let Some(id) = id.filter(|id| self.replicas.used.contains(*id)) else { continue };

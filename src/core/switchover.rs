@@ -29,7 +29,7 @@ const SUCCESSOR: Duration = Duration::from_millis(500);
 /// How far a switchover is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
-enum Step {
+enum SwitchoverStep {
     #[default]
     Idle,
     /// Files are copied to this node while the group runs.
@@ -44,7 +44,7 @@ enum Step {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Switchover {
-    step: Step,
+    step: SwitchoverStep,
     /// So many were called off in a row, and none begins before then.
     failures: u8,
     retry_at: Option<Instant>,
@@ -63,7 +63,7 @@ impl Switchover {
     /// When something changes by itself.
     pub(super) fn deadline(&self) -> Option<Instant> {
         match self.step {
-            Step::Copying { since, .. } => Some(since + SHUTDOWN),
+            SwitchoverStep::Copying { since, .. } => Some(since + SHUTDOWN),
             _ => self.retry_at,
         }
     }
@@ -89,21 +89,21 @@ impl Cluster {
         }
         let Switchover { step, retry_at, .. } = self.copies(id).switchover;
         match step {
-            Step::Copying { to: known, since, .. } if known == to => {
+            SwitchoverStep::Copying { to: known, since, .. } if known == to => {
                 ending && self.now >= since + SHUTDOWN
             }
-            Step::Copied { to: known, all } if known == to && (all || ending) => {
-                self.copies_mut(id).switchover.step = Step::Handed { to };
+            SwitchoverStep::Copied { to: known, all } if known == to && (all || ending) => {
+                self.copies_mut(id).switchover.step = SwitchoverStep::Handed { to };
                 true
             }
             // Whatever keeps the clients away keeps the files here, too.
-            Step::Copied { to: known, .. }
+            SwitchoverStep::Copied { to: known, .. }
                 if known == to && reason != StopReason::HandOver && lags_little && is_intact =>
             {
                 self.announce_copy(id, |own| own.yields = true);
                 true
             }
-            Step::Copied { to: known, .. } if known == to => {
+            SwitchoverStep::Copied { to: known, .. } if known == to => {
                 self.refuse_switchover(id, to);
                 false
             }
@@ -111,7 +111,7 @@ impl Cluster {
             _ => {
                 let (job, since) = (self.jobs.next(), self.now);
                 self.copies_mut(id).switchover.step =
-                    Step::Copying { to, job, issued: false, since };
+                    SwitchoverStep::Copying { to, job, issued: false, since };
                 self.announce_copy(id, |own| own.copying = true);
                 false
             }
@@ -120,8 +120,8 @@ impl Cluster {
 
     /// There is no reason to move the group, or not any more.
     pub(super) fn stays(&mut self, id: GroupId) {
-        if self.copies(id).switchover.step != Step::Idle {
-            self.copies_mut(id).switchover.step = Step::Idle;
+        if self.copies(id).switchover.step != SwitchoverStep::Idle {
+            self.copies_mut(id).switchover.step = SwitchoverStep::Idle;
             self.announce_copy(id, |own| own.copying = false);
         }
     }
@@ -139,7 +139,7 @@ impl Cluster {
             switchover.retry_at = None;
         }
         if owner.is_some() {
-            (switchover.step, switchover.failures) = (Step::Idle, 0);
+            (switchover.step, switchover.failures) = (SwitchoverStep::Idle, 0);
         }
         let forces = switchover.forced_until.is_some() && self.groups[id.index()].wanted.is_some();
         let forced = self.is_forced(id);
@@ -156,7 +156,7 @@ impl Cluster {
 
     /// The group was stopped here. If that was for another node, this one stands back for a moment.
     pub(super) fn await_successor(&mut self, id: GroupId) {
-        if let Step::Handed { .. } = self.copies(id).switchover.step {
+        if let SwitchoverStep::Handed { .. } = self.copies(id).switchover.step {
             let pause = self.config.warn.max(SUCCESSOR);
             self.groups[id.index()].back_off_until = Some(self.now + pause);
         }
@@ -165,7 +165,7 @@ impl Cluster {
     /// This node claims the group. If it has just stopped it for a node that lacks files, the
     /// switchover has failed.
     pub(super) fn takes_back(&mut self, id: GroupId) {
-        if let Step::Handed { to } = self.copies(id).switchover.step
+        if let SwitchoverStep::Handed { to } = self.copies(id).switchover.step
             && self.is_barred(id, to)
         {
             self.refuse_switchover(id, to);
@@ -203,8 +203,8 @@ impl Cluster {
     pub(super) fn copied(&mut self, id: GroupId, job: JobId, all: bool) {
         let step = &mut self.copies_mut(id).switchover.step;
         match *step {
-            Step::Copying { to, job: known, .. } if known == job => {
-                *step = Step::Copied { to, all }
+            SwitchoverStep::Copying { to, job: known, .. } if known == job => {
+                *step = SwitchoverStep::Copied { to, all }
             }
             _ => self.counters.outdated_reports += 1,
         }
@@ -213,7 +213,7 @@ impl Cluster {
     /// The next copy that was not asked for yet.
     pub(super) fn unissued_copy(&mut self) -> Option<Output> {
         for group in self.replicas.used.iter() {
-            if let Step::Copying { to, job, issued, .. } =
+            if let SwitchoverStep::Copying { to, job, issued, .. } =
                 &mut self.copies_mut(group).switchover.step
                 && !core::mem::replace(issued, true)
             {

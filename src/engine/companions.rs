@@ -5,12 +5,12 @@
 //! user whose programs are asked. `latido desk` serves the page and the metrics, and tells people
 //! what happens. `latido monitor run` watches everybody's services. What the configuration does
 //! not ask for is not started. A thread of its own looks after them, and nothing waits for it.
-use super::ways::{WaysOut, ways_of};
-use crate::control::{Defects, Told};
+use super::uplinks::{UplinkRouting, ways_of};
+use crate::control::{CompanionReports, Defects};
 use latido_api::{Client, UNNAMED, UNSERVED, UNTOLD, watched};
-use latido_config::{Config, Question, format_duration};
-use latido_platform::output::Output;
-use latido_platform::process::{Child, End, Launch, spawn_connected, wait_readable};
+use latido_config::{NodeConfig, Question, format_duration};
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
 use latido_platform::thread;
 use latido_platform::user::User;
 use log::{Level, info, warn};
@@ -46,17 +46,17 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// # Errors
 /// No thread is to be had.
 pub(super) fn start(
-    config: &Config,
+    config: &NodeConfig,
     (runtime, desk): (&Path, PathBuf),
     node: &str,
-    (defects, told): (Defects, Told),
-    ways: Arc<WaysOut>,
+    (defects, told): (Defects, CompanionReports),
+    ways: Arc<UplinkRouting>,
 ) -> std::io::Result<()> {
-    let jobs = users(config).into_iter().map(Job::Watch);
-    let monitor = config.monitor.is_wanted().then(|| Job::Monitor(watched::place(&desk)));
-    let desk = config.desk.is_wanted().then_some(Job::Desk(desk));
-    let sync = (!config.syncs.is_empty()).then_some(Job::Sync);
-    let uplink = ways_of(config, node).next().is_some().then_some(Job::Uplink);
+    let jobs = users(config).into_iter().map(CompanionKind::Watch);
+    let monitor = config.monitor.is_wanted().then(|| CompanionKind::Monitor(watched::place(&desk)));
+    let desk = config.desk.is_wanted().then_some(CompanionKind::Desk(desk));
+    let sync = (!config.syncs.is_empty()).then_some(CompanionKind::Sync);
+    let uplink = ways_of(config, node).next().is_some().then_some(CompanionKind::Uplink);
     let jobs = jobs.chain(desk).chain(sync).chain(uplink).chain(monitor);
     let mut companions: Vec<Companion> = jobs.map(Companion::new).collect();
     if companions.is_empty() {
@@ -66,7 +66,10 @@ pub(super) fn start(
     thread::start("companions", STACK, move || {
         loop {
             companions.iter_mut().for_each(|companion| companion.look_after(&runtime, &ways));
-            if companions.iter().any(|one| matches!(one.job, Job::Sync) && one.process.is_none()) {
+            if companions
+                .iter()
+                .any(|one| matches!(one.job, CompanionKind::Sync) && one.process.is_none())
+            {
                 told.forget_sync_peers();
             }
             for word in ["checks", "desk", "sync", "uplink", "monitor"] {
@@ -91,7 +94,7 @@ pub(super) fn start(
 }
 
 /// For each companion: the user whose programs it asks; `None` for all other checks.
-fn users(config: &Config) -> BTreeSet<Option<String>> {
+fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
     let resources = config.groups.iter().flat_map(|group| &group.resources);
     let user = |question: &Question| match question {
         Question::Exec { user, .. } => user.clone(),
@@ -101,7 +104,7 @@ fn users(config: &Config) -> BTreeSet<Option<String>> {
 }
 
 /// What a companion does.
-enum Job {
+enum CompanionKind {
     /// Asks the programs of this user; `None`: all other checks.
     Watch(Option<String>),
     /// The page, metrics and notifications. It may write to this directory.
@@ -114,58 +117,64 @@ enum Job {
     Monitor(PathBuf),
 }
 
-impl Job {
+impl CompanionKind {
     /// How the log and the list of defects call it.
     fn word(&self) -> &'static str {
         match self {
-            Job::Watch(_) => "checks",
-            Job::Desk(_) => "desk",
-            Job::Sync => "sync",
-            Job::Uplink => "uplink",
-            Job::Monitor(_) => "monitor",
+            CompanionKind::Watch(_) => "checks",
+            CompanionKind::Desk(_) => "desk",
+            CompanionKind::Sync => "sync",
+            CompanionKind::Uplink => "uplink",
+            CompanionKind::Monitor(_) => "monitor",
         }
     }
 
     /// The subcommand of this program.
     fn command(&self) -> &'static str {
         match self {
-            Job::Watch(_) => "watch",
-            Job::Desk(_) => "desk",
-            Job::Sync => "sync run",
-            Job::Uplink => "uplink run",
-            Job::Monitor(_) => "monitor run",
+            CompanionKind::Watch(_) => "watch",
+            CompanionKind::Desk(_) => "desk",
+            CompanionKind::Sync => "sync run",
+            CompanionKind::Uplink => "uplink run",
+            CompanionKind::Monitor(_) => "monitor run",
         }
     }
 
     /// What is missing without it.
     fn missing(&self) -> String {
         match self {
-            Job::Watch(None) => "the checks are not asked".to_owned(),
-            Job::Watch(Some(user)) => format!("the checks by {user}'s programs are not asked"),
-            Job::Desk(_) => "page, metrics and notifications are missing".to_owned(),
-            Job::Sync => "files are not copied between the nodes".to_owned(),
-            Job::Uplink => "the ways out are not watched, and stay as they are".to_owned(),
-            Job::Monitor(_) => "no service is watched from this node".to_owned(),
+            CompanionKind::Watch(None) => "the checks are not asked".to_owned(),
+            CompanionKind::Watch(Some(user)) => {
+                format!("the checks by {user}'s programs are not asked")
+            }
+            CompanionKind::Desk(_) => "page, metrics and notifications are missing".to_owned(),
+            CompanionKind::Sync => "files are not copied between the nodes".to_owned(),
+            CompanionKind::Uplink => {
+                "the ways out are not watched, and stay as they are".to_owned()
+            }
+            CompanionKind::Monitor(_) => "no service is watched from this node".to_owned(),
         }
     }
 
     /// What it prints is worth this much of a line in the log.
     fn level(&self) -> Level {
         match self {
-            Job::Watch(_) | Job::Desk(_) | Job::Monitor(_) => Level::Warn,
+            CompanionKind::Watch(_) | CompanionKind::Desk(_) | CompanionKind::Monitor(_) => {
+                Level::Warn
+            }
             // It is their everyday work that they tell; what needs somebody stands in the status.
-            Job::Sync | Job::Uplink => Level::Info,
+            CompanionKind::Sync | CompanionKind::Uplink => Level::Info,
         }
     }
 
     /// Whom it runs as; `None`: as this process, which is not root: a trial by hand.
     fn user(&self) -> Result<Option<User>, String> {
         match self {
-            Job::Watch(Some(name)) => User::find(name, None).map(Some),
+            CompanionKind::Watch(Some(name)) => User::find(name, None).map(Some),
             // It reads and writes everybody's files.
-            Job::Sync => Ok(None),
+            CompanionKind::Sync => Ok(None),
             // It runs programs as several users, and starts a process without rights for the rest.
-            Job::Monitor(_) => Ok(None),
+            CompanionKind::Monitor(_) => Ok(None),
             _ if rustix::process::geteuid().is_root() => User::without_rights().map(Some),
             _ => Ok(None),
         }
@@ -173,8 +182,8 @@ impl Job {
 }
 
 struct Companion {
-    job: Job,
-    process: Option<Process>,
+    job: CompanionKind,
+    process: Option<CompanionProcess>,
     /// When it is started next.
     next: Instant,
     pause: Duration,
@@ -184,21 +193,21 @@ struct Companion {
     wrong: Option<String>,
 }
 
-struct Process {
+struct CompanionProcess {
     child: Child,
-    output: Output,
+    output: ScriptOutput,
     started: Instant,
     /// When it said last that it lives.
     heard: Instant,
 }
 
 impl Companion {
-    fn new(job: Job) -> Companion {
+    fn new(job: CompanionKind) -> Companion {
         let next = Instant::now();
         Companion { job, process: None, next, pause: FIRST_PAUSE, knocking: None, wrong: None }
     }
 
-    fn look_after(&mut self, runtime: &Path, ways: &WaysOut) {
+    fn look_after(&mut self, runtime: &Path, ways: &UplinkRouting) {
         let Some(process) = &mut self.process else {
             if Instant::now() >= self.next {
                 self.start(runtime, ways);
@@ -210,24 +219,24 @@ impl Companion {
             self.wrong = None;
         }
         let end = process.child.ended();
-        if end.is_some() && matches!(self.job, Job::Uplink) && ways.ended() {
+        if end.is_some() && matches!(self.job, CompanionKind::Uplink) && ways.ended() {
             (self.process, self.next) = (None, Instant::now() + LONGEST_PAUSE);
             return;
         }
         let why = match end {
             // Its connection has ended: so does the engine, or the socket was made anew.
-            Some(End::Exited(0)) => {
+            Some(ChildExit::Exited(0)) => {
                 (self.process, self.next) = (None, Instant::now() + KNOCK);
                 return;
             }
-            Some(End::Exited(code)) => {
+            Some(ChildExit::Exited(code)) => {
                 let last = process.output.last();
                 format!(
                     "has ended with exit code {code}{}{last}",
                     if last.is_empty() { "" } else { ": " }
                 )
             }
-            Some(End::Signalled(signal)) => format!("was killed by signal {signal}"),
+            Some(ChildExit::Signalled(signal)) => format!("was killed by signal {signal}"),
             None if silent && process.heard.elapsed() >= SILENT => {
                 process.child.kill(Duration::ZERO);
                 format!("did not answer for {} and was killed", format_duration(SILENT))
@@ -251,11 +260,13 @@ impl Companion {
         self.pause = (self.pause * 2).min(LONGEST_PAUSE);
     }
 
-    fn start(&mut self, runtime: &Path, ways: &WaysOut) {
+    fn start(&mut self, runtime: &Path, ways: &UplinkRouting) {
         let connected = Client::connect(runtime).and_then(|client| match self.job {
-            Job::Watch(_) => client.restricted(),
-            Job::Desk(_) => client.restricted_to_desk(),
-            Job::Sync | Job::Uplink | Job::Monitor(_) => client.restricted_to(self.job.word()),
+            CompanionKind::Watch(_) => client.restricted(),
+            CompanionKind::Desk(_) => client.restricted_to_desk(),
+            CompanionKind::Sync | CompanionKind::Uplink | CompanionKind::Monitor(_) => {
+                client.restricted_to(self.job.word())
+            }
         });
         let connection = match connected {
             Ok(connection) => connection,
@@ -272,7 +283,7 @@ impl Companion {
         match self.spawn(connection) {
             Ok(process) => {
                 info!("process {}: `latido {}`", process.child.pid(), self.job.command());
-                if matches!(self.job, Job::Uplink) {
+                if matches!(self.job, CompanionKind::Uplink) {
                     ways.begun(&process.child);
                 }
                 self.process = Some(process);
@@ -281,11 +292,11 @@ impl Companion {
         }
     }
 
-    fn spawn(&self, connection: rustix::fd::OwnedFd) -> Result<Process, String> {
+    fn spawn(&self, connection: rustix::fd::OwnedFd) -> Result<CompanionProcess, String> {
         let user = self.job.user()?;
-        if let Job::Desk(place) | Job::Monitor(place) = &self.job {
+        if let CompanionKind::Desk(place) | CompanionKind::Monitor(place) = &self.job {
             // Without it it forgets what people were told when it is started anew.
-            if let Err(error) = super::desk::make_place(place) {
+            if let Err(error) = super::web::make_place(place) {
                 warn!("{}: {error}: make it writable, or use --state-dir", place.display());
             }
         }
@@ -293,28 +304,29 @@ impl Companion {
         let mut command = Command::new("/proc/self/exe");
         let name = self.job.command();
         command.arg0("latido").args(name.split(' '));
-        if let Job::Watch(Some(user)) = &self.job {
+        if let CompanionKind::Watch(Some(user)) = &self.job {
             command.arg(format!("--user={user}"));
         }
         command.envs(user.iter().flat_map(User::environment));
-        let routes = matches!(self.job, Job::Uplink);
-        let raw_sockets = routes || matches!(self.job, Job::Watch(None));
+        let routes = matches!(self.job, CompanionKind::Uplink);
+        let raw_sockets = routes || matches!(self.job, CompanionKind::Watch(None));
         let limits: &[(u32, u64)] = match self.job {
-            Job::Watch(_) | Job::Uplink => &[],
-            Job::Sync | Job::Monitor(_) => &[(CORE, 0)],
+            CompanionKind::Watch(_) | CompanionKind::Uplink => &[],
+            CompanionKind::Sync | CompanionKind::Monitor(_) => &[(CORE, 0)],
             // What is in it are secrets: no core file.
-            Job::Desk(_) => &[(DATA, DESK_BYTES), (CORE, 0)],
+            CompanionKind::Desk(_) => &[(DATA, DESK_BYTES), (CORE, 0)],
         };
         // It ends by itself when its connection does, after the alerts that are under way.
-        let (user, outlives) = (user.as_ref(), matches!(self.job, Job::Monitor(_)));
+        let (user, outlives) = (user.as_ref(), matches!(self.job, CompanionKind::Monitor(_)));
         let launch = Launch { user, raw_sockets, routes, limits, outlives, ..Launch::default() };
         let (child, pipe) = spawn_connected(command, connection, &launch).map_err(|error| {
             let user = user.map_or("this user", |user| &user.name);
             format!("`latido {name}` cannot be started as {user}: {error}")
         })?;
-        let output = Output::new(pipe, self.job.word(), format!("latido {name}"), self.job.level());
+        let output =
+            ScriptOutput::new(pipe, self.job.word(), format!("latido {name}"), self.job.level());
         let now = Instant::now();
-        Ok(Process { child, output, started: now, heard: now })
+        Ok(CompanionProcess { child, output, started: now, heard: now })
     }
 
     /// How long nothing is to be done without news.
@@ -328,7 +340,7 @@ impl Companion {
     }
 }
 
-impl Process {
+impl CompanionProcess {
     /// Passes on what it has printed; whether it has said that it lives.
     fn listen(&mut self) -> bool {
         let waiting = self.output.fd().and_then(|pipe| rustix::io::ioctl_fionread(pipe).ok());

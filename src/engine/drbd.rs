@@ -7,18 +7,18 @@
 //! that (`fencing.rs`); where it does not, this node concludes it by itself a few seconds later.
 mod answer;
 mod call;
-mod door;
 mod fencing;
+mod socket;
 
-use super::senses::Sense;
+use super::interfaces::SensorEvent;
 use crate::control::{Conditions, Defects};
-use fencing::Board;
+use fencing::DiskRequests;
 use latido_api::report::Report;
 use latido_api::{Client, Level, groups_with};
-use latido_config::{Config, Kind, drbd_condition};
+use latido_config::{NodeConfig, ResourceSpec, drbd_condition};
 use latido_core::io::Phase;
-use latido_node::logging::Teller;
-use latido_node::resource::drbd::{self, Data, Picture};
+use latido_node::logging::Logger;
+use latido_node::resource::drbd::{self, DrbdResource, DrbdState};
 use latido_platform::mailbox::Sender;
 use latido_platform::process::{Child, printed_by, spawn, wait_readable};
 use latido_platform::thread;
@@ -31,7 +31,7 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
 /// Where the loop shows the requests about disks; `None`: there is no DRBD resource.
-pub(super) type Shared = Option<Arc<Board>>;
+pub(super) type SharedDisks = Option<Arc<DiskRequests>>;
 
 const STACK: usize = 192 << 10;
 /// A start waits so long for the first word, so that nothing is claimed before it is known.
@@ -54,19 +54,22 @@ const AFTERWARDS: Duration = Duration::from_secs(2);
 /// # Errors
 /// No thread is to be had.
 pub(super) fn start(
-    (config, me): (&Config, usize),
+    (config, me): (&NodeConfig, usize),
     runtime: &Path,
-    (conditions, sender): (&Conditions, &Sender<Sense>),
-    (teller, defects): (&Teller, &Defects),
+    (conditions, sender): (&Conditions, &Sender<SensorEvent>),
+    (teller, defects): (&Logger, &Defects),
     first: bool,
-) -> std::io::Result<Shared> {
+) -> std::io::Result<SharedDisks> {
     let mut names = BTreeMap::new();
     for group in &config.groups {
         let nodes = group.prefer.iter().filter_map(|node| config.nodes.get(*node).cloned());
         let nodes: Vec<String> = nodes.collect();
         for resource in &group.resources {
-            if let Kind::Drbd(name) = &resource.kind {
-                names.insert(name.clone(), Known { nodes: nodes.clone(), ..Known::default() });
+            if let ResourceSpec::Drbd(name) = &resource.kind {
+                names.insert(
+                    name.clone(),
+                    DrbdFacts { nodes: nodes.clone(), ..DrbdFacts::default() },
+                );
             }
         }
     }
@@ -76,7 +79,7 @@ pub(super) fn start(
     let (asked, requests) = sync_channel(1);
     let board = fencing::start((config, me), runtime, (sender, teller), asked)?;
     let (told, wait) = sync_channel(1);
-    let mut watch = Watch {
+    let mut watch = DrbdWatcher {
         board: board.clone(),
         names,
         runtime: runtime.to_owned(),
@@ -97,7 +100,7 @@ pub(super) fn start(
 
 /// What is known of a resource.
 #[derive(Debug, Default)]
-struct Known {
+struct DrbdFacts {
     /// Nodes that may work with it.
     nodes: Vec<String>,
     /// What was told last: what speaks against this node, if anything does. `None`: nothing yet.
@@ -106,31 +109,31 @@ struct Known {
     apart: Option<Instant>,
 }
 
-struct Watch {
-    board: Arc<Board>,
-    names: BTreeMap<String, Known>,
+struct DrbdWatcher {
+    board: Arc<DiskRequests>,
+    names: BTreeMap<String, DrbdFacts>,
     runtime: PathBuf,
     conditions: Conditions,
-    teller: Teller,
+    teller: Logger,
     defects: Defects,
     told: SyncSender<()>,
 }
 
 /// `drbdsetup events2`: tells every state at first, and then what changes.
-struct Events {
+struct DrbdEvents {
     child: Child,
     pipe: OwnedFd,
     /// The beginning of a line.
     rest: Vec<u8>,
-    picture: Picture,
+    picture: DrbdState,
 }
 
-impl Events {
-    fn open() -> std::io::Result<Events> {
+impl DrbdEvents {
+    fn open() -> std::io::Result<DrbdEvents> {
         let mut command = Command::new("drbdsetup");
         command.args(["events2", "all"]);
         let (child, pipe) = spawn(command)?;
-        Ok(Events { child, pipe, rest: Vec::new(), picture: Picture::default() })
+        Ok(DrbdEvents { child, pipe, rest: Vec::new(), picture: DrbdState::default() })
     }
 
     /// Waits for news at most so long, and reads them. `None`: there were none; false: it has
@@ -159,13 +162,13 @@ impl Events {
     }
 }
 
-impl Watch {
+impl DrbdWatcher {
     fn run(&mut self) {
         let mut pause = PAUSE;
         loop {
             let begun = Instant::now();
             if !drbd::is_loaded() {
-                self.judge(&Picture::default());
+                self.judge(&DrbdState::default());
             } else if let Err(why) = self.follow() {
                 self.teller.say(Level::Warning, format!("DRBD cannot be watched: {why}"));
                 for name in self.names.keys() {
@@ -182,7 +185,7 @@ impl Watch {
 
     /// Tells what happens until the program ends.
     fn follow(&mut self) -> Result<(), String> {
-        let mut events = Events::open().map_err(|error| format!("drbdsetup: {error}"))?;
+        let mut events = DrbdEvents::open().map_err(|error| format!("drbdsetup: {error}"))?;
         let mut fresh = false;
         loop {
             let apart = self.names.values().any(|known| known.apart.is_some());
@@ -213,7 +216,7 @@ impl Watch {
     }
 
     /// Tells how each resource is, where that is news.
-    fn judge(&mut self, picture: &Picture) {
+    fn judge(&mut self, picture: &DrbdState) {
         let mut split = Vec::new();
         for (name, known) in &mut self.names {
             let data = picture.of(name);
@@ -251,7 +254,7 @@ impl Watch {
     }
 
     /// Has data marked as outdated that an owner elsewhere goes on writing without this node.
-    fn outdate(&mut self, picture: &Picture) {
+    fn outdate(&mut self, picture: &DrbdState) {
         for (name, known) in &mut self.names {
             let Some(since) = known.apart.filter(|since| since.elapsed() > AFTERWARDS) else {
                 continue;
@@ -291,7 +294,7 @@ fn outdated(name: &str, owner: &str) -> String {
 ///
 /// Data that was written here without the peer is not old, but different, and somebody has to
 /// choose: were it marked as outdated, DRBD could not make it the good one any more.
-fn is_cut_off(data: &Data) -> bool {
+fn is_cut_off(data: &DrbdResource) -> bool {
     let apart = !data.is_connected() && !data.is_alone();
     !data.primary && apart && data.is_up_to_date() && !data.has_outdated_peer()
 }
@@ -309,7 +312,7 @@ fn writer(report: &Report, name: &str, since: Instant) -> Option<String> {
 }
 
 /// What to do where DRBD keeps both sides apart: one sentence for each decision that there is.
-fn separation(name: &str, data: &Data, nodes: &[String]) -> Option<String> {
+fn separation(name: &str, data: &DrbdResource, nodes: &[String]) -> Option<String> {
     // DRBD does not look for a peer, either, when it could not take the disk.
     let apart = data.split || data.is_alone() && data.has_disk();
     if !apart || data.is_connected() {

@@ -3,11 +3,11 @@ use crate::control::Defects;
 use crate::control::facts::GateFact;
 use latido_api::Level;
 use latido_config::lease::{KERNEL_LIFETIME, Silencer};
-use latido_config::{Address, Config, Kind, Rule};
+use latido_config::{AddressConfig, NodeConfig, ResourceSpec, Rule};
 use latido_core::time::{Duration, Instant};
-use latido_node::logging::Teller;
+use latido_node::logging::Logger;
 use latido_platform::gate::{Gate, Others, Tag, look_after_others};
-use latido_platform::netlink::{Link, Socket};
+use latido_platform::netlink::{Interface, NetlinkSocket};
 use std::net::IpAddr;
 use std::path::Path;
 
@@ -24,9 +24,9 @@ impl LeaseGate {
     /// Opens the gate for the addresses of all groups, as the successor of the engine that ran on
     /// the same runtime directory. Nothing fails: what is not to be had is told and reported.
     pub(super) fn open(
-        config: &Config,
+        config: &NodeConfig,
         runtime_dir: &Path,
-        teller: &Teller,
+        teller: &Logger,
         defects: &Defects,
     ) -> Self {
         let groups: Vec<Vec<IpAddr>> = config.groups.iter().map(addresses).collect();
@@ -113,7 +113,7 @@ impl LeaseGate {
 
     /// The end of the engine. An orderly one takes the gate away, after any other it stays for the
     /// next engine, and closes in time.
-    pub(super) fn end(self, orderly: bool, teller: &Teller) {
+    pub(super) fn end(self, orderly: bool, teller: &Logger) {
         if let Some(gate) = self.gate.filter(|_| orderly)
             && let Err(error) = gate.remove()
         {
@@ -123,7 +123,7 @@ impl LeaseGate {
 }
 
 /// Gates that others have left, and those of others who live.
-fn tell_others(others: &Others, teller: &Teller, defects: &Defects) {
+fn tell_others(others: &Others, teller: &Logger, defects: &Defects) {
     const WHAT: &str = "another gate";
     if !others.removed.is_empty() {
         let places = others.removed.join(", ");
@@ -150,21 +150,21 @@ fn tell_others(others: &Others, teller: &Teller, defects: &Defects) {
     }
 }
 
-fn addresses(group: &latido_config::Group) -> Vec<IpAddr> {
+fn addresses(group: &latido_config::GroupConfig) -> Vec<IpAddr> {
     group.resources.iter().filter_map(|one| address(one).map(|address| address.address)).collect()
 }
 
-fn address(resource: &latido_config::Resource) -> Option<&Address> {
+fn address(resource: &latido_config::Resource) -> Option<&AddressConfig> {
     match &resource.kind {
-        Kind::Address(address) => Some(address),
+        ResourceSpec::Address(address) => Some(address),
         _ => None,
     }
 }
 
 /// Addresses that are served where the gate does not stand: through interfaces without Ethernet
 /// addresses. (What is on the loopback is served through the other interfaces.)
-fn outside(config: &Config) -> Vec<String> {
-    let links = Socket::open().and_then(|mut socket| {
+fn outside(config: &NodeConfig) -> Vec<String> {
+    let links = NetlinkSocket::open().and_then(|mut socket| {
         let links = socket.links()?;
         Ok((socket, links))
     });
@@ -187,7 +187,11 @@ fn outside(config: &Config) -> Vec<String> {
 }
 
 /// The interface of an address, as far as there is one now.
-fn place<'a>(socket: &mut Socket, links: &'a [Link], wanted: &Address) -> Option<&'a Link> {
+fn place<'a>(
+    socket: &mut NetlinkSocket,
+    links: &'a [Interface],
+    wanted: &AddressConfig,
+) -> Option<&'a Interface> {
     if let Some(name) = &wanted.interface {
         return links.iter().find(|link| link.name == *name);
     }

@@ -1,11 +1,11 @@
 //! Hands this node's groups over when the machine is too hot, has a weak supply or a bad disk,
 //! before it fails: a thread of its own tells a condition that every group needs.
-use super::outside::HEALTH;
+use super::external_inputs::HEALTH;
 use crate::control::Conditions;
 use latido_api::{Client, Level, Order};
-use latido_config::Health;
-use latido_node::logging::Teller;
-use latido_platform::health::{Feeling, Senses, Unfit};
+use latido_config::HealthLimits;
+use latido_node::logging::Logger;
+use latido_platform::health::{HealthSample, HealthSensors, Unfit};
 use latido_platform::thread;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -22,15 +22,15 @@ const STACK: usize = 128 << 10;
 /// One thing that can be wrong: it counts when it has lasted, and is over when it has been well for
 /// long enough.
 #[derive(Debug, Default)]
-struct Judge {
+struct HealthAlarm {
     since: Option<Instant>,
     well: Option<Instant>,
     unfit: Option<String>,
 }
 
-impl Judge {
+impl HealthAlarm {
     /// `bad`: why, if it is; `well`: it certainly is not. In between nothing changes.
-    fn look(&mut self, bad: Option<String>, well: bool, settings: &Health, now: Instant) {
+    fn look(&mut self, bad: Option<String>, well: bool, settings: &HealthLimits, now: Instant) {
         let lasted = |since: Instant, span| now.saturating_duration_since(since) >= span;
         if let Some(why) = bad {
             self.well = None;
@@ -52,19 +52,19 @@ impl Judge {
 
 /// Everything that can be wrong.
 #[derive(Debug, Default)]
-struct Judges {
-    heat: Judge,
-    voltage: Judge,
-    throttled: Judge,
-    read_only: Judge,
-    disk: Judge,
+struct HealthAlarms {
+    heat: HealthAlarm,
+    voltage: HealthAlarm,
+    throttled: HealthAlarm,
+    read_only: HealthAlarm,
+    disk: HealthAlarm,
     /// Disk errors there were before.
     errors: Option<u64>,
 }
 
-impl Judges {
+impl HealthAlarms {
     /// Why this machine is not fit.
-    fn look(&mut self, felt: &Feeling, settings: &Health, now: Instant) -> Vec<String> {
+    fn look(&mut self, felt: &HealthSample, settings: &HealthLimits, now: Instant) -> Vec<String> {
         if let (Some(limit), Some(heat)) = (settings.temperature, felt.temperature) {
             let limit = i64::from(limit) * 1000;
             let why = format!("it is {} °C hot", heat / 1000);
@@ -96,15 +96,15 @@ impl Judges {
     }
 }
 
-struct Watch {
-    settings: Health,
-    judges: Judges,
+struct HealthWatcher {
+    settings: HealthLimits,
+    judges: HealthAlarms,
     told: Vec<String>,
 }
 
-impl Watch {
+impl HealthWatcher {
     /// One look; why this machine is not fit, and what there is to say.
-    fn turn(&mut self, felt: &Feeling, now: Instant) -> (Vec<String>, Vec<(Level, String)>) {
+    fn turn(&mut self, felt: &HealthSample, now: Instant) -> (Vec<String>, Vec<(Level, String)>) {
         let reasons = self.judges.look(felt, &self.settings, now);
         let mut lines = Vec::new();
         for new in reasons.iter().filter(|why| !self.told.contains(why)) {
@@ -133,10 +133,10 @@ fn end_standby(runtime: &Path) {
 /// # Errors
 /// No thread is to be had.
 pub(super) fn start(
-    settings: Option<&Health>,
+    settings: Option<&HealthLimits>,
     runtime: &Path,
     (unfit, conditions): (&Unfit, &Conditions),
-    teller: &Teller,
+    teller: &Logger,
 ) -> std::io::Result<()> {
     let (runtime, unfit, conditions) = (runtime.to_owned(), unfit.clone(), conditions.clone());
     let Some(settings) = settings else {
@@ -153,7 +153,7 @@ pub(super) fn start(
         return Ok(());
     };
     let mut settings = settings.clone();
-    let senses = Senses::default();
+    let senses = HealthSensors::default();
     if settings.usual_temperature {
         settings.temperature = settings.temperature.map(|usual| senses.bearable(usual));
     }
@@ -163,7 +163,7 @@ pub(super) fn start(
         teller.say(Level::Warning, text.to_owned());
     }
     let writable = settings.writable.clone();
-    let mut watch = Watch { settings, judges: Judges::default(), told: Vec::new() };
+    let mut watch = HealthWatcher { settings, judges: HealthAlarms::default(), told: Vec::new() };
     let teller = teller.clone();
     thread::start("health", STACK, move || {
         let mut told = None;
@@ -187,17 +187,22 @@ pub(super) fn start(
 mod tests {
     use super::*;
 
-    fn watch() -> (Watch, Instant) {
-        let (settings, judges) = (Health::default(), Judges::default());
-        (Watch { settings, judges, told: Vec::new() }, Instant::now())
+    fn watch() -> (HealthWatcher, Instant) {
+        let (settings, judges) = (HealthLimits::default(), HealthAlarms::default());
+        (HealthWatcher { settings, judges, told: Vec::new() }, Instant::now())
     }
 
-    fn degrees(degrees: i64) -> Feeling {
-        Feeling { temperature: Some(degrees * 1000), ..Feeling::default() }
+    fn degrees(degrees: i64) -> HealthSample {
+        HealthSample { temperature: Some(degrees * 1000), ..HealthSample::default() }
     }
 
     /// Feels the same for so many seconds; the latest reasons.
-    fn feel(watch: &mut Watch, now: &mut Instant, felt: &Feeling, s: u64) -> Vec<String> {
+    fn feel(
+        watch: &mut HealthWatcher,
+        now: &mut Instant,
+        felt: &HealthSample,
+        s: u64,
+    ) -> Vec<String> {
         let end = *now + Duration::from_secs(s);
         let mut reasons = Vec::new();
         while *now < end {
@@ -222,18 +227,21 @@ mod tests {
     #[test]
     fn every_sense_counts_by_itself() {
         for (felt, part) in [
-            (Feeling { under_voltage: Some(true), ..Feeling::default() }, "under-voltage"),
-            (Feeling { read_only: vec!["/".into()], ..Feeling::default() }, "read-only"),
-            (Feeling { disk_errors: Some(9), ..Feeling::default() }, "met 2 errors"),
+            (
+                HealthSample { under_voltage: Some(true), ..HealthSample::default() },
+                "under-voltage",
+            ),
+            (HealthSample { read_only: vec!["/".into()], ..HealthSample::default() }, "read-only"),
+            (HealthSample { disk_errors: Some(9), ..HealthSample::default() }, "met 2 errors"),
         ] {
             let (mut watch, mut now) = watch();
-            let before = Feeling { disk_errors: Some(7), ..Feeling::default() };
+            let before = HealthSample { disk_errors: Some(7), ..HealthSample::default() };
             assert!(feel(&mut watch, &mut now, &before, 30).is_empty(), "old errors");
             let reasons = feel(&mut watch, &mut now, &felt, 30);
             assert!(reasons.len() == 1 && reasons[0].contains(part), "{reasons:?}");
         }
         let (mut watch, mut now) = watch();
-        let slow = Feeling { throttled: Some(true), ..Feeling::default() };
+        let slow = HealthSample { throttled: Some(true), ..HealthSample::default() };
         assert!(feel(&mut watch, &mut now, &slow, 60).is_empty(), "only if it is asked for");
     }
 }

@@ -1,8 +1,8 @@
 //! Keys between the control socket's thread, which reads files, whoever waits for the other nodes,
 //! and the loop, which does neither.
 use super::last_good;
-use latido_api::{Answer, Client, HEARD};
-use latido_config::{Config, Keys as Configured};
+use latido_api::{Client, ControlReply, HEARD};
+use latido_config::{ClusterKeys, NodeConfig};
 use latido_core::Cluster;
 use latido_core::id::NodeId;
 use latido_core::limits::VOTERS_MAX;
@@ -109,7 +109,7 @@ impl KeyHandle {
 }
 
 /// Other keys on their way into force.
-pub(super) struct Exchange {
+pub(super) struct KeyChange {
     pub(super) clerk: KeyHandle,
     pub(super) place: Arc<RuntimeDir>,
     /// The other nodes and the witnesses.
@@ -119,16 +119,16 @@ pub(super) struct Exchange {
     pub(super) interval: Duration,
 }
 
-impl Exchange {
+impl KeyChange {
     /// Refuses `new` unless every other node can go on with it: each must have shown that it
     /// accepts the new key, and must not seal with a key that `new` lacks.
-    pub(super) fn peers_have(&self, new: &Configured) -> Result<(), Answer> {
+    pub(super) fn peers_have(&self, new: &ClusterKeys) -> Result<(), ControlReply> {
         let used = new.active;
         let lacks = |node: NodeId| used != self.used && !self.clerk.accepts(node, used);
         let lack = self.peers.iter().filter(|(node, _)| lacks(*node));
         let lack: Vec<&str> = lack.map(|(_, name)| name.as_str()).collect();
         if !lack.is_empty() {
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 format!(
                     "nothing was changed: {} did not open a frame that was sealed with key {used}",
                     lack.join(" and ")
@@ -146,7 +146,7 @@ impl Exchange {
         let kept = |key: &u8| new.keys.iter().any(|known| known.0 == *key);
         for (node, name) in &self.peers {
             if let Some(key) = self.clerk.key_of(*node).filter(|key| !kept(key)) {
-                return Err(Answer::no(
+                return Err(ControlReply::no(
                     format!(
                         "nothing was changed: {name} still seals with key {key}, which the file \
                          does not have any more"
@@ -163,7 +163,7 @@ impl Exchange {
     }
 
     /// The same, after they were asked. Takes some heartbeats.
-    pub(super) fn ask(&self, new: &Configured) -> Result<(), Answer> {
+    pub(super) fn ask(&self, new: &ClusterKeys) -> Result<(), ControlReply> {
         if new.active != self.used
             && let Ok(mut client) = Client::connect(self.place.path())
             && let Err(error) = client.who_accepts(new.active)
@@ -182,9 +182,9 @@ impl Exchange {
     }
 
     /// Hands the keys of `new` to the running engine: incarnation and sequence numbers go on.
-    pub(super) fn put(&self, new: Config, now: &Mutex<Option<Config>>) -> Answer {
+    pub(super) fn put(&self, new: NodeConfig, now: &Mutex<Option<NodeConfig>>) -> ControlReply {
         let Some(keys) = Keys::new(new.keys.active, &new.keys.keys) else {
-            return Answer::no("nothing was changed: too many keys", "remove old ones");
+            return ControlReply::no("nothing was changed: too many keys", "remove old ones");
         };
         if let Err(error) = last_good::keep(&new, &self.place) {
             log::warn!("cannot keep a copy of the configuration: {error}");
@@ -199,6 +199,6 @@ impl Exchange {
         if let Ok(mut now) = now.lock() {
             *now = Some(new);
         }
-        Answer::done(Some(note))
+        ControlReply::done(Some(note))
     }
 }

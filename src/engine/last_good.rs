@@ -1,6 +1,6 @@
 //! The configuration in force, kept in the runtime directory: whatever an engine dies of, its
 //! successor goes on by this. The file belongs to whoever edits it, until somebody says `reload`.
-use latido_config::{Config, Outlives, Source};
+use latido_config::{ConfigSource, Durability, NodeConfig};
 use latido_core::wire::NameHash;
 use latido_core::{MEMORY_MAX, rename_groups};
 use latido_node::run_dir::RuntimeDir;
@@ -25,7 +25,7 @@ fn names(runtime: &RuntimeDir) -> PathBuf {
 
 /// Keeps `config` for the next engine, with the groups that go on under another name in it.
 pub(super) fn replace(
-    config: &Config,
+    config: &NodeConfig,
     renamed: &[(&str, &str)],
     runtime: &RuntimeDir,
 ) -> io::Result<()> {
@@ -55,13 +55,13 @@ pub(super) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Ve
 }
 
 /// Keeps `config`. Not for the real-time loop.
-pub(super) fn keep(config: &Config, runtime: &RuntimeDir) -> io::Result<()> {
+pub(super) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> {
     let (file, keys) = paths(runtime);
     write(&keys, &latido_config::key_file(&config.keys))?;
     let kind = match config.source {
-        Source::Latido(_) => "latido",
-        Source::Heartbeat(_) => "heartbeat",
-        Source::HeartbeatScripts(_) => "heartbeat-scripts",
+        ConfigSource::Latido(_) => "latido",
+        ConfigSource::Heartbeat(_) => "heartbeat",
+        ConfigSource::HeartbeatScripts(_) => "heartbeat-scripts",
     };
     write(&origin(runtime.path()), &format!("{kind} {}", config.source.path().display()))?;
     // It stands beside the copy, however the runtime directory was named.
@@ -75,13 +75,13 @@ fn origin(runtime_dir: &Path) -> PathBuf {
 
 /// What the configuration in force was read of, for an engine that starts in the very moment in
 /// which somebody replaces that file.
-pub fn source(runtime_dir: &Path) -> Option<Source> {
+pub fn source(runtime_dir: &Path) -> Option<ConfigSource> {
     let text = std::fs::read_to_string(origin(runtime_dir)).ok()?;
     let (kind, path) = text.split_once(' ').filter(|_| is_kept(runtime_dir))?;
     match kind {
-        "heartbeat" => Some(Source::Heartbeat(path.into())),
-        "heartbeat-scripts" => Some(Source::HeartbeatScripts(path.into())),
-        _ => Some(Source::Latido(path.into())),
+        "heartbeat" => Some(ConfigSource::Heartbeat(path.into())),
+        "heartbeat-scripts" => Some(ConfigSource::HeartbeatScripts(path.into())),
+        _ => Some(ConfigSource::Latido(path.into())),
     }
 }
 
@@ -91,9 +91,9 @@ pub(super) fn is_kept(runtime_dir: &Path) -> bool {
 }
 
 /// What was kept, as if it had been read from `source`.
-pub(super) fn recall(source: &Source, runtime: &RuntimeDir) -> Option<Config> {
+pub(super) fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<NodeConfig> {
     let (file, _) = paths(runtime);
-    let mut config = latido_config::load(&Source::Latido(file)).config?;
+    let mut config = latido_config::load(&ConfigSource::Latido(file)).config?;
     config.source = source.clone();
     Some(config)
 }
@@ -109,7 +109,7 @@ pub(super) fn forget(runtime: &RuntimeDir) {
 
 /// Says by the log, a little later, if the file is not what is in force. Whoever sees the engine
 /// start anew may think that it was read.
-pub(super) fn compare(config: &Config) -> io::Result<()> {
+pub(super) fn compare(config: &NodeConfig) -> io::Result<()> {
     let config = config.clone();
     let look = move || {
         let path = config.source.path().display();
@@ -129,5 +129,5 @@ pub(super) fn compare(config: &Config) -> io::Result<()> {
 
 /// Replaces a file of the runtime directory that only root may read.
 pub(super) fn write(path: &Path, text: &str) -> io::Result<()> {
-    latido_config::replace_file(path, text.as_bytes(), 0o600, Outlives::Process)
+    latido_config::replace_file(path, text.as_bytes(), 0o600, Durability::Process)
 }

@@ -5,12 +5,12 @@
 //! every voter waits for anyway, are not noted.
 use crate::control::Defects;
 use latido_api::Level;
-use latido_config::{Config, Outlives, Rule, replace_file};
+use latido_config::{Durability, NodeConfig, Rule, replace_file};
 use latido_core::Cluster;
 use latido_core::id::{GroupId, JobId};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Duration;
-use latido_node::logging::Teller;
+use latido_node::logging::Logger;
 use latido_platform::thread;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ const STACK: usize = 128 << 10;
 
 /// What stands in the note.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Note {
+struct NotedLeases {
     /// Digest of the configuration that it was made under.
     digest: u32,
     /// The longest lease of each group, in µs.
@@ -40,28 +40,28 @@ pub(super) struct LeaseNote {
     digest: u32,
     groups: Vec<String>,
     matters: bool,
-    known: Note,
+    known: NotedLeases,
 }
 
 /// Whom the engine orders notes from, and which order was carried out last.
-pub(super) type Notary = (SyncSender<Order>, Arc<AtomicU32>);
+pub(super) type LeaseWriter = (SyncSender<LeaseWrite>, Arc<AtomicU32>);
 
 /// What the engine wants noted.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Order {
+pub(super) struct LeaseWrite {
     number: JobId,
     leases: [Duration; GROUPS_MAX],
     settled: bool,
 }
 
-impl Order {
+impl LeaseWrite {
     /// What the core says now.
-    pub(super) fn of(cluster: &Cluster, number: JobId) -> Order {
+    pub(super) fn of(cluster: &Cluster, number: JobId) -> LeaseWrite {
         let mut leases = [Duration::ZERO; GROUPS_MAX];
         for (lease, group) in leases.iter_mut().zip(GroupId::all()) {
             *lease = cluster.longest_lease(group);
         }
-        Order { number, leases, settled: cluster.leases_settled() }
+        LeaseWrite { number, leases, settled: cluster.leases_settled() }
     }
 }
 
@@ -70,14 +70,14 @@ impl LeaseNote {
     ///
     /// # Errors
     /// It cannot be read: what to do.
-    pub(super) fn read(config: &Config, dir: &Path, me: usize) -> Result<LeaseNote, String> {
+    pub(super) fn read(config: &NodeConfig, dir: &Path, me: usize) -> Result<LeaseNote, String> {
         let node = config.nodes.get(me).map_or("", String::as_str);
         let mut note = LeaseNote {
             path: dir.join(format!("leases-{}-{node}", config.cluster)),
             digest: config.digest(),
             groups: config.groups.iter().map(|group| group.name.clone()).collect(),
             matters: config.rule == Rule::Majority,
-            known: Note { digest: config.digest(), leases: BTreeMap::new() },
+            known: NotedLeases { digest: config.digest(), leases: BTreeMap::new() },
         };
         if note.matters {
             note.look()?;
@@ -108,9 +108,9 @@ impl LeaseNote {
         mut self,
         cluster: &mut Cluster,
         waited: Duration,
-        teller: &Teller,
+        teller: &Logger,
         defects: Defects,
-    ) -> io::Result<Notary> {
+    ) -> io::Result<LeaseWriter> {
         if let Err(trouble) = self.recall(cluster, waited) {
             teller.say(Level::Warning, trouble.clone());
             defects.add("leases", trouble);
@@ -133,7 +133,7 @@ impl LeaseNote {
         }
         cluster.recall_leases(&noted, self.known.digest == self.digest);
         let before = self.known.clone();
-        self.take(&Order::of(cluster, JobId(0)));
+        self.take(&LeaseWrite::of(cluster, JobId(0)));
         let longer = self.known.leases.values().any(|lease| *lease > waited.micros());
         if self.known == before || !longer && before.leases.is_empty() {
             return Ok(());
@@ -142,10 +142,10 @@ impl LeaseNote {
     }
 
     /// Takes over what the core says.
-    fn take(&mut self, order: &Order) {
+    fn take(&mut self, order: &LeaseWrite) {
         if order.settled && self.known.digest != self.digest {
             // No group of an earlier configuration is about any more.
-            self.known = Note { digest: self.digest, leases: BTreeMap::new() };
+            self.known = NotedLeases { digest: self.digest, leases: BTreeMap::new() };
         }
         for (name, lease) in self.groups.iter().zip(order.leases) {
             self.known.leases.insert(name.clone(), lease.micros());
@@ -153,8 +153,8 @@ impl LeaseNote {
     }
 
     /// A thread that writes what the engine orders, and says which order was carried out last.
-    fn notary(mut self, teller: Teller, defects: Defects) -> io::Result<Notary> {
-        let (sender, orders) = sync_channel::<Order>(1);
+    fn notary(mut self, teller: Logger, defects: Defects) -> io::Result<LeaseWriter> {
+        let (sender, orders) = sync_channel::<LeaseWrite>(1);
         let done: Arc<AtomicU32> = Arc::default();
         let tell = done.clone();
         let work = move || {
@@ -192,18 +192,18 @@ impl LeaseNote {
         for (name, lease) in &self.known.leases {
             text += &format!("{lease} {name}\n");
         }
-        replace_file(&self.path, text.as_bytes(), 0o644, Outlives::PowerCut)
+        replace_file(&self.path, text.as_bytes(), 0o644, Durability::PowerCut)
     }
 }
 
-fn parse(text: &str) -> Option<Note> {
+fn parse(text: &str) -> Option<NotedLeases> {
     let mut lines = text.lines();
     let digest = u32::from_str_radix(lines.next()?.strip_prefix("configuration ")?, 16).ok()?;
     let lease = |line: &str| {
         let (lease, name) = line.split_once(' ')?;
         Some((name.to_owned(), lease.parse().ok()?))
     };
-    Some(Note { digest, leases: lines.map(lease).collect::<Option<_>>()? })
+    Some(NotedLeases { digest, leases: lines.map(lease).collect::<Option<_>>()? })
 }
 
 #[cfg(test)]
@@ -218,20 +218,24 @@ mod tests {
             digest,
             groups: vec!["web".into(), "db".into()],
             matters: true,
-            known: Note { digest, leases: BTreeMap::new() },
+            known: NotedLeases { digest, leases: BTreeMap::new() },
         };
         let mut leases = [Duration::ZERO; GROUPS_MAX];
         leases[1] = Duration::from_millis(61_000);
         let mut first = note(7);
-        first.take(&Order { number: JobId(1), leases, settled: true });
+        first.take(&LeaseWrite { number: JobId(1), leases, settled: true });
         first.write().expect("written");
         let mut next = note(8);
         next.look().expect("read");
         assert_eq!((next.known.digest, next.known.leases["db"]), (7, 61_000_000));
         // As long as the old configuration may be about, its digest stays.
-        next.take(&Order { number: JobId(2), leases, settled: false });
+        next.take(&LeaseWrite { number: JobId(2), leases, settled: false });
         assert_eq!(next.known.digest, 7);
-        next.take(&Order { number: JobId(3), leases: [Duration::ZERO; GROUPS_MAX], settled: true });
+        next.take(&LeaseWrite {
+            number: JobId(3),
+            leases: [Duration::ZERO; GROUPS_MAX],
+            settled: true,
+        });
         assert_eq!((next.known.digest, next.known.leases["db"]), (8, 0));
         fs::write(&next.path, "configuration 00000007\nlong db\n").expect("written");
         assert!(next.look().expect_err("no number").contains("remove it"));

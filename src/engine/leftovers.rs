@@ -4,13 +4,13 @@
 //! A reload notes what it is about to start. A daemon that has died leaves the configuration that
 //! was in force, and the words by which its engine vouched for its groups: what ran here and is not
 //! in the file of the next daemon is stopped at its start.
-use super::change::twin;
 use super::last_good;
+use super::resource_changes::twin;
 use crate::control::Defects;
-use latido_config::{Config, Group, Keys, Kind, Resource, Source};
+use latido_config::{ClusterKeys, ConfigSource, GroupConfig, NodeConfig, Resource, ResourceSpec};
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
-use latido_node::resource::{JobResult, Leftovers, Resources, Who, is_same};
+use latido_node::resource::{JobResult, Leftovers, NodeContext, Resources, is_same};
 use latido_node::run_dir::{BootId, RuntimeDir};
 use latido_platform::thread;
 use std::io;
@@ -28,14 +28,14 @@ const STACK: usize = 256 << 10;
 
 /// Before the first engine of a daemon keeps its own configuration: notes what one that was killed
 /// has left running here and `new` does not have.
-pub(super) fn inherit(new: &Config, runtime: &RuntimeDir) {
+pub(super) fn inherit(new: &NodeConfig, runtime: &RuntimeDir) {
     let Some(old) = last_good::recall(&new.source, runtime) else { return };
     let Ok(vouch) = runtime.vouch() else { return };
     let ran = old.groups.iter().enumerate().filter(|(index, _)| vouch.get(*index) != 0);
     let mut left = read(runtime.path());
     for (_, group) in ran {
         let name = twin(group, &old, new).map_or(&group.name, |twin| &twin.name);
-        left.push(Group { name: name.clone(), ..group.clone() });
+        left.push(GroupConfig { name: name.clone(), ..group.clone() });
     }
     if let Err(error) = write(&old, &merged(left, new), runtime.path()) {
         eprintln!("latido: what the last daemon has left running cannot be noted: {error}");
@@ -46,8 +46,8 @@ pub(super) fn inherit(new: &Config, runtime: &RuntimeDir) {
 /// `config` does not have somebody else does, beside the engine: another node starts such a group
 /// when its lease is over, which has time for a stop.
 pub(super) fn clear_up(
-    config: &Config,
-    (runtime, who): (&RuntimeDir, Who<'_>),
+    config: &NodeConfig,
+    (runtime, who): (&RuntimeDir, NodeContext<'_>),
     resources: &Resources,
     defects: &Defects,
 ) -> io::Result<Arc<Leftovers>> {
@@ -56,8 +56,8 @@ pub(super) fn clear_up(
     let leftovers =
         Arc::new(Leftovers::new(left.clone(), move |groups| write(&base, groups, &place)));
     resources.clear_up(&leftovers);
-    let has = |group: &Group| config.groups.iter().any(|known| known.name == group.name);
-    let orphans: Vec<Group> = left.into_iter().filter(|group| !has(group)).collect();
+    let has = |group: &GroupConfig| config.groups.iter().any(|known| known.name == group.name);
+    let orphans: Vec<GroupConfig> = left.into_iter().filter(|group| !has(group)).collect();
     if orphans.is_empty() {
         return Ok(leftovers);
     }
@@ -72,14 +72,18 @@ pub(super) fn clear_up(
 
 /// Whole groups that the file does not have any more, and that may run here.
 struct Orphans {
-    groups: Vec<(GroupId, Group)>,
+    groups: Vec<(GroupId, GroupConfig)>,
     resources: Resources,
     reports: Receiver<JobResult>,
     leftovers: Arc<Leftovers>,
 }
 
 impl Orphans {
-    fn new(groups: Vec<Group>, who: Who<'_>, leftovers: Arc<Leftovers>) -> io::Result<Orphans> {
+    fn new(
+        groups: Vec<GroupConfig>,
+        who: NodeContext<'_>,
+        leftovers: Arc<Leftovers>,
+    ) -> io::Result<Orphans> {
         let (sender, reports) = channel();
         let nobody_vouches: Arc<[AtomicU64]> = groups.iter().map(|_| AtomicU64::new(0)).collect();
         let resources = Resources::new(&groups, who, nobody_vouches, move |report| {
@@ -127,17 +131,17 @@ impl Orphans {
 }
 
 /// What of `groups` is nowhere in `config`, each group and each resource once.
-fn merged(groups: Vec<Group>, config: &Config) -> Vec<Group> {
+fn merged(groups: Vec<GroupConfig>, config: &NodeConfig) -> Vec<GroupConfig> {
     let ours = config.groups.iter().flat_map(|group| &group.resources);
     once(groups, ours.cloned().collect())
 }
 
 /// Each group and each resource once, without those of `seen`. An address is one wherever it was
 /// to be: whoever has it puts it right.
-fn once(groups: Vec<Group>, mut seen: Vec<Resource>) -> Vec<Group> {
-    let mut left: Vec<Group> = Vec::new();
+fn once(groups: Vec<GroupConfig>, mut seen: Vec<Resource>) -> Vec<GroupConfig> {
+    let mut left: Vec<GroupConfig> = Vec::new();
     let is_known = |known: &Resource, new: &Resource| match (&known.kind, &new.kind) {
-        (Kind::Address(known), Kind::Address(new)) => known.address == new.address,
+        (ResourceSpec::Address(known), ResourceSpec::Address(new)) => known.address == new.address,
         _ => is_same(known, new),
     };
     for mut group in groups {
@@ -156,7 +160,7 @@ fn once(groups: Vec<Group>, mut seen: Vec<Resource>) -> Vec<Group> {
 }
 
 /// A configuration without keys, because those in force go with an orderly end.
-fn write(base: &Config, groups: &[Group], place: &Path) -> io::Result<()> {
+fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<()> {
     let file = place.join(FILE);
     if groups.is_empty() {
         return match std::fs::remove_file(&file) {
@@ -165,10 +169,10 @@ fn write(base: &Config, groups: &[Group], place: &Path) -> io::Result<()> {
         };
     }
     let everybody: Vec<usize> = (0..base.nodes.len()).collect();
-    let group = |group: Group| Group { prefer: everybody.clone(), ..group };
-    let config = Config {
+    let group = |group: GroupConfig| GroupConfig { prefer: everybody.clone(), ..group };
+    let config = NodeConfig {
         groups: once(groups.to_vec(), Vec::new()).into_iter().map(group).collect(),
-        keys: Keys { authenticated: false, active: 0, keys: Vec::new() },
+        keys: ClusterKeys { authenticated: false, active: 0, keys: Vec::new() },
         ..base.clone()
     };
     last_good::write(&file, &format!("{}{}", boot(), latido_config::migrate(&config)))?;
@@ -179,14 +183,14 @@ fn write(base: &Config, groups: &[Group], place: &Path) -> io::Result<()> {
     }
 }
 
-fn read(place: &Path) -> Vec<Group> {
+fn read(place: &Path) -> Vec<GroupConfig> {
     let file = place.join(FILE);
     let text = std::fs::read_to_string(&file).unwrap_or_default();
     // Nothing of another boot runs.
     if text.is_empty() || !text.starts_with(&boot()) {
         return Vec::new();
     }
-    let loaded = latido_config::load(&Source::Latido(file.clone()));
+    let loaded = latido_config::load(&ConfigSource::Latido(file.clone()));
     if loaded.config.is_none() {
         let file = file.display();
         log::error!("{file} is damaged: services that no file names may run here; look for them");
@@ -207,10 +211,10 @@ mod tests {
         \"assume-dead\"\n[keys]\nauthenticated = false\n[[link]]\nudp = \"broadcast\"\n\
         interface = \"eth0\"\n";
 
-    fn config(dir: &Path, groups: &str) -> Config {
+    fn config(dir: &Path, groups: &str) -> NodeConfig {
         let file = dir.join("latido.toml");
         std::fs::write(&file, format!("{FILE_TEXT}{groups}")).expect("written");
-        let loaded = latido_config::load(&Source::Latido(file));
+        let loaded = latido_config::load(&ConfigSource::Latido(file));
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     }
 

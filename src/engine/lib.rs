@@ -3,39 +3,39 @@
 //! One thread, which never blocks and allocates nothing after its start. Everything that can block
 //! (scripts, opening of links, files, people) belongs to other threads, which report through
 //! bounded mailboxes.
-mod absence;
-mod carried;
-mod change;
+mod admin_state;
 mod companions;
 pub mod control;
-mod desk;
-mod dismissed;
+mod downtime;
 mod drbd;
-mod elsewhere;
-mod flight;
+mod event_loop;
+mod external_inputs;
+mod file_sync;
 mod gate;
 mod health;
+mod interfaces;
 mod keys;
 mod last_good;
 mod leases;
 mod leftovers;
-mod manager;
+mod mon;
 mod notes;
-mod outside;
 mod panel;
 mod programs;
+mod recorder_dumps;
 mod reload;
+mod reload_conflicts;
+mod removed_groups;
+mod resource_changes;
 mod roles;
-mod senses;
 mod startup;
 pub mod supervisor;
-mod turn;
+mod systemd_status;
+mod uplinks;
 mod voters;
 mod watchdog;
-mod watched;
-mod ways;
+mod web;
 mod wires;
-mod wishes;
 pub mod witness;
 
 pub use last_good::source as kept_source;
@@ -46,33 +46,33 @@ use crate::control::Defects;
 use latido_api::history::{self, Journal};
 use latido_api::{Level, Names};
 use latido_config::lease::Silencer;
-use latido_config::{Config, Source};
+use latido_config::{ConfigSource, NodeConfig};
 use latido_core::id::GroupId;
 use latido_core::time::Instant;
 use latido_node::logging;
-use latido_node::logging::Teller;
-use latido_node::logging::notify::Notify;
+use latido_node::logging::Logger;
+use latido_node::logging::systemd::SdNotify;
 use latido_node::run_dir::{self, RuntimeDir};
 use latido_platform::signal::Signals;
 use latido_platform::{clock, sched, signal};
-use notes::{Owned, note, tell_not_stopped};
+use notes::{OwnedResources, note, tell_not_stopped};
 use programs::Programs;
 pub use programs::RUNTIME_DIR;
 use startup::Startup;
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::Arc;
-use ways::WaysOut;
-pub use ways::remove_left as remove_left_ways;
+use uplinks::UplinkRouting;
+pub use uplinks::remove_left as remove_left_ways;
 
 /// Exit code of an engine that wants to be started again at once, with what it has learnt.
 pub const EXIT_AGAIN: u8 = supervisor::EXIT_AGAIN;
 
 /// What `latido run` was told.
 #[derive(Clone, Debug)]
-pub struct Options {
+pub struct EngineOptions {
     /// The configuration.
-    pub source: Source,
+    pub source: ConfigSource,
     /// This node's name, if not `uname -n`.
     pub node: Option<String>,
     /// The runtime directory.
@@ -82,7 +82,7 @@ pub struct Options {
 }
 
 /// Runs the engine until it ends; the exit code is for the supervisor.
-pub fn run(options: &Options) -> u8 {
+pub fn run(options: &EngineOptions) -> u8 {
     let started = clock::now();
     latido_platform::watchdog::inherit();
     // It was started as /proc/self/exe, and `pgrep`, `top` and `killall` would know it as "exe".
@@ -158,7 +158,7 @@ pub fn run(options: &Options) -> u8 {
 
 /// Whether a first engine may do without its file: the daemon before it ran by this same one and
 /// was killed. What ran then goes on, whoever is editing the file just now.
-fn goes_on(options: &Options) -> bool {
+fn goes_on(options: &EngineOptions) -> bool {
     let same = last_good::source(&options.runtime_dir).as_ref() == Some(&options.source);
     if same {
         eprintln!(
@@ -172,13 +172,13 @@ fn goes_on(options: &Options) -> bool {
 /// This machine's place among the nodes. Where DHCP or the cloud names machines, a boot may be too
 /// early: the `first` engine of a service, which is started again each time it ends, looks for a
 /// while.
-fn find_me(config: &Config, options: &Options, first: bool) -> Result<usize, String> {
+fn find_me(config: &NodeConfig, options: &EngineOptions, first: bool) -> Result<usize, String> {
     const PATIENCE: std::time::Duration = std::time::Duration::from_secs(10);
     const LOOK: std::time::Duration = std::time::Duration::from_millis(250);
     let begun = std::time::Instant::now();
     loop {
         let found = config.local_node(options.node.as_deref());
-        let waits = first && options.node.is_none() && Notify::from_env().is_heard();
+        let waits = first && options.node.is_none() && SdNotify::from_env().is_heard();
         if found.is_ok() || !waits || begun.elapsed() >= PATIENCE {
             return found;
         }
@@ -187,14 +187,14 @@ fn find_me(config: &Config, options: &Options, first: bool) -> Result<usize, Str
 }
 
 /// The configuration as it is written; `None`: it is not valid, which was said.
-fn read_file(options: &Options) -> Option<Config> {
+fn read_file(options: &EngineOptions) -> Option<NodeConfig> {
     let loaded = latido_config::load(&options.source);
     latido_config::print_all(&loaded.diagnostics);
     loaded.config
 }
 
 /// What an engine's successor goes on by: the file may be half edited, and waits for a reload.
-fn in_force(options: &Options, runtime: &RuntimeDir) -> Option<Config> {
+fn in_force(options: &EngineOptions, runtime: &RuntimeDir) -> Option<NodeConfig> {
     last_good::recall(&options.source, runtime).or_else(|| {
         eprintln!("latido: no copy of the configuration in force is left: the file is read");
         let config = read_file(options)?;
@@ -217,8 +217,8 @@ fn refuse(code: u8, why: &str) -> u8 {
 }
 
 fn serve(
-    options: &Options,
-    config: &Config,
+    options: &EngineOptions,
+    config: &NodeConfig,
     me: usize,
     runtime: &RuntimeDir,
     started: Instant,
@@ -226,8 +226,8 @@ fn serve(
     let say = |what: &'static str| move |error: std::io::Error| format!("{what}: {error}");
     let wanted = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP];
     let signals = Signals::install(&wanted).map_err(say("cannot take signals"))?;
-    let voters = voters::VoterList::new(config, &options.state_dir, me);
-    let in_force = voters.look()? == voters::Noted::InForce;
+    let voters = voters::VoterListFile::new(config, &options.state_dir, me);
+    let in_force = voters.look()? == voters::VoterListState::InForce;
     let leases = leases::LeaseNote::read(config, &options.state_dir, me)?;
     // Refused, if at all, before anything has begun.
     latido_config::settings(config, me, in_force, Silencer::Lifetime)?;
@@ -235,8 +235,8 @@ fn serve(
     let remembered = last_good::rename(remembered, runtime);
     // What a predecessor has left is no longer news.
     let _ = runtime.note_not_stopped(&[]);
-    let warnings = note(runtime, &Owned::of(config), supervisor::guardian_pid());
-    let teller_settings = logging::Settings::new(config.log.clone());
+    let warnings = note(runtime, &OwnedResources::of(config), supervisor::guardian_pid());
+    let teller_settings = logging::LogSettings::new(config.log.clone());
     let (teller, tongue) =
         logging::start(teller_settings, Names::of(config)).map_err(say("cannot start the log"))?;
     teller.receive_log(config.log.debug);
@@ -250,7 +250,7 @@ fn serve(
     let place = (runtime.path(), &teller);
     let (mut programs, conditions) =
         Programs::new(config, me, place, &defects).map_err(say("no descriptor"))?;
-    let ways = WaysOut::new(config, &config.nodes[me], runtime.path());
+    let ways = UplinkRouting::new(config, &config.nodes[me], runtime.path());
     let ways = Arc::new(ways);
     let startup =
         Startup { options, config, me, runtime, teller: &teller, defects, conditions, ways };
@@ -259,7 +259,7 @@ fn serve(
         startup.engine(in_force, remembered, noted, signals, tongue, started)?;
     if supervisor::is_started_again() {
         last_good::compare(config).map_err(say("cannot start a thread"))?;
-        dismissed::watch(config, runtime.path()).map_err(say("cannot start a thread"))?;
+        removed_groups::watch(config, runtime.path()).map_err(say("cannot start a thread"))?;
     }
     programs.start(config).map_err(say("cannot start a thread"))?;
     sched::give_back_stack(sched::STACK_BYTES);
@@ -283,10 +283,10 @@ fn serve(
 
 /// From here on what happens is noted on disk.
 fn keep_history(
-    options: &Options,
-    config: &Config,
+    options: &EngineOptions,
+    config: &NodeConfig,
     me: usize,
-    teller: &Teller,
+    teller: &Logger,
     defects: &Defects,
 ) -> std::io::Result<()> {
     let node = config.nodes.get(me).map_or("", String::as_str);
@@ -297,14 +297,14 @@ fn keep_history(
         None => defects.remove("history"),
     };
     let journal = Journal::start(&place, node, tell)?;
-    absence::note_start(&journal, &options.runtime_dir);
+    downtime::note_start(&journal, &options.runtime_dir);
     teller.keep_history(journal);
     Ok(())
 }
 
 /// Ends this process at once: until its successor speaks, the peers hear nothing. What its threads
 /// hold the kernel takes away, as after a crash; only what was told is still written.
-fn make_way(config: &Config, teller: &Teller) -> ! {
+fn make_way(config: &NodeConfig, teller: &Logger) -> ! {
     if let Some(priority) = config.realtime {
         sched::hurry(std::process::id(), priority);
     }
@@ -313,7 +313,7 @@ fn make_way(config: &Config, teller: &Teller) -> ! {
 }
 
 /// The first lines of the log: who runs here, by which rule, and what that costs.
-fn introduce(config: &Config, me: usize, teller: &Teller) {
+fn introduce(config: &NodeConfig, me: usize, teller: &Logger) {
     let name = config.nodes.get(me).map_or("?", String::as_str);
     let version = env!("CARGO_PKG_VERSION");
     let cluster = &config.cluster;
@@ -368,8 +368,8 @@ mod tests {
         std::fs::write(&config, text).expect("configuration");
         let private = std::os::unix::fs::PermissionsExt::from_mode(0o600);
         std::fs::set_permissions(&keys, private).expect("mode");
-        let source = Source::Latido(config);
-        let options = Options {
+        let source = ConfigSource::Latido(config);
+        let options = EngineOptions {
             source,
             node: Some("a".into()),
             runtime_dir: "/dev/null/x".into(),
@@ -386,8 +386,8 @@ mod tests {
         std::fs::create_dir(&dir).expect("directory");
         std::fs::write(dir.join("last-good.toml"), "").expect("a copy");
         std::fs::write(dir.join("last-good.source"), "latido /elsewhere.toml").expect("its origin");
-        let options = Options {
-            source: Source::Latido(dir.join("missing.toml")),
+        let options = EngineOptions {
+            source: ConfigSource::Latido(dir.join("missing.toml")),
             node: Some("a".into()),
             runtime_dir: dir.clone(),
             state_dir: dir.clone(),

@@ -1,13 +1,13 @@
 //! What the engine notes in the runtime directory for its supervisor and for the commands.
 use crate::supervisor;
-use latido_config::Config;
+use latido_config::NodeConfig;
 use latido_core::id::{GroupId, GroupSet};
 use latido_node::run_dir::{self, RuntimeDir};
 
 /// Leaves word for `latido stop` of what may still run here.
 pub(super) fn tell_not_stopped(
     runtime: &RuntimeDir,
-    config: &Config,
+    config: &NodeConfig,
     groups: (GroupSet, GroupSet),
 ) {
     let (abandoned, blocked) = groups;
@@ -27,21 +27,28 @@ pub(super) fn tell_not_stopped(
 }
 
 /// What the supervisor ends in the engine's place.
-pub(super) struct Owned {
+pub(super) struct OwnedResources {
     addresses: Vec<run_dir::NotedAddress>,
     services: Vec<run_dir::NotedService>,
 }
 
-impl Owned {
-    pub(super) fn of(config: &Config) -> Owned {
-        Owned { addresses: supervisor::addresses(config), services: supervisor::services(config) }
+impl OwnedResources {
+    pub(super) fn of(config: &NodeConfig) -> OwnedResources {
+        OwnedResources {
+            addresses: supervisor::addresses(config),
+            services: supervisor::services(config),
+        }
     }
 }
 
 /// Notes for the supervisor (which removes the addresses if the engine cannot be started again, and
 /// ends services if it hangs) and for the commands. Returns what could not be noted: nothing to end
 /// for.
-pub(super) fn note(runtime: &RuntimeDir, owned: &Owned, supervisor: Option<u32>) -> Vec<String> {
+pub(super) fn note(
+    runtime: &RuntimeDir,
+    owned: &OwnedResources,
+    supervisor: Option<u32>,
+) -> Vec<String> {
     let mut warnings = Vec::new();
     if let Err(error) = runtime.note_addresses(&owned.addresses) {
         let lost = "if the engine dies for good, its addresses stay here";

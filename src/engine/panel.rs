@@ -5,8 +5,8 @@
 use crate::control::Defects;
 use latido_api::report::Report;
 use latido_api::{Client, Level, Order};
-use latido_node::logging::Teller;
-use latido_platform::gpio::{self, Input, Output, Pin, Rest};
+use latido_node::logging::Logger;
+use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::thread;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -25,41 +25,41 @@ const STACK: usize = 256 << 10;
 
 /// What the lamps show.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Shown {
+struct LampState {
     owner: bool,
     standby: bool,
     alarm: bool,
 }
 
-impl Shown {
-    fn of(report: &Report) -> Shown {
+impl LampState {
+    fn of(report: &Report) -> LampState {
         let mine = |owner: &Option<String>| owner.as_deref() == Some(report.node.as_str());
         let owner = report.groups.iter().any(|group| mine(&group.owner));
         let me = report.nodes.iter().find(|node| node.me);
         let willing = me.is_none_or(|node| !node.standby);
         let able = report.groups.iter().all(|group| group.able && !group.failed_here);
         let standby = !owner && willing && able && report.ready && !report.shutting_down;
-        Shown { owner, standby, alarm: !report.problems.is_empty() }
+        LampState { owner, standby, alarm: !report.problems.is_empty() }
     }
 
     /// The engine does not answer.
-    const UNKNOWN: Shown = Shown { owner: false, standby: false, alarm: true };
+    const UNKNOWN: LampState = LampState { owner: false, standby: false, alarm: true };
 }
 
 /// What the panel asks and wants.
-trait Station {
-    fn shown(&mut self) -> Shown;
+trait PanelBackend {
+    fn shown(&mut self) -> LampState;
     /// Hands over what this node owns; if it owns nothing, asks for everything.
     fn switch_over(&mut self) -> Result<String, String>;
 }
 
 /// The daemon's own control socket.
-struct Daemon {
+struct DaemonBackend {
     runtime: PathBuf,
     client: Option<Client>,
 }
 
-impl Daemon {
+impl DaemonBackend {
     fn report(&mut self) -> Option<Report> {
         if self.client.is_none() {
             self.client = Client::connect(&self.runtime).ok();
@@ -72,9 +72,9 @@ impl Daemon {
     }
 }
 
-impl Station for Daemon {
-    fn shown(&mut self) -> Shown {
-        self.report().as_ref().map_or(Shown::UNKNOWN, Shown::of)
+impl PanelBackend for DaemonBackend {
+    fn shown(&mut self) -> LampState {
+        self.report().as_ref().map_or(LampState::UNKNOWN, LampState::of)
     }
 
     fn switch_over(&mut self) -> Result<String, String> {
@@ -94,7 +94,7 @@ impl Station for Daemon {
 
 /// A lamp: driven only when it changes.
 struct Lamp {
-    pin: Box<dyn Output>,
+    pin: Box<dyn GpioOutput>,
     lit: Option<bool>,
 }
 
@@ -108,7 +108,7 @@ impl Lamp {
 
 /// A button: what it reads counts once it is steady.
 struct Button {
-    pin: Box<dyn Input>,
+    pin: Box<dyn GpioInput>,
     pushed: bool,
     other: u32,
     since: Instant,
@@ -116,7 +116,7 @@ struct Button {
 }
 
 impl Button {
-    fn new(pin: Box<dyn Input>, now: Instant) -> Button {
+    fn new(pin: Box<dyn GpioInput>, now: Instant) -> Button {
         // A button that is stuck from the beginning is none.
         Button { pin, pushed: true, other: 0, since: now, acted: true }
     }
@@ -134,7 +134,7 @@ impl Button {
     }
 }
 
-struct Panel<S> {
+struct PanelDriver<S> {
     owner: Option<Lamp>,
     standby: Option<Lamp>,
     alarm: Option<Lamp>,
@@ -143,9 +143,9 @@ struct Panel<S> {
     asked: Option<Instant>,
 }
 
-impl<S: Station> Panel<S> {
-    fn bare(station: S) -> Panel<S> {
-        Panel { owner: None, standby: None, alarm: None, button: None, station, asked: None }
+impl<S: PanelBackend> PanelDriver<S> {
+    fn bare(station: S) -> PanelDriver<S> {
+        PanelDriver { owner: None, standby: None, alarm: None, button: None, station, asked: None }
     }
 
     /// Takes the pin of one key of `[panel]`.
@@ -187,12 +187,12 @@ impl<S: Station> Panel<S> {
 }
 
 /// Pins that are not to be had yet, by their keys, and when they were last tried.
-struct Wanted {
+struct PendingPins {
     pins: Vec<(&'static str, String)>,
     tried: Option<Instant>,
 }
 
-impl Wanted {
+impl PendingPins {
     fn due(&mut self, now: Instant) -> bool {
         let due = self.tried.is_none_or(|tried| now.saturating_duration_since(tried) >= AGAIN);
         let due = due && !self.pins.is_empty();
@@ -211,16 +211,16 @@ pub(super) fn start(
     settings: &latido_config::Panel,
     runtime: &Path,
     defects: Defects,
-    teller: &Teller,
+    teller: &Logger,
 ) -> std::io::Result<()> {
     if settings.is_empty() {
         return Ok(());
     }
     let pins = settings.pins().into_iter();
     let pins = pins.filter_map(|(key, pin)| Some((key, pin.clone()?))).collect();
-    let mut wanted = Wanted { pins, tried: None };
-    let station = Daemon { runtime: runtime.to_owned(), client: None };
-    let mut panel = Panel::bare(station);
+    let mut wanted = PendingPins { pins, tried: None };
+    let station = DaemonBackend { runtime: runtime.to_owned(), client: None };
+    let mut panel = PanelDriver::bare(station);
     let teller = teller.clone();
     thread::start("panel", STACK, move || {
         loop {
@@ -263,12 +263,12 @@ mod tests {
 
     #[derive(Default)]
     struct Bench {
-        shown: Shown,
+        shown: LampState,
         pushes: u32,
     }
 
-    impl Station for Bench {
-        fn shown(&mut self) -> Shown {
+    impl PanelBackend for Bench {
+        fn shown(&mut self) -> LampState {
             self.shown
         }
 
@@ -278,19 +278,19 @@ mod tests {
         }
     }
 
-    fn panel(wires: &[SimulatedPin; 4], start: Instant) -> Panel<Bench> {
+    fn panel(wires: &[SimulatedPin; 4], start: Instant) -> PanelDriver<Bench> {
         let lamp = |wire: &SimulatedPin| Some(Lamp { pin: Box::new(wire.clone()), lit: None });
-        Panel {
+        PanelDriver {
             owner: lamp(&wires[0]),
             standby: lamp(&wires[1]),
             alarm: lamp(&wires[2]),
             button: Some(Button::new(Box::new(wires[3].clone()), start)),
-            ..Panel::bare(Bench::default())
+            ..PanelDriver::bare(Bench::default())
         }
     }
 
     /// Looks for so long, in the panel's own steps.
-    fn play(panel: &mut Panel<Bench>, now: &mut Instant, span: Duration) {
+    fn play(panel: &mut PanelDriver<Bench>, now: &mut Instant, span: Duration) {
         let end = *now + span;
         while *now < end {
             let _ = panel.turn(*now);
@@ -302,9 +302,9 @@ mod tests {
     fn lamps_follow_the_state_and_are_driven_only_when_it_changes() {
         let (wires, mut now) = (<[SimulatedPin; 4]>::default(), Instant::now());
         let mut panel = panel(&wires, now);
-        panel.station.shown = Shown { owner: true, ..Shown::default() };
+        panel.station.shown = LampState { owner: true, ..LampState::default() };
         play(&mut panel, &mut now, ASK * 3);
-        panel.station.shown = Shown { standby: true, alarm: true, ..Shown::default() };
+        panel.station.shown = LampState { standby: true, alarm: true, ..LampState::default() };
         play(&mut panel, &mut now, ASK * 3);
         assert_eq!(wires[0].history(), [true, false]);
         assert_eq!(wires[1].history(), [false, true]);
@@ -349,8 +349,8 @@ mod tests {
     #[test]
     fn a_pin_that_is_not_there_is_a_problem_and_is_tried_again() {
         let (now, defects) = (Instant::now(), Defects::default());
-        let mut wanted = Wanted { pins: vec![("button", "gpiochip99:1".into())], tried: None };
-        let mut panel = Panel::bare(Bench::default());
+        let mut wanted = PendingPins { pins: vec![("button", "gpiochip99:1".into())], tried: None };
+        let mut panel = PanelDriver::bare(Bench::default());
         assert!(wanted.due(now) && !wanted.due(now));
         let why = panel.connect("button", "gpiochip99:1", now).expect_err("no such chip");
         assert!(why.contains("gpiochip99"), "{why}");
@@ -375,12 +375,15 @@ mod tests {
             nodes: vec![me],
             ..Report::default()
         };
-        assert_eq!(Shown::of(&report), Shown { standby: true, ..Shown::default() });
+        assert_eq!(LampState::of(&report), LampState { standby: true, ..LampState::default() });
         report.groups.push(group("pi"));
-        assert_eq!(Shown::of(&report), Shown { owner: true, ..Shown::default() });
+        assert_eq!(LampState::of(&report), LampState { owner: true, ..LampState::default() });
         report.groups = vec![GroupReport { able: false, ..group("laptop") }];
         report.problems = vec!["no carrier".into()];
-        assert_eq!(Shown::of(&report), Shown { alarm: true, ..Shown::default() });
-        assert_eq!(Daemon { runtime: "/nowhere".into(), client: None }.shown(), Shown::UNKNOWN);
+        assert_eq!(LampState::of(&report), LampState { alarm: true, ..LampState::default() });
+        assert_eq!(
+            DaemonBackend { runtime: "/nowhere".into(), client: None }.shown(),
+            LampState::UNKNOWN
+        );
     }
 }

@@ -5,12 +5,12 @@
 //! engine dies or is started anew, the kernel asks them to end; the next engine waits for that, and
 //! starts them anew.
 use crate::control::{Conditions, Defects};
-use latido_config::{Config, Program};
-use latido_node::logging::{Calls, Teller};
-use latido_platform::family::Family;
+use latido_config::{NodeConfig, Program};
+use latido_node::logging::{HookSettings, Logger};
 use latido_platform::gate::Tag;
-use latido_platform::output::Output;
-use latido_platform::process::{Child, End, Launch, Wake, spawn_as, wait_readable};
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{Child, ChildExit, Launch, Wake, spawn_as, wait_readable};
+use latido_platform::process_tree::Family;
 use latido_platform::thread;
 use latido_platform::user::User;
 use log::{Level, error, info, warn};
@@ -50,14 +50,14 @@ const NOTE: &str = "programs";
 pub(super) const FAILFAST: &str = "failfast";
 
 /// What scripts are told.
-pub(super) fn who(config: &Config, me: usize) -> latido_node::resource::Who<'_> {
+pub(super) fn who(config: &NodeConfig, me: usize) -> latido_node::resource::NodeContext<'_> {
     let ha_dir = config.source.is_heartbeat().then(|| config.source.path());
     let node = config.nodes.get(me).map_or("", String::as_str);
-    latido_node::resource::Who { node, ha_dir, rule: config.rule }
+    latido_node::resource::NodeContext { node, ha_dir, rule: config.rule }
 }
 
 /// What the configuration adds to that, and where the daemon is found that runs the script.
-pub(super) fn for_scripts(config: &Config, runtime: &Path) -> Vec<(String, String)> {
+pub(super) fn for_scripts(config: &NodeConfig, runtime: &Path) -> Vec<(String, String)> {
     let place = (RUNTIME_DIR.to_owned(), runtime.display().to_string());
     std::iter::once(place).chain(config.environment.iter().cloned()).collect()
 }
@@ -80,9 +80,9 @@ impl Programs {
     /// # Errors
     /// No descriptor is to be had.
     pub(super) fn new(
-        config: &Config,
+        config: &NodeConfig,
         me: usize,
-        (runtime, teller): (&Path, &Teller),
+        (runtime, teller): (&Path, &Logger),
         defects: &Defects,
     ) -> io::Result<(Programs, Conditions)> {
         let who = who(config, me);
@@ -95,7 +95,7 @@ impl Programs {
                 Some((name.into_string().ok()?, value.into_string().ok()?))
             };
             let own = std::env::vars_os().filter_map(text);
-            teller.call(Calls {
+            teller.call(HookSettings {
                 program: hooks.program,
                 timeout: hooks.timeout,
                 events: hooks.events,
@@ -116,7 +116,7 @@ impl Programs {
     ///
     /// # Errors
     /// No thread is to be had.
-    pub(super) fn start(&mut self, config: &Config) -> io::Result<()> {
+    pub(super) fn start(&mut self, config: &NodeConfig) -> io::Result<()> {
         let note = self.runtime.join(NOTE);
         let before = std::fs::read_to_string(&note).ok().and_then(|text| text.trim().parse().ok());
         let before: usize = before.unwrap_or(0);
@@ -128,8 +128,9 @@ impl Programs {
         }
         let tag = Tag::of_directory(&self.runtime).to_string();
         let jobs = config.programs.iter().enumerate();
-        let jobs = jobs.map(|(index, program)| Job::new(program.clone(), family(&tag, index)));
-        let keeper = Keeper {
+        let jobs =
+            jobs.map(|(index, program)| ProgramJob::new(program.clone(), family(&tag, index)));
+        let keeper = ProgramRunner {
             jobs: jobs.collect(),
             gone: (config.programs.len()..before).map(|index| family(&tag, index)).collect(),
             environment: self.environment.clone(),
@@ -144,7 +145,7 @@ impl Programs {
     }
 
     /// At an `orderly` end, ends them and waits for that. Else the next engine does so, and sooner.
-    pub(super) fn end(self, orderly: bool, teller: &Teller) {
+    pub(super) fn end(self, orderly: bool, teller: &Logger) {
         if !orderly {
             return;
         }
@@ -163,16 +164,16 @@ fn family(tag: &str, index: usize) -> Family {
 }
 
 /// One program.
-struct Job {
+struct ProgramJob {
     program: Program,
     family: Family,
-    main: Option<(Child, Output)>,
-    state: State,
-    deaths: Deaths,
+    main: Option<(Child, ScriptOutput)>,
+    state: ProgramState,
+    deaths: CrashCount,
 }
 
 #[derive(Debug)]
-enum State {
+enum ProgramState {
     /// To be started then.
     Due(Instant),
     /// Runs since then.
@@ -188,7 +189,7 @@ type FileState = (u64, i64, i64);
 
 /// What follows from a death.
 #[derive(Debug, PartialEq, Eq)]
-enum Next {
+enum RestartDecision {
     Again(Duration),
     Never,
     TooFast,
@@ -196,29 +197,29 @@ enum Next {
 
 /// Deaths in a row that came quickly.
 #[derive(Debug, Default)]
-struct Deaths(u32);
+struct CrashCount(u32);
 
-impl Deaths {
+impl CrashCount {
     /// `end`: `None`: it could not even be started.
-    fn next(&mut self, end: Option<End>, lived: Duration) -> Next {
-        if end == Some(End::Exited(NOT_AGAIN)) {
-            return Next::Never;
+    fn next(&mut self, end: Option<ChildExit>, lived: Duration) -> RestartDecision {
+        if end == Some(ChildExit::Exited(NOT_AGAIN)) {
+            return RestartDecision::Never;
         }
         self.0 = if lived < QUICK { self.0 + 1 } else { 0 };
         match self.0 {
-            0 | 1 => Next::Again(Duration::ZERO),
-            2..=QUICK_MAX => {
-                Next::Again(FIRST_PAUSE.saturating_mul(1 << (self.0 - 2)).min(LONGEST_PAUSE))
-            }
-            _ => Next::TooFast,
+            0 | 1 => RestartDecision::Again(Duration::ZERO),
+            2..=QUICK_MAX => RestartDecision::Again(
+                FIRST_PAUSE.saturating_mul(1 << (self.0 - 2)).min(LONGEST_PAUSE),
+            ),
+            _ => RestartDecision::TooFast,
         }
     }
 }
 
-impl Job {
-    fn new(program: Program, family: Family) -> Job {
-        let state = State::Due(Instant::now());
-        Job { program, family, main: None, state, deaths: Deaths::default() }
+impl ProgramJob {
+    fn new(program: Program, family: Family) -> ProgramJob {
+        let state = ProgramState::Due(Instant::now());
+        ProgramJob { program, family, main: None, state, deaths: CrashCount::default() }
     }
 
     fn path(&self) -> &str {
@@ -230,7 +231,7 @@ impl Job {
         Some((meta.ino(), meta.ctime(), meta.ctime_nsec()))
     }
 
-    fn spawn(&self, environment: &[(String, String)]) -> Result<(Child, Output), String> {
+    fn spawn(&self, environment: &[(String, String)]) -> Result<(Child, ScriptOutput), String> {
         let path = self.path();
         let user = self.program.user.as_deref().map(|user| User::find(user, None)).transpose()?;
         if user.as_ref().is_none_or(|user| user.uid == 0) {
@@ -246,23 +247,23 @@ impl Job {
         let launch = Launch { family, user: user.as_ref(), asked: true, ..Launch::default() };
         let started = spawn_as(command, &launch);
         let (child, pipe) = started.map_err(|error| format!("it cannot be run: {error}"))?;
-        Ok((child, Output::new(pipe, "program", path.to_owned(), Level::Info)))
+        Ok((child, ScriptOutput::new(pipe, "program", path.to_owned(), Level::Info)))
     }
 
     /// Starts it when it is due. Why it may have died, if it has.
     fn begin(&mut self, environment: &[(String, String)]) -> Option<String> {
         match &self.state {
-            State::Due(at) if *at <= Instant::now() => {}
-            State::GivenUp(_, file) if self.file() != *file => {
+            ProgramState::Due(at) if *at <= Instant::now() => {}
+            ProgramState::GivenUp(_, file) if self.file() != *file => {
                 info!("program {}: it has changed: it is started again", self.path());
-                self.deaths = Deaths::default();
+                self.deaths = CrashCount::default();
             }
             _ => return None,
         }
         match self.spawn(environment) {
             Ok(main) => {
                 self.main = Some(main);
-                self.state = State::Runs(Instant::now());
+                self.state = ProgramState::Runs(Instant::now());
                 None
             }
             Err(why) => self.judge(None, Duration::ZERO, &why),
@@ -277,8 +278,8 @@ impl Job {
         output.read();
         output.finish();
         let how = match end {
-            End::Exited(code) => format!("it ended with exit code {code}"),
-            End::Signalled(signal) => format!("it was killed by signal {signal}"),
+            ChildExit::Exited(code) => format!("it ended with exit code {code}"),
+            ChildExit::Signalled(signal) => format!("it was killed by signal {signal}"),
         };
         let last = output.last();
         let mut how = if last.is_empty() { how } else { format!("{how}: {last}") };
@@ -289,29 +290,29 @@ impl Job {
             how.push_str("; it had gone into the background: tell it to stay in the foreground");
         }
         let lived = match self.state {
-            State::Runs(since) => since.elapsed(),
+            ProgramState::Runs(since) => since.elapsed(),
             _ => Duration::ZERO,
         };
         self.judge(Some(end), lived, &how)
     }
 
-    fn judge(&mut self, end: Option<End>, lived: Duration, how: &str) -> Option<String> {
+    fn judge(&mut self, end: Option<ChildExit>, lived: Duration, how: &str) -> Option<String> {
         let path = self.path().to_owned();
         self.state = match self.deaths.next(end, lived) {
-            Next::Never => {
+            RestartDecision::Never => {
                 info!(
                     "program {path}: it ended with exit code {NOT_AGAIN}: it is not started again"
                 );
-                self.state = State::Done;
+                self.state = ProgramState::Done;
                 return None;
             }
-            Next::Again(pause) => {
+            RestartDecision::Again(pause) => {
                 warn!("program {path}: {how}; started again");
-                State::Due(Instant::now() + pause)
+                ProgramState::Due(Instant::now() + pause)
             }
-            Next::TooFast => {
+            RestartDecision::TooFast => {
                 error!("program {path}: respawning too fast: {how}; it is not started again");
-                State::GivenUp(how.to_owned(), self.file())
+                ProgramState::GivenUp(how.to_owned(), self.file())
             }
         };
         Some(format!("{path}: {how}"))
@@ -320,26 +321,26 @@ impl Job {
     /// When to look at it again, whatever happens.
     fn due(&self) -> Option<Instant> {
         match &self.state {
-            State::Due(at) => Some(*at),
-            State::Runs(since) => Some(*since + QUICK).filter(|at| *at > Instant::now()),
-            State::GivenUp(..) => Some(Instant::now() + LOOK),
-            State::Done => None,
+            ProgramState::Due(at) => Some(*at),
+            ProgramState::Runs(since) => Some(*since + QUICK).filter(|at| *at > Instant::now()),
+            ProgramState::GivenUp(..) => Some(Instant::now() + LOOK),
+            ProgramState::Done => None,
         }
     }
 
     /// Nothing is wrong with it now.
     fn is_sound(&self) -> bool {
         match &self.state {
-            State::Runs(since) => since.elapsed() >= QUICK,
-            State::Done => true,
-            State::Due(_) | State::GivenUp(..) => false,
+            ProgramState::Runs(since) => since.elapsed() >= QUICK,
+            ProgramState::Done => true,
+            ProgramState::Due(_) | ProgramState::GivenUp(..) => false,
         }
     }
 }
 
 /// Looks after all of them.
-struct Keeper {
-    jobs: Vec<Job>,
+struct ProgramRunner {
+    jobs: Vec<ProgramJob>,
     /// What is left of programs that the configuration does not have any more.
     gone: Vec<Family>,
     environment: Vec<(String, String)>,
@@ -351,7 +352,7 @@ struct Keeper {
     end: Arc<(Wake, AtomicBool)>,
 }
 
-impl Keeper {
+impl ProgramRunner {
     fn run(mut self) {
         // Where it cannot be written, the next engine looks only for those that it starts itself.
         let _ = std::fs::write(&self.note, self.jobs.len().max(self.gone.len()).to_string());
@@ -396,12 +397,12 @@ impl Keeper {
     /// Tells people and the engine how they are.
     fn report(&mut self) {
         let mut careful = self.jobs.iter().filter(|job| job.program.failfast);
-        if careful.all(Job::is_sound) {
+        if careful.all(ProgramJob::is_sound) {
             self.died = None;
             self.conditions.forget(FAILFAST);
         }
         let given_up = self.jobs.iter().filter_map(|job| match &job.state {
-            State::GivenUp(why, _) => {
+            ProgramState::GivenUp(why, _) => {
                 let path = job.path();
                 Some(format!(
                     "program {path} is not started any more (respawning too fast): {why}. Mend it; \
@@ -426,7 +427,7 @@ impl Keeper {
 
     fn wait(&self) {
         let now = Instant::now();
-        let mut limit = self.jobs.iter().filter_map(Job::due).min();
+        let mut limit = self.jobs.iter().filter_map(ProgramJob::due).min();
         let mut fds = vec![Some(self.end.0.as_fd())];
         for (child, output) in self.jobs.iter().filter_map(|job| job.main.as_ref()) {
             if child.fd().is_none() {
@@ -444,18 +445,21 @@ mod tests {
 
     #[test]
     fn who_dies_too_often_is_given_up_and_who_asks_for_it_at_once() {
-        let (mut deaths, crash) = (Deaths::default(), Some(End::Signalled(11)));
+        let (mut deaths, crash) = (CrashCount::default(), Some(ChildExit::Signalled(11)));
         let second = Duration::from_secs(1);
         let mut pauses = Vec::new();
-        while let Next::Again(pause) = deaths.next(crash, second) {
+        while let RestartDecision::Again(pause) = deaths.next(crash, second) {
             pauses.push(pause);
         }
         assert_eq!(pauses.len(), 10, "the eleventh is too much");
         assert!(pauses[0].is_zero() && pauses.windows(2).all(|pair| pair[0] <= pair[1]));
         // One that has lived for a while counts from the beginning.
-        assert_eq!(deaths.next(crash, QUICK), Next::Again(Duration::ZERO));
-        assert_eq!(deaths.next(None, Duration::ZERO), Next::Again(Duration::ZERO));
-        assert_eq!(deaths.next(Some(End::Exited(0)), second), Next::Again(FIRST_PAUSE));
-        assert_eq!(deaths.next(Some(End::Exited(100)), second), Next::Never);
+        assert_eq!(deaths.next(crash, QUICK), RestartDecision::Again(Duration::ZERO));
+        assert_eq!(deaths.next(None, Duration::ZERO), RestartDecision::Again(Duration::ZERO));
+        assert_eq!(
+            deaths.next(Some(ChildExit::Exited(0)), second),
+            RestartDecision::Again(FIRST_PAUSE)
+        );
+        assert_eq!(deaths.next(Some(ChildExit::Exited(100)), second), RestartDecision::Never);
     }
 }

@@ -4,43 +4,43 @@
 //! what is new. Before that this engine stops what the new file does not have any more, by the
 //! definition that it was started by ([`super::change`]). Keys alone change without a restart: not
 //! even a heartbeat is missed.
-use super::Options;
-use super::change::Change;
-use super::keys::{Exchange, KeyHandle};
+use super::EngineOptions;
+use super::keys::{KeyChange, KeyHandle};
+use super::resource_changes::ConfigChange;
 use crate::control::Reloaded;
 use crate::control::facts::Facts;
-use latido_api::Answer;
+use latido_api::ControlReply;
 use latido_config::lease::Silencer;
-use latido_config::{Config, Rule};
+use latido_config::{NodeConfig, Rule};
 use latido_core::id::NodeId;
-use latido_node::logging::notify::Notify;
-use latido_node::resource::{Leftovers, Parts};
+use latido_node::logging::systemd::SdNotify;
+use latido_node::resource::{GroupChanger, Leftovers};
 use latido_node::run_dir::RuntimeDir;
 use std::sync::{Arc, Mutex};
 
 /// What the control socket's thread needs for a reload.
 pub(super) struct Reload {
-    options: Options,
-    config: Config,
+    options: EngineOptions,
+    config: NodeConfig,
     /// What is in force since with other keys.
-    next: Arc<Mutex<Option<Config>>>,
+    next: Arc<Mutex<Option<NodeConfig>>>,
     me: usize,
     facts: Facts,
     clerk: KeyHandle,
     /// Where the configuration in force is kept.
     place: Arc<RuntimeDir>,
     /// Stops what goes.
-    parts: Parts,
+    parts: GroupChanger,
     /// What runs here and is not in force.
     leftovers: Arc<Leftovers>,
 }
 
 impl Reload {
     pub(super) fn new(
-        (options, config, me): (&Options, &Config, usize),
+        (options, config, me): (&EngineOptions, &NodeConfig, usize),
         facts: Facts,
         (clerk, place): (KeyHandle, RuntimeDir),
-        (parts, leftovers): (Parts, Arc<Leftovers>),
+        (parts, leftovers): (GroupChanger, Arc<Leftovers>),
     ) -> Reload {
         let (options, config, place) = (options.clone(), config.clone(), Arc::new(place));
         let next = Arc::default();
@@ -48,10 +48,10 @@ impl Reload {
     }
 
     #[allow(clippy::type_complexity)]
-    pub(super) fn hook(mut self) -> Box<dyn FnMut(bool) -> Result<Reloaded, Answer> + Send> {
+    pub(super) fn hook(mut self) -> Box<dyn FnMut(bool) -> Result<Reloaded, ControlReply> + Send> {
         // For `systemctl status`: the file is being read. If the engine is started anew by it, the
         // next one says when it is ready.
-        let notify = Notify::from_env();
+        let notify = SdNotify::from_env();
         Box::new(move |sure| {
             notify.reloading();
             let reloaded = self.reload(sure);
@@ -60,7 +60,7 @@ impl Reload {
         })
     }
 
-    fn reload(&mut self, sure: bool) -> Result<Reloaded, Answer> {
+    fn reload(&mut self, sure: bool) -> Result<Reloaded, ControlReply> {
         if let Some(now) = self.next.lock().ok().and_then(|mut next| next.take()) {
             self.config = now;
         }
@@ -72,7 +72,7 @@ impl Reload {
             };
             let first = loaded.diagnostics.iter().find(error);
             let why = first.map_or_else(|| "it has errors".to_owned(), ToString::to_string);
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 format!("the configuration is not valid; nothing was changed: {why}"),
                 "run `latido check`, mend it, and reload again",
             ));
@@ -82,11 +82,11 @@ impl Reload {
                 Some(file) => format!("nothing in it has changed; {file} is being read again"),
                 None => "nothing in it has changed".to_owned(),
             };
-            let answer = Answer::done(Some(note));
+            let answer = ControlReply::done(Some(note));
             return Ok(Reloaded::Done(Box::new(self.facts.clone()), answer));
         }
         let me = new.local_node(self.options.node.as_deref()).map_err(|error| {
-            Answer::no(format!("nothing was changed: {error}"), "keep this node in the list")
+            ControlReply::no(format!("nothing was changed: {error}"), "keep this node in the list")
         })?;
         if me != self.me || !new.voters().eq(self.config.voters()) {
             let one_by_one = "the list may change by one voter at a time: add one first, then \
@@ -97,7 +97,7 @@ impl Reload {
             // Two lists that are both counted by could each have a majority.
             let counted = [&self.config, &new].iter().all(|it| it.rule == Rule::Majority);
             let apart = self.config.voters_apart(&new);
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 "nothing was changed: the list of voters is another one",
                 if counted && apart > 1 { one_by_one } else { at_once },
             ));
@@ -108,11 +108,11 @@ impl Reload {
             self.peers_are_reached(&new)?;
             self.keys_reach_the_peer(&new)?;
         }
-        let change = match (Config { keys: self.config.keys.clone(), ..new.clone() }) == self.config
-        {
-            true => None,
-            false => Some(self.change(new.clone())?),
-        };
+        let change =
+            match (NodeConfig { keys: self.config.keys.clone(), ..new.clone() }) == self.config {
+                true => None,
+                false => Some(self.change(new.clone())?),
+            };
         if wary
             && !sure
             && let Err(_) = self.keys().peers_have(&new.keys)
@@ -134,11 +134,13 @@ impl Reload {
     }
 
     /// What is to be done for more than other keys.
-    fn change(&self, new: Config) -> Result<Change, Answer> {
+    fn change(&self, new: NodeConfig) -> Result<ConfigChange, ControlReply> {
         latido_config::settings(&new, self.me, false, Silencer::Lifetime)
             .and_then(|_| latido_node::resource::refuse_own(&new))
-            .map_err(|error| Answer::no(format!("nothing was changed: {error}"), "mend it"))?;
-        Ok(Change {
+            .map_err(|error| {
+                ControlReply::no(format!("nothing was changed: {error}"), "mend it")
+            })?;
+        Ok(ConfigChange {
             new,
             old: self.config.clone(),
             place: self.place.clone(),
@@ -149,16 +151,16 @@ impl Reload {
 
     /// What parts this node from those who still have the old file would make two owners of a
     /// healthy pair.
-    fn peers_are_reached(&self, new: &Config) -> Result<(), Answer> {
+    fn peers_are_reached(&self, new: &NodeConfig) -> Result<(), ControlReply> {
         let old = &self.config;
         if new.cluster != old.cluster {
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 "nothing was changed: no other node knows the cluster by its new name",
                 "stop Latido on all nodes, change the name everywhere, and start it again",
             ));
         }
         if !new.links.iter().any(|link| old.links.iter().any(|known| known.medium == link.medium)) {
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 "nothing was changed: no link is as it was, so the other nodes would not be heard",
                 "add the new link beside an old one, on all nodes, and reload each; then remove \
                  the old one",
@@ -169,7 +171,7 @@ impl Reload {
             self.clerk.key_of(node).is_some() && !self.clerk.waits_by_our_times(node)
         };
         if new.timing.interval * 2 > old.timing.dead && self.peers().any(|(node, _)| older(node)) {
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 "nothing was changed: with so few heartbeats this node would count as dead on a \
                  node with an older version",
                 "upgrade that one first; or raise `dead` first, on all nodes, and reload each; \
@@ -180,8 +182,8 @@ impl Reload {
     }
 
     /// A key that the peer has not seen yet would make two lonely nodes of a healthy pair.
-    fn keys_reach_the_peer(&self, new: &Config) -> Result<(), Answer> {
-        let key = |keys: &latido_config::Keys, number: u8| {
+    fn keys_reach_the_peer(&self, new: &NodeConfig) -> Result<(), ControlReply> {
+        let key = |keys: &latido_config::ClusterKeys, number: u8| {
             keys.keys.iter().find(|key| key.0 == number).map(|key| key.1)
         };
         let (old, new) = (&self.config.keys, &new.keys);
@@ -190,7 +192,7 @@ impl Reload {
         if still_opens && known_before {
             return Ok(());
         }
-        Err(Answer::no(
+        Err(ControlReply::no(
             "nothing was changed: the other node could not open our frames, or we not its own, \
              with these keys",
             "first add the new key on all nodes, the old one still in use, and reload each; then \
@@ -206,8 +208,8 @@ impl Reload {
         all.map(|node| (node, self.facts.names.node(node).to_owned()))
     }
 
-    fn keys(&self) -> Exchange {
-        Exchange {
+    fn keys(&self) -> KeyChange {
+        KeyChange {
             clerk: self.clerk.clone(),
             place: self.place.clone(),
             peers: self.peers().collect(),

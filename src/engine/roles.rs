@@ -5,10 +5,10 @@
 //! part in it.
 use latido_api::Client;
 use latido_api::report::{GroupReport, Report};
-use latido_config::{Config, Group, Kind};
+use latido_config::{GroupConfig, NodeConfig, ResourceSpec};
 use latido_core::id::GroupId;
 use latido_core::io::{NodeState, Phase};
-use latido_node::resource::{Orders, Roles, Seen};
+use latido_node::resource::{CrmView, Orders, Roles};
 use latido_platform::thread;
 use std::io;
 use std::path::Path;
@@ -25,14 +25,14 @@ const STACK: usize = 256 << 10;
 ///
 /// # Errors
 /// No thread is to be had.
-pub(super) fn watch(config: &Config, runtime: &Path, orders: Orders) -> io::Result<()> {
-    let promotable = |group: &Group| {
-        let is = |kind: &Kind| matches!(kind, Kind::Ocf(ocf) if ocf.promotable);
+pub(super) fn watch(config: &NodeConfig, runtime: &Path, orders: Orders) -> io::Result<()> {
+    let promotable = |group: &GroupConfig| {
+        let is = |kind: &ResourceSpec| matches!(kind, ResourceSpec::Ocf(ocf) if ocf.promotable);
         group.resources.iter().any(|resource| is(&resource.kind))
     };
     let groups = GroupId::all().zip(&config.groups).filter(|(_, group)| promotable(group));
-    let mut all: Vec<Told> = groups
-        .map(|(id, group)| Told { id, name: group.name.clone(), ..Told::default() })
+    let mut all: Vec<GroupRoles> = groups
+        .map(|(id, group)| GroupRoles { id, name: group.name.clone(), ..GroupRoles::default() })
         .collect();
     if all.is_empty() {
         return Ok(());
@@ -62,7 +62,7 @@ pub(super) fn watch(config: &Config, runtime: &Path, orders: Orders) -> io::Resu
     thread::start("roles", STACK, look).map(drop)
 }
 
-fn seen(status: &Report) -> Seen {
+fn seen(status: &Report) -> CrmView {
     let running =
         status.groups.iter().filter_map(|group| Some((group.name.clone(), owner(group)?)));
     let there = |state| state == NodeState::Alive || state == NodeState::Late;
@@ -70,7 +70,7 @@ fn seen(status: &Report) -> Seen {
         let alive = node.me || node.state.known().is_some_and(there);
         (node.name.clone(), alive)
     });
-    Seen { nodes: nodes.collect(), groups: running.collect() }
+    CrmView { nodes: nodes.collect(), groups: running.collect() }
 }
 
 /// Where a group runs, once it does.
@@ -80,7 +80,7 @@ fn owner(group: &GroupReport) -> Option<String> {
 
 /// A group, and what its worker was told.
 #[derive(Default)]
-struct Told {
+struct GroupRoles {
     id: GroupId,
     name: String,
     /// Since when nobody runs it.
@@ -88,7 +88,7 @@ struct Told {
     last: Option<Roles>,
 }
 
-impl Told {
+impl GroupRoles {
     /// What is new for it.
     fn news(&mut self, status: &Report) -> Option<Roles> {
         let group = status.groups.iter().find(|group| group.name == self.name)?;

@@ -1,38 +1,38 @@
 //! Makes the engine's parts: threads that may block, their mailboxes, the core.
-use super::flight::FlightNotice;
+use super::admin_state::AdminStopWriter;
+use super::event_loop::{Engine, EngineParts};
 use super::gate::LeaseGate;
-use super::notes::{Owned, note};
+use super::interfaces::{self, SensorEvent};
+use super::notes::{OwnedResources, note};
 use super::programs::{self, who};
-use super::senses::{self, Sense};
-use super::turn::{Engine, Parts};
-use super::ways::{self, WaysOut};
-use super::wishes::WishWriter;
+use super::recorder_dumps::DumpSender;
+use super::uplinks::{self, UplinkRouting};
 use super::{
-    Options, carried, companions, drbd, flight, health, keys, leases, leftovers, manager, panel,
-    reload, watchdog, wires, wishes,
+    EngineOptions, admin_state, companions, drbd, file_sync, health, keys, leases, leftovers,
+    panel, recorder_dumps, reload, systemd_status, watchdog, wires,
 };
 use crate::control::facts::{Facts, takeovers};
-use crate::control::{Conditions, Defects, Hooks, Server, Told, Troubles};
+use crate::control::{CompanionReports, Conditions, Defects, LinkProblems, Server, ServerHooks};
 use crate::supervisor;
 use latido_api::Level;
 use latido_api::report::Realtime;
-use latido_config::Config;
+use latido_config::NodeConfig;
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
 use latido_core::{Cluster, Identity};
-use latido_node::fence::{FenceResult, Fences, Own};
+use latido_node::fence::{FenceResult, Fences, SelfFencer};
 use latido_node::link::{Opener, Ports};
-use latido_node::link_stats::Recorder;
-use latido_node::logging::notify::Notify;
-use latido_node::logging::{self, Teller};
-use latido_node::reachability::{Finding, Guards, Inquest, Rival};
-use latido_node::resource::{Contest, JobResult, Resources};
-use latido_node::run_dir::{self, RuntimeDir, Vouch};
+use latido_node::link_stats::StatsRecorder;
+use latido_node::logging::systemd::SdNotify;
+use latido_node::logging::{self, Logger};
+use latido_node::reachability::{Diagnoser, GuardFinding, Guards, Rival};
+use latido_node::resource::{AddressConflict, JobResult, Resources};
+use latido_node::run_dir::{self, RuntimeDir, SharedDeadlines};
 use latido_platform::filter::HeaderFilter;
 use latido_platform::mailbox::{Mailbox, Sender, mailbox};
 use latido_platform::signal::Signals;
 use latido_platform::{clock, sched};
-use latido_recorder::Recorded;
+use latido_recorder::RecordedCluster;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -42,18 +42,18 @@ use std::sync::atomic::AtomicU64;
 const LETTERS: usize = 128;
 
 /// What runs here, for whoever changes it; and what of it is not in force.
-type Running = (latido_node::resource::Parts, Arc<latido_node::resource::Leftovers>);
+type RunningParts = (latido_node::resource::GroupChanger, Arc<latido_node::resource::Leftovers>);
 
 /// What this engine was started with: every part of it is made from that.
 pub(super) struct Startup<'a> {
-    pub(super) options: &'a Options,
-    pub(super) config: &'a Config,
+    pub(super) options: &'a EngineOptions,
+    pub(super) config: &'a NodeConfig,
     pub(super) me: usize,
     pub(super) runtime: &'a RuntimeDir,
-    pub(super) teller: &'a Teller,
+    pub(super) teller: &'a Logger,
     pub(super) defects: Defects,
     pub(super) conditions: Conditions,
-    pub(super) ways: Arc<WaysOut>,
+    pub(super) ways: Arc<UplinkRouting>,
 }
 
 impl Startup<'_> {
@@ -85,7 +85,7 @@ impl Startup<'_> {
         signals: Signals,
         tongue: logging::NoticeSender,
         started: Instant,
-    ) -> Result<(Parts, Server), String> {
+    ) -> Result<(EngineParts, Server), String> {
         let Startup { options, config, me, runtime, teller, .. } = *self;
         let say = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
         let (reports, report_sender) = mailbox(LETTERS).map_err(say("no mailbox"))?;
@@ -96,10 +96,12 @@ impl Startup<'_> {
         let (fences, fenced) = fences(config, me).map_err(say("cannot prepare fencing"))?;
         let own = own(config, me).map_err(say("cannot prepare self_fence"))?;
         let wires = self.wires(sense_sender.clone())?;
-        senses::watch(config, sense_sender.clone()).map_err(say("cannot watch the interfaces"))?;
+        interfaces::watch(config, sense_sender.clone())
+            .map_err(say("cannot watch the interfaces"))?;
         let (guards, findings) = self.guards(&resources)?;
         let inquest = inquest(config, &guards, teller).map_err(say("cannot start a thread"))?;
-        let recorder = Recorder::open(runtime, config, me, started).map_err(|it| it.to_string())?;
+        let recorder =
+            StatsRecorder::open(runtime, config, me, started).map_err(|it| it.to_string())?;
         let gate = self.gate(&resources);
         let (told, copier) = self.copies(&resources, sense_sender.clone())?;
         let (watchdog, settings) = self.watched(in_force, &gate)?;
@@ -117,7 +119,7 @@ impl Startup<'_> {
         let vouch = runtime.vouch().map_err(|error| error.to_string())?;
         let (cluster, leases) = self.born(settings, remembered.as_deref(), &vouch, leases)?;
         let (cluster, wishes, flight) = self.noted(cluster)?;
-        let parts = Parts {
+        let parts = EngineParts {
             cluster,
             groups: config.groups.len(),
             leased: config.rule == latido_config::Rule::Majority,
@@ -140,7 +142,7 @@ impl Startup<'_> {
             voters,
             leases,
             wishes,
-            notify: Notify::from_env(),
+            notify: SdNotify::from_env(),
             tongue,
             vouch,
             shared,
@@ -172,8 +174,8 @@ impl Startup<'_> {
         &self,
         shared: Arc<[AtomicU64]>,
         reports: Sender<JobResult>,
-        senses: &Sender<Sense>,
-    ) -> Result<(Resources, Running), String> {
+        senses: &Sender<SensorEvent>,
+    ) -> Result<(Resources, RunningParts), String> {
         let Startup { config, me, runtime, .. } = *self;
         let report = move |report| _ = reports.put(report);
         let say = |error| format!("cannot start the resources' threads: {error}");
@@ -194,19 +196,19 @@ impl Startup<'_> {
     fn copies(
         &self,
         resources: &Resources,
-        senses: Sender<Sense>,
-    ) -> Result<(Told, std::sync::mpsc::SyncSender<carried::CopyOrder>), String> {
+        senses: Sender<SensorEvent>,
+    ) -> Result<(CompanionReports, std::sync::mpsc::SyncSender<file_sync::CopyOrder>), String> {
         let places = (self.options.state_dir.as_path(), self.runtime.path());
         let (first, hearers) = (!supervisor::is_started_again(), (senses, self.conditions.clone()));
-        let copies = carried::Copies::load((self.config, self.me), places, hearers, first);
+        let copies = file_sync::LocalCopies::load((self.config, self.me), places, hearers, first);
         copies.join(resources);
-        let told = Told::default();
+        let told = CompanionReports::default();
         let copier =
             copies.follow(&told).map_err(|error| format!("cannot start a thread: {error}"));
         Ok((told, copier?))
     }
 
-    fn wires(&self, senses: Sender<Sense>) -> Result<wires::Wires, String> {
+    fn wires(&self, senses: Sender<SensorEvent>) -> Result<wires::Wires, String> {
         let wires = wires::start(self.config, self.me, senses, self.teller);
         wires.map_err(|error| format!("cannot start a thread: {error}"))
     }
@@ -226,10 +228,10 @@ impl Startup<'_> {
         &self,
         in_force: bool,
         gate: &LeaseGate,
-    ) -> Result<(watchdog::WatchdogKeeper, latido_core::Config), String> {
+    ) -> Result<(watchdog::WatchdogFeeder, latido_core::Config), String> {
         let Startup { config, me, runtime, teller, .. } = *self;
         let places = (runtime.path(), self.options.state_dir.as_path());
-        let watchdog = watchdog::WatchdogKeeper::choose(config, places, teller);
+        let watchdog = watchdog::WatchdogFeeder::choose(config, places, teller);
         let counted = watchdog.counted(config);
         let settings = latido_config::settings(&counted, me, in_force, gate.silencer())?;
         Ok((watchdog, settings))
@@ -240,9 +242,9 @@ impl Startup<'_> {
         &self,
         settings: latido_core::Config,
         memory: Option<&[u8]>,
-        vouch: &Vouch,
+        vouch: &SharedDeadlines,
         leases: leases::LeaseNote,
-    ) -> Result<(Cluster, leases::Notary), String> {
+    ) -> Result<(Cluster, leases::LeaseWriter), String> {
         let waited = settings.blackout;
         let identity = identity(memory, held_until(vouch))?;
         let mut cluster = Cluster::new(settings, &identity, clock::now());
@@ -255,9 +257,10 @@ impl Startup<'_> {
     }
 
     /// Gives the core what people have said before, and whoever notes what they say from now on.
-    fn wishes(&self, cluster: &mut Cluster) -> io::Result<wishes::WishWriter> {
+    fn wishes(&self, cluster: &mut Cluster) -> io::Result<admin_state::AdminStopWriter> {
         let Startup { options, config, me, runtime, teller, .. } = *self;
-        let note = wishes::WishNote::new(config, (&options.state_dir, runtime.path()), me);
+        let note =
+            admin_state::AdminStopFile::new(config, (&options.state_dir, runtime.path()), me);
         let noted = note.read(teller);
         cluster.recall_wishes(&noted);
         note.clerk(noted, teller.clone(), self.defects.clone())
@@ -265,17 +268,21 @@ impl Startup<'_> {
 
     /// The core with its flight recorder, and whoever notes people's wishes and what needs
     /// explaining.
-    fn noted(&self, mut cluster: Cluster) -> Result<(Recorded, WishWriter, FlightNotice), String> {
+    fn noted(
+        &self,
+        mut cluster: Cluster,
+    ) -> Result<(RecordedCluster, AdminStopWriter, DumpSender), String> {
         let say = |error: io::Error| format!("cannot start a thread: {error}");
         let wishes = self.wishes(&mut cluster).map_err(say)?;
-        let cluster = Recorded::new(cluster);
+        let cluster = RecordedCluster::new(cluster);
         let place = (self.me, self.options.state_dir.as_path());
-        let flight = flight::start(self.config, place, &cluster, self.teller).map_err(say)?;
+        let flight =
+            recorder_dumps::start(self.config, place, &cluster, self.teller).map_err(say)?;
         Ok((cluster, wishes, flight))
     }
 
     /// What asks the LAN and the references, and where its findings come.
-    fn guards(&self, resources: &Resources) -> Result<(Guards, Mailbox<Finding>), String> {
+    fn guards(&self, resources: &Resources) -> Result<(Guards, Mailbox<GuardFinding>), String> {
         let Startup { config, me, options, .. } = *self;
         let say = |error: io::Error| format!("cannot ask references and LAN: {error}");
         let (findings, sender) = mailbox(LETTERS).map_err(say)?;
@@ -286,26 +293,30 @@ impl Startup<'_> {
         let guards = guards.map_err(say)?;
         let board = guards.board();
         resources.tell_contests(move |contest| {
-            let Contest { group, interface, ours, holder, heard } = contest;
+            let AddressConflict { group, interface, ours, holder, heard } = contest;
             board.note_rival(Rival::new(group, interface, holder, clock::now(), heard));
             if board.gives_way(interface, ours, &holder) {
-                let _ = referee.put(Finding::Contested(group));
+                let _ = referee.put(GuardFinding::Contested(group));
             }
         });
         Ok((guards, findings))
     }
 
     /// Threads that pass on what is told, and those that ask by the control socket, as people do.
-    fn companions(&self, facts: &Facts, senses: Sender<Sense>) -> Result<drbd::Shared, String> {
+    fn companions(
+        &self,
+        facts: &Facts,
+        senses: Sender<SensorEvent>,
+    ) -> Result<drbd::SharedDisks, String> {
         let Startup { config, runtime, teller, .. } = *self;
         let (found, runtime) = ((&facts.unfit, &facts.conditions), runtime.path());
         let say = |error| format!("cannot start a thread: {error}");
         let disks = self.told(facts, senses).map_err(say)?;
         health::start(config.health.as_ref(), runtime, found, teller)
             .and_then(|()| panel::start(&config.panel, runtime, self.defects.clone(), teller))
-            .and_then(|()| manager::start(runtime))
+            .and_then(|()| systemd_status::start(runtime))
             .and_then(|()| {
-                let desk = super::desk::place(&self.options.state_dir, config, self.me);
+                let desk = super::web::place(&self.options.state_dir, config, self.me);
                 let node = &config.nodes[self.me];
                 let said = (self.defects.clone(), facts.told.clone());
                 companions::start(config, (runtime, desk), node, said, self.ways.clone())
@@ -316,10 +327,10 @@ impl Startup<'_> {
 }
 
 /// What fails too often makes this node a poor place for its group.
-fn tell_troubles(resources: &Resources, senses: Sender<Sense>) {
+fn tell_troubles(resources: &Resources, senses: Sender<SensorEvent>) {
     resources.tell_troubles(move |trouble| {
         let failing = trouble.failing.map(latido_config::span);
-        let _ = senses.put(Sense::Failing(trouble.group, failing));
+        let _ = senses.put(SensorEvent::Failing(trouble.group, failing));
     });
 }
 
@@ -334,48 +345,48 @@ fn identity(
 }
 
 /// Until when the predecessor's engine vouched for each group, read before it is overwritten.
-fn held_until(vouch: &Vouch) -> [Instant; GROUPS_MAX] {
+fn held_until(vouch: &SharedDeadlines) -> [Instant; GROUPS_MAX] {
     std::array::from_fn(|index| Instant::from_micros(vouch.get(index)))
 }
 
 /// What opens the links; the kernel keeps back frames that are none of the cluster's.
-fn opener(config: &Config) -> io::Result<Opener> {
+fn opener(config: &NodeConfig) -> io::Result<Opener> {
     let tag = config.cluster_tag();
     let filter = HeaderFilter::new(latido_core::wire::VERSION, &[tag]).with_strangers();
     Opener::new(config.links.clone(), filter, config.realtime)
 }
 
 /// Whoever fences, and where the results come.
-fn fences(config: &Config, me: usize) -> io::Result<(Fences, Mailbox<FenceResult>)> {
+fn fences(config: &NodeConfig, me: usize) -> io::Result<(Fences, Mailbox<FenceResult>)> {
     let (results, sender) = mailbox(LETTERS)?;
     Ok((Fences::start(config, me, move |result| _ = sender.put(result))?, results))
 }
 
 /// Whoever finds out why a peer is silent tells it by the log.
-fn inquest(config: &Config, guards: &Guards, teller: &Teller) -> io::Result<Inquest> {
+fn inquest(config: &NodeConfig, guards: &Guards, teller: &Logger) -> io::Result<Diagnoser> {
     let teller = teller.clone();
-    Inquest::start(config, guards.board(), move |found| {
+    Diagnoser::start(config, guards.board(), move |found| {
         teller.explain(Level::Error, found.text.clone(), found.cause.word());
     })
 }
 
 /// The command by which this machine ends itself, made ready.
-fn own(config: &Config, me: usize) -> io::Result<Option<Own>> {
+fn own(config: &NodeConfig, me: usize) -> io::Result<Option<SelfFencer>> {
     let node = config.nodes.get(me).map_or("", String::as_str);
     let own = config.fencing.own.as_ref();
-    (own.is_some() || config.watchdog.is_some()).then(|| Own::start(own, node)).transpose()
+    (own.is_some() || config.watchdog.is_some()).then(|| SelfFencer::start(own, node)).transpose()
 }
 
 fn control(
-    started_with: (&Options, &Config, usize),
+    started_with: (&EngineOptions, &NodeConfig, usize),
     runtime: &RuntimeDir,
-    teller: &Teller,
+    teller: &Logger,
     facts: Facts,
     clerk: keys::KeyHandle,
-    running: Running,
-) -> io::Result<(Server, crate::control::EnginePort, Troubles)> {
+    running: RunningParts,
+) -> io::Result<(Server, crate::control::EnginePort, LinkProblems)> {
     let (_, config, _) = started_with;
-    let owned = Owned::of(config);
+    let owned = OwnedResources::of(config);
     let place = runtime.share()?;
     let reload = reload::Reload::new(started_with, facts.clone(), (clerk, place), running);
     let mut place = runtime.share()?;
@@ -387,19 +398,19 @@ fn control(
     };
     let (options, _, me) = started_with;
     let known = (options.source.clone(), options.state_dir.clone());
-    let uplink = ways::settings_hook(known.clone(), me, runtime.share()?);
-    let use_uplink = ways::wish_hook(known.clone(), me, runtime.share()?);
-    let sync = carried::sync_hook(known.clone(), me, runtime.share()?);
-    let monitor = super::watched::hook(known.clone(), me, runtime.share()?);
-    let desk = super::desk::hook(known, me, runtime.share()?);
+    let uplink = uplinks::settings_hook(known.clone(), me, runtime.share()?);
+    let use_uplink = uplinks::wish_hook(known.clone(), me, runtime.share()?);
+    let sync = file_sync::sync_hook(known.clone(), me, runtime.share()?);
+    let monitor = super::mon::hook(known.clone(), me, runtime.share()?);
+    let desk = super::web::hook(known, me, runtime.share()?);
     let (reload, restore) = (reload.hook(), Box::new(restore));
-    let hooks = Hooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
+    let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
     let troubles = facts.troubles.clone();
     let (server, port) = Server::start(&runtime.socket(), facts, teller.clone(), hooks)?;
     Ok((server, port, troubles))
 }
 
-fn facts(config: &Config, teller: &Teller, gate: &LeaseGate, started: Instant) -> Facts {
+fn facts(config: &NodeConfig, teller: &Logger, gate: &LeaseGate, started: Instant) -> Facts {
     let realtime = become_real_time(config, teller);
     let mut facts = Facts::of(config, gate.silencer(), realtime, started);
     facts.supervisor = supervisor::guardian_pid();
@@ -408,7 +419,7 @@ fn facts(config: &Config, teller: &Teller, gate: &LeaseGate, started: Instant) -
 }
 
 /// Real-time priority and locked memory, as far as they are permitted.
-fn become_real_time(config: &Config, teller: &Teller) -> Realtime {
+fn become_real_time(config: &NodeConfig, teller: &Logger) -> Realtime {
     let mut realtime = Realtime::default();
     let lend = |priority| supervisor::guardian_pid().map(|pid| sched::lend(pid, priority));
     let Some(priority) = config.realtime else {

@@ -3,8 +3,8 @@
 //! differ by one voter.
 use crate::control::Defects;
 use latido_api::Level;
-use latido_config::{Config, Outlives, Rule, replace_file};
-use latido_node::logging::Teller;
+use latido_config::{Durability, NodeConfig, Rule, replace_file};
+use latido_node::logging::Logger;
 use latido_platform::thread;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ const STACK: usize = 128 << 10;
 
 /// What the note says of the configured list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Noted {
+pub(super) enum VoterListState {
     /// It is in force.
     InForce,
     /// It is new: every node has to show it first.
@@ -25,17 +25,17 @@ pub(super) enum Noted {
 
 /// Where the list in force is noted.
 #[derive(Clone, Debug)]
-pub(super) struct VoterList {
+pub(super) struct VoterListFile {
     path: PathBuf,
     voters: BTreeSet<String>,
     matters: bool,
 }
 
-impl VoterList {
+impl VoterListFile {
     /// The list of `config`, noted in `dir`.
-    pub(super) fn new(config: &Config, dir: &Path, me: usize) -> VoterList {
+    pub(super) fn new(config: &NodeConfig, dir: &Path, me: usize) -> VoterListFile {
         let node = config.nodes.get(me).map_or("", String::as_str);
-        VoterList {
+        VoterListFile {
             path: dir.join(format!("voters-{}-{node}", config.cluster)),
             voters: config.voters().map(str::to_owned).collect(),
             matters: config.rule == Rule::Majority,
@@ -46,13 +46,15 @@ impl VoterList {
     ///
     /// # Errors
     /// Where the two differ by more than one voter, or the note cannot be read: what to do.
-    pub(super) fn look(&self) -> Result<Noted, String> {
+    pub(super) fn look(&self) -> Result<VoterListState, String> {
         if !self.matters {
-            return Ok(Noted::InForce);
+            return Ok(VoterListState::InForce);
         }
         let text = match fs::read_to_string(&self.path) {
             Ok(text) => text,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Noted::New),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                return Ok(VoterListState::New);
+            }
             Err(error) => {
                 let path = self.path.display();
                 return Err(format!("cannot read the list of voters in force, {path}: {error}"));
@@ -62,8 +64,8 @@ impl VoterList {
         let changed: Vec<&str> =
             noted.symmetric_difference(&self.voters).map(String::as_str).collect();
         match changed.len() {
-            0 => Ok(Noted::InForce),
-            1 => Ok(Noted::New),
+            0 => Ok(VoterListState::InForce),
+            1 => Ok(VoterListState::New),
             _ => Err(format!(
                 "the list of voters may change by one at a time, or two halves could each have a \
                  majority: in force is {}, configured is {}. Let every node run with one voter \
@@ -77,7 +79,7 @@ impl VoterList {
     }
 
     /// A thread that notes the list when the engine says so: the engine waits for no disk.
-    pub(super) fn notary(self, teller: Teller, defects: Defects) -> io::Result<SyncSender<()>> {
+    pub(super) fn notary(self, teller: Logger, defects: Defects) -> io::Result<SyncSender<()>> {
         let (sender, orders) = sync_channel::<()>(1);
         let work = move || {
             while orders.recv().is_ok() {
@@ -109,7 +111,7 @@ impl VoterList {
             fs::create_dir_all(dir)?;
         }
         let text: String = self.voters.iter().map(|voter| format!("{voter}\n")).collect();
-        replace_file(&self.path, text.as_bytes(), 0o644, Outlives::PowerCut)
+        replace_file(&self.path, text.as_bytes(), 0o644, Durability::PowerCut)
     }
 }
 
@@ -122,16 +124,16 @@ fn list(voters: &BTreeSet<String>) -> String {
 mod tests {
     use super::*;
 
-    fn list_of(path: &Path, voters: &[&str]) -> VoterList {
+    fn list_of(path: &Path, voters: &[&str]) -> VoterListFile {
         let voters = voters.iter().map(|name| (*name).to_owned()).collect();
-        VoterList { path: path.join("voters-c-a"), voters, matters: true }
+        VoterListFile { path: path.join("voters-c-a"), voters, matters: true }
     }
 
     #[test]
     fn what_cannot_be_noted_is_a_problem_until_it_can() {
         let dir = std::env::temp_dir().join(format!("latido-defects-{}", std::process::id()));
         fs::write(&dir, "in the way").expect("a file");
-        let settings = latido_node::logging::Settings::new(latido_config::Log::default());
+        let settings = latido_node::logging::LogSettings::new(latido_config::Log::default());
         let (teller, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
         let defects = Defects::default();
         let list = list_of(&dir, &["a", "b"]);
@@ -147,7 +149,7 @@ mod tests {
         wait(&|list| list.len() == 1 && list[0].contains("--state-dir"));
         fs::remove_file(&dir).expect("removed");
         wait(&|list| list.is_empty());
-        assert_eq!(list.look(), Ok(Noted::InForce));
+        assert_eq!(list.look(), Ok(VoterListState::InForce));
         fs::remove_dir_all(&dir).expect("removed");
     }
 
@@ -155,11 +157,11 @@ mod tests {
     fn one_voter_at_a_time() {
         let dir = std::env::temp_dir().join(format!("latido-voters-{}", std::process::id()));
         let three = list_of(&dir, &["a", "b", "c"]);
-        assert_eq!(three.look(), Ok(Noted::New));
+        assert_eq!(three.look(), Ok(VoterListState::New));
         three.note().expect("noted");
-        assert_eq!(three.look(), Ok(Noted::InForce));
-        assert_eq!(list_of(&dir, &["a", "b", "c", "d"]).look(), Ok(Noted::New));
-        assert_eq!(list_of(&dir, &["a", "b"]).look(), Ok(Noted::New));
+        assert_eq!(three.look(), Ok(VoterListState::InForce));
+        assert_eq!(list_of(&dir, &["a", "b", "c", "d"]).look(), Ok(VoterListState::New));
+        assert_eq!(list_of(&dir, &["a", "b"]).look(), Ok(VoterListState::New));
         let error = list_of(&dir, &["a", "b", "c", "d", "e"]).look().expect_err("two more");
         assert!(error.contains("one at a time") && error.contains("remove"), "{error}");
         // A replacement is two changes.

@@ -1,16 +1,16 @@
 //! What resets this machine when the engine no longer vouches for it: chosen at the start, in the
 //! order of trust, and petted from the loop itself when the core permits it.
 use latido_api::Level;
-use latido_config::{Config, format_duration};
+use latido_config::{NodeConfig, format_duration};
 use latido_core::id::GroupSet;
 use latido_core::time::{Duration, Instant};
-use latido_node::logging::Teller;
-use latido_node::logging::notify::Notify;
+use latido_node::logging::Logger;
+use latido_node::logging::systemd::SdNotify;
 use latido_platform::clock;
-use latido_platform::gpio::{self, Output, Pin};
+use latido_platform::gpio::{self, GpioOutput, Pin};
 use latido_platform::watchdog::{
-    Applies, Armed, Fact, Info, Measured, Wanted, WatchdogStatus, holder, kept_by_init, known,
-    measured, open, software, stop,
+    Applies, Armed, ArmedInfo, Fact, ResetResult, WatchdogRequest, WatchdogStatus, holder,
+    kept_by_init, known, measured, open, software, stop,
 };
 use std::path::{Path, PathBuf};
 
@@ -21,18 +21,18 @@ const NOTE: &str = "watchdog";
 pub const MANAGER_REBOOTS: &str = "LATIDO_FAILURE_ACTION";
 
 /// What resets this machine when it is not petted in time.
-enum Resetter {
+enum WatchdogBackend {
     /// Nothing; a stop that hangs may still end the machine.
     Nothing,
     Device(Armed),
     /// A chip that watches a pin for changes; its level, and what starts and stops the chip.
-    Chip(Box<dyn Output>, bool, Option<Box<dyn Output>>),
+    Chip(Box<dyn GpioOutput>, bool, Option<Box<dyn GpioOutput>>),
     Manager,
 }
 
 /// Keeps the watchdog.
-pub(super) struct WatchdogKeeper {
-    resetter: Resetter,
+pub(super) struct WatchdogFeeder {
+    resetter: WatchdogBackend,
     board: WatchdogStatus,
     /// More often would be work for nothing.
     every: Duration,
@@ -43,14 +43,14 @@ pub(super) struct WatchdogKeeper {
     majority: bool,
 }
 
-impl WatchdogKeeper {
+impl WatchdogFeeder {
     /// Chooses by what is configured and what is there. What was chosen is said, and why nothing
     /// better was.
     pub(super) fn choose(
-        config: &Config,
+        config: &NodeConfig,
         (runtime, state): (&Path, &Path),
-        teller: &Teller,
-    ) -> WatchdogKeeper {
+        teller: &Logger,
+    ) -> WatchdogFeeder {
         let note = runtime.join(NOTE);
         let wanted = config.watchdog.as_ref().filter(|one| one.gpio.is_none()).map(wanted);
         let here = |left: &Path| wanted.as_ref().is_some_and(|one| one.device == left);
@@ -63,13 +63,13 @@ impl WatchdogKeeper {
             }
         }
         let (resetter, mut fact) = match &config.watchdog {
-            None => (Resetter::Nothing, Fact::default()),
+            None => (WatchdogBackend::Nothing, Fact::default()),
             Some(watchdog) => find(watchdog, config.timing.interval, (runtime, state)),
         };
-        if !matches!(resetter, Resetter::Manager) {
-            fact.restarts_after = Notify::from_env().watchdog_interval().map(|half| half * 2);
+        if !matches!(resetter, WatchdogBackend::Manager) {
+            fact.restarts_after = SdNotify::from_env().watchdog_interval().map(|half| half * 2);
         }
-        if let (Resetter::Device(_), Applies::Device(info)) = (&resetter, &fact.applies)
+        if let (WatchdogBackend::Device(_), Applies::Device(info)) = (&resetter, &fact.applies)
             && let Err(error) = std::fs::write(&note, info.device.display().to_string())
         {
             teller.say(Level::Warning, format!("the watchdog is not noted: {error}"));
@@ -81,7 +81,7 @@ impl WatchdogKeeper {
         let every = latido_config::span(fact.bound.unwrap_or_default()).ratio(1, 16);
         board.choose(fact);
         let majority = config.rule == latido_config::Rule::Majority;
-        WatchdogKeeper {
+        WatchdogFeeder {
             resetter,
             board,
             every,
@@ -97,7 +97,7 @@ impl WatchdogKeeper {
     }
 
     /// The configuration with the bound that was found: what the leases count with.
-    pub(super) fn counted(&self, config: &Config) -> Config {
+    pub(super) fn counted(&self, config: &NodeConfig) -> NodeConfig {
         let mut counted = config.clone();
         if let Some(watchdog) = &mut counted.watchdog {
             // Zero counts for nothing: the machine can still reset itself.
@@ -107,20 +107,20 @@ impl WatchdogKeeper {
     }
 
     /// The core vouches for one more timeout.
-    pub(super) fn pet(&mut self, now: Instant, notify: &Notify) {
+    pub(super) fn pet(&mut self, now: Instant, notify: &SdNotify) {
         if now < self.next || self.board.is_held_back() {
             return;
         }
         self.next = now + self.every;
         self.petted = Some(now);
         let petted = match &mut self.resetter {
-            Resetter::Nothing => Ok(()),
-            Resetter::Manager => {
+            WatchdogBackend::Nothing => Ok(()),
+            WatchdogBackend::Manager => {
                 notify.watchdog();
                 Ok(())
             }
-            Resetter::Device(armed) => armed.pet(),
-            Resetter::Chip(pin, level, _) => {
+            WatchdogBackend::Device(armed) => armed.pet(),
+            WatchdogBackend::Chip(pin, level, _) => {
                 *level = !*level;
                 pin.set(*level)
             }
@@ -130,7 +130,7 @@ impl WatchdogKeeper {
 
     /// Whether the service manager's watchdog is petted only when the core permits it.
     pub(super) fn is_manager(&self) -> bool {
-        matches!(self.resetter, Resetter::Manager)
+        matches!(self.resetter, WatchdogBackend::Manager)
     }
 
     /// No engine follows. What may still run here is a reason to let it bite: under `majority`
@@ -143,7 +143,7 @@ impl WatchdogKeeper {
                 "something could not be stopped here, so the watchdog {device} is left running: it \
                  will reset this machine"
             );
-            if let Resetter::Device(armed) = self.resetter {
+            if let WatchdogBackend::Device(armed) = self.resetter {
                 let since = self.petted.map(|at| clock::now().since(at).micros());
                 let since = since.map_or(info.timeout, std::time::Duration::from_micros);
                 armed.leave(info.timeout.saturating_sub(since));
@@ -151,9 +151,11 @@ impl WatchdogKeeper {
             return;
         }
         let stopped = match self.resetter {
-            Resetter::Device(armed) => armed.disarm(),
-            Resetter::Chip(_, _, Some(mut enable)) => enable.set(false).is_ok(),
-            Resetter::Chip(_, _, None) | Resetter::Manager | Resetter::Nothing => false,
+            WatchdogBackend::Device(armed) => armed.disarm(),
+            WatchdogBackend::Chip(_, _, Some(mut enable)) => enable.set(false).is_ok(),
+            WatchdogBackend::Chip(_, _, None)
+            | WatchdogBackend::Manager
+            | WatchdogBackend::Nothing => false,
         };
         if stopped {
             let _ = std::fs::remove_file(&self.note);
@@ -166,8 +168,8 @@ impl WatchdogKeeper {
     }
 }
 
-fn wanted(watchdog: &latido_config::Watchdog) -> Wanted {
-    Wanted {
+fn wanted(watchdog: &latido_config::WatchdogConfig) -> WatchdogRequest {
+    WatchdogRequest {
         device: watchdog.device.clone(),
         timeout: watchdog.timeout,
         pretimeout: watchdog.pretimeout,
@@ -175,10 +177,10 @@ fn wanted(watchdog: &latido_config::Watchdog) -> Wanted {
 }
 
 /// Opens a device, and counts with what its last test has shown.
-fn take(wanted: &Wanted, (runtime, state): (&Path, &Path)) -> Result<Armed, String> {
+fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Armed, String> {
     let device = wanted.device.display();
     let lame = |identity: &str| match measured(state, identity) {
-        Some(Measured::Never(file)) => Some(format!(
+        Some(ResetResult::Never(file)) => Some(format!(
             "{device} ({identity}) has not reset this machine when it was tested: mend that, stop \
              Latido here and repeat `latido watchdog test --device {device}`, or remove {}",
             file.display()
@@ -207,16 +209,16 @@ fn take(wanted: &Wanted, (runtime, state): (&Path, &Path)) -> Result<Armed, Stri
 
 /// In the order of trust: the device, the service manager, the kernel's timer, our own reboot.
 fn find(
-    watchdog: &latido_config::Watchdog,
+    watchdog: &latido_config::WatchdogConfig,
     interval: std::time::Duration,
     (runtime, state): (&Path, &Path),
-) -> (Resetter, Fact) {
+) -> (WatchdogBackend, Fact) {
     let wanted = &wanted(watchdog);
     let device = |armed: Armed, passed_over: Vec<String>| {
         let info = armed.info().clone();
         let bound = Some(info.timeout);
         (
-            Resetter::Device(armed),
+            WatchdogBackend::Device(armed),
             Fact { applies: Applies::Device(info), bound, passed_over, ..Fact::default() },
         )
     };
@@ -234,7 +236,7 @@ fn find(
         },
     }
     let reboots = std::env::var(MANAGER_REBOOTS).is_ok_and(|action| action.starts_with("reboot-"));
-    let manager = Notify::from_env().watchdog_interval().filter(|_| reboots).map(|half| half * 2);
+    let manager = SdNotify::from_env().watchdog_interval().filter(|_| reboots).map(|half| half * 2);
     if let Some(service) = manager.filter(|service| *service <= interval * 2) {
         passed_over.push(format!(
             "the service manager (WatchdogSec={}) would reset a healthy machine: the engine \
@@ -251,19 +253,24 @@ fn find(
         });
         let bound = Some(service + machine);
         let applies = Applies::Manager(service);
-        return (Resetter::Manager, Fact { applies, bound, passed_over, ..Fact::default() });
+        return (WatchdogBackend::Manager, Fact { applies, bound, passed_over, ..Fact::default() });
     }
     let softdog = software().filter(|device| *device != wanted.device);
-    match softdog.map(|device| take(&Wanted { device, ..wanted.clone() }, (runtime, state))) {
+    match softdog
+        .map(|device| take(&WatchdogRequest { device, ..wanted.clone() }, (runtime, state)))
+    {
         Some(Ok(armed)) => return device(armed, passed_over),
         Some(Err(refused)) => passed_over.push(refused),
         None => {}
     }
-    (Resetter::Nothing, Fact { applies: Applies::Reboot, passed_over, ..Fact::default() })
+    (WatchdogBackend::Nothing, Fact { applies: Applies::Reboot, passed_over, ..Fact::default() })
 }
 
 /// A chip on a pin: it cannot be asked anything.
-fn take_chip(pin: &str, watchdog: &latido_config::Watchdog) -> Result<(Resetter, Info), String> {
+fn take_chip(
+    pin: &str,
+    watchdog: &latido_config::WatchdogConfig,
+) -> Result<(WatchdogBackend, ArmedInfo), String> {
     let take = |text: &str| {
         let pin = Pin::parse(text).ok_or_else(|| format!("`{text}` is no pin"))?;
         gpio::output(&pin).map_err(|error| error.to_string())
@@ -273,15 +280,15 @@ fn take_chip(pin: &str, watchdog: &latido_config::Watchdog) -> Result<(Resetter,
     if let Some(enable) = &mut enable {
         enable.set(true).map_err(|error| error.to_string())?;
     }
-    let info = Info {
+    let info = ArmedInfo {
         device: format!("pin {pin}").into(),
         identity: "a chip".to_owned(),
         timeout: watchdog.timeout,
         said: watchdog.timeout,
         stoppable: enable.is_some(),
-        ..Info::default()
+        ..ArmedInfo::default()
     };
-    Ok((Resetter::Chip(watched, false, enable), info))
+    Ok((WatchdogBackend::Chip(watched, false, enable), info))
 }
 
 /// What the log says of the choice.

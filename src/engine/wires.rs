@@ -1,12 +1,12 @@
 //! Heartbeat wires: a pin changes with every heartbeat, and the other node watches it.
 //!
 //! A wire carries no frame, so it grants nothing and proves nothing: it says that a loop turns.
-use super::senses::Sense;
+use super::interfaces::SensorEvent;
 use latido_api::Level;
-use latido_config::Config;
+use latido_config::NodeConfig;
 use latido_core::id::NodeId;
-use latido_node::logging::Teller;
-use latido_platform::gpio::{self, Input, Output, Pin, Rest};
+use latido_node::logging::Logger;
+use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::mailbox::Sender;
 use latido_platform::thread;
 use std::time::{Duration, Instant};
@@ -17,7 +17,7 @@ const LOOKS: [Duration; 2] = [Duration::from_millis(1), Duration::from_millis(20
 
 /// The pins that this node drives, and their levels.
 #[derive(Default)]
-pub(super) struct Wires(Vec<(Box<dyn Output>, bool)>);
+pub(super) struct Wires(Vec<(Box<dyn GpioOutput>, bool)>);
 
 impl Wires {
     /// A heartbeat goes out.
@@ -31,17 +31,17 @@ impl Wires {
 }
 
 /// What is watched.
-struct Watched {
+struct WatchedWire {
     name: String,
-    pin: Box<dyn Input>,
+    pin: Box<dyn GpioInput>,
     level: bool,
     changed: Instant,
     beats: bool,
 }
 
-impl Watched {
-    fn new(name: String, pin: Box<dyn Input>, now: Instant) -> Watched {
-        Watched { name, pin, level: false, changed: now, beats: false }
+impl WatchedWire {
+    fn new(name: String, pin: Box<dyn GpioInput>, now: Instant) -> WatchedWire {
+        WatchedWire { name, pin, level: false, changed: now, beats: false }
     }
 
     /// Whether it has changed, and whether it has begun or ended to beat.
@@ -61,10 +61,10 @@ impl Watched {
 /// # Errors
 /// No thread is to be had.
 pub(super) fn start(
-    config: &Config,
+    config: &NodeConfig,
     me: usize,
-    senses: Sender<Sense>,
-    teller: &Teller,
+    senses: Sender<SensorEvent>,
+    teller: &Logger,
 ) -> std::io::Result<Wires> {
     let mut wires = Wires::default();
     let Some(peer) = (0..config.nodes.len()).find(|node| *node != me).and_then(NodeId::new) else {
@@ -75,7 +75,7 @@ pub(super) fn start(
         match take(wire) {
             Ok((drives, watches)) => {
                 wires.0.push((drives, false));
-                watched.push(Watched::new(wire.watch.clone(), watches, Instant::now()));
+                watched.push(WatchedWire::new(wire.watch.clone(), watches, Instant::now()));
             }
             Err(why) => teller.say(Level::Warning, format!("heartbeat wire: {why}")),
         }
@@ -89,7 +89,7 @@ pub(super) fn start(
         loop {
             for wire in &mut watched {
                 let (changed, told) = wire.look(dead, Instant::now());
-                if changed && !senses.put(Sense::Beat(peer)) {
+                if changed && !senses.put(SensorEvent::Beat(peer)) {
                     return;
                 }
                 let name = &wire.name;
@@ -112,9 +112,9 @@ pub(super) fn start(
 }
 
 /// Both ends at this node.
-type Ends = (Box<dyn Output>, Box<dyn Input>);
+type WireEnds = (Box<dyn GpioOutput>, Box<dyn GpioInput>);
 
-fn take(wire: &latido_config::Wire) -> Result<Ends, String> {
+fn take(wire: &latido_config::Wire) -> Result<WireEnds, String> {
     let parse = |text: &str| Pin::parse(text).ok_or_else(|| format!("`{text}` is no pin"));
     let drives = gpio::output(&parse(&wire.drive)?).map_err(|error| error.to_string())?;
     let watches = gpio::input(&parse(&wire.watch)?, Rest::Inactive);
@@ -130,7 +130,7 @@ mod tests {
     fn a_wire_beats_while_the_other_loop_turns() {
         let (wire, start) = (SimulatedPin::default(), Instant::now());
         let mut ours = Wires(vec![(Box::new(wire.clone()), false)]);
-        let mut theirs = Watched::new("17".into(), Box::new(wire.clone()), start);
+        let mut theirs = WatchedWire::new("17".into(), Box::new(wire.clone()), start);
         let dead = Duration::from_millis(100);
         let at = |ms| start + Duration::from_millis(ms);
         assert_eq!(theirs.look(dead, at(0)), (false, None), "nothing yet");

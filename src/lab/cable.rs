@@ -1,5 +1,5 @@
 //! A null-modem cable: two pseudo-terminals and a thread that carries bytes between them.
-use super::error::{Doing, Result};
+use super::error::{ErrorContext, LabResult};
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec};
 use rustix::pty::OpenptFlags;
 use rustix::termios::OptionalActions;
@@ -21,18 +21,18 @@ const CLOSED_PAUSE: Duration = Duration::from_millis(5);
 
 /// One of a cable's two ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum CableEnd {
     /// At the node named first.
     First,
     /// At the node named second.
     Second,
 }
 
-impl End {
+impl CableEnd {
     fn index(self) -> usize {
         match self {
-            End::First => 0,
-            End::Second => 1,
+            CableEnd::First => 0,
+            CableEnd::Second => 1,
         }
     }
 }
@@ -40,14 +40,14 @@ impl End {
 /// A serial cable that can be cut, unplugged, and disturbed.
 #[derive(Debug)]
 pub struct NullModem {
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<CableState>>,
     /// Of the thread that delivers, and of those that fetch.
     wakes: [Arc<OwnedFd>; 3],
     threads: Vec<JoinHandle<()>>,
 }
 
 #[derive(Debug)]
-struct State {
+struct CableState {
     /// Bytes per second; `None`: as fast as they come.
     speed: Option<f64>,
     /// Where the nodes find their devices: links to the pseudo-terminals.
@@ -58,36 +58,36 @@ struct State {
     /// By sender: what leaves this end is lost.
     lost: [bool; 2],
     /// By sender.
-    ways: [Way; 2],
+    ways: [CableQueue; 2],
     stopped: bool,
 }
 
 /// One direction.
 #[derive(Debug)]
-struct Way {
+struct CableQueue {
     queue: VecDeque<u8>,
     /// Until when the line is busy with what was delivered.
     busy_until: Instant,
     carried: u64,
 }
 
-impl Default for Way {
-    fn default() -> Way {
-        Way { queue: VecDeque::new(), busy_until: Instant::now(), carried: 0 }
+impl Default for CableQueue {
+    fn default() -> CableQueue {
+        CableQueue { queue: VecDeque::new(), busy_until: Instant::now(), carried: 0 }
     }
 }
 
 impl NullModem {
     /// Joins two devices that will be found at `paths`. `baud` limits the speed as a real line
     /// does, at ten bits per byte; `None` does not.
-    pub fn new(paths: [PathBuf; 2], baud: Option<u32>) -> Result<NullModem> {
+    pub fn new(paths: [PathBuf; 2], baud: Option<u32>) -> LabResult<NullModem> {
         let bell = || {
             let flags = EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK;
             rustix::event::eventfd(0, flags).map(Arc::new).doing("creating a cable")
         };
         let wakes = [bell()?, bell()?, bell()?];
         let masters = [Some(pseudo_terminal(&paths[0])?), Some(pseudo_terminal(&paths[1])?)];
-        let state = Arc::new(Mutex::new(State {
+        let state = Arc::new(Mutex::new(CableState {
             speed: baud.map(|baud| f64::from(baud) / 10.0),
             paths,
             masters,
@@ -110,13 +110,13 @@ impl NullModem {
     }
 
     /// The device at an end.
-    pub fn path(&self, end: End) -> PathBuf {
+    pub fn path(&self, end: CableEnd) -> PathBuf {
         self.lock().paths[end.index()].clone()
     }
 
     /// Whether what an end sends arrives. `set(First, false)` and `set(Second, false)` together
     /// are a cut cable, one alone is a broken wire.
-    pub fn set(&self, sender: End, arrives: bool) {
+    pub fn set(&self, sender: CableEnd, arrives: bool) {
         let mut state = self.lock();
         state.lost[sender.index()] = !arrives;
         if !arrives {
@@ -127,7 +127,7 @@ impl NullModem {
     }
 
     /// Pulls a USB adapter out: the device vanishes under whoever has it open.
-    pub fn unplug(&self, end: End) {
+    pub fn unplug(&self, end: CableEnd) {
         let mut state = self.lock();
         let _ = fs::remove_file(&state.paths[end.index()]);
         state.masters[end.index()] = None;
@@ -138,7 +138,7 @@ impl NullModem {
     }
 
     /// Plugs it in again, as a new device under the same name.
-    pub fn plug(&self, end: End) -> Result<()> {
+    pub fn plug(&self, end: CableEnd) -> LabResult<()> {
         self.unplug(end);
         let mut state = self.lock();
         let master = pseudo_terminal(&state.paths[end.index()])?;
@@ -150,7 +150,7 @@ impl NullModem {
 
     /// Lets bytes arrive at an end that nobody has sent: noise, or what a test makes up. More than
     /// the line can hold is lost.
-    pub fn inject(&self, receiver: End, bytes: &[u8]) {
+    pub fn inject(&self, receiver: CableEnd, bytes: &[u8]) {
         let mut state = self.lock();
         let queue = &mut state.ways[1 - receiver.index()].queue;
         let room = BUFFER_MAX.saturating_sub(queue.len());
@@ -160,11 +160,11 @@ impl NullModem {
     }
 
     /// Bytes that an end has sent and that arrived.
-    pub fn carried(&self, sender: End) -> u64 {
+    pub fn carried(&self, sender: CableEnd) -> u64 {
         self.lock().ways[sender.index()].carried
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, CableState> {
         lock(&self.state)
     }
 
@@ -188,12 +188,12 @@ impl Drop for NullModem {
     }
 }
 
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+fn lock(state: &Mutex<CableState>) -> MutexGuard<'_, CableState> {
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A new pseudo-terminal, raw from the start, linked to from `path`.
-fn pseudo_terminal(path: &Path) -> Result<Arc<OwnedFd>> {
+fn pseudo_terminal(path: &Path) -> LabResult<Arc<OwnedFd>> {
     let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
     let make = || {
         let master = rustix::pty::openpt(flags)?;
@@ -219,7 +219,7 @@ fn pseudo_terminal(path: &Path) -> Result<Arc<OwnedFd>> {
 
 /// Delivers bytes until told to stop. Never asks a terminal whether there is anything to read: that
 /// waits for a kernel thread without priority, and would hold up the other direction.
-fn pump(state: &Mutex<State>, wake: &OwnedFd) {
+fn pump(state: &Mutex<CableState>, wake: &OwnedFd) {
     super::machine_of_its_own();
     loop {
         let pause = {
@@ -238,7 +238,7 @@ fn pump(state: &Mutex<State>, wake: &OwnedFd) {
 }
 
 /// Takes what an end sends until told to stop.
-fn fetch(state: &Mutex<State>, end: usize, wake: &OwnedFd, pump: &OwnedFd) {
+fn fetch(state: &Mutex<CableState>, end: usize, wake: &OwnedFd, pump: &OwnedFd) {
     super::machine_of_its_own();
     let mut buffer = [0; BUFFER_MAX];
     loop {
@@ -287,7 +287,7 @@ fn wait(line: Option<&OwnedFd>, wake: &OwnedFd, pause: Option<Duration>) -> bool
     matches!(polled, Ok(_) | Err(rustix::io::Errno::INTR))
 }
 
-impl State {
+impl CableState {
     /// Moves what can be moved now. Returns after how long there is more to do by itself.
     fn deliver(&mut self, sender: usize, now: Instant) -> Option<Duration> {
         let way = &mut self.ways[sender];
@@ -345,7 +345,7 @@ mod tests {
             Bench { dir, cable }
         }
 
-        fn open(&self, end: End) -> File {
+        fn open(&self, end: CableEnd) -> File {
             File::options()
                 .read(true)
                 .write(true)
@@ -381,7 +381,7 @@ mod tests {
     #[test]
     fn bytes_cross_unchanged_both_ways() {
         let bench = Bench::new("cross", None);
-        let (mut one, mut two) = (bench.open(End::First), bench.open(End::Second));
+        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
         let all: Vec<u8> = (0..=255).collect();
         one.write_all(&all).unwrap();
         assert_eq!(read(&mut two, 256), all);
@@ -392,7 +392,7 @@ mod tests {
     #[test]
     fn a_slow_line_takes_its_time() {
         let bench = Bench::new("slow", Some(9600));
-        let (mut one, mut two) = (bench.open(End::First), bench.open(End::Second));
+        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
         let start = Instant::now();
         one.write_all(&[0x55; 480]).unwrap();
         assert_eq!(read(&mut two, 480).len(), 480);
@@ -404,12 +404,12 @@ mod tests {
     #[test]
     fn a_broken_wire_loses_one_direction_only() {
         let bench = Bench::new("broken", None);
-        let (mut one, mut two) = (bench.open(End::First), bench.open(End::Second));
-        bench.cable.set(End::First, false);
+        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
+        bench.cable.set(CableEnd::First, false);
         one.write_all(b"lost").unwrap();
         two.write_all(b"kept").unwrap();
         assert_eq!(read(&mut one, 4), b"kept");
-        bench.cable.set(End::First, true);
+        bench.cable.set(CableEnd::First, true);
         one.write_all(b"again").unwrap();
         assert_eq!(read(&mut two, 5), b"again");
     }
@@ -417,9 +417,9 @@ mod tests {
     #[test]
     fn an_unplugged_adapter_is_gone_and_comes_back() {
         let bench = Bench::new("plug", None);
-        let (mut one, mut two) = (bench.open(End::First), bench.open(End::Second));
-        bench.cable.unplug(End::First);
-        assert!(!bench.cable.path(End::First).exists());
+        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
+        bench.cable.unplug(CableEnd::First);
+        assert!(!bench.cable.path(CableEnd::First).exists());
         let gone = super::super::wait::until(
             Duration::from_secs(5),
             "the end of the device",
@@ -430,8 +430,8 @@ mod tests {
             },
         );
         gone.unwrap();
-        bench.cable.plug(End::First).unwrap();
-        let mut one = bench.open(End::First);
+        bench.cable.plug(CableEnd::First).unwrap();
+        let mut one = bench.open(CableEnd::First);
         two.write_all(b"hello").unwrap();
         assert_eq!(read(&mut one, 5), b"hello");
     }
@@ -439,7 +439,7 @@ mod tests {
     #[test]
     fn a_sender_faster_than_the_line_has_to_wait() {
         let bench = Bench::new("full", Some(1200));
-        let (mut one, _two) = (bench.open(End::First), bench.open(End::Second));
+        let (mut one, _two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
         let full = super::super::wait::until(Duration::from_secs(5), "a full line", || {
             one.write(&[0; 1024]).err().map(|why| why.kind())
         });
@@ -449,9 +449,9 @@ mod tests {
     #[test]
     fn what_is_injected_arrives() {
         let bench = Bench::new("inject", None);
-        let mut two = bench.open(End::Second);
-        let _one = bench.open(End::First);
-        bench.cable.inject(End::Second, b"\xff\x00noise");
+        let mut two = bench.open(CableEnd::Second);
+        let _one = bench.open(CableEnd::First);
+        bench.cable.inject(CableEnd::Second, b"\xff\x00noise");
         assert_eq!(read(&mut two, 7), b"\xff\x00noise");
     }
 }

@@ -1,7 +1,7 @@
 //! A client that asks an address, through its own stack and ARP cache, every millisecond.
-use super::error::{Doing, Result};
+use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
-use super::record::{AnsweredRequest, Attempt, Missed, Record};
+use super::record::{AnsweredRequest, Attempt, ClientLog, Missed};
 use rustix::event::Timespec;
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags};
@@ -30,7 +30,7 @@ pub enum Probe {
 
 /// What the client asks, and how patiently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Question {
+pub struct ClientPlan {
     /// How.
     pub probe: Probe,
     /// Whom.
@@ -41,10 +41,10 @@ pub struct Question {
     pub patience: Duration,
 }
 
-impl Question {
+impl ClientPlan {
     /// Asks `target` every millisecond and waits 250 ms for each answer.
-    pub fn every_millisecond(probe: Probe, target: SocketAddr) -> Question {
-        Question {
+    pub fn every_millisecond(probe: Probe, target: SocketAddr) -> ClientPlan {
+        ClientPlan {
             probe,
             target,
             interval: Duration::from_millis(1),
@@ -55,31 +55,31 @@ impl Question {
 
 /// A running client. It stops asking when dropped.
 #[derive(Debug)]
-pub struct Client {
-    record: Arc<Mutex<Record>>,
+pub struct LabClient {
+    record: Arc<Mutex<ClientLog>>,
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Client {
+impl LabClient {
     /// Begins to ask, from inside `namespace`.
-    pub fn start(namespace: &Namespace, question: Question) -> Result<Client> {
-        let record = Arc::new(Mutex::new(Record::default()));
+    pub fn start(namespace: &Namespace, question: ClientPlan) -> LabResult<LabClient> {
+        let record = Arc::new(Mutex::new(ClientLog::default()));
         let stop = Arc::new(AtomicBool::new(false));
         let shared = (Arc::clone(&record), Arc::clone(&stop));
         // A thread starts in the namespace of the one that starts it.
         let thread = namespace.run(move || {
             let (record, stop) = shared;
-            let asker = Asker::new(question, record).doing("starting the client")?;
+            let asker = ClientLoop::new(question, record).doing("starting the client")?;
             std::thread::Builder::new()
                 .name("client".into())
                 .spawn(move || asker.run(&stop))
                 .doing("starting the client's thread")
         })?;
-        Ok(Client { record, stop, thread: Some(thread) })
+        Ok(LabClient { record, stop, thread: Some(thread) })
     }
 
-    /// What was missed from `from` until `to`. Requests of the last [`Question::patience`] before
+    /// What was missed from `from` until `to`. Requests of the last [`ClientPlan::patience`] before
     /// `to` may still be in the air when asked too early; they are not counted then.
     pub fn missed(&self, from: Instant, to: Instant) -> Missed {
         self.lock().missed(from, to)
@@ -96,16 +96,16 @@ impl Client {
     }
 
     /// Everything up to now.
-    pub fn record(&self) -> Record {
+    pub fn record(&self) -> ClientLog {
         self.lock().clone()
     }
 
-    fn lock(&self) -> MutexGuard<'_, Record> {
+    fn lock(&self) -> MutexGuard<'_, ClientLog> {
         self.record.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Drop for Client {
+impl Drop for LabClient {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
@@ -115,26 +115,26 @@ impl Drop for Client {
 }
 
 /// A connection on its way.
-struct Open {
+struct OpenRequest {
     stream: TcpStream,
     sent: bool,
     reply: Vec<u8>,
 }
 
-struct Asker {
-    question: Question,
-    record: Arc<Mutex<Record>>,
+struct ClientLoop {
+    question: ClientPlan,
+    record: Arc<Mutex<ClientLog>>,
     poll: OwnedFd,
     timer: OwnedFd,
     /// The socket of [`Probe::Udp`].
     datagrams: Option<UdpSocket>,
     /// Requests in the air, oldest first, by number, with the time of asking.
-    waiting: VecDeque<(u64, Instant, Option<Open>)>,
+    waiting: VecDeque<(u64, Instant, Option<OpenRequest>)>,
     next: u64,
 }
 
-impl Asker {
-    fn new(question: Question, record: Arc<Mutex<Record>>) -> std::io::Result<Asker> {
+impl ClientLoop {
+    fn new(question: ClientPlan, record: Arc<Mutex<ClientLog>>) -> std::io::Result<ClientLoop> {
         let poll = epoll::create(CreateFlags::CLOEXEC)?;
         let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
         let timer = rustix::time::timerfd_create(TimerfdClockId::Monotonic, flags)?;
@@ -147,7 +147,15 @@ impl Asker {
             Probe::Http => None,
             Probe::Udp => Some(udp(&poll, question.target)?),
         };
-        Ok(Asker { question, record, poll, timer, datagrams, waiting: VecDeque::new(), next: 0 })
+        Ok(ClientLoop {
+            question,
+            record,
+            poll,
+            timer,
+            datagrams,
+            waiting: VecDeque::new(),
+            next: 0,
+        })
     }
 
     fn run(mut self, stop: &AtomicBool) {
@@ -192,7 +200,7 @@ impl Asker {
         self.waiting.push_back((number, now, open));
     }
 
-    fn connect(&self, number: u64) -> std::io::Result<Open> {
+    fn connect(&self, number: u64) -> std::io::Result<OpenRequest> {
         let domain = Domain::for_address(self.question.target);
         let socket = Socket::new(domain, Type::STREAM, Some(Protocol::TCP))?;
         socket.set_nonblocking(true)?;
@@ -205,7 +213,7 @@ impl Asker {
         }
         let flags = EventFlags::IN | EventFlags::OUT | EventFlags::ET;
         epoll::add(&self.poll, &socket, EventData::new_u64(number), flags)?;
-        Ok(Open { stream: socket.into(), sent: false, reply: Vec::new() })
+        Ok(OpenRequest { stream: socket.into(), sent: false, reply: Vec::new() })
     }
 
     /// Something has happened to request `number` (to the datagram socket: to any).
@@ -217,13 +225,13 @@ impl Asker {
         let Some((_, asked, open)) = self.waiting.get_mut(index) else { return };
         let asked = *asked;
         match open.as_mut().map(advance) {
-            Some(Step::Answered(server)) => {
+            Some(RequestState::Answered(server)) => {
                 self.waiting.remove(index);
                 self.note(asked, Some(&server));
             }
             // Recorded as unanswered when its time is over, as if it had never come.
-            Some(Step::Failed) => *open = None,
-            Some(Step::Waiting) | None => {}
+            Some(RequestState::Failed) => *open = None,
+            Some(RequestState::Waiting) | None => {}
         }
     }
 
@@ -284,34 +292,34 @@ fn udp(poll: &OwnedFd, target: SocketAddr) -> std::io::Result<UdpSocket> {
     Ok(socket.into())
 }
 
-enum Step {
+enum RequestState {
     Waiting,
     Failed,
     Answered(String),
 }
 
 /// Takes a connection as far as it goes without waiting.
-fn advance(open: &mut Open) -> Step {
+fn advance(open: &mut OpenRequest) -> RequestState {
     if !open.sent {
         match open.stream.write(b"GET / HTTP/1.0\r\n\r\n") {
             Ok(_) => open.sent = true,
-            Err(why) if why.kind() == ErrorKind::WouldBlock => return Step::Waiting,
-            Err(_) => return Step::Failed,
+            Err(why) if why.kind() == ErrorKind::WouldBlock => return RequestState::Waiting,
+            Err(_) => return RequestState::Failed,
         }
     }
     let mut buffer = [0; 512];
     loop {
         match open.stream.read(&mut buffer) {
-            Ok(0) => return Step::Failed,
+            Ok(0) => return RequestState::Failed,
             Ok(length) => open.reply.extend_from_slice(&buffer[..length]),
-            Err(why) if why.kind() == ErrorKind::WouldBlock => return Step::Waiting,
-            Err(_) => return Step::Failed,
+            Err(why) if why.kind() == ErrorKind::WouldBlock => return RequestState::Waiting,
+            Err(_) => return RequestState::Failed,
         }
         if let Some(server) = body(&open.reply) {
-            return Step::Answered(server);
+            return RequestState::Answered(server);
         }
         if open.reply.len() > 4096 {
-            return Step::Failed;
+            return RequestState::Failed;
         }
     }
 }

@@ -1,5 +1,5 @@
 //! Talking to a node's daemon through its control socket.
-use super::error::{Doing, Error, Result};
+use super::error::{ErrorContext, LabError, LabResult};
 use super::node::Node;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
@@ -16,7 +16,7 @@ impl Node {
     ///
     /// # Errors
     /// When there is no daemon or it does not answer in JSON.
-    pub fn ask(&self, request: &Value) -> Result<Value> {
+    pub fn ask(&self, request: &Value) -> LabResult<Value> {
         let path = self.runtime_dir().join("control.sock");
         let doing = || format!("asking the daemon of {}", self.name());
         let mut stream = UnixStream::connect(&path).doing(doing())?;
@@ -34,13 +34,13 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::ask`].
-    pub fn status(&self) -> Result<Value> {
+    pub fn status(&self) -> LabResult<Value> {
         let reply = self.ask(&json!({ "command": "status" }))?;
         // The status itself, with or without an envelope.
         match reply.get("status") {
             Some(status) => Ok(status.clone()),
             None if reply.get("nodes").is_some() => Ok(reply),
-            None => Err(Error::new(format!("{}: no status: {reply}", self.name()))),
+            None => Err(LabError::new(format!("{}: no status: {reply}", self.name()))),
         }
     }
 

@@ -3,34 +3,34 @@ use std::fmt;
 
 /// Says what failed, where, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Error(String);
+pub struct LabError(String);
 
 /// A result of the laboratory.
-pub type Result<T> = std::result::Result<T, Error>;
+pub type LabResult<T> = std::result::Result<T, LabError>;
 
-impl Error {
+impl LabError {
     /// An error of these words.
-    pub fn new(words: impl Into<String>) -> Error {
-        Error(words.into())
+    pub fn new(words: impl Into<String>) -> LabError {
+        LabError(words.into())
     }
 }
 
-impl fmt::Display for Error {
+impl fmt::Display for LabError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl std::error::Error for Error {}
+impl std::error::Error for LabError {}
 
 /// Puts what was being done in front of why it failed.
-pub trait Doing<T> {
+pub trait ErrorContext<T> {
     /// `doing` is a phrase such as `creating the bridge lan`.
-    fn doing(self, doing: impl fmt::Display) -> Result<T>;
+    fn doing(self, doing: impl fmt::Display) -> LabResult<T>;
 }
 
-impl<T, E: fmt::Display> Doing<T> for std::result::Result<T, E> {
-    fn doing(self, doing: impl fmt::Display) -> Result<T> {
-        self.map_err(|why| Error(format!("{doing}: {why}")))
+impl<T, E: fmt::Display> ErrorContext<T> for std::result::Result<T, E> {
+    fn doing(self, doing: impl fmt::Display) -> LabResult<T> {
+        self.map_err(|why| LabError(format!("{doing}: {why}")))
     }
 }

@@ -4,12 +4,12 @@
 //! copy differs only in what would reach out of the laboratory: serial devices, log files, and
 //! scripts, whose calls are recorded instead of carried out.
 use super::client::Probe;
-use super::error::{Doing, Error, Result};
+use super::error::{ErrorContext, LabError, LabResult};
 use super::node::ETC;
-use super::pair::{Files, Link, Pair};
-use super::plan::{CLIENT, CROSSOVER, Cable, LAN, Machine, Network, Plan, Port, Switch};
+use super::pair::{ConfigFormat, Pair, PairLink};
+use super::plan::{CLIENT, CROSSOVER, Cable, LAN, LabPlan, Machine, MachinePort, Network, Switch};
 use super::{Lab, Node};
-use latido_config::{Config, Diagnostic, Failback, Kind, Medium, Source};
+use latido_config::{ConfigSource, Diagnostic, Failback, Medium, NodeConfig, ResourceSpec};
 use std::fmt::Write as _;
 use std::fs;
 use std::io::Write as _;
@@ -28,7 +28,7 @@ const FAST_DEAD: Duration = Duration::from_secs(1);
 
 /// What the laboratory needs of a pair's Heartbeat files.
 #[derive(Clone, Debug)]
-pub struct Copy {
+pub struct HeartbeatFiles {
     /// For each node: the texts of [`FILES`].
     texts: [[String; 3]; 2],
     /// The preferred one first.
@@ -48,27 +48,27 @@ pub struct Copy {
     notes: Vec<String>,
 }
 
-impl Copy {
+impl HeartbeatFiles {
     /// Reads `dir`, or two directories in it that have an `ha.cf` each: one for each node.
     /// `fast` replaces the times: 100 ms, dead after 1 s.
     ///
     /// # Errors
     /// When the files cannot be read, or name no two nodes or no IPv4 address.
-    pub fn of(dir: &Path, fast: bool) -> Result<Copy> {
+    pub fn of(dir: &Path, fast: bool) -> LabResult<HeartbeatFiles> {
         let dirs = directories(dir)?;
         let texts = read(&dirs)?;
         let configs = [understand(&dirs[0])?, understand(dirs.last().unwrap_or(&dirs[0]))?];
         let config = &configs[0];
         let nodes = preferred_first(config).ok_or_else(|| {
             let count = config.nodes.len();
-            Error::new(format!("{}: {count} nodes; the demo has two machines", dir.display()))
+            LabError::new(format!("{}: {count} nodes; the demo has two machines", dir.display()))
         })?;
         let found = config.addresses().find_map(|one| match one.address {
             IpAddr::V4(address) => Some((address, one.prefix.unwrap_or(24), &one.interface)),
             IpAddr::V6(_) => None,
         });
         let (address, prefix, interface) = found.ok_or_else(|| {
-            Error::new(format!("{}: haresources names no IPv4 address", dir.display()))
+            LabError::new(format!("{}: haresources names no IPv4 address", dir.display()))
         })?;
         let interfaces = interfaces(config, interface.as_deref());
         let address = (address, prefix);
@@ -84,7 +84,7 @@ impl Copy {
         if !scripts.is_empty() {
             notes.push(format!("Recorded instead of run: {}.", scripts.join(", ")));
         }
-        Ok(Copy {
+        Ok(HeartbeatFiles {
             texts,
             nodes,
             heard: heartbeat_interfaces(config),
@@ -107,7 +107,7 @@ impl Copy {
     /// The same with the first node's haresources on both: what Heartbeat demanded.
     #[deprecated(note = "copy the file: `latido check` names what differs")]
     #[must_use]
-    pub fn with_agreed_resources(mut self) -> Copy {
+    pub fn with_agreed_resources(mut self) -> HeartbeatFiles {
         self.texts[1][1] = self.texts[0][1].clone();
         self
     }
@@ -123,13 +123,13 @@ impl Copy {
     }
 
     /// Each way between the nodes, the LAN first: its name, and whether heartbeats use it.
-    pub fn paths(&self) -> Vec<(Link, String, bool)> {
+    pub fn paths(&self) -> Vec<(PairLink, String, bool)> {
         let networks = self.interfaces.iter().enumerate().map(|(index, interface)| {
             let (link, kind) =
-                if index == 0 { (Link::Lan, "LAN") } else { (Link::Crossover, "cable") };
+                if index == 0 { (PairLink::Lan, "LAN") } else { (PairLink::Crossover, "cable") };
             (link, format!("{kind} ({interface})"), self.heard.contains(interface))
         });
-        let serial = self.baud.map(|_| (Link::Serial, "null-modem".to_owned(), true));
+        let serial = self.baud.map(|_| (PairLink::Serial, "null-modem".to_owned(), true));
         networks.chain(serial).collect()
     }
 
@@ -147,7 +147,7 @@ impl Copy {
     ///
     /// # Errors
     /// When the laboratory cannot be had or a daemon does not start.
-    pub fn start(&self, program: &Path, switch: Switch, probe: Option<Probe>) -> Result<Pair> {
+    pub fn start(&self, program: &Path, switch: Switch, probe: Option<Probe>) -> LabResult<Pair> {
         let mut pair = self.build(program, switch)?;
         for node in pair.lab.nodes() {
             node.power_on()?;
@@ -165,8 +165,8 @@ impl Copy {
     /// Builds the laboratory with the copied files in it; nothing is switched on yet.
     ///
     /// # Errors
-    /// As [`Copy::start`].
-    pub fn build(&self, program: &Path, switch: Switch) -> Result<Pair> {
+    /// As [`HeartbeatFiles::start`].
+    pub fn build(&self, program: &Path, switch: Switch) -> LabResult<Pair> {
         let lab = Lab::new(&self.plan(program, switch))?;
         for (name, texts) in self.nodes.iter().zip(&self.texts) {
             self.write(lab.node(name), texts, &lab.serial_device(0))?;
@@ -177,7 +177,7 @@ impl Copy {
             lab,
             names: self.nodes.clone(),
             program: program.to_owned(),
-            files: Files::Heartbeat(dir),
+            files: ConfigFormat::Heartbeat(dir),
             address: IpAddr::V4(self.address.0),
             // A group of haresources is called after its address.
             group: self.address.0.to_string(),
@@ -186,7 +186,7 @@ impl Copy {
         })
     }
 
-    fn plan(&self, program: &Path, switch: Switch) -> Plan {
+    fn plan(&self, program: &Path, switch: Switch) -> LabPlan {
         let network = |index: usize| match index {
             0 => LAN.to_owned(),
             1 => CROSSOVER.to_owned(),
@@ -198,7 +198,7 @@ impl Copy {
             let ports = self.interfaces.iter().enumerate().map(|(index, interface)| {
                 let byte = |number: usize| u8::try_from(number).unwrap_or(u8::MAX);
                 let private = Ipv4Addr::new(172, 31, byte(index), byte(number + 1));
-                Port {
+                MachinePort {
                     network: network(index),
                     interface: interface.clone(),
                     addresses: if index == 0 { lan(own) } else { vec![(private.into(), 24)] },
@@ -206,12 +206,12 @@ impl Copy {
             });
             Machine { name: name.clone(), ports: ports.collect() }
         };
-        let port = |address| Port {
+        let port = |address| MachinePort {
             network: LAN.into(),
             interface: "eth0".into(),
             addresses: lan(address),
         };
-        Plan {
+        LabPlan {
             program: program.to_owned(),
             networks: (0..self.interfaces.len())
                 .map(|index| Network { name: network(index), switch })
@@ -228,7 +228,7 @@ impl Copy {
     }
 
     /// Writes a node's copy of the files.
-    fn write(&self, node: &Node, texts: &[String; 3], serial: &Path) -> Result<()> {
+    fn write(&self, node: &Node, texts: &[String; 3], serial: &Path) -> LabResult<()> {
         let dir = node.dir().join(ETC).join("ha.d");
         let scripts = dir.join("resource.d");
         fs::create_dir_all(&scripts).doing(format!("creating {}", scripts.display()))?;
@@ -262,7 +262,7 @@ impl Pair {
     }
 }
 
-fn write_file(path: &Path, text: &str, mode: u32) -> Result<()> {
+fn write_file(path: &Path, text: &str, mode: u32) -> LabResult<()> {
     fs::File::options()
         .write(true)
         .create_new(true)
@@ -273,14 +273,14 @@ fn write_file(path: &Path, text: &str, mode: u32) -> Result<()> {
 }
 
 /// The texts of [`FILES`] for each node: one directory is for both.
-fn read(dirs: &[PathBuf]) -> Result<[[String; 3]; 2]> {
-    let read_one = |dir: &Path| -> Result<[String; 3]> {
+fn read(dirs: &[PathBuf]) -> LabResult<[[String; 3]; 2]> {
+    let read_one = |dir: &Path| -> LabResult<[String; 3]> {
         let mut texts: [String; 3] = Default::default();
         for (text, name) in texts.iter_mut().zip(FILES) {
             let path = dir.join(name);
             let size = fs::metadata(&path).doing(format!("reading {}", path.display()))?.len();
             if size > FILE_MAX {
-                return Err(Error::new(format!("{} is too long", path.display())));
+                return Err(LabError::new(format!("{} is too long", path.display())));
             }
             let bytes = fs::read(&path).doing(format!("reading {}", path.display()))?;
             *text = String::from_utf8_lossy(&bytes).into_owned();
@@ -295,16 +295,16 @@ fn read(dirs: &[PathBuf]) -> Result<[[String; 3]; 2]> {
 
 /// What the daemon's own reader makes of a directory. Who may read its keys does not matter: those
 /// of the copy are private.
-fn understand(dir: &Path) -> Result<Config> {
-    let loaded = latido_config::load_without_keys(&Source::Heartbeat(dir.to_owned()));
+fn understand(dir: &Path) -> LabResult<NodeConfig> {
+    let loaded = latido_config::load_without_keys(&ConfigSource::Heartbeat(dir.to_owned()));
     loaded.config.ok_or_else(|| {
         let found = loaded.diagnostics.into_iter().find(Diagnostic::is_error);
-        Error::new(found.map_or_else(|| dir.display().to_string(), |found| found.to_string()))
+        LabError::new(found.map_or_else(|| dir.display().to_string(), |found| found.to_string()))
     })
 }
 
 /// The two nodes, that of the first group first.
-fn preferred_first(config: &Config) -> Option<[String; 2]> {
+fn preferred_first(config: &NodeConfig) -> Option<[String; 2]> {
     let [one, two] = config.nodes.as_slice() else { return None };
     let second = config.groups.first().and_then(|group| group.prefer.first()) == Some(&1);
     let (one, two) = if second { (two, one) } else { (one, two) };
@@ -315,7 +315,7 @@ fn preferred_first(config: &Config) -> Option<[String; 2]> {
 ///
 /// # Errors
 /// When it is neither.
-pub fn directories(dir: &Path) -> Result<Vec<PathBuf>> {
+pub fn directories(dir: &Path) -> LabResult<Vec<PathBuf>> {
     if dir.join("ha.cf").exists() {
         return Ok(vec![dir.to_path_buf()]);
     }
@@ -325,13 +325,13 @@ pub fn directories(dir: &Path) -> Result<Vec<PathBuf>> {
     inner.sort();
     if inner.len() != 2 {
         let message = format!("{} has no ha.cf, nor two directories with one each", dir.display());
-        return Err(Error::new(message));
+        return Err(LabError::new(message));
     }
     Ok(inner)
 }
 
 /// The interfaces that the links are on, in the order of the file.
-fn heartbeat_interfaces(config: &Config) -> Vec<String> {
+fn heartbeat_interfaces(config: &NodeConfig) -> Vec<String> {
     let mut found: Vec<String> = Vec::new();
     for interface in config.links.iter().filter_map(|link| link.medium.interface()) {
         if !found.iter().any(|known| known == interface) {
@@ -342,7 +342,7 @@ fn heartbeat_interfaces(config: &Config) -> Vec<String> {
 }
 
 /// The interface of the clients' network first, then those of heartbeats alone.
-fn interfaces(config: &Config, named: Option<&str>) -> Vec<String> {
+fn interfaces(config: &NodeConfig, named: Option<&str>) -> Vec<String> {
     let mut links = heartbeat_interfaces(config);
     // Unnamed, it is one that heartbeats share with others (unicast, multicast) or the first of
     // the machine; a second interface with broadcast alone is a cable of the nodes' own.
@@ -363,10 +363,10 @@ fn interfaces(config: &Config, named: Option<&str>) -> Vec<String> {
 /// Addresses of the two nodes and of the client, beside the virtual one. A node's unicast line
 /// names the other node's address.
 fn own_addresses(
-    configs: &[Config; 2],
+    configs: &[NodeConfig; 2],
     virtual_address: (Ipv4Addr, u8),
 ) -> ([Ipv4Addr; 2], Ipv4Addr) {
-    let peer_of = |config: &Config| {
+    let peer_of = |config: &NodeConfig| {
         config.links.iter().find_map(|link| match &link.medium {
             Medium::Unicast { peers, .. } => peers.iter().find_map(|peer| peer.parse().ok()),
             _ => None,
@@ -392,15 +392,15 @@ fn own_addresses(
 
 /// The names of all scripts in haresources, without those that are named by their paths. They stand
 /// in for what takes the place of scripts, too: it would need real disks.
-fn scripts(config: &Config) -> Vec<String> {
+fn scripts(config: &NodeConfig) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
         let replaced = resource.replaces.as_ref().and_then(|script| script.split("::").next());
         let name = match &resource.kind {
-            Kind::Address(_) => continue,
+            ResourceSpec::Address(_) => continue,
             _ if replaced.is_some() => replaced.unwrap_or_default().to_owned(),
-            Kind::Service { name, .. } => name.clone(),
-            Kind::Script { script, .. } => script.display().to_string(),
+            ResourceSpec::Service { name, .. } => name.clone(),
+            ResourceSpec::Script { script, .. } => script.display().to_string(),
             _ => continue,
         };
         if !name.contains('/') && !names.contains(&name) {
@@ -462,7 +462,7 @@ mod tests {
     const NODES: &str = "node one\nnode two\n";
 
     /// What comes of files with these texts: one directory for each.
-    fn copy_of(name: &str, texts: &[(&str, &str)]) -> Copy {
+    fn copy_of(name: &str, texts: &[(&str, &str)]) -> HeartbeatFiles {
         let dir = std::env::temp_dir().join(format!("latido-copy-{name}-{}", std::process::id()));
         for (index, (hacf, haresources)) in texts.iter().enumerate() {
             let dir = if texts.len() == 1 { dir.clone() } else { dir.join(index.to_string()) };
@@ -472,7 +472,7 @@ mod tests {
             // Readable for everybody, as in a checkout.
             fs::write(dir.join("authkeys"), "auth 1\n1 sha1 0123456789abcdef\n").expect("written");
         }
-        let copy = Copy::of(&dir, false);
+        let copy = HeartbeatFiles::of(&dir, false);
         fs::remove_dir_all(&dir).expect("removed");
         copy.expect("a pair")
     }
@@ -604,7 +604,7 @@ client: eth0 192.168.2.3/24
     fn the_samples_are_built_as_they_are_written() {
         for (name, expected) in SAMPLES {
             let dir = latido_testing::repository("tests/fixtures").join(name);
-            let copy = Copy::of(&dir, false).expect("a pair");
+            let copy = HeartbeatFiles::of(&dir, false).expect("a pair");
             let paths: Vec<String> = copy.paths().into_iter().map(|(_, name, _)| name).collect();
             let plan = copy.plan(Path::new("latido"), Switch::Bridge);
             let machines = plan.nodes.iter().chain(&plan.clients).map(|machine| {

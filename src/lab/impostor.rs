@@ -1,12 +1,12 @@
 //! A machine that answers ARP for everybody, as routers with proxy ARP and some access points do.
 //!
 //! Linux answers no probe (RFC 5227, sender 0.0.0.0) in another machine's place; others do.
-use super::error::{Doing, Result};
+use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
 use latido_platform::neighbour::ETHERTYPE_ARP;
-use latido_platform::packet::Socket;
+use latido_platform::packet::PacketSocket;
 use latido_platform::process::wait_readable;
-use latido_platform::{local, netlink};
+use latido_platform::{local_addresses, netlink};
 use std::net::IpAddr;
 use std::os::fd::AsFd;
 use std::sync::Arc;
@@ -32,15 +32,16 @@ impl Impostor {
     ///
     /// # Errors
     /// Without that interface, or CAP_NET_RAW.
-    pub fn start(machine: &Namespace, interface: &str) -> Result<Impostor> {
+    pub fn start(machine: &Namespace, interface: &str) -> LabResult<Impostor> {
         let name = interface.to_owned();
         let opened = machine.run(move || {
-            let link = netlink::Socket::open()?.link(&name).map_err(std::io::Error::other)?;
+            let link =
+                netlink::NetlinkSocket::open()?.link(&name).map_err(std::io::Error::other)?;
             let link = link.ok_or_else(|| std::io::Error::other("no such interface"))?;
             let mac = link.mac.ok_or_else(|| std::io::Error::other("it is no Ethernet"))?;
-            let own = local::addresses()?;
+            let own = local_addresses::addresses()?;
             Ok::<_, std::io::Error>((
-                Socket::receiver(link.index, ETHERTYPE_ARP)?,
+                PacketSocket::receiver(link.index, ETHERTYPE_ARP)?,
                 link.index,
                 mac,
                 own,

@@ -2,7 +2,7 @@
 //!
 //! It talks to the laboratory over the packet socket that is its standard input, in JSON. When the
 //! laboratory goes away, by whatever way, it ends, and the kernel ends every process of the node.
-use super::error::{Doing, Error, Result};
+use super::error::{ErrorContext, LabError, LabResult};
 use latido_platform::namespace;
 use rustix::mount::{MountFlags, MountPropagationFlags};
 use rustix::net::{RecvFlags, SendFlags};
@@ -32,7 +32,7 @@ pub(super) struct NodeSetup {
 
 /// What a process is started from.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Launch {
+pub(super) struct LabLaunch {
     pub(super) id: u64,
     pub(super) command: Vec<String>,
     pub(super) environment: Vec<(String, String)>,
@@ -43,7 +43,7 @@ pub(super) struct Launch {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum InitOrder {
     /// Start a process.
-    Start(Launch),
+    Start(LabLaunch),
 }
 
 /// To the laboratory.
@@ -73,13 +73,13 @@ pub fn main(args: impl Iterator<Item = String>) -> ExitCode {
     }
 }
 
-fn run(mut args: impl Iterator<Item = String>) -> Result<()> {
+fn run(mut args: impl Iterator<Item = String>) -> LabResult<()> {
     rustix::process::set_parent_process_death_signal(Some(Signal::KILL))
         .doing("asking to be killed with the laboratory")?;
-    let machine = args.next().ok_or_else(|| Error::new("is started by the laboratory only"))?;
+    let machine = args.next().ok_or_else(|| LabError::new("is started by the laboratory only"))?;
     let machine: NodeSetup = serde_json::from_str(&machine).doing("reading the arguments")?;
     if std::process::id() != 1 {
-        return Err(Error::new("must be process 1 of a PID namespace"));
+        return Err(LabError::new("must be process 1 of a PID namespace"));
     }
     let warnings = set_up(&machine)?;
     let starting = Arc::new(Mutex::new(()));
@@ -99,7 +99,7 @@ fn run(mut args: impl Iterator<Item = String>) -> Result<()> {
 }
 
 /// Carries out orders until the laboratory is gone.
-fn serve(starting: &Mutex<()>, started: &Sender<()>) -> Result<()> {
+fn serve(starting: &Mutex<()>, started: &Sender<()>) -> LabResult<()> {
     let mut buffer = vec![0; MESSAGE_MAX];
     loop {
         let (length, _) = match rustix::net::recv(stdin(), &mut buffer[..], RecvFlags::empty()) {
@@ -126,9 +126,9 @@ fn locked(mutex: &Mutex<()>) -> MutexGuard<'_, ()> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn start(launch: &Launch) -> Result<i32> {
+fn start(launch: &LabLaunch) -> LabResult<i32> {
     let (program, args) =
-        launch.command.split_first().ok_or_else(|| Error::new("an empty command"))?;
+        launch.command.split_first().ok_or_else(|| LabError::new("an empty command"))?;
     let log = fs::File::options()
         .create(true)
         .append(true)
@@ -171,14 +171,14 @@ fn reap_all(starting: &Mutex<()>) {
     }
 }
 
-fn report(message: &InitReport) -> Result<()> {
+fn report(message: &InitReport) -> LabResult<()> {
     let text = serde_json::to_vec(message).doing("writing a report")?;
     rustix::net::send(stdin(), &text, SendFlags::NOSIGNAL).doing("reporting")?;
     Ok(())
 }
 
 /// Makes this process look like a machine of its own. Returns what it has to do without.
-fn set_up(machine: &NodeSetup) -> Result<Vec<String>> {
+fn set_up(machine: &NodeSetup) -> LabResult<Vec<String>> {
     namespace::new_machine().doing("leaving the host's mounts and host name")?;
     rustix::system::sethostname(machine.name.as_bytes()).doing("setting the host name")?;
     let private = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;

@@ -15,6 +15,7 @@
 //! A thread or process of the laboratory is never needed to carry a frame over a
 //! [`Switch::Bridge`]; a [`Switch::Relay`] adds some tens of microseconds.
 pub mod cable;
+mod cleanup;
 pub mod client;
 pub mod control;
 pub mod error;
@@ -33,28 +34,27 @@ pub mod process;
 pub mod record;
 pub mod relay;
 pub mod serve;
-mod sweeper;
 pub mod trunk;
 pub mod wait;
 
-pub use client::{Client, Probe, Question};
-pub use error::{Error, Result};
+pub use client::{ClientPlan, LabClient, Probe};
+pub use error::{LabError, LabResult};
 pub use node::{Exit, Node};
 pub use pair::Pair;
-pub use plan::{CLIENT, CROSSOVER, LAN, Plan, Switch};
+pub use plan::{CLIENT, CROSSOVER, LAN, LabPlan, Switch};
 
-use cable::{End, NullModem};
-use error::Doing;
+use cable::{CableEnd, NullModem};
+use cleanup::ScratchDir;
+use error::ErrorContext;
 use namespace::Namespace;
-use network::{Hub, Network, Plug, set_up_loopback};
+use network::{Hub, LabNetwork, Plug, set_up_loopback};
 use ownership::Ownership;
-use relay::Relay;
+use relay::RelaySwitch;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::{Arc, OnceLock};
-use sweeper::Workplace;
-use trunk::{Scissors, SwitchCable, Trunk, Way};
+use trunk::{CableCutter, CableDirection, LabTrunk, SwitchCable};
 
 /// A built laboratory. Dropping it ends and removes everything.
 #[derive(Debug)]
@@ -63,12 +63,12 @@ pub struct Lab {
     nodes: Vec<Node>,
     clients: BTreeMap<String, Namespace>,
     cables: Vec<Arc<NullModem>>,
-    networks: Vec<Arc<Network>>,
-    trunks: Vec<Trunk>,
+    networks: Vec<Arc<LabNetwork>>,
+    trunks: Vec<LabTrunk>,
     hub: Arc<Hub>,
-    scissors: OnceLock<Scissors>,
+    scissors: OnceLock<CableCutter>,
     ownership: Ownership,
-    workplace: Workplace,
+    workplace: ScratchDir,
 }
 
 impl Lab {
@@ -76,16 +76,16 @@ impl Lab {
     ///
     /// # Errors
     /// When the kernel refuses (see [`permission::acquire`]) or the plan is impossible.
-    pub fn new(plan: &Plan) -> Result<Lab> {
+    pub fn new(plan: &LabPlan) -> LabResult<Lab> {
         permission::acquire()?;
-        let workplace = Workplace::new(&plan.program)?;
+        let workplace = ScratchDir::new(&plan.program)?;
         for part in [node::DEV, node::ETC] {
             std::fs::create_dir(workplace.path().join(part)).doing("creating a directory")?;
         }
         let hub = Arc::new(Hub::new()?);
         let mut networks = Vec::new();
         for (number, network) in plan.networks.iter().enumerate() {
-            networks.push(Arc::new(Network::new(&hub, number, &network.name, network.switch)?));
+            networks.push(Arc::new(LabNetwork::new(&hub, number, &network.name, network.switch)?));
         }
         let trunks = trunks(plan, &hub, &networks)?;
         let mut cables = Vec::new();
@@ -95,13 +95,13 @@ impl Lab {
                 std::fs::create_dir_all(path.parent().unwrap_or(&path)).map(|()| path)
             };
             let paths = (|| Ok([device(&cable.between[0])?, device(&cable.between[1])?]))();
-            let paths = paths.map_err(|why: std::io::Error| Error::new(why.to_string()))?;
+            let paths = paths.map_err(|why: std::io::Error| LabError::new(why.to_string()))?;
             cables.push(Arc::new(NullModem::new(paths, cable.baud)?));
         }
         let ownership = Ownership::default();
         let mut nodes = Vec::new();
         for (number, machine) in plan.nodes.iter().enumerate() {
-            nodes.push(Node::new(node::Parts {
+            nodes.push(Node::new(node::NodeParts {
                 name: machine.name.clone(),
                 number,
                 program: plan.program.clone(),
@@ -160,7 +160,7 @@ impl Lab {
     ///
     /// # Errors
     /// When there is no such network or it has the kernel's bridge.
-    pub fn relay(&self, network: &str) -> Result<&Relay> {
+    pub fn relay(&self, network: &str) -> LabResult<&RelaySwitch> {
         self.network(network)?.relay()
     }
 
@@ -169,7 +169,7 @@ impl Lab {
     ///
     /// # Errors
     /// When there is no such network.
-    pub fn split(&self, network: &str, split: bool) -> Result<()> {
+    pub fn split(&self, network: &str, split: bool) -> LabResult<()> {
         let names: Vec<String> = self.nodes.iter().map(|node| node.name().to_owned()).collect();
         self.network(network)?.split(&names, split)
     }
@@ -178,7 +178,7 @@ impl Lab {
     ///
     /// # Errors
     /// When there is no such network.
-    pub fn set_cables(&self, network: &str, plugged: bool) -> Result<()> {
+    pub fn set_cables(&self, network: &str, plugged: bool) -> LabResult<()> {
         self.nodes
             .iter()
             .filter(|node| node.is_on())
@@ -190,7 +190,7 @@ impl Lab {
     ///
     /// # Errors
     /// When there is no such network.
-    pub fn set_direct(&self, network: &str) -> Result<()> {
+    pub fn set_direct(&self, network: &str) -> LabResult<()> {
         self.network(network)?.set_direct();
         Ok(())
     }
@@ -200,20 +200,20 @@ impl Lab {
     ///
     /// # Errors
     /// When there is no such cable, or the kernel refuses (it must be Linux 6.6 or newer).
-    pub fn set_cut(&self, wire: &SwitchCable, way: Way, cut: bool) -> Result<()> {
+    pub fn set_cut(&self, wire: &SwitchCable, way: CableDirection, cut: bool) -> LabResult<()> {
         let end = match wire {
             SwitchCable::Port { machine, network } => {
                 trunk::port_end(self.network(network)?, machine, way)?
             }
             SwitchCable::Trunk(name) => {
                 let found = self.trunks.iter().find(|trunk| trunk.name() == name);
-                found.ok_or_else(|| Error::new(format!("there is no trunk {name}")))?.end(way)
+                found.ok_or_else(|| LabError::new(format!("there is no trunk {name}")))?.end(way)
             }
         };
         let scissors = match self.scissors.get() {
             Some(scissors) => scissors,
             None => {
-                let new = Scissors::new()?;
+                let new = CableCutter::new()?;
                 self.scissors.get_or_init(|| new)
             }
         };
@@ -235,11 +235,11 @@ impl Lab {
         &self.ownership
     }
 
-    fn network(&self, name: &str) -> Result<&Network> {
+    fn network(&self, name: &str) -> LabResult<&LabNetwork> {
         let found = self.networks.iter().find(|network| network.name() == name);
         found
             .map(|network| &**network)
-            .ok_or_else(|| Error::new(format!("the laboratory has no network {name}")))
+            .ok_or_else(|| LabError::new(format!("the laboratory has no network {name}")))
     }
 }
 
@@ -272,13 +272,13 @@ fn device_name(number: usize) -> String {
 fn plugs(
     machine: &plan::Machine,
     number: usize,
-    networks: &[Arc<Network>],
-) -> Result<Vec<(Arc<Network>, Plug)>> {
+    networks: &[Arc<LabNetwork>],
+) -> LabResult<Vec<(Arc<LabNetwork>, Plug)>> {
     let byte = |number: usize| u8::try_from(number).unwrap_or(u8::MAX);
-    let plug = |(index, port): (usize, &plan::Port)| {
+    let plug = |(index, port): (usize, &plan::MachinePort)| {
         let network = networks.iter().find(|network| network.name() == port.network);
         let network = network.ok_or_else(|| {
-            Error::new(format!("{}: there is no network {}", machine.name, port.network))
+            LabError::new(format!("{}: there is no network {}", machine.name, port.network))
         })?;
         let plug = Plug {
             interface: port.interface.clone(),
@@ -291,14 +291,14 @@ fn plugs(
 }
 
 /// The cables between switches.
-fn trunks(plan: &Plan, hub: &Hub, networks: &[Arc<Network>]) -> Result<Vec<Trunk>> {
+fn trunks(plan: &LabPlan, hub: &Hub, networks: &[Arc<LabNetwork>]) -> LabResult<Vec<LabTrunk>> {
     let find = |name: &String| {
         let found = networks.iter().find(|network| network.name() == name);
-        found.ok_or_else(|| Error::new(format!("there is no network {name} for a trunk")))
+        found.ok_or_else(|| LabError::new(format!("there is no network {name} for a trunk")))
     };
     let join = |(number, trunk): (usize, &plan::Trunk)| {
         let [one, two] = [find(&trunk.between[0])?, find(&trunk.between[1])?];
-        Trunk::new(hub, number, trunk, [&**one, &**two])
+        LabTrunk::new(hub, number, trunk, [&**one, &**two])
     };
     plan.trunks.iter().enumerate().map(join).collect()
 }
@@ -306,12 +306,12 @@ fn trunks(plan: &Plan, hub: &Hub, networks: &[Arc<Network>]) -> Result<Vec<Trunk
 /// The serial cables that end at a node.
 fn ends(
     machine: &plan::Machine,
-    plan: &Plan,
+    plan: &LabPlan,
     cables: &[Arc<NullModem>],
-) -> Vec<(Arc<NullModem>, End)> {
+) -> Vec<(Arc<NullModem>, CableEnd)> {
     let mut ends = Vec::new();
     for (planned, cable) in plan.cables.iter().zip(cables) {
-        for (end, name) in [End::First, End::Second].into_iter().zip(&planned.between) {
+        for (end, name) in [CableEnd::First, CableEnd::Second].into_iter().zip(&planned.between) {
             if *name == machine.name {
                 ends.push((Arc::clone(cable), end));
             }
@@ -329,7 +329,7 @@ pub fn subcommand(args: &[String]) -> Option<ExitCode> {
         "lab-init" => init::main(rest),
         "lab-outlet" => outlet::main(rest),
         "lab-serve" => serve::main(rest),
-        "lab-sweep" => sweeper::main(rest),
+        "lab-sweep" => cleanup::main(rest),
         "lab-root" => permission::main(rest),
         _ => return None,
     })

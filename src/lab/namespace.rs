@@ -1,12 +1,12 @@
 //! A network namespace with a thread that lives in it.
-use super::error::{Doing, Error, Result};
+use super::error::{ErrorContext, LabError, LabResult};
 
 use std::fs::File;
 use std::os::fd::{AsFd, BorrowedFd};
 use std::sync::mpsc::{Sender, channel};
 use std::thread::JoinHandle;
 
-type Job = Box<dyn FnOnce() + Send>;
+type NamespaceJob = Box<dyn FnOnce() + Send>;
 
 /// A network namespace of its own. It has no name in the file system, so it vanishes with the last
 /// process and descriptor in it, whatever becomes of the laboratory.
@@ -16,14 +16,14 @@ type Job = Box<dyn FnOnce() + Send>;
 #[derive(Debug)]
 pub struct Namespace {
     file: File,
-    jobs: Option<Sender<Job>>,
+    jobs: Option<Sender<NamespaceJob>>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Namespace {
     /// A new, empty namespace. `name` is for messages and the thread's name.
-    pub fn new(name: &str) -> Result<Namespace> {
-        let (jobs, queue) = channel::<Job>();
+    pub fn new(name: &str) -> LabResult<Namespace> {
+        let (jobs, queue) = channel::<NamespaceJob>();
         let (report, arrived) = channel();
         let thread = std::thread::Builder::new()
             .name(name.to_owned())
@@ -41,7 +41,7 @@ impl Namespace {
             .doing(format!("starting the thread of {name}"))?;
         let file = arrived
             .recv()
-            .map_err(|_| Error::new(format!("the thread of {name} died")))?
+            .map_err(|_| LabError::new(format!("the thread of {name} died")))?
             .doing(format!("creating the network namespace of {name}"))?;
         Ok(Namespace { file, jobs: Some(jobs), thread: Some(thread) })
     }
@@ -52,7 +52,7 @@ impl Namespace {
     /// When `job` panicked, in this call or an earlier one.
     pub fn run<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> T {
         let (report, arrived) = channel();
-        let job: Job = Box::new(move || {
+        let job: NamespaceJob = Box::new(move || {
             // The caller waits below; it cannot have gone away.
             let _ = report.send(job());
         });

@@ -1,9 +1,9 @@
 //! A network of the laboratory: a switch in the hub's namespace and a cable to each machine.
-use super::error::{Doing, Error, Result};
+use super::error::{ErrorContext, LabError, LabResult};
 use super::namespace::Namespace;
 use super::plan::Switch;
-use super::relay::Relay;
-use latido_platform::netlink::{self, Address, LinkKind, Socket};
+use super::relay::RelaySwitch;
+use latido_platform::netlink::{self, IfAddress, LinkKind, NetlinkSocket};
 use latido_platform::tap::Tap;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -19,7 +19,7 @@ pub(super) struct Hub {
 }
 
 /// A netlink socket that can be printed.
-pub(super) struct Netlink(pub(super) Socket);
+pub(super) struct Netlink(pub(super) NetlinkSocket);
 
 impl std::fmt::Debug for Netlink {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -28,7 +28,7 @@ impl std::fmt::Debug for Netlink {
 }
 
 impl Hub {
-    pub(super) fn new() -> Result<Hub> {
+    pub(super) fn new() -> LabResult<Hub> {
         let namespace = Namespace::new("hub")?;
         let netlink = Mutex::new(open_netlink(&namespace)?);
         Ok(Hub { namespace, netlink })
@@ -45,8 +45,8 @@ impl Hub {
 }
 
 /// A netlink socket of this namespace.
-pub(super) fn open_netlink(namespace: &Namespace) -> Result<Netlink> {
-    namespace.run(Socket::open).map(Netlink).doing("opening a netlink socket")
+pub(super) fn open_netlink(namespace: &Namespace) -> LabResult<Netlink> {
+    namespace.run(NetlinkSocket::open).map(Netlink).doing("opening a netlink socket")
 }
 
 /// A machine's interface to be.
@@ -59,24 +59,24 @@ pub(super) struct Plug {
 
 /// A switch with its cables.
 #[derive(Debug)]
-pub(super) struct Network {
+pub(super) struct LabNetwork {
     name: String,
     number: usize,
     hub: Arc<Hub>,
-    kind: Kind,
+    kind: SwitchBackend,
     /// It is one cable from machine to machine: when one end goes dark, so does the other.
     direct: AtomicBool,
-    ports: Mutex<BTreeMap<String, Port>>,
+    ports: Mutex<BTreeMap<String, SwitchPort>>,
 }
 
 #[derive(Debug)]
-enum Kind {
+enum SwitchBackend {
     Bridge { index: u32 },
-    Relay(Relay),
+    Relay(RelaySwitch),
 }
 
 #[derive(Debug)]
-struct Port {
+struct SwitchPort {
     index: u32,
     /// Counts the cables plugged in here, so that no two bear the same name.
     plugged: u32,
@@ -84,13 +84,13 @@ struct Port {
     lit: bool,
 }
 
-impl Network {
+impl LabNetwork {
     pub(super) fn new(
         hub: &Arc<Hub>,
         number: usize,
         name: &str,
         switch: Switch,
-    ) -> Result<Network> {
+    ) -> LabResult<LabNetwork> {
         let kind = match switch {
             Switch::Bridge => {
                 let mut netlink = hub.netlink();
@@ -99,13 +99,13 @@ impl Network {
                     .add_link(&format!("bridge{number}"), LinkKind::Bridge)
                     .doing(format!("the switch {name}"))?;
                 netlink.0.set_up(index, true).doing(format!("the switch {name}"))?;
-                Kind::Bridge { index }
+                SwitchBackend::Bridge { index }
             }
-            Switch::Relay => Kind::Relay(Relay::new()?),
+            Switch::Relay => SwitchBackend::Relay(RelaySwitch::new()?),
         };
         let (name, hub) = (name.to_owned(), Arc::clone(hub));
         let (direct, ports) = (AtomicBool::new(false), Mutex::default());
-        Ok(Network { name, number, hub, kind, direct, ports })
+        Ok(LabNetwork { name, number, hub, kind, direct, ports })
     }
 
     /// From now on it is one cable from machine to machine.
@@ -128,7 +128,7 @@ impl Network {
         machine_number: usize,
         namespace: &Namespace,
         plug: &Plug,
-    ) -> Result<()> {
+    ) -> LabResult<()> {
         let doing = || format!("connecting {machine} to the network {}", self.name);
         let mut ports = self.ports();
         let old = ports.remove(machine);
@@ -141,26 +141,26 @@ impl Network {
         let name = format!("port{machine_number}n{}p{plugged}", self.number);
         let peer = LinkKind::Veth {
             peer: &plug.interface,
-            peer_namespace: Some(netlink::Namespace::Fd(namespace.as_fd())),
+            peer_namespace: Some(netlink::NamespaceRef::Fd(namespace.as_fd())),
         };
         let index = hub.0.add_link(&name, peer).doing(doing())?;
-        if let Kind::Bridge { index: bridge } = &self.kind {
+        if let SwitchBackend::Bridge { index: bridge } = &self.kind {
             hub.0.set_master(index, Some(*bridge)).doing(doing())?;
         }
         set_up_machine(namespace, plug).doing(doing())?;
         hub.0.set_up(index, true).doing(doing())?;
         drop(hub);
-        if let Kind::Relay(relay) = &self.kind {
+        if let SwitchBackend::Relay(relay) = &self.kind {
             let tap = self.hub.run(move || Tap::open(&name)).doing(doing())?;
             relay.connect(machine, tap)?;
         }
-        ports.insert(machine.to_owned(), Port { index, plugged, lit: true });
+        ports.insert(machine.to_owned(), SwitchPort { index, plugged, lit: true });
         self.share_light(&ports);
         Ok(())
     }
 
     /// Pulls a machine's cable (its interface loses the carrier), or plugs it in.
-    pub(super) fn set_cable(&self, machine: &str, plugged: bool) -> Result<()> {
+    pub(super) fn set_cable(&self, machine: &str, plugged: bool) -> LabResult<()> {
         let index = self.port(machine)?;
         let mut ports = self.ports();
         ports.get_mut(machine).into_iter().for_each(|port| port.lit = plugged);
@@ -175,7 +175,7 @@ impl Network {
     }
 
     /// A cable from machine to machine has a carrier at both ends, or at none.
-    fn share_light(&self, ports: &BTreeMap<String, Port>) {
+    fn share_light(&self, ports: &BTreeMap<String, SwitchPort>) {
         if !self.is_direct() {
             return;
         }
@@ -188,9 +188,9 @@ impl Network {
 
     /// Separates machines from each other while all others still reach every one of them and no
     /// carrier is lost: a split as a bad switch makes it.
-    pub(super) fn split(&self, machines: &[String], split: bool) -> Result<()> {
+    pub(super) fn split(&self, machines: &[String], split: bool) -> LabResult<()> {
         match &self.kind {
-            Kind::Bridge { .. } => {
+            SwitchBackend::Bridge { .. } => {
                 for machine in machines {
                     let index = self.port(machine)?;
                     self.hub
@@ -200,8 +200,8 @@ impl Network {
                         .doing(format!("splitting {}", self.name))?;
                 }
             }
-            Kind::Relay(relay) => {
-                let fate = if split { super::relay::Fate::LOST } else { Default::default() };
+            SwitchBackend::Relay(relay) => {
+                let fate = if split { super::relay::Impairment::LOST } else { Default::default() };
                 for one in machines {
                     for other in machines.iter().filter(|other| *other != one) {
                         relay.set(one, other, fate);
@@ -213,10 +213,10 @@ impl Network {
     }
 
     /// The switch in user space.
-    pub(super) fn relay(&self) -> Result<&Relay> {
+    pub(super) fn relay(&self) -> LabResult<&RelaySwitch> {
         match &self.kind {
-            Kind::Relay(relay) => Ok(relay),
-            Kind::Bridge { .. } => Err(Error::new(format!(
+            SwitchBackend::Relay(relay) => Ok(relay),
+            SwitchBackend::Bridge { .. } => Err(LabError::new(format!(
                 "the network {} has the kernel's bridge, which loses nothing: plan it with \
                  Switch::Relay",
                 self.name
@@ -225,10 +225,10 @@ impl Network {
     }
 
     /// The kernel's bridge.
-    pub(super) fn bridge(&self) -> Result<u32> {
+    pub(super) fn bridge(&self) -> LabResult<u32> {
         match &self.kind {
-            Kind::Bridge { index } => Ok(*index),
-            Kind::Relay(_) => Err(Error::new(format!(
+            SwitchBackend::Bridge { index } => Ok(*index),
+            SwitchBackend::Relay(_) => Err(LabError::new(format!(
                 "the network {} has a switch in user space, which no trunk can join",
                 self.name
             ))),
@@ -236,24 +236,25 @@ impl Network {
     }
 
     /// The switch's end of a machine's cable.
-    pub(super) fn port(&self, machine: &str) -> Result<u32> {
-        let unknown = || Error::new(format!("{machine} has no cable in the network {}", self.name));
+    pub(super) fn port(&self, machine: &str) -> LabResult<u32> {
+        let unknown =
+            || LabError::new(format!("{machine} has no cable in the network {}", self.name));
         self.ports().get(machine).map(|port| port.index).ok_or_else(unknown)
     }
 
-    fn ports(&self) -> MutexGuard<'_, BTreeMap<String, Port>> {
+    fn ports(&self) -> MutexGuard<'_, BTreeMap<String, SwitchPort>> {
         self.ports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Names, addresses and switches on the machine's end of a new cable.
-fn set_up_machine(namespace: &Namespace, plug: &Plug) -> Result<()> {
+fn set_up_machine(namespace: &Namespace, plug: &Plug) -> LabResult<()> {
     let mut netlink = open_netlink(namespace)?;
     let found = netlink.0.link(&plug.interface).doing("its interface")?;
-    let index = found.ok_or_else(|| Error::new("its interface has not arrived"))?.index;
+    let index = found.ok_or_else(|| LabError::new("its interface has not arrived"))?.index;
     netlink.0.set_mac(index, plug.mac).doing("its interface")?;
     for (address, prefix) in &plug.addresses {
-        let mut address = Address::new(index, *address, *prefix);
+        let mut address = IfAddress::new(index, *address, *prefix);
         if address.address.is_ipv6() {
             address.flags = netlink::Flags::NODAD;
         }
@@ -267,9 +268,9 @@ fn set_up_machine(namespace: &Namespace, plug: &Plug) -> Result<()> {
 }
 
 /// Switches on the loopback interface of a new namespace.
-pub(super) fn set_up_loopback(namespace: &Namespace) -> Result<()> {
+pub(super) fn set_up_loopback(namespace: &Namespace) -> LabResult<()> {
     let mut netlink = open_netlink(namespace)?;
     let found = netlink.0.link("lo").doing("the loopback interface")?;
-    let index = found.ok_or_else(|| Error::new("no loopback interface"))?.index;
+    let index = found.ok_or_else(|| LabError::new("no loopback interface"))?.index;
     netlink.0.set_up(index, true).doing("the loopback interface")
 }

@@ -1,11 +1,11 @@
 //! A node: a machine with processes, which can lose power, freeze, and be unplugged.
-use super::cable::{End, NullModem};
-use super::error::{Doing, Error, Result};
-use super::init::{self, InitOrder, InitReport, Launch, MESSAGE_MAX};
+use super::cable::{CableEnd, NullModem};
+use super::error::{ErrorContext, LabError, LabResult};
+use super::init::{self, InitOrder, InitReport, LabLaunch, MESSAGE_MAX};
 use super::namespace::Namespace;
-use super::network::{Network, Plug, set_up_loopback};
-use super::ownership::{Ownership, Watch};
-use super::process::{self, Process};
+use super::network::{LabNetwork, Plug, set_up_loopback};
+use super::ownership::{AddressWatcher, Ownership};
+use super::process::{self, NodeProcess};
 
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
 use rustix::process::{Pid, Signal};
@@ -35,8 +35,8 @@ pub struct Node {
     number: usize,
     program: PathBuf,
     dir: PathBuf,
-    plugs: Vec<(Arc<Network>, Plug)>,
-    cables: Vec<(Arc<NullModem>, End)>,
+    plugs: Vec<(Arc<LabNetwork>, Plug)>,
+    cables: Vec<(Arc<NullModem>, CableEnd)>,
     ownership: Ownership,
     boot: Mutex<Option<Boot>>,
 }
@@ -47,15 +47,15 @@ struct Boot {
     namespace: Namespace,
     init: i32,
     control: Arc<OwnedFd>,
-    table: Arc<(Mutex<Table>, Condvar)>,
+    table: Arc<(Mutex<ProcessTable>, Condvar)>,
     reader: Option<JoinHandle<()>>,
-    watch: Option<Watch>,
+    watch: Option<AddressWatcher>,
     next_id: u64,
 }
 
 /// What process 1 has reported.
 #[derive(Debug, Default)]
-struct Table {
+struct ProcessTable {
     ready: Option<std::result::Result<Vec<String>, String>>,
     answers: BTreeMap<u64, std::result::Result<i32, String>>,
     ended: BTreeMap<i32, Exit>,
@@ -72,19 +72,19 @@ pub enum Exit {
 }
 
 /// What a node is made of.
-pub(super) struct Parts {
+pub(super) struct NodeParts {
     pub(super) name: String,
     pub(super) number: usize,
     pub(super) program: PathBuf,
     pub(super) dir: PathBuf,
-    pub(super) plugs: Vec<(Arc<Network>, Plug)>,
-    pub(super) cables: Vec<(Arc<NullModem>, End)>,
+    pub(super) plugs: Vec<(Arc<LabNetwork>, Plug)>,
+    pub(super) cables: Vec<(Arc<NullModem>, CableEnd)>,
     pub(super) ownership: Ownership,
 }
 
 impl Node {
-    pub(super) fn new(parts: Parts) -> Result<Node> {
-        let Parts { name, number, program, dir, plugs, cables, ownership } = parts;
+    pub(super) fn new(parts: NodeParts) -> LabResult<Node> {
+        let NodeParts { name, number, program, dir, plugs, cables, ownership } = parts;
         for part in ["log", DEV, ETC] {
             fs::create_dir_all(dir.join(part)).doing(format!("creating {}", dir.display()))?;
         }
@@ -123,10 +123,10 @@ impl Node {
     ///
     /// # Errors
     /// When it is on already, or a part of it cannot be had.
-    pub fn power_on(&self) -> Result<Vec<String>> {
+    pub fn power_on(&self) -> LabResult<Vec<String>> {
         let mut slot = self.lock();
         if slot.is_some() {
-            return Err(Error::new(format!("{} is on already", self.name)));
+            return Err(LabError::new(format!("{} is on already", self.name)));
         }
         let run = self.runtime_dir();
         let _ = fs::remove_dir_all(&run);
@@ -151,7 +151,7 @@ impl Node {
         let warnings = boot.ready();
         // Even a half-started node has processes: it must be kept to be ended properly.
         *slot = Some(boot);
-        warnings.map_err(|why| Error::new(format!("{} cannot start: {why}", self.name)))
+        warnings.map_err(|why| LabError::new(format!("{} cannot start: {why}", self.name)))
     }
 
     /// Cuts the power and returns when. Its cables go dark first, then all its processes are
@@ -160,10 +160,10 @@ impl Node {
     ///
     /// # Errors
     /// When it is off already.
-    pub fn power_cut(&self) -> Result<Instant> {
+    pub fn power_cut(&self) -> LabResult<Instant> {
         let mut slot = self.lock();
         let Some(mut boot) = slot.take() else {
-            return Err(Error::new(format!("{} is off already", self.name)));
+            return Err(LabError::new(format!("{} is off already", self.name)));
         };
         let at = Instant::now();
         // The LAN last: a node that saw only its LAN go dark would hand over by another path.
@@ -190,7 +190,7 @@ impl Node {
         &self,
         log: &str,
         command: impl IntoIterator<Item = S>,
-    ) -> Result<i32> {
+    ) -> LabResult<i32> {
         let inner = self.start(log, command.into_iter().map(Into::into).collect())?;
         let found = self.processes().into_iter().find(|one| one.inner_pid == inner);
         // One that has ended at once has no number here any more.
@@ -205,7 +205,7 @@ impl Node {
         &self,
         command: impl IntoIterator<Item = S>,
         limit: Duration,
-    ) -> Result<(Exit, String)> {
+    ) -> LabResult<(Exit, String)> {
         let command: Vec<String> = command.into_iter().map(Into::into).collect();
         let name = {
             let mut slot = self.lock();
@@ -225,34 +225,34 @@ impl Node {
     }
 
     /// Its number as the node sees it.
-    fn start(&self, log: &str, command: Vec<String>) -> Result<i32> {
+    fn start(&self, log: &str, command: Vec<String>) -> LabResult<i32> {
         let what = command.join(" ");
         let mut slot = self.lock();
         let boot = slot.as_mut().ok_or_else(|| self.off())?;
         let id = boot.next_id;
         boot.next_id += 1;
         let environment = vec![("LATIDO_LAB".to_owned(), self.name.clone())];
-        boot.order(&InitOrder::Start(Launch { id, command, environment, log: self.log(log) }))?;
+        boot.order(&InitOrder::Start(LabLaunch { id, command, environment, log: self.log(log) }))?;
         boot.answer(id).doing(format!("{}: {what}", self.name))
     }
 
     /// Every process of the node except process 1, parents before children.
-    pub fn processes(&self) -> Vec<Process> {
+    pub fn processes(&self) -> Vec<NodeProcess> {
         let init = self.lock().as_ref().map(|boot| boot.init);
         init.map(process::descendants).unwrap_or_default()
     }
 
     /// The daemon: a process started here whose command line contains the word `run`.
-    pub fn daemon(&self) -> Option<Process> {
+    pub fn daemon(&self) -> Option<NodeProcess> {
         let init = self.lock().as_ref().map(|boot| boot.init)?;
-        let ours = |one: &Process| {
+        let ours = |one: &NodeProcess| {
             one.parent == init && one.state != 'Z' && one.command.iter().any(|word| word == "run")
         };
         self.processes().into_iter().find(ours)
     }
 
     /// The daemon's engine: the child of [`Node::daemon`] that runs the same program.
-    pub fn engine(&self) -> Option<Process> {
+    pub fn engine(&self) -> Option<NodeProcess> {
         let daemon = self.daemon()?;
         let program = |pid| fs::read_link(format!("/proc/{pid}/exe")).ok();
         self.processes().into_iter().find(|one| {
@@ -264,8 +264,8 @@ impl Node {
     ///
     /// # Errors
     /// When the node has no such process (any more).
-    pub fn signal(&self, pid: i32, signal: Signal) -> Result<()> {
-        let none = || Error::new(format!("{} has no process {pid}", self.name));
+    pub fn signal(&self, pid: i32, signal: Signal) -> LabResult<()> {
+        let none = || LabError::new(format!("{} has no process {pid}", self.name));
         if !self.processes().iter().any(|process| process.pid == pid) {
             return Err(none());
         }
@@ -313,10 +313,11 @@ impl Node {
     ///
     /// # Errors
     /// When the node has no port in that network.
-    pub fn set_cable(&self, network: &str, plugged: bool) -> Result<()> {
+    pub fn set_cable(&self, network: &str, plugged: bool) -> LabResult<()> {
         let found = self.plugs.iter().find(|(one, _)| one.name() == network);
-        let (network, _) = found
-            .ok_or_else(|| Error::new(format!("{} is not in the network {network}", self.name)))?;
+        let (network, _) = found.ok_or_else(|| {
+            LabError::new(format!("{} is not in the network {network}", self.name))
+        })?;
         network.set_cable(&self.name, plugged)
     }
 
@@ -325,12 +326,13 @@ impl Node {
     ///
     /// # Errors
     /// When the node is off or has no port in that network.
-    pub fn exchange_interface(&self, network: &str) -> Result<()> {
+    pub fn exchange_interface(&self, network: &str) -> LabResult<()> {
         let slot = self.lock();
         let boot = slot.as_ref().ok_or_else(|| self.off())?;
         let found = self.plugs.iter().find(|(one, _)| one.name() == network);
-        let (network, plug) = found
-            .ok_or_else(|| Error::new(format!("{} is not in the network {network}", self.name)))?;
+        let (network, plug) = found.ok_or_else(|| {
+            LabError::new(format!("{} is not in the network {network}", self.name))
+        })?;
         network.connect(&self.name, self.number, &boot.namespace, plug)
     }
 
@@ -344,13 +346,16 @@ impl Node {
     ///
     /// # Errors
     /// When the node is off.
-    pub fn inside<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> Result<T> {
+    pub fn inside<T: Send + 'static>(
+        &self,
+        job: impl FnOnce() -> T + Send + 'static,
+    ) -> LabResult<T> {
         let slot = self.lock();
         Ok(slot.as_ref().ok_or_else(|| self.off())?.namespace.run(job))
     }
 
-    fn off(&self) -> Error {
-        Error::new(format!("{} is off", self.name))
+    fn off(&self) -> LabError {
+        LabError::new(format!("{} is off", self.name))
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Boot>> {
@@ -363,9 +368,9 @@ impl Boot {
         program: &Path,
         name: &str,
         namespace: Namespace,
-        watch: Watch,
+        watch: AddressWatcher,
         machine: &init::NodeSetup,
-    ) -> Result<Boot> {
+    ) -> LabResult<Boot> {
         let doing = || format!("starting process 1 of {name}");
         let (control, theirs) = rustix::net::socketpair(
             AddressFamily::UNIX,
@@ -387,7 +392,7 @@ impl Boot {
             })
             .doing(format!("{} ({})", doing(), program.display()))?;
         let init = i32::try_from(child.id()).doing(doing())?;
-        let table = Arc::new((Mutex::new(Table::default()), Condvar::new()));
+        let table = Arc::new((Mutex::new(ProcessTable::default()), Condvar::new()));
         let control = Arc::new(control);
         let shared = (Arc::clone(&control), Arc::clone(&table));
         let reader = std::thread::Builder::new()
@@ -402,25 +407,25 @@ impl Boot {
         Ok(Boot { namespace, init, control, table, reader, watch, next_id: 0 })
     }
 
-    fn order(&self, order: &InitOrder) -> Result<()> {
+    fn order(&self, order: &InitOrder) -> LabResult<()> {
         let text = serde_json::to_vec(order).doing("writing an order")?;
         if text.len() > MESSAGE_MAX {
-            return Err(Error::new("the command line is too long"));
+            return Err(LabError::new("the command line is too long"));
         }
         rustix::net::send(&*self.control, &text, SendFlags::NOSIGNAL)
             .doing("giving process 1 an order")?;
         Ok(())
     }
 
-    fn ready(&self) -> Result<Vec<String>> {
-        self.wait(|table| table.ready.clone())?.map_err(Error::new)
+    fn ready(&self) -> LabResult<Vec<String>> {
+        self.wait(|table| table.ready.clone())?.map_err(LabError::new)
     }
 
-    fn answer(&self, id: u64) -> Result<i32> {
-        self.wait(|table| table.answers.remove(&id))?.map_err(Error::new)
+    fn answer(&self, id: u64) -> LabResult<i32> {
+        self.wait(|table| table.answers.remove(&id))?.map_err(LabError::new)
     }
 
-    fn wait<T>(&self, mut look: impl FnMut(&mut Table) -> Option<T>) -> Result<T> {
+    fn wait<T>(&self, mut look: impl FnMut(&mut ProcessTable) -> Option<T>) -> LabResult<T> {
         let deadline = Instant::now() + START_MAX;
         let mut table = self.table();
         loop {
@@ -429,7 +434,7 @@ impl Boot {
             }
             let left = deadline.saturating_duration_since(Instant::now());
             if table.closed || left.is_zero() {
-                return Err(Error::new("its process 1 does not answer"));
+                return Err(LabError::new("its process 1 does not answer"));
             }
             let (back, _) =
                 self.table.1.wait_timeout(table, left).unwrap_or_else(PoisonError::into_inner);
@@ -437,7 +442,7 @@ impl Boot {
         }
     }
 
-    fn table(&self) -> MutexGuard<'_, Table> {
+    fn table(&self) -> MutexGuard<'_, ProcessTable> {
         self.table.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -454,7 +459,7 @@ impl Drop for Boot {
     }
 }
 
-fn read_reports(control: &OwnedFd, table: &(Mutex<Table>, Condvar)) {
+fn read_reports(control: &OwnedFd, table: &(Mutex<ProcessTable>, Condvar)) {
     let mut buffer = vec![0; MESSAGE_MAX];
     loop {
         let length = match rustix::net::recv(control, &mut buffer[..], RecvFlags::empty()) {

@@ -3,7 +3,7 @@
 //!
 //! The command is the hidden subcommand `lab-outlet SOCKET` of the program. It speaks the contract
 //! of docs/fencing.md: the action and the node from the environment, the outcome as exit code.
-use super::error::{Doing, Error, Result};
+use super::error::{ErrorContext, LabError, LabResult};
 use std::io::{BufRead, BufReader, Write, stderr, stdout};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
@@ -31,7 +31,7 @@ impl Outlets {
     pub fn serve(
         path: &Path,
         mut switch: impl FnMut(&str, &str) -> OutletAnswer + Send + 'static,
-    ) -> Result<Outlets> {
+    ) -> LabResult<Outlets> {
         let doing = || format!("opening {}", path.display());
         let listener = UnixListener::bind(path).doing(doing())?;
         let end = Arc::new(AtomicBool::new(false));
@@ -93,8 +93,8 @@ pub fn main(mut args: impl Iterator<Item = String>) -> ExitCode {
     }
 }
 
-fn ask(socket: Option<String>) -> Result<String> {
-    let socket = socket.ok_or_else(|| Error::new("usage: lab-outlet SOCKET"))?;
+fn ask(socket: Option<String>) -> LabResult<String> {
+    let socket = socket.ok_or_else(|| LabError::new("usage: lab-outlet SOCKET"))?;
     let word = |name: &str| std::env::var(name).doing(format!("reading {name}"));
     let question = format!("{} {}\n", word("LATIDO_ACTION")?, word("LATIDO_NODE")?);
     let mut stream = UnixStream::connect(&socket).doing(format!("asking {socket}"))?;
@@ -103,7 +103,7 @@ fn ask(socket: Option<String>) -> Result<String> {
     BufReader::new(stream).read_line(&mut reply).doing("waiting for the answer")?;
     match reply.trim_end().split_once(' ') {
         Some(("ok", word)) => Ok(word.to_owned()),
-        Some(("no", why)) => Err(Error::new(why)),
-        _ => Err(Error::new("no answer")),
+        Some(("no", why)) => Err(LabError::new(why)),
+        _ => Err(LabError::new("no answer")),
     }
 }

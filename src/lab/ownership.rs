@@ -1,7 +1,7 @@
 //! Which node had which address when, as the kernels told it.
-use super::error::{Doing, Result};
+use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
-use latido_platform::netlink::{Change, Monitor};
+use latido_platform::netlink::{NetChange, NetlinkMonitor};
 use rustix::event::{EventfdFlags, PollFd, PollFlags};
 use std::net::IpAddr;
 use std::os::fd::OwnedFd;
@@ -34,7 +34,7 @@ pub struct Ownership {
 
 /// How an address was held in some period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Held {
+pub struct HoldingStats {
     /// For how long two or more nodes had it, in all.
     pub both: Duration,
     /// For how long no node had it, in all.
@@ -56,24 +56,29 @@ impl Ownership {
     }
 
     /// How an address was held from `from` until `to`.
-    pub fn held(&self, address: IpAddr, from: Instant, to: Instant) -> Held {
+    pub fn held(&self, address: IpAddr, from: Instant, to: Instant) -> HoldingStats {
         held(&self.of(address), from, to)
     }
 
     /// Listens in a node's namespace, which must have no addresses yet.
-    pub(super) fn watch(&self, node: &str, namespace: &Namespace) -> Result<Watch> {
+    pub(super) fn watch(&self, node: &str, namespace: &Namespace) -> LabResult<AddressWatcher> {
         let stop = rustix::event::eventfd(0, EventfdFlags::CLOEXEC).doing("watching addresses")?;
         let stop = Arc::new(stop);
-        let monitor = namespace.run(Monitor::open).doing("watching addresses")?;
+        let monitor = namespace.run(NetlinkMonitor::open).doing("watching addresses")?;
         let (history, name, wake) = (self.clone(), node.to_owned(), Arc::clone(&stop));
         let thread = std::thread::Builder::new()
             .name(format!("watch {node}"))
             .spawn(move || history.listen(&name, monitor, &wake))
             .doing("watching addresses")?;
-        Ok(Watch { history: self.clone(), node: node.to_owned(), stop, thread: Some(thread) })
+        Ok(AddressWatcher {
+            history: self.clone(),
+            node: node.to_owned(),
+            stop,
+            thread: Some(thread),
+        })
     }
 
-    fn listen(&self, node: &str, mut monitor: Monitor, stop: &OwnedFd) {
+    fn listen(&self, node: &str, mut monitor: NetlinkMonitor, stop: &OwnedFd) {
         super::machine_of_its_own();
         loop {
             let mut fds = [
@@ -89,7 +94,7 @@ impl Ownership {
                 return;
             }
             while let Some(change) = monitor.next() {
-                if let Change::Address { index, address, prefix, added, .. } = change {
+                if let NetChange::Address { index, address, prefix, added, .. } = change {
                     self.note(node, address, (index, prefix), added, now);
                 }
             }
@@ -120,7 +125,7 @@ impl Ownership {
     }
 }
 
-fn held(holdings: &[Holding], from: Instant, to: Instant) -> Held {
+fn held(holdings: &[Holding], from: Instant, to: Instant) -> HoldingStats {
     // Every moment at which something changes, and the period's ends.
     let mut moments = vec![from, to];
     for holding in holdings {
@@ -128,7 +133,7 @@ fn held(holdings: &[Holding], from: Instant, to: Instant) -> Held {
     }
     moments.retain(|moment| (from..=to).contains(moment));
     moments.sort();
-    let mut held = Held::default();
+    let mut held = HoldingStats::default();
     for pair in moments.windows(2) {
         let (start, length) = (pair[0], pair[1] - pair[0]);
         let mut nodes: Vec<&str> = holdings
@@ -150,14 +155,14 @@ fn held(holdings: &[Holding], from: Instant, to: Instant) -> Held {
 
 /// The listening in one boot of a node.
 #[derive(Debug)]
-pub(super) struct Watch {
+pub(super) struct AddressWatcher {
     history: Ownership,
     node: String,
     stop: Arc<OwnedFd>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Watch {
+impl AddressWatcher {
     /// The node is off since `at`: it has no addresses any more.
     pub(super) fn power_off(mut self, at: Instant) {
         self.end();
@@ -176,7 +181,7 @@ impl Watch {
     }
 }
 
-impl Drop for Watch {
+impl Drop for AddressWatcher {
     fn drop(&mut self) {
         self.end();
     }

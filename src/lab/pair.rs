@@ -1,8 +1,8 @@
 //! A pair of real daemons in a laboratory, the service behind their address, and a client.
-use super::client::{Client, Probe, Question};
-use super::error::{Doing, Error, Result};
-use super::ownership::Held;
-use super::plan::{CLIENT, CROSSOVER, Plan, Switch};
+use super::client::{ClientPlan, LabClient, Probe};
+use super::error::{ErrorContext, LabError, LabResult};
+use super::ownership::HoldingStats;
+use super::plan::{CLIENT, CROSSOVER, LabPlan, Switch};
 use super::record::Missed;
 use super::{Lab, Node, wait};
 use serde_json::{Value, json};
@@ -26,7 +26,7 @@ const SETTLE: Duration = Duration::from_millis(300);
 
 /// What the pair's configuration says.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
+pub struct PairSettings {
     /// Names of the nodes; the first is preferred.
     pub nodes: [String; 2],
     /// Between two heartbeats.
@@ -39,7 +39,7 @@ pub struct Settings {
     /// it does not return by itself.
     pub failback_delay: Option<Duration>,
     /// The heartbeat links.
-    pub links: Vec<Link>,
+    pub links: Vec<PairLink>,
     /// What joins the networks' cables.
     pub switch: Switch,
     /// How the client asks; `None`: there is none.
@@ -54,7 +54,7 @@ pub struct Settings {
 
 /// A heartbeat link of the pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Link {
+pub enum PairLink {
     /// UDP broadcast on the LAN.
     Lan,
     /// UDP broadcast on the crossover.
@@ -65,16 +65,16 @@ pub enum Link {
     Serial,
 }
 
-impl Default for Settings {
+impl Default for PairSettings {
     /// All three links, 100 ms, 1 s, automatic failback after 1 s, a client over HTTP.
-    fn default() -> Settings {
-        Settings {
+    fn default() -> PairSettings {
+        PairSettings {
             nodes: ["pi".into(), "laptop".into()],
             interval: Duration::from_millis(100),
             dead: Duration::from_secs(1),
             initial_dead: Duration::from_secs(10),
             failback_delay: Some(Duration::from_secs(1)),
-            links: vec![Link::Lan, Link::Crossover, Link::Serial],
+            links: vec![PairLink::Lan, PairLink::Crossover, PairLink::Serial],
             switch: Switch::Bridge,
             probe: Some(Probe::Http),
             address: IpAddr::from([10, 77, 0, 100]),
@@ -84,7 +84,7 @@ impl Default for Settings {
     }
 }
 
-impl Settings {
+impl PairSettings {
     /// Silence after which a node is late, as docs/configuration.md has it; `None`: for that there
     /// are too few heartbeats in `dead`.
     pub fn warn(&self) -> Option<Duration> {
@@ -110,20 +110,20 @@ impl Settings {
         for link in &self.links {
             // Writing to a String cannot fail.
             let _ = match link {
-                Link::Lan => {
+                PairLink::Lan => {
                     write!(text, "\n[[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n")
                 }
-                Link::Crossover => {
+                PairLink::Crossover => {
                     write!(
                         text,
                         "\n[[link]]\nudp = \"broadcast\"\ninterface = \"eth1\"\ndirect = true\n"
                     )
                 }
-                Link::Ethernet(vlan) => {
+                PairLink::Ethernet(vlan) => {
                     let tag = vlan.map_or(String::new(), |vlan| format!("vlan = {vlan}\n"));
                     write!(text, "\n[[link]]\nethernet = \"eth1\"\n{tag}direct = true\n")
                 }
-                Link::Serial => {
+                PairLink::Serial => {
                     write!(text, "\n[[link]]\nserial = \"{}\"\nbaud = 115200\n", serial.display())
                 }
             };
@@ -145,7 +145,7 @@ impl Settings {
 
 /// Where the daemons find their configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Files {
+pub(super) enum ConfigFormat {
     /// One `latido.toml` for all.
     Toml(PathBuf),
     /// A directory of Heartbeat's files, which every node sees as its own.
@@ -156,12 +156,12 @@ pub(super) enum Files {
 #[derive(Debug)]
 pub struct Pair {
     // Before the laboratory: it asks from a namespace of its.
-    pub(super) client: Option<Client>,
+    pub(super) client: Option<LabClient>,
     /// Its laboratory.
     pub lab: Lab,
     pub(super) names: [String; 2],
     pub(super) program: PathBuf,
-    pub(super) files: Files,
+    pub(super) files: ConfigFormat,
     pub(super) address: IpAddr,
     pub(super) group: String,
     pub(super) dead: Duration,
@@ -171,7 +171,7 @@ pub struct Pair {
 
 /// What happened in one step of an experiment.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Step {
+pub struct StepResult {
     /// What was done.
     pub name: String,
     /// Owner before and after.
@@ -181,7 +181,7 @@ pub struct Step {
     /// What the client missed.
     pub missed: Missed,
     /// How the address was held from the deed on.
-    pub held: Held,
+    pub held: HoldingStats,
 }
 
 /// What must come of a step.
@@ -199,9 +199,9 @@ impl Pair {
     ///
     /// # Errors
     /// When the laboratory cannot be had or a daemon does not start.
-    pub fn start(program: &Path, settings: &Settings) -> Result<Pair> {
+    pub fn start(program: &Path, settings: &PairSettings) -> LabResult<Pair> {
         let names = [settings.nodes[0].as_str(), settings.nodes[1].as_str()];
-        let lab = Lab::new(&Plan::pair(program, names).with_switch(settings.switch))?;
+        let lab = Lab::new(&LabPlan::pair(program, names).with_switch(settings.switch))?;
         lab.set_direct(CROSSOVER)?;
         let keys = lab.dir().join("keys");
         write_keys(&keys)?;
@@ -213,7 +213,7 @@ impl Pair {
             lab,
             names: settings.nodes.clone(),
             program: program.to_owned(),
-            files: Files::Toml(file),
+            files: ConfigFormat::Toml(file),
             address: settings.address,
             group: GROUP.into(),
             dead: settings.dead,
@@ -233,14 +233,14 @@ impl Pair {
     }
 
     /// Lets the client ask the virtual address from now on.
-    pub fn ask(&mut self, probe: Probe) -> Result<()> {
+    pub fn ask(&mut self, probe: Probe) -> LabResult<()> {
         let target = SocketAddr::new(self.address, self.port);
-        let question = Question::every_millisecond(probe, target);
-        self.client = Some(Client::start(self.lab.client(CLIENT), question)?);
+        let question = ClientPlan::every_millisecond(probe, target);
+        self.client = Some(LabClient::start(self.lab.client(CLIENT), question)?);
         Ok(())
     }
 
-    pub(super) fn start_service(&self, node: &Node) -> Result<()> {
+    pub(super) fn start_service(&self, node: &Node) -> LabResult<()> {
         let program = self.program.display().to_string();
         let (port, address) = (self.port.to_string(), self.address.to_string());
         node.spawn("service", [program.as_str(), "lab-serve", node.name(), &port, &address])?;
@@ -248,12 +248,14 @@ impl Pair {
     }
 
     /// Starts a node's daemon.
-    pub fn start_daemon(&self, name: &str) -> Result<i32> {
+    pub fn start_daemon(&self, name: &str) -> LabResult<i32> {
         let node = self.lab.node(name);
         let mut command = vec![self.program.display().to_string(), "run".into()];
         match &self.files {
-            Files::Toml(path) => command.extend(["--config".into(), path.display().to_string()]),
-            Files::Heartbeat(dir) => {
+            ConfigFormat::Toml(path) => {
+                command.extend(["--config".into(), path.display().to_string()])
+            }
+            ConfigFormat::Heartbeat(dir) => {
                 command.extend(["--ha-dir".into(), dir.display().to_string()]);
                 // Scripts of the laboratory stand in for what needs real disks.
                 command.push("--prefer-scripts".into());
@@ -270,7 +272,7 @@ impl Pair {
     ///
     /// # Errors
     /// After `limit`, with what the daemons last wrote.
-    pub fn ready(&self, limit: Duration) -> Result<String> {
+    pub fn ready(&self, limit: Duration) -> LabResult<String> {
         let owner = self.names[0].clone();
         let at = Instant::now();
         self.await_owner(&owner, at, limit)?;
@@ -300,7 +302,7 @@ impl Pair {
     ///
     /// # Errors
     /// After `limit`, with what the daemons last wrote.
-    pub fn await_owner(&self, name: &str, since: Instant, limit: Duration) -> Result<Instant> {
+    pub fn await_owner(&self, name: &str, since: Instant, limit: Duration) -> LabResult<Instant> {
         let what = format!("{} to be at {name} and nowhere else", self.address);
         let arrived =
             wait::until(limit, what, || (self.owner().as_deref() == Some(name)).then(Instant::now))
@@ -323,8 +325,8 @@ impl Pair {
         &self,
         name: &str,
         expect: &Expect,
-        deed: impl FnOnce(&Pair) -> Result<()>,
-    ) -> Result<Step> {
+        deed: impl FnOnce(&Pair) -> LabResult<()>,
+    ) -> LabResult<StepResult> {
         let before = self.owner();
         let begin = Instant::now();
         std::thread::sleep(PRELUDE);
@@ -353,7 +355,7 @@ impl Pair {
         let missed = self.missed(begin, end);
         let held = self.lab.ownership().held(self.address, deed_at, end);
         let owners = [before, self.owner()];
-        Ok(Step { name: name.to_owned(), owners, moved_after, missed, held })
+        Ok(StepResult { name: name.to_owned(), owners, moved_after, missed, held })
     }
 
     /// What the client missed; waits until the outcome of everything asked before `to` is known.
@@ -367,17 +369,17 @@ impl Pair {
     ///
     /// # Errors
     /// When it is refused; with the daemon's reason.
-    pub fn command(&self, node: &str, command: &str) -> Result<Value> {
+    pub fn command(&self, node: &str, command: &str) -> LabResult<Value> {
         let request = json!({ "command": command, "groups": [self.group] });
         let reply = self.lab.node(node).ask(&request)?;
         if reply.get("ok") == Some(&Value::Bool(true)) {
             return Ok(reply);
         }
-        Err(Error::new(format!("{node} refuses `{command}`: {reply}")))
+        Err(LabError::new(format!("{node} refuses `{command}`: {reply}")))
     }
 
     /// Switches a node on again, with its service and its daemon.
-    pub fn power_on(&self, name: &str) -> Result<()> {
+    pub fn power_on(&self, name: &str) -> LabResult<()> {
         let node = self.lab.node(name);
         node.power_on()?;
         self.start_service(node)?;
@@ -401,7 +403,7 @@ impl Pair {
     }
 
     /// The client.
-    pub fn client(&self) -> Option<&Client> {
+    pub fn client(&self) -> Option<&LabClient> {
         self.client.as_ref()
     }
 
@@ -410,7 +412,7 @@ impl Pair {
         fs::read_to_string(self.lab.node(name).log("daemon")).unwrap_or_default()
     }
 
-    fn with_logs(&self, why: &Error) -> Error {
+    fn with_logs(&self, why: &LabError) -> LabError {
         let mut text = why.to_string();
         for name in &self.names {
             let log = self.log(name);
@@ -420,12 +422,12 @@ impl Pair {
                 let _ = write!(text, "\n    {line}");
             }
         }
-        Error::new(text)
+        LabError::new(text)
     }
 }
 
 /// A key file with a new random key, readable by its owner only.
-pub fn write_keys(path: &Path) -> Result<()> {
+pub fn write_keys(path: &Path) -> LabResult<()> {
     let mut key = [0; 32];
     rustix::rand::getrandom(&mut key, rustix::rand::GetRandomFlags::empty())
         .doing("drawing a key")?;

@@ -1,5 +1,5 @@
 //! May this process make namespaces? As root directly, else inside a user namespace of its own.
-use super::error::{Error, Result};
+use super::error::{LabError, LabResult};
 use latido_platform::namespace;
 use std::fs;
 use std::io::{Write, stderr};
@@ -22,7 +22,7 @@ run it as root (`sudo target/release/latido demo`), or allow user namespaces:
 ///
 /// # Errors
 /// Where neither root nor user namespaces are to be had; the message says how to get them.
-pub fn acquire() -> Result<()> {
+pub fn acquire() -> LabResult<()> {
     let (uid, gid) = (rustix::process::geteuid(), rustix::process::getegid());
     let capable =
         || std::thread::spawn(namespace::new_network).join().is_ok_and(|outcome| outcome.is_ok());
@@ -33,7 +33,7 @@ pub fn acquire() -> Result<()> {
     let outcome = retry_while_thread_ends(namespace::new_user);
     outcome.map_err(|why| {
         let who = if uid.is_root() { "root without CAP_SYS_ADMIN" } else { "not root" };
-        Error::new(format!(
+        LabError::new(format!(
             "the laboratory needs network namespaces, but this process is {who} and the kernel \
              refused a user namespace ({why}); {CURE}"
         ))
@@ -42,12 +42,12 @@ pub fn acquire() -> Result<()> {
         .and_then(|()| fs::write("/proc/self/uid_map", format!("0 {} 1\n", uid.as_raw())))
         .and_then(|()| fs::write("/proc/self/gid_map", format!("0 {} 1\n", gid.as_raw())));
     mapped.map_err(|why| {
-        Error::new(format!("becoming root of a user namespace was refused ({why}); {CURE}"))
+        LabError::new(format!("becoming root of a user namespace was refused ({why}); {CURE}"))
     })?;
     if capable() {
         return Ok(());
     }
-    Err(Error::new(format!(
+    Err(LabError::new(format!(
         "a user namespace was granted, but no network namespace inside it; {CURE}"
     )))
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 /// The plan of a laboratory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Plan {
+pub struct LabPlan {
     /// The `latido` program: nodes are run by its hidden subcommands.
     pub program: PathBuf,
     /// The networks.
@@ -52,12 +52,12 @@ pub struct Machine {
     /// Its host name.
     pub name: String,
     /// Its interfaces.
-    pub ports: Vec<Port>,
+    pub ports: Vec<MachinePort>,
 }
 
 /// An interface of a machine, with a cable to a network.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Port {
+pub struct MachinePort {
     /// The network.
     pub network: String,
     /// How the machine calls its interface: at most 15 bytes.
@@ -75,13 +75,13 @@ pub struct Cable {
     pub baud: Option<u32>,
 }
 
-impl Plan {
+impl LabPlan {
     /// Two nodes with a LAN on `eth0` (10.77.0.1 and 10.77.0.2 of /24), a crossover on `eth1`
     /// (10.78.0.1 and .2) and a null-modem cable of 115200 baud; on the LAN also a client `client`
     /// with 10.77.0.3.
-    pub fn pair(program: impl Into<PathBuf>, nodes: [&str; 2]) -> Plan {
+    pub fn pair(program: impl Into<PathBuf>, nodes: [&str; 2]) -> LabPlan {
         let network = |name: &str| Network { name: name.into(), switch: Switch::Bridge };
-        let port = |network: &str, interface: &str, address: [u8; 4]| Port {
+        let port = |network: &str, interface: &str, address: [u8; 4]| MachinePort {
             network: network.into(),
             interface: interface.into(),
             addresses: vec![(IpAddr::from(address), 24)],
@@ -95,7 +95,7 @@ impl Plan {
         };
         let client =
             Machine { name: CLIENT.into(), ports: vec![port(LAN, "eth0", [10, 77, 0, 3])] };
-        Plan {
+        LabPlan {
             program: program.into(),
             networks: vec![network(LAN), network(CROSSOVER)],
             trunks: Vec::new(),
@@ -107,7 +107,7 @@ impl Plan {
 
     /// The same with no address on any node's interface.
     #[must_use]
-    pub fn without_addresses(mut self) -> Plan {
+    pub fn without_addresses(mut self) -> LabPlan {
         let ports = self.nodes.iter_mut().flat_map(|node| &mut node.ports);
         ports.for_each(|port| port.addresses.clear());
         self
@@ -115,7 +115,7 @@ impl Plan {
 
     /// The same with this switch in every network.
     #[must_use]
-    pub fn with_switch(mut self, switch: Switch) -> Plan {
+    pub fn with_switch(mut self, switch: Switch) -> LabPlan {
         self.networks.iter_mut().for_each(|network| network.switch = switch);
         self
     }

@@ -1,11 +1,11 @@
 //! Looking at processes through `/proc`, as the laboratory's own PID namespace sees them.
-use super::error::{Doing, Error, Result};
+use super::error::{ErrorContext, LabError, LabResult};
 use std::fs;
 use std::time::Duration;
 
 /// A process of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Process {
+pub struct NodeProcess {
     /// Its number as the laboratory sees it.
     pub pid: i32,
     /// Its number as the node sees it.
@@ -19,9 +19,9 @@ pub struct Process {
 }
 
 /// Every descendant of `root`, parents before children; `root` itself is not among them.
-pub fn descendants(root: i32) -> Vec<Process> {
+pub fn descendants(root: i32) -> Vec<NodeProcess> {
     let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
-    let all: Vec<Process> = entries
+    let all: Vec<NodeProcess> = entries
         .flatten()
         .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
         .filter_map(read)
@@ -39,7 +39,7 @@ pub fn descendants(root: i32) -> Vec<Process> {
     found
 }
 
-fn read(pid: i32) -> Option<Process> {
+fn read(pid: i32) -> Option<NodeProcess> {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let field = |name: &str| {
         status.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':')).map(str::trim)
@@ -50,7 +50,7 @@ fn read(pid: i32) -> Option<Process> {
         .filter(|word| !word.is_empty())
         .map(|word| String::from_utf8_lossy(word).into_owned())
         .collect();
-    Some(Process {
+    Some(NodeProcess {
         pid,
         inner_pid: field("NSpid").and_then(|all| all.split('\t').next_back()?.parse().ok())?,
         parent: field("PPid")?.parse().ok()?,
@@ -73,7 +73,7 @@ pub struct Usage {
 ///
 /// # Errors
 /// When it has ended or `/proc` hides it.
-pub fn usage(pid: i32) -> Result<Usage> {
+pub fn usage(pid: i32) -> LabResult<Usage> {
     let read = |name: &str| {
         fs::read_to_string(format!("/proc/{pid}/{name}"))
             .doing(format!("reading /proc/{pid}/{name}"))
@@ -87,12 +87,12 @@ pub fn usage(pid: i32) -> Result<Usage> {
     }
     if cpu.is_zero() {
         cpu = cpu_of_stat(&read("stat")?)
-            .ok_or_else(|| Error::new(format!("/proc/{pid}/stat cannot be understood")))?;
+            .ok_or_else(|| LabError::new(format!("/proc/{pid}/stat cannot be understood")))?;
     }
     let pss_kib = read("smaps_rollup")?
         .lines()
         .find_map(|line| line.strip_prefix("Pss:")?.trim().strip_suffix(" kB")?.parse().ok())
-        .ok_or_else(|| Error::new(format!("/proc/{pid}/smaps_rollup has no Pss line")))?;
+        .ok_or_else(|| LabError::new(format!("/proc/{pid}/smaps_rollup has no Pss line")))?;
     Ok(Usage { cpu, pss_kib })
 }
 

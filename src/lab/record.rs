@@ -16,7 +16,7 @@ pub(super) struct Attempt {
 
 /// Everything that a client has seen.
 #[derive(Clone, Debug, Default)]
-pub struct Record {
+pub struct ClientLog {
     servers: Vec<String>,
     /// In the order of their ends.
     attempts: Vec<Attempt>,
@@ -53,7 +53,7 @@ pub struct Missed {
     pub both: Duration,
 }
 
-impl Record {
+impl ClientLog {
     /// The number of a server's name.
     pub(super) fn server(&mut self, name: &str) -> u8 {
         let known = self.servers.iter().position(|server| server == name);
@@ -177,8 +177,8 @@ mod tests {
     }
 
     /// A request each millisecond from 0 to `end`, answered at once by what `server` says.
-    fn record(start: Instant, end: u64, server: impl Fn(u64) -> Option<&'static str>) -> Record {
-        let mut record = Record::default();
+    fn record(start: Instant, end: u64, server: impl Fn(u64) -> Option<&'static str>) -> ClientLog {
+        let mut record = ClientLog::default();
         for ms in 0..end {
             let answer = server(ms).map(|name| (at(start, ms), record.server(name)));
             record.note(Attempt { asked: at(start, ms), answer });

@@ -2,7 +2,7 @@
 //!
 //! It learns addresses as a switch does. A frame takes some tens of microseconds longer through it
 //! than through the kernel's bridge.
-use super::error::{Doing, Result};
+use super::error::{ErrorContext, LabResult};
 use latido_platform::tap::{OFFLOAD_HEADER, TAP_FRAME_MAX, Tap};
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use rustix::event::{EventfdFlags, Timespec};
@@ -22,7 +22,7 @@ const BURST: usize = 64;
 
 /// What happens to frames from one port to another.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Fate {
+pub struct Impairment {
     /// Share that is lost, 0 to 1, each by itself at random.
     pub loss: f64,
     /// Share that arrives twice, 0 to 1.
@@ -33,20 +33,20 @@ pub struct Fate {
     pub jitter: Duration,
 }
 
-impl Fate {
+impl Impairment {
     /// Nothing gets through.
-    pub const LOST: Fate =
-        Fate { loss: 1.0, doubled: 0.0, delay: Duration::ZERO, jitter: Duration::ZERO };
+    pub const LOST: Impairment =
+        Impairment { loss: 1.0, doubled: 0.0, delay: Duration::ZERO, jitter: Duration::ZERO };
 
     /// This share, 0 to 1, is lost.
-    pub fn loss(share: f64) -> Fate {
-        Fate { loss: share, ..Fate::default() }
+    pub fn loss(share: f64) -> Impairment {
+        Impairment { loss: share, ..Impairment::default() }
     }
 }
 
 /// A frame that came by.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Recorded {
+pub struct CapturedFrame {
     /// When.
     pub at: Instant,
     /// Who sent it.
@@ -57,29 +57,29 @@ pub struct Recorded {
 
 /// The switch. It stops when dropped.
 #[derive(Debug)]
-pub struct Relay {
-    state: Arc<Mutex<State>>,
+pub struct RelaySwitch {
+    state: Arc<Mutex<RelayState>>,
     poll: Arc<OwnedFd>,
     wake: Arc<OwnedFd>,
     thread: Option<JoinHandle<()>>,
 }
 
 #[derive(Debug)]
-struct State {
-    ports: BTreeMap<u64, Port>,
+struct RelayState {
+    ports: BTreeMap<u64, RelayPort>,
     next_port: u64,
     /// Behind which port an Ethernet address was last seen.
     learned: BTreeMap<[u8; 6], u64>,
-    fates: BTreeMap<(String, String), Fate>,
-    fate_of_all: Fate,
+    fates: BTreeMap<(String, String), Impairment>,
+    fate_of_all: Impairment,
     delayed: BinaryHeap<Delayed>,
-    recording: Option<Vec<Recorded>>,
+    recording: Option<Vec<CapturedFrame>>,
     random: u64,
     stopped: bool,
 }
 
 #[derive(Debug)]
-struct Port {
+struct RelayPort {
     name: String,
     tap: Arc<Tap>,
 }
@@ -104,9 +104,9 @@ impl PartialOrd for Delayed {
     }
 }
 
-impl Relay {
+impl RelaySwitch {
     /// A switch without ports.
-    pub fn new() -> Result<Relay> {
+    pub fn new() -> LabResult<RelaySwitch> {
         let make = || {
             let poll = epoll::create(CreateFlags::CLOEXEC)?;
             let flags = EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK;
@@ -115,12 +115,12 @@ impl Relay {
             Ok::<_, rustix::io::Errno>((Arc::new(poll), Arc::new(wake)))
         };
         let (poll, wake) = make().doing("creating a switch")?;
-        let state = Arc::new(Mutex::new(State {
+        let state = Arc::new(Mutex::new(RelayState {
             ports: BTreeMap::new(),
             next_port: 0,
             learned: BTreeMap::new(),
             fates: BTreeMap::new(),
-            fate_of_all: Fate::default(),
+            fate_of_all: Impairment::default(),
             delayed: BinaryHeap::new(),
             recording: None,
             random: 0x9e37_79b9_7f4a_7c15,
@@ -131,11 +131,11 @@ impl Relay {
             .name("relay".into())
             .spawn(move || switch(&shared.0, &shared.1, &shared.2))
             .doing("starting a switch's thread")?;
-        Ok(Relay { state, poll, wake, thread: Some(thread) })
+        Ok(RelaySwitch { state, poll, wake, thread: Some(thread) })
     }
 
     /// Adds a port for the machine `name`, or replaces it.
-    pub fn connect(&self, name: &str, tap: Tap) -> Result<()> {
+    pub fn connect(&self, name: &str, tap: Tap) -> LabResult<()> {
         let mut state = self.lock();
         state.ports.retain(|_, port| port.name != name);
         let number = state.next_port;
@@ -143,17 +143,17 @@ impl Relay {
         let tap = Arc::new(tap);
         epoll::add(&self.poll, &*tap, EventData::new_u64(number), EventFlags::IN)
             .doing("adding a port")?;
-        state.ports.insert(number, Port { name: name.to_owned(), tap });
+        state.ports.insert(number, RelayPort { name: name.to_owned(), tap });
         Ok(())
     }
 
     /// Decides over all frames between machines that have no fate of their own.
-    pub fn set_all(&self, fate: Fate) {
+    pub fn set_all(&self, fate: Impairment) {
         self.lock().fate_of_all = fate;
     }
 
     /// Decides over the frames that go from one machine to another, in this direction only.
-    pub fn set(&self, from: &str, to: &str, fate: Fate) {
+    pub fn set(&self, from: &str, to: &str, fate: Impairment) {
         self.lock().fates.insert((from.to_owned(), to.to_owned()), fate);
     }
 
@@ -161,7 +161,7 @@ impl Relay {
     pub fn heal(&self) {
         let mut state = self.lock();
         state.fates.clear();
-        state.fate_of_all = Fate::default();
+        state.fate_of_all = Impairment::default();
     }
 
     /// Begins to record every frame, from the beginning.
@@ -170,7 +170,7 @@ impl Relay {
     }
 
     /// Ends the recording and returns it.
-    pub fn recorded(&self) -> Vec<Recorded> {
+    pub fn recorded(&self) -> Vec<CapturedFrame> {
         self.lock().recording.take().unwrap_or_default()
     }
 
@@ -186,12 +186,12 @@ impl Relay {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, RelayState> {
         lock(&self.state)
     }
 }
 
-impl Drop for Relay {
+impl Drop for RelaySwitch {
     fn drop(&mut self) {
         self.lock().stopped = true;
         let _ = rustix::io::write(&self.wake, &1_u64.to_ne_bytes());
@@ -201,11 +201,11 @@ impl Drop for Relay {
     }
 }
 
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+fn lock(state: &Mutex<RelayState>) -> MutexGuard<'_, RelayState> {
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn switch(state: &Mutex<State>, poll: &OwnedFd, wake: &OwnedFd) {
+fn switch(state: &Mutex<RelayState>, poll: &OwnedFd, wake: &OwnedFd) {
     super::machine_of_its_own();
     let mut buffer = vec![0; TAP_FRAME_MAX];
     loop {
@@ -239,7 +239,7 @@ fn switch(state: &Mutex<State>, poll: &OwnedFd, wake: &OwnedFd) {
     }
 }
 
-impl State {
+impl RelayState {
     fn forward(&mut self, from: u64, frame: &[u8]) {
         let Some(header) = frame.get(OFFLOAD_HEADER..OFFLOAD_HEADER + 12) else { return };
         let (Some(to), Some(source)) = (header.first_chunk::<6>(), header.last_chunk::<6>()) else {
@@ -256,7 +256,7 @@ impl State {
         };
         if let Some(recording) = self.recording.as_mut().filter(|all| all.len() < RECORDED_MAX) {
             let frame = frame[OFFLOAD_HEADER..].to_vec();
-            recording.push(Recorded { at: Instant::now(), from: name.clone(), frame });
+            recording.push(CapturedFrame { at: Instant::now(), from: name.clone(), frame });
         }
         let targets: Vec<u64> = self
             .ports

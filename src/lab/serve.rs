@@ -3,7 +3,7 @@
 //! HTTP over TCP on every address of the node, and echo over UDP on the addresses named. It leaves
 //! closing to the client, which resets: neither side keeps connections in `TIME_WAIT`, although
 //! there is a new one every millisecond.
-use super::error::{Doing, Error, Result};
+use super::error::{ErrorContext, LabError, LabResult};
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use socket2::{Domain, Protocol, Socket, Type};
 use std::collections::VecDeque;
@@ -25,8 +25,8 @@ pub fn main(args: impl Iterator<Item = String>) -> ExitCode {
     ExitCode::FAILURE
 }
 
-fn serve(mut args: impl Iterator<Item = String>) -> Result<std::convert::Infallible> {
-    let usage = || Error::new("usage: lab-serve NAME PORT [ADDRESS…]");
+fn serve(mut args: impl Iterator<Item = String>) -> LabResult<std::convert::Infallible> {
+    let usage = || LabError::new("usage: lab-serve NAME PORT [ADDRESS…]");
     let name = args.next().ok_or_else(usage)?;
     let port: u16 = args.next().ok_or_else(usage)?.parse().doing("the port")?;
     let any = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
@@ -41,7 +41,7 @@ fn serve(mut args: impl Iterator<Item = String>) -> Result<std::convert::Infalli
             .doing("epoll")?;
         echoes.push(echo);
     }
-    let mut service = Service {
+    let mut service = DemoService {
         poll,
         listener,
         echoes,
@@ -60,7 +60,7 @@ fn serve(mut args: impl Iterator<Item = String>) -> Result<std::convert::Infalli
     }
 }
 
-fn socket(address: SocketAddr, kind: Type) -> Result<Socket> {
+fn socket(address: SocketAddr, kind: Type) -> LabResult<Socket> {
     let protocol = if kind == Type::STREAM { Protocol::TCP } else { Protocol::UDP };
     let make = || {
         let socket = Socket::new(Domain::for_address(address), kind, Some(protocol))?;
@@ -80,7 +80,7 @@ fn socket(address: SocketAddr, kind: Type) -> Result<Socket> {
     make().doing(format!("listening on {address}"))
 }
 
-struct Service {
+struct DemoService {
     poll: OwnedFd,
     listener: TcpListener,
     echoes: Vec<UdpSocket>,
@@ -91,8 +91,8 @@ struct Service {
     name: String,
 }
 
-impl Service {
-    fn turn(&mut self) -> Result<()> {
+impl DemoService {
+    fn turn(&mut self) -> LabResult<()> {
         let mut events = Vec::with_capacity(64);
         match epoll::wait(&self.poll, rustix::buffer::spare_capacity(&mut events), None) {
             Ok(_) | Err(rustix::io::Errno::INTR) => {}

@@ -1,8 +1,8 @@
 //! Cables between switches, and any cable of a switch cut so that no carrier tells of it.
-use super::error::{Doing, Error, Result};
-use super::network::{Hub, Network};
+use super::error::{ErrorContext, LabError, LabResult};
+use super::network::{Hub, LabNetwork};
 use super::plan;
-use latido_platform::bpf::{Direction, Map, Program, SharedWords};
+use latido_platform::bpf::{BpfDirection, BpfProgram, Map, SharedWords};
 use latido_platform::netlink::LinkKind;
 use std::collections::BTreeMap;
 use std::os::fd::{AsFd, AsRawFd};
@@ -24,33 +24,33 @@ pub enum SwitchCable {
 
 /// One of a cable's two directions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Way {
+pub enum CableDirection {
     /// From the machine, or from the network that the trunk names first.
     There,
     /// To the machine, or from the network that the trunk names second.
     Back,
 }
 
-impl Way {
+impl CableDirection {
     /// Both directions.
-    pub const BOTH: [Way; 2] = [Way::There, Way::Back];
+    pub const BOTH: [CableDirection; 2] = [CableDirection::There, CableDirection::Back];
 }
 
 /// A cable between the kernel's bridges of two networks, which thereby are one.
 #[derive(Debug)]
-pub(super) struct Trunk {
+pub(super) struct LabTrunk {
     name: String,
     /// Its end at the first of the two.
     index: u32,
 }
 
-impl Trunk {
+impl LabTrunk {
     pub(super) fn new(
         hub: &Hub,
         number: usize,
         plan: &plan::Trunk,
-        ends: [&Network; 2],
-    ) -> Result<Trunk> {
+        ends: [&LabNetwork; 2],
+    ) -> LabResult<LabTrunk> {
         let doing = || format!("the cable {} between two switches", plan.name);
         let bridges = [ends[0].bridge()?, ends[1].bridge()?];
         let names = [format!("trunk{number}a"), format!("trunk{number}b")];
@@ -59,11 +59,11 @@ impl Trunk {
         let index = netlink.0.add_link(&names[0], kind).doing(doing())?;
         for (name, bridge) in names.iter().zip(bridges) {
             let end = netlink.0.link(name).doing(doing())?;
-            let end = end.ok_or_else(|| Error::new(format!("{}: it has no {name}", doing())))?;
+            let end = end.ok_or_else(|| LabError::new(format!("{}: it has no {name}", doing())))?;
             netlink.0.set_master(end.index, Some(bridge)).doing(doing())?;
             netlink.0.set_up(end.index, true).doing(doing())?;
         }
-        Ok(Trunk { name: plan.name.clone(), index })
+        Ok(LabTrunk { name: plan.name.clone(), index })
     }
 
     pub(super) fn name(&self) -> &str {
@@ -71,20 +71,24 @@ impl Trunk {
     }
 
     /// Its end's interface, and the side of it where the frames of this direction pass.
-    pub(super) fn end(&self, way: Way) -> (u32, Direction) {
+    pub(super) fn end(&self, way: CableDirection) -> (u32, BpfDirection) {
         let side = match way {
-            Way::There => Direction::Egress,
-            Way::Back => Direction::Ingress,
+            CableDirection::There => BpfDirection::Egress,
+            CableDirection::Back => BpfDirection::Ingress,
         };
         (self.index, side)
     }
 }
 
 /// The same for a machine's port.
-pub(super) fn port_end(network: &Network, machine: &str, way: Way) -> Result<(u32, Direction)> {
+pub(super) fn port_end(
+    network: &LabNetwork,
+    machine: &str,
+    way: CableDirection,
+) -> LabResult<(u32, BpfDirection)> {
     let side = match way {
-        Way::There => Direction::Ingress,
-        Way::Back => Direction::Egress,
+        CableDirection::There => BpfDirection::Ingress,
+        CableDirection::Back => BpfDirection::Egress,
     };
     Ok((network.port(machine)?, side))
 }
@@ -94,33 +98,33 @@ const ENDS_MAX: usize = 1024;
 
 /// Loses the frames that pass at the ends of cables. Everything that takes time is done before the
 /// first cut of an end: to cut or mend is to store a word that the kernel's program looks at.
-pub(super) struct Scissors {
+pub(super) struct CableCutter {
     map: Map,
     words: SharedWords,
     /// The word of each end.
     known: Mutex<BTreeMap<(u32, bool), usize>>,
 }
 
-impl std::fmt::Debug for Scissors {
+impl std::fmt::Debug for CableCutter {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Scissors")
     }
 }
 
-impl Scissors {
-    pub(super) fn new() -> Result<Scissors> {
+impl CableCutter {
+    pub(super) fn new() -> LabResult<CableCutter> {
         let map = Map::shared("lab_cuts", u32::try_from(ENDS_MAX * 4).unwrap_or(u32::MAX));
         let map = map.doing("cutting cables needs eBPF")?;
         let words = map.words(ENDS_MAX).doing("cutting cables")?;
-        Ok(Scissors { map, words, known: Mutex::default() })
+        Ok(CableCutter { map, words, known: Mutex::default() })
     }
 
     /// Cuts there, or mends.
     ///
     /// # Errors
     /// The kernel's, when an end is cut for the first time; it must be Linux 6.6 or newer.
-    pub(super) fn set(&self, hub: &Hub, end: (u32, Direction), cut: bool) -> Result<()> {
-        let key = (end.0, end.1 == Direction::Ingress);
+    pub(super) fn set(&self, hub: &Hub, end: (u32, BpfDirection), cut: bool) -> LabResult<()> {
+        let key = (end.0, end.1 == BpfDirection::Ingress);
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let word = match known.get(&key) {
             Some(word) => *word,
@@ -135,12 +139,12 @@ impl Scissors {
         Ok(())
     }
 
-    fn put(&self, hub: &Hub, end: (u32, Direction), word: usize) -> Result<()> {
+    fn put(&self, hub: &Hub, end: (u32, BpfDirection), word: usize) -> LabResult<()> {
         let offset = i32::try_from(word * 4).ok().filter(|_| word < ENDS_MAX);
-        let offset = offset.ok_or_else(|| Error::new("too many ends of cables were cut"))?;
+        let offset = offset.ok_or_else(|| LabError::new("too many ends of cables were cut"))?;
         let code = code(self.map.as_fd().as_raw_fd(), offset);
-        let program = Program::load("lab_cut", &code, c"MIT")
-            .map_err(|why| Error::new(format!("cutting a cable: {}: {}", why.error, why.log)))?;
+        let program = BpfProgram::load("lab_cut", &code, c"MIT")
+            .map_err(|why| LabError::new(format!("cutting a cable: {}: {}", why.error, why.log)))?;
         hub.run(move || program.attach(end.0, end.1, None))
             .doing("cutting a cable (Linux 6.6 or newer is needed)")
     }

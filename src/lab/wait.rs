@@ -1,5 +1,5 @@
 //! Waiting for conditions instead of sleeping.
-use super::error::{Error, Result};
+use super::error::{LabError, LabResult};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -20,15 +20,15 @@ pub fn is_interrupted() -> bool {
     INTERRUPTED.load(Ordering::SeqCst)
 }
 
-fn go_on() -> Result<()> {
-    if is_interrupted() { Err(Error::new("interrupted")) } else { Ok(()) }
+fn go_on() -> LabResult<()> {
+    if is_interrupted() { Err(LabError::new("interrupted")) } else { Ok(()) }
 }
 
 /// Lets time pass.
 ///
 /// # Errors
 /// When interrupted.
-pub fn pass(period: Duration) -> Result<()> {
+pub fn pass(period: Duration) -> LabResult<()> {
     never(period, "", || None::<()>)
 }
 
@@ -40,14 +40,14 @@ pub fn until<T>(
     limit: Duration,
     what: impl std::fmt::Display,
     mut look: impl FnMut() -> Option<T>,
-) -> Result<T> {
+) -> LabResult<T> {
     let start = Instant::now();
     loop {
         if let Some(found) = look() {
             return Ok(found);
         }
         if start.elapsed() >= limit {
-            return Err(Error::new(format!("waited {limit:?} in vain for {what}")));
+            return Err(LabError::new(format!("waited {limit:?} in vain for {what}")));
         }
         go_on()?;
         std::thread::sleep(PAUSE);
@@ -62,12 +62,12 @@ pub fn never<T: std::fmt::Debug>(
     period: Duration,
     what: impl std::fmt::Display,
     mut look: impl FnMut() -> Option<T>,
-) -> Result<()> {
+) -> LabResult<()> {
     let start = Instant::now();
     while start.elapsed() < period {
         if let Some(found) = look() {
             let after = start.elapsed();
-            return Err(Error::new(format!("{what} after {after:?}: {found:?}")));
+            return Err(LabError::new(format!("{what} after {after:?}: {found:?}")));
         }
         go_on()?;
         std::thread::sleep(PAUSE);

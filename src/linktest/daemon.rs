@@ -1,19 +1,19 @@
 //! Asks the running daemon about a link that it uses itself: a test of its own would take bytes
 //! away from it.
-use super::{Fault, Verdict};
+use super::{LinkFault, LinkVerdict};
 use latido_api::report::{LinkReport, NodeReport, Report};
 use latido_core::io::LinkState;
 
 /// The verdict on a link of this daemon's; `None`: it has no such link. `means` says whether a
 /// link's name is that of the one that is tested.
-pub fn asked(report: &Report, means: impl Fn(&str) -> bool) -> Option<Verdict> {
+pub fn asked(report: &Report, means: impl Fn(&str) -> bool) -> Option<LinkVerdict> {
     let link = report.links.iter().find(|link| means(&link.name))?;
     Some(judge(link, report))
 }
 
-fn judge(link: &LinkReport, report: &Report) -> Verdict {
-    let verdict = |fault, text: String, hints: &[&str]| Verdict {
-        ok: fault == Fault::None,
+fn judge(link: &LinkReport, report: &Report) -> LinkVerdict {
+    let verdict = |fault, text: String, hints: &[&str]| LinkVerdict {
+        ok: fault == LinkFault::None,
         link: link.name.clone(),
         fault,
         text,
@@ -24,7 +24,11 @@ fn judge(link: &LinkReport, report: &Report) -> Verdict {
     };
     if !link.up {
         let why = link.error.as_deref().unwrap_or("no carrier, or the device is missing");
-        return verdict(Fault::NotOpened, format!("the running daemon cannot use it: {why}"), &[]);
+        return verdict(
+            LinkFault::NotOpened,
+            format!("the running daemon cannot use it: {why}"),
+            &[],
+        );
     }
     let all = || report.nodes.iter().chain(&report.witnesses).filter(|node| !node.me);
     let state = |node: &NodeReport| {
@@ -37,26 +41,26 @@ fn judge(link: &LinkReport, report: &Report) -> Verdict {
         let names: Vec<&str> = up.iter().map(|node| node.name.as_str()).collect();
         let text = format!("works both ways with {}, says the running daemon", names.join(" and "));
         let heard_by = up.iter().map(|node| (node.name.clone(), state(node).1)).collect();
-        return Verdict { heard_by, ..verdict(Fault::None, text, &[]) };
+        return LinkVerdict { heard_by, ..verdict(LinkFault::None, text, &[]) };
     }
     const STOP: &str = "more can be told when Latido is stopped here: latido stop, this test again";
     if let Some(node) = all().find(|node| state(node).0 == LinkState::OneWay) {
         let text = format!("one direction only, to or from {}, says the running daemon", node.name);
         let hints = ["the wire, or the firewall, of the other direction", STOP];
-        return verdict(Fault::OneWay, text, &hints);
+        return verdict(LinkFault::OneWay, text, &hints);
     }
     let missing = |node: &NodeReport| !node.is_accounted_for();
     if all().any(missing) {
         if let Some(stranger) = &report.stranger {
-            return verdict(Fault::OtherCluster, stranger.clone(), &[]);
+            return verdict(LinkFault::OtherCluster, stranger.clone(), &[]);
         }
         if report.counters.unsealed > 0 {
             let text = "frames come on some link that our key does not open".to_owned();
             let hints = ["the key file must be the same on both: latido key list", STOP];
-            return verdict(Fault::WrongKey, text, &hints);
+            return verdict(LinkFault::WrongKey, text, &hints);
         }
     }
     let text = "nothing is received on it, says the running daemon".to_owned();
     let hints = ["does Latido run at the other end, on this link?", "the cable, a firewall", STOP];
-    verdict(Fault::Silence, text, &hints)
+    verdict(LinkFault::Silence, text, &hints)
 }

@@ -4,21 +4,21 @@ use std::path::{Path, PathBuf};
 
 /// A process that has the device open.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Holder {
+pub(super) struct DeviceHolder {
     pub(super) pid: u32,
     pub(super) name: String,
 }
 
 /// Modem lines at our end: what the other end switches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Lines {
+pub(super) struct LineLevels {
     pub(super) cts: bool,
     pub(super) dsr: bool,
     pub(super) dcd: bool,
 }
 
 /// Another process that has the device open, whatever its file is called there.
-pub(super) fn of(device: &Path) -> Option<Holder> {
+pub(super) fn of(device: &Path) -> Option<DeviceHolder> {
     let wanted = std::fs::metadata(device).ok()?;
     let same = |path: PathBuf| {
         // The master's side of a pseudo-terminal is another device.
@@ -34,7 +34,7 @@ pub(super) fn of(device: &Path) -> Option<Holder> {
         let Ok(files) = std::fs::read_dir(process.path().join("fd")) else { continue };
         if files.flatten().any(|file| same(file.path())) {
             let name = std::fs::read_to_string(process.path().join("comm")).unwrap_or_default();
-            return Some(Holder { pid, name: name.trim().to_owned() });
+            return Some(DeviceHolder { pid, name: name.trim().to_owned() });
         }
     }
     None
@@ -49,11 +49,11 @@ pub(super) fn is_console(device: &Path) -> bool {
 }
 
 /// The modem lines; `None`: this device has none.
-pub(super) fn lines(device: &Path) -> Option<Lines> {
+pub(super) fn lines(device: &Path) -> Option<LineLevels> {
     use serialport::SerialPort;
     let port = serialport::TTYPort::open(&serialport::new(device.to_str()?, 9600));
     let mut port = port.ok()?;
-    Some(Lines {
+    Some(LineLevels {
         cts: port.read_clear_to_send().ok()?,
         dsr: port.read_data_set_ready().ok()?,
         dcd: port.read_carrier_detect().ok()?,

@@ -12,19 +12,21 @@
 //!  judge   ─ Findings → Verdict, in words
 //! ```
 mod daemon;
+mod diagnosis;
 mod holder;
-mod judge;
 mod probe;
 
 pub use daemon::asked;
-pub use judge::{Fault, Verdict};
+pub use diagnosis::{LinkFault, LinkVerdict};
 
-use judge::Scene;
-use latido_config::{Config, Link, Medium, link_of};
+pub use crate::released::program::linktest::*;
+
+use diagnosis::TestContext;
+use latido_config::{Link, Medium, NodeConfig, link_of};
 use latido_core::wire::VERSION;
 use latido_node::link::Port;
 use latido_platform::filter::HeaderFilter;
-use probe::{Findings, Probe};
+use probe::{Findings, LinkProbe};
 use std::path::Path;
 use std::time::Duration;
 
@@ -36,11 +38,11 @@ const SPEEDS: [u32; 14] = [
 
 /// What is tested, and by what means.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct LinkTestPlan {
     /// The link.
     pub link: Link,
     /// The configuration with the keys, and this node's place in it.
-    pub config: Option<(Config, usize)>,
+    pub config: Option<(NodeConfig, usize)>,
     /// Longest time for the answer.
     pub patience: Duration,
 }
@@ -50,11 +52,11 @@ pub struct Plan {
 ///
 /// # Errors
 /// What this machine cannot do, in words.
-pub fn test(plan: &Plan) -> Result<Verdict, String> {
-    let mut scene = Scene::new(plan);
+pub fn test(plan: &LinkTestPlan) -> Result<LinkVerdict, String> {
+    let mut scene = TestContext::new(plan);
     if let Medium::Serial { device, .. } = &plan.link.medium {
         if let Some(holder) = holder::of(device) {
-            return Ok(judge::held(&scene, &holder));
+            return Ok(diagnosis::held(&scene, &holder));
         }
         scene.console = holder::is_console(device);
         scene.lines = holder::lines(device);
@@ -66,23 +68,23 @@ pub fn test(plan: &Plan) -> Result<Verdict, String> {
     let filter = HeaderFilter::new(VERSION, &[tag]).with_strangers();
     let mut port = match Port::open(&plan.link, &filter) {
         Ok(port) => port,
-        Err(error) => return Ok(judge::not_opened(&scene, &error)),
+        Err(error) => return Ok(diagnosis::not_opened(&scene, &error)),
     };
-    let mut probe = Probe::new(plan)?;
+    let mut probe = LinkProbe::new(plan)?;
     let found = probe.exchange(&mut port, plan.patience)?;
     drop(port);
     if found.is_noise() {
         scene.tried = SPEEDS.into_iter().filter(|speed| Some(*speed) != scene.baud).collect();
         scene.works_at = other_speed(&scene, plan, &mut probe, &filter)?;
     }
-    Ok(judge::judge(&scene, &found))
+    Ok(diagnosis::judge(&scene, &found))
 }
 
 /// The speed at which frames come, if there is one. Only listens: what it sent would be noise.
 fn other_speed(
-    scene: &Scene,
-    plan: &Plan,
-    probe: &mut Probe,
+    scene: &TestContext,
+    plan: &LinkTestPlan,
+    probe: &mut LinkProbe,
     filter: &HeaderFilter,
 ) -> Result<Option<u32>, String> {
     let Medium::Serial { device, .. } = &plan.link.medium else { return Ok(None) };
@@ -115,10 +117,10 @@ pub fn serial(device: &str, baud: u32) -> String {
     format!("[[link]]\nserial = {}\nbaud = {baud}\n", quoted(device))
 }
 
-impl Plan {
+impl LinkTestPlan {
     /// Within this time a peer has certainly sent something.
     fn hearing(&self) -> Duration {
-        let interval = |(config, _): &(Config, usize)| {
+        let interval = |(config, _): &(NodeConfig, usize)| {
             config.timing.interval * u32::from(self.link.medium.every(config.timing.interval))
         };
         let interval = self.config.as_ref().map_or(Duration::from_secs(1), interval);

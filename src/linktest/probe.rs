@@ -1,5 +1,5 @@
 //! Frames out, frames in, and what came.
-use super::Plan;
+use super::LinkTestPlan;
 use latido_config::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY};
 use latido_core::id::{Incarnation, LinkId, LinkSet, NodeId};
 use latido_core::limits::{FRAME_MAX, VOTERS_MAX};
@@ -57,7 +57,7 @@ impl Findings {
 }
 
 /// Sends and receives the frames of the test.
-pub(super) struct Probe {
+pub(super) struct LinkProbe {
     keys: Keys,
     tag: u32,
     me: NodeId,
@@ -71,8 +71,8 @@ pub(super) struct Probe {
     keyed: bool,
 }
 
-impl Probe {
-    pub(super) fn new(plan: &Plan) -> Result<Probe, String> {
+impl LinkProbe {
+    pub(super) fn new(plan: &LinkTestPlan) -> Result<LinkProbe, String> {
         let incarnation =
             draw_incarnation().map_err(|error| format!("no random numbers: {error}"))?;
         let config = plan.config.as_ref();
@@ -87,7 +87,7 @@ impl Probe {
         let least = u64::from(plan.link.medium.every(Duration::from_millis(50))) * 50;
         let every =
             every.clamp(Duration::from_millis(least), slow.max(Duration::from_millis(least)));
-        Ok(Probe {
+        Ok(LinkProbe {
             keys: keys.ok_or("the key that seals is not among the keys: latido check")?,
             tag: config.map_or(0, |(config, _)| config.cluster_tag()),
             me: config.and_then(|(_, me)| NodeId::new(*me)).unwrap_or_default(),

@@ -3,7 +3,7 @@ use serde::{Deserialize, Serialize};
 
 /// Why an alert is sent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Occasion {
+pub(super) enum AlertKind {
     #[default]
     Failure,
     Trap,
@@ -16,7 +16,7 @@ pub(super) enum Occasion {
 }
 
 /// How mon calls an occasion in each place.
-pub(super) struct Names {
+pub(super) struct AlertKindNames {
     /// The keyword of the alerts that are meant.
     pub(super) keyword: &'static str,
     /// In the history.
@@ -27,24 +27,24 @@ pub(super) struct Names {
     pub(super) option: Option<&'static str>,
 }
 
-impl Occasion {
-    pub(super) fn names(self) -> Names {
+impl AlertKind {
+    pub(super) fn names(self) -> AlertKindNames {
         let (keyword, history, variable, option) = match self {
-            Occasion::Failure => ("alert", "alert", "failure", None),
-            Occasion::Trap => ("alert", "trapalert", "trap", Some("-T")),
-            Occasion::TrapTimeout => ("alert", "traptimeoutalert", "traptimeout", Some("-O")),
-            Occasion::Up => ("upalert", "upalert", "up", Some("-u")),
-            Occasion::Startup => ("startupalert", "startupalert", "startup", None),
-            Occasion::Ack => ("ackalert", "ackalert", "ack", Some("-a")),
-            Occasion::Disable => ("disablealert", "disablealert", "disable", Some("-D")),
-            Occasion::Test => ("alert", "testalert", "test", None),
+            AlertKind::Failure => ("alert", "alert", "failure", None),
+            AlertKind::Trap => ("alert", "trapalert", "trap", Some("-T")),
+            AlertKind::TrapTimeout => ("alert", "traptimeoutalert", "traptimeout", Some("-O")),
+            AlertKind::Up => ("upalert", "upalert", "up", Some("-u")),
+            AlertKind::Startup => ("startupalert", "startupalert", "startup", None),
+            AlertKind::Ack => ("ackalert", "ackalert", "ack", Some("-a")),
+            AlertKind::Disable => ("disablealert", "disablealert", "disable", Some("-D")),
+            AlertKind::Test => ("alert", "testalert", "test", None),
         };
-        Names { keyword, history, variable, option }
+        AlertKindNames { keyword, history, variable, option }
     }
 
     /// Whether something has failed.
     pub(super) fn is_failure(self) -> bool {
-        matches!(self, Occasion::Failure | Occasion::Trap | Occasion::TrapTimeout)
+        matches!(self, AlertKind::Failure | AlertKind::Trap | AlertKind::TrapTimeout)
     }
 }
 
@@ -52,7 +52,7 @@ impl Occasion {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Alert {
-    pub(super) occasion: Occasion,
+    pub(super) occasion: AlertKind,
     pub(super) watch: String,
     pub(super) service: String,
     /// When it was decided, in seconds since 1970.
@@ -89,7 +89,7 @@ impl Alert {
 
     /// What the history keeps of it.
     pub(super) fn sent(self) -> Alert {
-        let output = super::course::one_line(summary(&self.output));
+        let output = super::service_state::one_line(summary(&self.output));
         Alert { output, hosts: Vec::new(), variables: Vec::new(), owed_by: None, ..self }
     }
 

@@ -1,5 +1,5 @@
 //! How long each service has failed: for `latido report`.
-use super::ledger::{FORGOTTEN, Item, Ledger};
+use super::ledger::{FORGOTTEN, Ledger, LedgerItem};
 use latido_api::history::{Availability, Outage, Span};
 use std::path::Path;
 
@@ -16,7 +16,7 @@ pub(super) fn count(ledger: &Ledger, wanted: Span) -> Vec<(String, Availability)
     let forgotten = ledger.switch(FORGOTTEN).map_or(0, |switch| switch.time);
     let mut all = Vec::new();
     for (name, item) in ledger.all("course") {
-        let Item::Course(course) = item else { continue };
+        let LedgerItem::Course(course) = item else { continue };
         let to = if course.until == 0 { wanted.to } else { course.until as f64 };
         let known = Span { from: forgotten.max(course.since) as f64, to }.within(wanted);
         if course.since == 0 || known.seconds() == 0.0 {

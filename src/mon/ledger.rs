@@ -5,8 +5,8 @@
 //! every stamp that its node has seen, and of two entries the one with the higher stamp counts: so
 //! the nodes come to the same ledger in whatever order they hear of changes.
 use super::alert::Alert;
-use super::course::Course;
-use super::now::Now;
+use super::now::MonTime;
+use super::service_state::ServiceRecord;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -26,34 +26,34 @@ pub(super) const FORGOTTEN: &str = "forgotten";
 
 /// One entry.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Entry {
+pub(super) struct LedgerEntry {
     stamp: u64,
     /// The node that wrote it.
     by: String,
-    item: Item,
+    item: LedgerItem,
     /// Which change of this node's ledger it was.
     #[serde(skip)]
     number: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) enum Item {
+pub(super) enum LedgerItem {
     /// Under `course WATCH SERVICE`.
-    Course(Box<Course>),
+    Course(Box<ServiceRecord>),
     /// Under `watch WATCH`, `service WATCH SERVICE`, `host HOST`, `ack WATCH SERVICE`, `stopped`.
-    Switch(Switch),
+    Switch(AdminFlag),
     /// Under `seen WATCH SERVICE NODE`: the exit code and the output of one node's monitor.
     Seen(i32, String),
     /// Under `alert` and its first stamp.
     Alert(Box<Alert>),
     /// Under `outage` and its stamp.
-    Outage(Outage),
+    Outage(Downtime),
 }
 
 /// Somebody has disabled something, or has acknowledged it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Switch {
+pub(super) struct AdminFlag {
     pub(super) on: bool,
     /// When, in seconds since 1970.
     pub(super) time: u64,
@@ -66,7 +66,7 @@ pub(super) struct Switch {
 /// A time in which a service failed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Outage {
+pub(super) struct Downtime {
     pub(super) watch: String,
     pub(super) service: String,
     pub(super) from: u64,
@@ -79,7 +79,7 @@ pub(super) struct Outage {
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     node: String,
-    entries: BTreeMap<String, Entry>,
+    entries: BTreeMap<String, LedgerEntry>,
     /// Their keys by the numbers of their changes.
     order: BTreeMap<u64, String>,
     /// The keys of the alerts that are not sent yet.
@@ -138,38 +138,42 @@ impl Ledger {
 
     /// Takes one of these lines, if it is newer than what is known.
     pub(super) fn merge(&mut self, line: &[u8]) {
-        let Ok((key, entry)) = serde_json::from_slice::<(String, Entry)>(line) else { return };
-        let rank = |entry: &Entry| (entry.stamp, entry.by.clone());
+        let Ok((key, entry)) = serde_json::from_slice::<(String, LedgerEntry)>(line) else {
+            return;
+        };
+        let rank = |entry: &LedgerEntry| (entry.stamp, entry.by.clone());
         if self.entries.get(&key).is_none_or(|known| rank(known) < rank(&entry)) {
             self.insert(key, entry);
         }
     }
 
-    pub(super) fn put(&mut self, key: String, item: Item, now: &Now) {
+    pub(super) fn put(&mut self, key: String, item: LedgerItem, now: &MonTime) {
         let stamp = self.next_stamp(now);
-        self.insert(key, Entry { stamp, by: self.node.clone(), item, number: 0 });
+        self.insert(key, LedgerEntry { stamp, by: self.node.clone(), item, number: 0 });
     }
 
     /// Adds an entry of the history. Keys are in the order of time, and no other node has the same.
-    pub(super) fn add(&mut self, item: Item, now: &Now) {
-        let kind = if matches!(item, Item::Alert(_)) { "alert" } else { "outage" };
+    pub(super) fn add(&mut self, item: LedgerItem, now: &MonTime) {
+        let kind = if matches!(item, LedgerItem::Alert(_)) { "alert" } else { "outage" };
         self.put(format!("{kind} {:020} {}", self.next_stamp(now), self.node), item, now);
     }
 
-    fn next_stamp(&self, now: &Now) -> u64 {
+    fn next_stamp(&self, now: &MonTime) -> u64 {
         self.clock.saturating_add(1).max(now.wall.saturating_mul(1000))
     }
 
-    fn insert(&mut self, key: String, mut entry: Entry) {
+    fn insert(&mut self, key: String, mut entry: LedgerEntry) {
         self.clock = self.clock.max(entry.stamp);
         self.changes += 1;
         entry.number = self.changes;
         let matters = match (&entry.item, self.get(&key)) {
-            (Item::Course(course), Some(Item::Course(before))) => course.matters_after(before),
-            (item, _) => !matches!(item, Item::Seen(..)),
+            (LedgerItem::Course(course), Some(LedgerItem::Course(before))) => {
+                course.matters_after(before)
+            }
+            (item, _) => !matches!(item, LedgerItem::Seen(..)),
         };
         (self.unsaved, self.events) = (self.unsaved || matters, self.events + u64::from(matters));
-        self.switched |= matches!(entry.item, Item::Switch(_));
+        self.switched |= matches!(entry.item, LedgerItem::Switch(_));
         if let Some((service, bytes)) = self.get(&key).and_then(debt) {
             let left = self.debts.remove(&service).unwrap_or(0).saturating_sub(bytes);
             self.debts.extend((left > 0).then_some((service, left)));
@@ -185,24 +189,26 @@ impl Ledger {
         }
     }
 
-    pub(super) fn get(&self, key: &str) -> Option<&Item> {
+    pub(super) fn get(&self, key: &str) -> Option<&LedgerItem> {
         self.entries.get(key).map(|entry| &entry.item)
     }
 
     /// `name`: `WATCH SERVICE`.
-    pub(super) fn course(&self, name: &str) -> Option<&Course> {
-        let Item::Course(course) = self.get(&["course ", name].concat())? else { return None };
+    pub(super) fn course(&self, name: &str) -> Option<&ServiceRecord> {
+        let LedgerItem::Course(course) = self.get(&["course ", name].concat())? else {
+            return None;
+        };
         Some(course)
     }
 
     /// A switch, if it is on.
-    pub(super) fn switch(&self, key: &str) -> Option<&Switch> {
-        let Item::Switch(switch) = self.get(key)? else { return None };
+    pub(super) fn switch(&self, key: &str) -> Option<&AdminFlag> {
+        let LedgerItem::Switch(switch) = self.get(key)? else { return None };
         Some(switch).filter(|switch| switch.on)
     }
 
     /// The entries whose keys begin with this word, each with the rest of its key.
-    pub(super) fn all(&self, word: &str) -> impl DoubleEndedIterator<Item = (&str, &Item)> {
+    pub(super) fn all(&self, word: &str) -> impl DoubleEndedIterator<Item = (&str, &LedgerItem)> {
         let skip = word.len() + 1;
         let all = self.entries.range(format!("{word} ")..format!("{word}!"));
         all.map(move |(key, entry)| (&key[skip..], &entry.item))
@@ -211,15 +217,15 @@ impl Ledger {
     /// The history of alerts, oldest first.
     pub(super) fn alerts(&self) -> impl DoubleEndedIterator<Item = &Alert> {
         self.all("alert").filter_map(|(_, item)| match item {
-            Item::Alert(alert) => Some(&**alert),
+            LedgerItem::Alert(alert) => Some(&**alert),
             _ => None,
         })
     }
 
     /// The outages that are over, oldest first.
-    pub(super) fn outages(&self) -> impl Iterator<Item = &Outage> {
+    pub(super) fn outages(&self) -> impl Iterator<Item = &Downtime> {
         self.all("outage").filter_map(|(_, item)| match item {
-            Item::Outage(outage) => Some(outage),
+            LedgerItem::Outage(outage) => Some(outage),
             _ => None,
         })
     }
@@ -227,7 +233,7 @@ impl Ledger {
     /// The alerts that are not sent yet, oldest first, each with its key.
     pub(super) fn owed(&self) -> impl Iterator<Item = (&String, &Alert)> {
         self.owed.iter().filter_map(|key| match self.get(key)? {
-            Item::Alert(alert) => Some((key, &**alert)),
+            LedgerItem::Alert(alert) => Some((key, &**alert)),
             _ => None,
         })
     }
@@ -239,7 +245,7 @@ impl Ledger {
     }
 
     /// Forgets the oldest history, now and then. Each node does that for itself.
-    pub(super) fn tidy(&mut self, now: &Now) {
+    pub(super) fn tidy(&mut self, now: &MonTime) {
         if self.changes - self.tidied < TIDY_AFTER {
             return;
         }
@@ -251,34 +257,36 @@ impl Ledger {
         self.entries.retain(|_, entry| {
             let is_old = now.since(entry.stamp / 1000) > KEPT_FOR;
             match &entry.item {
-                Item::Alert(alert) => alert.owed_by.is_some() || !(excess(&mut alerts) || is_old),
-                Item::Outage(outage) if excess(&mut outages) => {
+                LedgerItem::Alert(alert) => {
+                    alert.owed_by.is_some() || !(excess(&mut alerts) || is_old)
+                }
+                LedgerItem::Outage(outage) if excess(&mut outages) => {
                     forgotten = forgotten.max(Some(outage.to));
                     false
                 }
-                Item::Seen(..) => !is_old,
-                Item::Outage(_) | Item::Switch(_) | Item::Course(_) => true,
+                LedgerItem::Seen(..) => !is_old,
+                LedgerItem::Outage(_) | LedgerItem::Switch(_) | LedgerItem::Course(_) => true,
             }
         });
         self.order.retain(|_, key| self.entries.contains_key(key));
         let known = self.switch(FORGOTTEN).map_or(0, |switch| switch.time);
         if let Some(time) = forgotten.filter(|time| *time > known) {
-            let switch = Switch { on: true, time, ..Switch::default() };
-            self.put(FORGOTTEN.to_owned(), Item::Switch(switch), now);
+            let switch = AdminFlag { on: true, time, ..AdminFlag::default() };
+            self.put(FORGOTTEN.to_owned(), LedgerItem::Switch(switch), now);
         }
     }
 }
 
 /// Of an alert that is owed: its `WATCH SERVICE`, and about how many bytes it has.
-fn debt(item: &Item) -> Option<(String, usize)> {
-    let Item::Alert(alert) = item else { return None };
+fn debt(item: &LedgerItem) -> Option<(String, usize)> {
+    let LedgerItem::Alert(alert) = item else { return None };
     alert.owed_by.as_ref().map(|_| (format!("{} {}", alert.watch, alert.service), alert.bytes()))
 }
 
-impl Outage {
+impl Downtime {
     /// Its line in mon's log of downtimes.
     pub(super) fn line(&self) -> String {
-        let Outage { watch, service, from, to, interval, summary } = self;
+        let Downtime { watch, service, from, to, interval, summary } = self;
         format!("{to} {watch} {service} {from} {} {interval} {summary}", to.saturating_sub(*from))
     }
 }

@@ -16,18 +16,18 @@
 //! in the ledger, which every node has: so a node that takes a watch over goes on in the middle
 //! of an outage.
 mod alert;
-mod ask;
-mod board;
 mod clients;
-mod course;
 mod downtime;
 mod escape;
-mod keeper;
+mod executor;
 mod ledger;
 mod listen;
+mod monitors;
 mod now;
 mod peers;
 mod placement;
+mod scheduler;
+mod service_state;
 mod trap;
 mod watcher;
 
@@ -35,6 +35,6 @@ mod watcher;
 pub mod virtual_time;
 
 pub use downtime::downtimes;
-pub use keeper::run;
+pub use executor::run;
 pub use trap::Trap;
 pub use watcher::run as run_watcher;

@@ -40,14 +40,14 @@ pub(super) fn serve<S: Send + 'static>(
     accept: &dyn Fn() -> io::Result<(S, Option<IpAddr>)>,
     work: fn(&Watcher, S),
 ) {
-    let guests = Guests::default();
+    let guests = MonClients::default();
     loop {
         let Ok((connection, from)) = accept() else {
             // Out of descriptors, most likely: that passes.
             std::thread::sleep(AGAIN / 10);
             continue;
         };
-        if let Some(seat) = Seat::take(&guests, from) {
+        if let Some(seat) = ClientGuard::take(&guests, from) {
             let watcher = watcher.clone();
             spawn("guest", move || {
                 work(&watcher, connection);
@@ -58,23 +58,23 @@ pub(super) fn serve<S: Send + 'static>(
 }
 
 /// Where each connection comes from; `None`: by this machine's own socket.
-type Guests = Arc<Mutex<Vec<Option<IpAddr>>>>;
+type MonClients = Arc<Mutex<Vec<Option<IpAddr>>>>;
 
 /// Counts as long as it lives, also if its thread was never started.
-struct Seat(Guests, Option<IpAddr>);
+struct ClientGuard(MonClients, Option<IpAddr>);
 
-impl Seat {
-    fn take(guests: &Guests, from: Option<IpAddr>) -> Option<Seat> {
+impl ClientGuard {
+    fn take(guests: &MonClients, from: Option<IpAddr>) -> Option<ClientGuard> {
         let mut all = lock(guests);
         let own = all.iter().filter(|known| from.is_some() && **known == from).count();
         (all.len() < GUESTS_MAX && own < EACH_MAX).then(|| {
             all.push(from);
-            Seat(guests.clone(), from)
+            ClientGuard(guests.clone(), from)
         })
     }
 }
 
-impl Drop for Seat {
+impl Drop for ClientGuard {
     fn drop(&mut self) {
         let mut all = lock(&self.0);
         if let Some(at) = all.iter().position(|known| *known == self.1) {

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 /// A moment, in whole seconds.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Now {
+pub(super) struct MonTime {
     /// Since 1970: for what other nodes and people read.
     pub(super) wall: u64,
     /// Since this machine's start: for what is due, whoever sets the clock meanwhile.
@@ -15,14 +15,14 @@ pub(super) struct Now {
     local: Option<Moment>,
 }
 
-impl Now {
-    pub(super) fn read() -> Now {
+impl MonTime {
+    pub(super) fn read() -> MonTime {
         let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        Now::at(wall.as_secs(), clock::now().micros() / 1_000_000)
+        MonTime::at(wall.as_secs(), clock::now().micros() / 1_000_000)
     }
 
-    pub(super) fn at(wall: u64, steady: u64) -> Now {
-        Now { wall, steady, local: local(wall) }
+    pub(super) fn at(wall: u64, steady: u64) -> MonTime {
+        MonTime { wall, steady, local: local(wall) }
     }
 
     /// Whether it lies in a period; `None`: that is not known without the time of the day.

@@ -3,9 +3,9 @@
 //! Each one connects to every other one and sends it letters: as soon as there is news, and else
 //! each second. A letter is sealed by a key that follows from the cluster's, for one connection and
 //! one place in it: none can be read, changed or sent again. It is answered by one byte.
-use super::board::{Board, Deed};
 use super::listen;
-use super::now::Now;
+use super::now::MonTime;
+use super::scheduler::{Scheduler, ServiceAction};
 use super::watcher::Watcher;
 use latido_config::monitor::WATCH_PORT;
 use latido_platform::seal::{open, random, seal};
@@ -29,22 +29,22 @@ const LETTER_MAX: usize = 16 << 20;
 /// The first line of a letter. Lines of the ledger follow.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-struct Head {
+struct MessageHeader {
     /// With this letter the receiver knows all that the sender does.
     whole: bool,
     /// The sender's services, and those about which it decides, if that has changed.
     claims: Option<(Vec<String>, Vec<String>)>,
-    deeds: Vec<Deed>,
+    deeds: Vec<ServiceAction>,
 }
 
 /// What the letters of one connection are sealed for.
-struct Purpose {
+struct SealContext {
     /// The receiver has made it up.
     challenge: [u8; 16],
     count: u64,
 }
 
-impl Purpose {
+impl SealContext {
     fn next(&mut self) -> Vec<u8> {
         self.count += 1;
         [&self.challenge[..], &self.count.to_be_bytes()].concat()
@@ -68,7 +68,7 @@ pub(super) fn hear(watcher: &Arc<Watcher>) {
 
 fn read_letters(watcher: &Watcher, mut stream: TcpStream) -> Option<()> {
     prepare(&stream).ok()?;
-    let mut purpose = Purpose { challenge: random(), count: 0 };
+    let mut purpose = SealContext { challenge: random(), count: 0 };
     stream.write_all(&purpose.challenge).ok()?;
     // In one piece: a stranger who says it byte by byte keeps no thread.
     let mut greeting = [0; 1024];
@@ -89,9 +89,14 @@ fn read_letters(watcher: &Watcher, mut stream: TcpStream) -> Option<()> {
 }
 
 /// Notes what a letter says; `None`: it is none.
-pub(super) fn take(board: &mut Board, sender: &str, letter: &[u8], now: &Now) -> Option<()> {
+pub(super) fn take(
+    board: &mut Scheduler,
+    sender: &str,
+    letter: &[u8],
+    now: &MonTime,
+) -> Option<()> {
     let mut lines = letter.split(|byte| *byte == b'\n');
-    let Head { whole, claims, deeds } = serde_json::from_slice(lines.next()?).ok()?;
+    let MessageHeader { whole, claims, deeds } = serde_json::from_slice(lines.next()?).ok()?;
     let node = board.cluster.node(sender)?;
     let news = claims.is_some() || (whole && !node.is_heard(now.steady));
     node.heard = if whole { Some(now.steady) } else { node.heard.and(Some(now.steady)) };
@@ -109,15 +114,15 @@ pub(super) fn take(board: &mut Board, sender: &str, letter: &[u8], now: &Now) ->
 
 /// What one other watcher has been told over one connection.
 #[derive(Debug, Default)]
-pub(super) struct Told {
+pub(super) struct SentToPeer {
     /// Up to this change of the ledger.
     changes: u64,
     /// This count of the claims; 0: it has not been told everything yet.
     claims: u64,
 }
 
-impl Told {
-    fn lacks(&self, board: &Board, node: &str, now: &Now) -> bool {
+impl SentToPeer {
+    fn lacks(&self, board: &Scheduler, node: &str, now: &MonTime) -> bool {
         (self.changes, self.claims) != (board.ledger.changes, board.claims)
             || board.has_deeds_for(node, now)
     }
@@ -125,16 +130,16 @@ impl Told {
     /// The next letter, and the deeds in it.
     pub(super) fn letter(
         &mut self,
-        board: &mut Board,
+        board: &mut Scheduler,
         node: &str,
-        now: &Now,
-    ) -> (Vec<u8>, Vec<Deed>) {
+        now: &MonTime,
+    ) -> (Vec<u8>, Vec<ServiceAction>) {
         // At first it gets its own entries, too: it may have lost them.
         let known_to = Some(node).filter(|_| self.claims != 0);
         let (lines, last) = board.ledger.lines(self.changes, known_to, BATCH);
         self.changes = last;
         let whole = last == board.ledger.changes;
-        let mut head = Head { whole, claims: None, deeds: board.deeds_for(node, now) };
+        let mut head = MessageHeader { whole, claims: None, deeds: board.deeds_for(node, now) };
         // A claim ends only behind all that was noted while it held.
         if whole && std::mem::replace(&mut self.claims, board.claims) != board.claims {
             let names = |all: bool| {
@@ -168,7 +173,7 @@ pub(super) fn tell(watcher: &Watcher, node: &str) {
 }
 
 /// By the address from which its heartbeats come, or by one that the configuration names.
-fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, Purpose)> {
+fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, SealContext)> {
     let hosts: Vec<String> = watcher.with(|board, _| {
         let named = board.plan.settings.text("nodes").unwrap_or_default().to_owned();
         let heard = board.cluster.node(node).and_then(|node| node.address.clone());
@@ -187,10 +192,14 @@ fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, Purpose)> {
     Err(error)
 }
 
-fn greet(watcher: &Watcher, node: &str, address: &SocketAddr) -> io::Result<(TcpStream, Purpose)> {
+fn greet(
+    watcher: &Watcher,
+    node: &str,
+    address: &SocketAddr,
+) -> io::Result<(TcpStream, SealContext)> {
     let mut stream = TcpStream::connect_timeout(address, PATIENCE)?;
     prepare(&stream)?;
-    let mut purpose = Purpose { challenge: [0; 16], count: 0 };
+    let mut purpose = SealContext { challenge: [0; 16], count: 0 };
     stream.read_exact(&mut purpose.challenge)?;
     let names = format!("{} {node}", watcher.node);
     stream.write_all(&seal(&watcher.keys(), &purpose.next(), names.as_bytes()))?;
@@ -204,12 +213,12 @@ fn write_letters(
     watcher: &Watcher,
     node: &str,
     mut stream: TcpStream,
-    mut purpose: Purpose,
+    mut purpose: SealContext,
 ) -> io::Error {
     watcher.with(|board, _| {
         board.cluster.node(node).map(|it| (it.refusing, it.trouble) = (None, None))
     });
-    let mut told = Told::default();
+    let mut told = SentToPeer::default();
     loop {
         watcher.wait(BEAT, |board, now| told.lacks(board, node, now));
         let (letter, deeds) = watcher.with(|board, now| told.letter(board, node, now));

@@ -21,7 +21,7 @@ pub(super) const STAND_IN_WAITS: u64 = 3;
 
 /// Whose turn it is to decide about a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Turn {
+pub(super) enum Decider {
     Ours,
     Theirs,
     /// Nobody's, and this is the first of the nodes that could.
@@ -30,17 +30,17 @@ pub(super) enum Turn {
 
 /// The cluster, as the engine and the other watchers tell it. Times are steady seconds.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Cluster {
+pub(super) struct MonCluster {
     pub(super) me: String,
     /// All nodes, this one too, in the order of the configuration.
-    pub(super) nodes: Vec<Node>,
+    pub(super) nodes: Vec<MonNode>,
     /// Each group and its owner; `None`: the engine is not ready yet.
     pub(super) groups: Option<Vec<(String, Option<String>)>>,
 }
 
 /// A node and its watcher.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Node {
+pub(super) struct MonNode {
     pub(super) name: String,
     /// The engine hears it, since then.
     pub(super) alive: Option<u64>,
@@ -58,7 +58,7 @@ pub(super) struct Node {
     pub(super) decides: BTreeSet<String>,
 }
 
-impl Node {
+impl MonNode {
     /// Whether its watcher is heard.
     pub(super) fn is_heard(&self, now: u64) -> bool {
         self.alive.is_some() && self.speaks(now)
@@ -83,23 +83,24 @@ impl Node {
     }
 }
 
-impl Cluster {
-    pub(super) fn new(me: &str, nodes: &[String]) -> Cluster {
-        let node = |name: &String| Node { name: name.clone(), ..Node::default() };
-        Cluster { me: me.to_owned(), nodes: nodes.iter().map(node).collect(), groups: None }
+impl MonCluster {
+    pub(super) fn new(me: &str, nodes: &[String]) -> MonCluster {
+        let node = |name: &String| MonNode { name: name.clone(), ..MonNode::default() };
+        MonCluster { me: me.to_owned(), nodes: nodes.iter().map(node).collect(), groups: None }
     }
 
-    pub(super) fn others(&self) -> impl Iterator<Item = &Node> {
+    pub(super) fn others(&self) -> impl Iterator<Item = &MonNode> {
         self.nodes.iter().filter(|node| node.name != self.me)
     }
 
-    pub(super) fn node(&mut self, name: &str) -> Option<&mut Node> {
+    pub(super) fn node(&mut self, name: &str) -> Option<&mut MonNode> {
         self.nodes.iter_mut().find(|node| node.name == name)
     }
 
     /// Whether no node has just come back whose watcher has yet to tell what it knows.
     pub(super) fn has_heard_all(&self, now: u64) -> bool {
-        let is_new = |node: &&Node| node.alive.is_some_and(|at| now.saturating_sub(at) < CATCH_UP);
+        let is_new =
+            |node: &&MonNode| node.alive.is_some_and(|at| now.saturating_sub(at) < CATCH_UP);
         self.others().filter(is_new).all(|node| node.is_heard(now))
     }
 
@@ -110,8 +111,8 @@ impl Cluster {
     }
 
     /// Whether this node should decide about a service. `mine`: it does at present.
-    pub(super) fn turn(&self, service: &str, on: On<'_>, mine: bool, now: u64) -> Turn {
-        let can = |node: &&Node| match node.is_heard(now) {
+    pub(super) fn turn(&self, service: &str, on: On<'_>, mine: bool, now: u64) -> Decider {
+        let can = |node: &&MonNode| match node.is_heard(now) {
             _ if node.name == self.me => true,
             true => node.has.contains(service),
             false => node.may_watch(now),
@@ -131,10 +132,10 @@ impl Cluster {
         let holder = self.holder(service, now);
         let stays = able().find(|node| Some(*node) == holder || (mine && *node == self.me));
         match meant.or(stays) {
-            Some(node) if node == self.me => Turn::Ours,
-            None if able().count() == 1 => Turn::Ours,
-            None if able().next() == Some(&self.me) => Turn::StandIn,
-            _ => Turn::Theirs,
+            Some(node) if node == self.me => Decider::Ours,
+            None if able().count() == 1 => Decider::Ours,
+            None if able().next() == Some(&self.me) => Decider::StandIn,
+            _ => Decider::Theirs,
         }
     }
 }

@@ -2,9 +2,9 @@
 //!
 //! mon's senders put their password into it in the clear. Latido's seal the whole trap with it
 //! instead, together with the time: nobody on the way can read it, change it or send it again.
-use super::board::{Board, Deed, Outcome};
 use super::escape::{escape, unescape};
-use super::now::Now;
+use super::now::MonTime;
+use super::scheduler::{RunResult, Scheduler, ServiceAction};
 use latido_config::monitor::Auth;
 use latido_platform::password;
 use latido_platform::seal::{from_hex, open, seal, to_hex};
@@ -76,20 +76,25 @@ impl Trap {
     }
 
     /// Gives it to its service; if there is none, to `default` of the watch `default`.
-    pub(super) fn deliver(&self, from: &str, board: &mut Board, now: &Now) -> Result<(), String> {
+    pub(super) fn deliver(
+        &self,
+        from: &str,
+        board: &mut Scheduler,
+        now: &MonTime,
+    ) -> Result<(), String> {
         let Trap { watch, service, status, summary, detail } = self;
         let names =
             [format!("{watch} {service}"), format!("default {service}"), "default default".into()];
-        let meant = super::course::one_line(&format!("{watch}:{service}"));
+        let meant = super::service_state::one_line(&format!("{watch}:{service}"));
         let Some(found) = names.iter().position(|name| board.find(name).is_some()) else {
             return Err(format!("there is no service {meant}"));
         };
         let mut output = format!("{summary}\n{detail}");
         output.truncate(output.floor_char_boundary(TEXT_MAX));
-        let deed = Deed {
+        let deed = ServiceAction {
             service: names[found].clone(),
             what: "trap".to_owned(),
-            outcome: Outcome::of(*status, output),
+            outcome: RunResult::of(*status, output),
             from: from.to_owned(),
             intended: (found > 0).then_some(meant),
             waits_since: 0,
@@ -109,7 +114,7 @@ fn key(password: &str) -> [(u8, [u8; 32]); 1] {
 }
 
 /// Lets in the traps that `auth.cf` allows.
-pub(super) struct Gate {
+pub(super) struct TrapFilter {
     /// The rules by the addresses of their hosts; `None`: for every host.
     rules: Vec<(Option<IpAddr>, String, String)>,
     /// Passwords in the clear are taken.
@@ -120,9 +125,9 @@ pub(super) struct Gate {
     seen: BTreeSet<(u64, [u8; 8])>,
 }
 
-impl Gate {
+impl TrapFilter {
     /// Looks the hosts' names up, which may take a while.
-    pub(super) fn new(auth: &Auth, clear: bool, before: Option<Gate>) -> Gate {
+    pub(super) fn new(auth: &Auth, clear: bool, before: Option<TrapFilter>) -> TrapFilter {
         // As with mon: where there are rules for every host, those for single ones do not count.
         let for_all = auth.traps.iter().any(|[host, ..]| host == "*");
         let mut rules = Vec::new();
@@ -139,11 +144,16 @@ impl Gate {
             rules.extend(addresses.into_iter().map(|it| (it, user.clone(), password.clone())));
         }
         let seen = before.map(|gate| gate.seen).unwrap_or_default();
-        Gate { rules, clear, right: BTreeMap::new(), seen }
+        TrapFilter { rules, clear, right: BTreeMap::new(), seen }
     }
 
     /// The trap, or why it is refused.
-    pub(super) fn admit(&mut self, text: &str, from: IpAddr, now: &Now) -> Result<Trap, String> {
+    pub(super) fn admit(
+        &mut self,
+        text: &str,
+        from: IpAddr,
+        now: &MonTime,
+    ) -> Result<Trap, String> {
         let ours = self.rules.iter().filter(|(host, ..)| host.is_none_or(|host| host == from));
         let ours: Vec<_> = ours.map(|(_, user, password)| (user.as_str(), password)).collect();
         let (user, sealed) = (field(text, "usr").unwrap_or_default(), field(text, "sealed"));
@@ -174,7 +184,7 @@ impl Gate {
         &mut self,
         sealed: &str,
         (user, known): (&str, &str),
-        now: &Now,
+        now: &MonTime,
     ) -> Result<Trap, String> {
         let sealed = from_hex(sealed).unwrap_or_default();
         let text = open(&key(known), user.as_bytes(), &sealed).ok_or("its password is wrong")?;
@@ -205,14 +215,14 @@ mod tests {
         let traps = vec![rule("127.0.0.1", "*", "*"), rule("192.0.2.7", "cron", "abNANd1rDfiNc")];
         let auth = Auth { traps, ..Auth::default() };
         let trap = Trap { status: 2, summary: "it's\tfull".into(), ..Trap::default() };
-        let now = Now::at(1_800_000_000, 0);
+        let now = MonTime::at(1_800_000_000, 0);
         let [here, there, stranger] =
             ["127.0.0.1", "192.0.2.7", "192.0.2.8"].map(|it| it.parse().unwrap());
         let plain = trap.datagram(now.wall, None);
         let clear = |word: &str| format!("{plain}usr='cron'\npas='{word}'\n");
         let sealed = |word: &str, age| trap.datagram(now.wall - age, Some(("cron", word)));
 
-        let mut gate = Gate::new(&auth, false, None);
+        let mut gate = TrapFilter::new(&auth, false, None);
         assert_eq!(gate.admit(&plain, here, &now), Ok(trap.clone()));
         let good = sealed("abNANd1rDfiNc", 0);
         assert!(gate.admit(&good, stranger, &now).is_err());
@@ -222,7 +232,7 @@ mod tests {
         {
             assert!(gate.admit(&text, there, &now).is_err(), "{text}");
         }
-        let mut gate = Gate::new(&auth, true, None);
+        let mut gate = TrapFilter::new(&auth, true, None);
         assert_eq!(gate.admit(&clear("secret"), there, &now), Ok(trap));
         assert!(gate.admit(&clear("guess"), there, &now).is_err());
         assert!(gate.admit(&clear(""), there, &now).is_err());

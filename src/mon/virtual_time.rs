@@ -1,16 +1,16 @@
 //! Watchers without processes, sockets and clocks: for tests that let days pass in a second.
 use super::alert::summary;
-use super::board::{Board, Outcome, Subject};
 use super::ledger::Ledger;
-use super::now::Now;
-use super::peers::{Told, take};
-use super::placement::Cluster;
+use super::now::MonTime;
+use super::peers::{SentToPeer, take};
+use super::placement::MonCluster;
+use super::scheduler::{DisableTarget, RunResult, Scheduler};
 use super::trap::Trap;
-use latido_config::monitor::Plan;
+use latido_config::monitor::MonPlan;
 
 /// An alert that was sent.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Sent {
+pub struct SentAlert {
     /// When it was decided, in seconds since 1970.
     pub time: u64,
     /// `WATCH SERVICE`.
@@ -31,19 +31,19 @@ pub struct Sent {
 
 /// What a monitor answers: by the node that asks, `WATCH SERVICE`, the hosts and the time, the exit
 /// code and the output.
-pub type Monitors<'a> = &'a dyn Fn(usize, &str, &[String], u64) -> (i32, String);
+pub type MonitorFn<'a> = &'a dyn Fn(usize, &str, &[String], u64) -> (i32, String);
 
 /// Nodes that watch by the same plan, and have one group.
-pub struct Site {
-    plan: Plan,
+pub struct SimSite {
+    plan: MonPlan,
     names: Vec<String>,
     /// `None`: that node is off.
-    pub(super) boards: Vec<Option<Board>>,
+    pub(super) boards: Vec<Option<Scheduler>>,
     /// What each has on its disk.
     pub(super) disks: Vec<Vec<u8>>,
     /// What each has told each other one.
-    told: Vec<Vec<Told>>,
-    pub(super) now: Now,
+    told: Vec<Vec<SentToPeer>>,
+    pub(super) now: MonTime,
     /// Who owns the group.
     pub owner: Option<usize>,
     /// This node has not heard yet who owns it.
@@ -53,19 +53,19 @@ pub struct Site {
     /// The watchers do not reach each other, though their engines do.
     pub is_cut: bool,
     /// All alerts so far.
-    pub sent: Vec<Sent>,
+    pub sent: Vec<SentAlert>,
 }
 
-impl Site {
+impl SimSite {
     /// So many nodes, started at this time. The first one owns the group.
-    pub fn new(plan: &Plan, nodes: usize, time: u64) -> Site {
-        let mut site = Site {
+    pub fn new(plan: &MonPlan, nodes: usize, time: u64) -> SimSite {
+        let mut site = SimSite {
             plan: plan.clone(),
             names: (0..nodes).map(|node| format!("node{node}")).collect(),
             boards: (0..nodes).map(|_| None).collect(),
             disks: vec![Vec::new(); nodes],
-            told: (0..nodes).map(|_| (0..nodes).map(|_| Told::default()).collect()).collect(),
-            now: Now::at(time, 1000),
+            told: (0..nodes).map(|_| (0..nodes).map(|_| SentToPeer::default()).collect()).collect(),
+            now: MonTime::at(time, 1000),
             owner: Some(0),
             unaware: None,
             alerts_hang: false,
@@ -86,8 +86,8 @@ impl Site {
         let name = &self.names[node];
         let mut ledger = Ledger::new(name);
         self.disks[node].split(|byte| *byte == b'\n').for_each(|line| ledger.merge(line));
-        let parts = (self.plan.clone(), ledger, Cluster::new(name, &self.names));
-        self.boards[node] = Some(Board::new(parts, true, 7, &self.now));
+        let parts = (self.plan.clone(), ledger, MonCluster::new(name, &self.names));
+        self.boards[node] = Some(Scheduler::new(parts, true, 7, &self.now));
         for other in 0..self.names.len() {
             (self.told[node][other], self.told[other][node]) = Default::default();
         }
@@ -99,8 +99,8 @@ impl Site {
     }
 
     /// Lets one second pass.
-    pub fn second(&mut self, monitors: Monitors<'_>) {
-        self.now = Now::at(self.now.wall + 1, self.now.steady + 1);
+    pub fn second(&mut self, monitors: MonitorFn<'_>) {
+        self.now = MonTime::at(self.now.wall + 1, self.now.steady + 1);
         let (now, alive) = (self.now, self.boards.iter().map(Option::is_some).collect::<Vec<_>>());
         for (node, board) in self.boards.iter_mut().enumerate() {
             let Some(board) = board else { continue };
@@ -118,7 +118,7 @@ impl Site {
             for question in board.tick(&now) {
                 let name = format!("{} {}", question.watch, question.service);
                 let (exit, output) = monitors(node, &name, &question.hosts, now.wall);
-                board.answered(&question, &Outcome::of(exit, output), &now);
+                board.answered(&question, &RunResult::of(exit, output), &now);
             }
             if !self.alerts_hang {
                 send(board, node, &mut self.sent, &now);
@@ -159,9 +159,9 @@ impl Site {
             (["ack", _, _, why], Some(unit), _) => {
                 return board.acknowledge(unit, &format!(": {why}"), &self.now);
             }
-            ([_, "service", ..], _, Some(unit)) => Subject::Service(unit),
-            ([_, "watch", name], ..) => Subject::Watch(name),
-            ([_, "host", name], ..) => Subject::Host(name),
+            ([_, "service", ..], _, Some(unit)) => DisableTarget::Service(unit),
+            ([_, "watch", name], ..) => DisableTarget::Watch(name),
+            ([_, "host", name], ..) => DisableTarget::Host(name),
             _ => return false,
         };
         board.disable(subject, (words[0] == "disable").then_some(""), &self.now);
@@ -169,11 +169,11 @@ impl Site {
     }
 }
 
-fn send(board: &mut Board, node: usize, sent: &mut Vec<Sent>, now: &Now) {
+fn send(board: &mut Scheduler, node: usize, sent: &mut Vec<SentAlert>, now: &MonTime) {
     while let due @ [_, ..] = &board.due_alerts(now)[..] {
         for sending in due {
             let alert = &sending.alert;
-            sent.push(Sent {
+            sent.push(SentAlert {
                 time: alert.time,
                 service: format!("{} {}", alert.watch, alert.service),
                 kind: alert.occasion.names().variable.to_owned(),
@@ -183,7 +183,7 @@ fn send(board: &mut Board, node: usize, sent: &mut Vec<Sent>, now: &Now) {
                 variables: alert.variables.clone(),
                 node,
             });
-            board.sent(sending.clone(), &Outcome::of(0, String::new()), now);
+            board.sent(sending.clone(), &RunResult::of(0, String::new()), now);
         }
     }
 }

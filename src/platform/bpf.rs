@@ -39,11 +39,11 @@ const NAME: usize = 16;
 const LOG: usize = 64 * 1024;
 
 /// `union bpf_attr`.
-struct Attributes([u64; 16]);
+struct BpfAttr([u64; 16]);
 
-impl Attributes {
+impl BpfAttr {
     fn new() -> Self {
-        Attributes([0; 16])
+        BpfAttr([0; 16])
     }
 
     fn bytes(&mut self, at: usize, value: &[u8]) {
@@ -88,7 +88,7 @@ impl Attributes {
 /// # Safety
 /// Every pointer in `attributes` must be valid for what `command` reads and writes there.
 #[allow(unsafe_code)]
-unsafe fn bpf(command: i32, attributes: &mut Attributes) -> io::Result<i32> {
+unsafe fn bpf(command: i32, attributes: &mut BpfAttr) -> io::Result<i32> {
     loop {
         // SAFETY: the block is as long as said; what it points to is the caller's promise.
         let result = unsafe {
@@ -115,7 +115,7 @@ unsafe fn bpf(command: i32, attributes: &mut Attributes) -> io::Result<i32> {
 /// # Safety
 /// As [`bpf`].
 #[allow(unsafe_code)]
-unsafe fn bpf_open(command: i32, attributes: &mut Attributes) -> io::Result<OwnedFd> {
+unsafe fn bpf_open(command: i32, attributes: &mut BpfAttr) -> io::Result<OwnedFd> {
     // SAFETY: the caller's promise.
     let fd = unsafe { bpf(command, attributes)? };
     // SAFETY: these commands return a new descriptor (close-on-exec) that nobody else knows.
@@ -152,7 +152,7 @@ impl Map {
         name: &str,
     ) -> io::Result<Map> {
         // map_type, key_size, value_size, max_entries, map_flags, map_name
-        let mut attributes = Attributes::new()
+        let mut attributes = BpfAttr::new()
             .number(0, kind)
             .number(4, key)
             .number(8, value)
@@ -165,7 +165,7 @@ impl Map {
 
     #[allow(unsafe_code)]
     fn by_id(id: u32) -> io::Result<Map> {
-        let mut attributes = Attributes::new().number(0, id);
+        let mut attributes = BpfAttr::new().number(0, id);
         // SAFETY: no pointers.
         unsafe { bpf_open(MAP_BY_ID, &mut attributes) }.map(Map)
     }
@@ -178,7 +178,7 @@ impl Map {
     pub fn insert(&self, key: &[u8; 16], value: u32) -> io::Result<()> {
         // map_fd, key, value, flags
         let mut attributes =
-            Attributes::new().fd(0, &self.0).pointer(8, key).pointer(16, &raw const value);
+            BpfAttr::new().fd(0, &self.0).pointer(8, key).pointer(16, &raw const value);
         // SAFETY: a map of 16-byte keys and 4-byte values; both live until the call returns.
         unsafe { bpf(MAP_UPDATE, &mut attributes) }.map(|_| ())
     }
@@ -211,10 +211,8 @@ impl Map {
         if sizes != (key.len(), value.len()) {
             return Err(io::ErrorKind::InvalidInput.into());
         }
-        let mut attributes = Attributes::new()
-            .fd(0, &self.0)
-            .pointer(8, key.as_ptr())
-            .pointer(16, value.as_mut_ptr());
+        let mut attributes =
+            BpfAttr::new().fd(0, &self.0).pointer(8, key.as_ptr()).pointer(16, value.as_mut_ptr());
         // SAFETY: key and value are as long as the map's (checked above), and live long enough.
         match unsafe { bpf(MAP_LOOKUP, &mut attributes) } {
             Ok(_) => Ok(true),
@@ -231,8 +229,8 @@ impl Map {
         Ok(self.info()?.text(24))
     }
 
-    fn info(&self) -> io::Result<Info> {
-        Info::of(self.0.as_fd(), None)
+    fn info(&self) -> io::Result<BpfInfo> {
+        BpfInfo::of(self.0.as_fd(), None)
     }
 
     /// Maps a [`shared`](Self::shared) value of `words` 32-bit words into this process.
@@ -251,20 +249,20 @@ impl AsFd for Map {
 }
 
 /// `struct bpf_prog_info` or `struct bpf_map_info`, as much of it as is looked at.
-struct Info([u64; 16]);
+struct BpfInfo([u64; 16]);
 
-impl Info {
+impl BpfInfo {
     /// `maps`: room for the numbers of a program's maps.
     #[allow(unsafe_code)]
-    fn of(fd: BorrowedFd<'_>, maps: Option<&mut [u32; MAPS_MAX]>) -> io::Result<Info> {
-        let mut info = Attributes::new();
+    fn of(fd: BorrowedFd<'_>, maps: Option<&mut [u32; MAPS_MAX]>) -> io::Result<BpfInfo> {
+        let mut info = BpfAttr::new();
         if let Some(maps) = maps {
             // nr_map_ids, map_ids
             info = info.number(52, MAPS_MAX as u32).pointer(56, maps.as_mut_ptr());
         }
-        let mut info = Info(info.0);
+        let mut info = BpfInfo(info.0);
         // bpf_fd, info_len, info
-        let mut attributes = Attributes::new()
+        let mut attributes = BpfAttr::new()
             .fd(0, fd)
             .number(4, size_of_val(&info.0) as u32)
             .pointer(8, info.0.as_mut_ptr());
@@ -275,7 +273,7 @@ impl Info {
     }
 
     fn word(&self, at: usize) -> u32 {
-        Attributes(self.0).read(at)
+        BpfAttr(self.0).read(at)
     }
 
     fn text(&self, at: usize) -> String {
@@ -341,28 +339,28 @@ impl Drop for SharedWords {
 
 /// Which way the packets go that a program sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Direction {
+pub enum BpfDirection {
     /// Arriving.
     Ingress,
     /// Leaving.
     Egress,
 }
 
-impl Direction {
+impl BpfDirection {
     /// Both.
-    pub const BOTH: [Direction; 2] = [Direction::Ingress, Direction::Egress];
+    pub const BOTH: [BpfDirection; 2] = [BpfDirection::Ingress, BpfDirection::Egress];
 
     /// `BPF_TCX_INGRESS`, `BPF_TCX_EGRESS`.
     fn tcx(self) -> u32 {
         match self {
-            Direction::Ingress => 46,
-            Direction::Egress => 47,
+            BpfDirection::Ingress => 46,
+            BpfDirection::Egress => 47,
         }
     }
 }
 
 /// A program that the kernel's verifier has accepted.
-pub struct Program(OwnedFd);
+pub struct BpfProgram(OwnedFd);
 
 /// Why a program was not loaded.
 #[derive(Debug)]
@@ -373,7 +371,7 @@ pub struct LoadError {
     pub log: String,
 }
 
-impl Program {
+impl BpfProgram {
     /// Loads a traffic classifier (`BPF_PROG_TYPE_SCHED_CLS`). `licence` decides which helpers it
     /// may call.
     ///
@@ -385,10 +383,10 @@ impl Program {
         name: &str,
         code: &[[u8; 8]],
         licence: &std::ffi::CStr,
-    ) -> Result<Program, LoadError> {
+    ) -> Result<BpfProgram, LoadError> {
         // prog_type, insn_cnt, insns, license, prog_name
         let attributes = || {
-            Attributes::new()
+            BpfAttr::new()
                 .number(0, TYPE_SCHED_CLS)
                 .number(4, u32::try_from(code.len()).unwrap_or(u32::MAX))
                 .pointer(8, code.as_ptr())
@@ -397,7 +395,7 @@ impl Program {
         };
         // SAFETY: as many instructions as said, a licence that ends with NUL; both live on.
         let error = match unsafe { bpf_open(PROG_LOAD, &mut attributes()) } {
-            Ok(program) => return Ok(Program(program)),
+            Ok(program) => return Ok(BpfProgram(program)),
             Err(error) => error,
         };
         let mut log = vec![0u8; LOG];
@@ -406,7 +404,7 @@ impl Program {
             attributes().number(24, 1).number(28, LOG as u32).pointer(32, log.as_mut_ptr());
         // SAFETY: as above, and a log of the length said.
         if let Ok(program) = unsafe { bpf_open(PROG_LOAD, &mut again) } {
-            return Ok(Program(program));
+            return Ok(BpfProgram(program));
         }
         let end = log.iter().position(|byte| *byte == 0).unwrap_or(LOG);
         let text = String::from_utf8_lossy(&log[..end]);
@@ -416,10 +414,10 @@ impl Program {
     }
 
     #[allow(unsafe_code)]
-    fn by_id(id: u32) -> io::Result<Program> {
-        let mut attributes = Attributes::new().number(0, id);
+    fn by_id(id: u32) -> io::Result<BpfProgram> {
+        let mut attributes = BpfAttr::new().number(0, id);
         // SAFETY: no pointers.
-        unsafe { bpf_open(PROG_BY_ID, &mut attributes) }.map(Program)
+        unsafe { bpf_open(PROG_BY_ID, &mut attributes) }.map(BpfProgram)
     }
 
     /// Its number, unique on this machine while it is loaded.
@@ -427,7 +425,7 @@ impl Program {
     /// # Errors
     /// bpf(2)'s.
     pub fn id(&self) -> io::Result<u32> {
-        Ok(Info::of(self.0.as_fd(), None)?.word(4))
+        Ok(BpfInfo::of(self.0.as_fd(), None)?.word(4))
     }
 
     /// When it was loaded: nanoseconds of the kernel's own `CLOCK_BOOTTIME`.
@@ -435,15 +433,15 @@ impl Program {
     /// # Errors
     /// bpf(2)'s.
     pub fn loaded_at(&self) -> io::Result<u64> {
-        Ok(Info::of(self.0.as_fd(), None)?.0[40 / 8])
+        Ok(BpfInfo::of(self.0.as_fd(), None)?.0[40 / 8])
     }
 
     /// The loaded program of this number; `None` if it has gone.
     ///
     /// # Errors
     /// `PERM` without CAP_SYS_ADMIN.
-    pub fn find(id: u32) -> io::Result<Option<Program>> {
-        match Program::by_id(id) {
+    pub fn find(id: u32) -> io::Result<Option<BpfProgram>> {
+        match BpfProgram::by_id(id) {
             Ok(program) => Ok(Some(program)),
             Err(error) if error.raw_os_error() == Some(libc::ENOENT) => Ok(None),
             Err(error) => Err(error),
@@ -455,7 +453,7 @@ impl Program {
     /// # Errors
     /// bpf(2)'s.
     pub fn name(&self) -> io::Result<String> {
-        Ok(Info::of(self.0.as_fd(), None)?.text(64))
+        Ok(BpfInfo::of(self.0.as_fd(), None)?.text(64))
     }
 
     /// The maps it works with, eight at most.
@@ -464,7 +462,7 @@ impl Program {
     /// bpf(2)'s; `PERM` without CAP_SYS_ADMIN.
     pub fn maps(&self) -> io::Result<Vec<Map>> {
         let mut ids = [0; MAPS_MAX];
-        let info = Info::of(self.0.as_fd(), Some(&mut ids))?;
+        let info = BpfInfo::of(self.0.as_fd(), Some(&mut ids))?;
         let count = (info.word(52) as usize).min(MAPS_MAX);
         ids[..count].iter().map(|id| Map::by_id(*id)).collect()
     }
@@ -476,7 +474,7 @@ impl Program {
     #[allow(unsafe_code)]
     pub fn run(&self, frame: &[u8], repeat: u32) -> io::Result<(i32, u32)> {
         // prog_fd, retval, data_size_in, data_size_out, data_in, data_out, repeat, duration
-        let mut attributes = Attributes::new()
+        let mut attributes = BpfAttr::new()
             .fd(0, &self.0)
             .number(8, u32::try_from(frame.len()).unwrap_or(u32::MAX))
             .pointer(16, frame.as_ptr())
@@ -495,12 +493,12 @@ impl Program {
     pub fn attach(
         &self,
         index: u32,
-        direction: Direction,
-        old: Option<&Program>,
+        direction: BpfDirection,
+        old: Option<&BpfProgram>,
     ) -> io::Result<()> {
         // target_ifindex, attach_bpf_fd, attach_type, attach_flags, replace_bpf_fd
         let mut attributes =
-            Attributes::new().number(0, index).fd(4, &self.0).number(8, direction.tcx());
+            BpfAttr::new().number(0, index).fd(4, &self.0).number(8, direction.tcx());
         attributes = match old {
             Some(old) => attributes.number(12, ATTACH_REPLACE).fd(16, &old.0),
             None => attributes.number(12, ATTACH_BEFORE),
@@ -514,9 +512,9 @@ impl Program {
     /// # Errors
     /// bpf(2)'s.
     #[allow(unsafe_code)]
-    pub fn detach(&self, index: u32, direction: Direction) -> io::Result<()> {
+    pub fn detach(&self, index: u32, direction: BpfDirection) -> io::Result<()> {
         let mut attributes =
-            Attributes::new().number(0, index).fd(4, &self.0).number(8, direction.tcx());
+            BpfAttr::new().number(0, index).fd(4, &self.0).number(8, direction.tcx());
         // SAFETY: no pointers.
         match unsafe { bpf(PROG_DETACH, &mut attributes) } {
             Err(error) if !matches!(error.raw_os_error(), Some(libc::ENOENT | libc::ENODEV)) => {
@@ -527,7 +525,7 @@ impl Program {
     }
 }
 
-impl AsFd for Program {
+impl AsFd for BpfProgram {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.0.as_fd()
     }
@@ -537,7 +535,7 @@ impl AsFd for Program {
 ///
 /// # Errors
 /// bpf(2)'s: `INVAL` before Linux 6.6, `NODEV` without the interface.
-pub fn attached(index: u32, direction: Direction) -> io::Result<Vec<u32>> {
+pub fn attached(index: u32, direction: BpfDirection) -> io::Result<Vec<u32>> {
     query(index, direction).map(|(ids, _)| ids)
 }
 
@@ -547,11 +545,11 @@ pub fn attached(index: u32, direction: Direction) -> io::Result<Vec<u32>> {
 /// # Errors
 /// bpf(2)'s: `STALE` if somebody has just changed the list.
 #[allow(unsafe_code)]
-pub fn detach_by_id(index: u32, direction: Direction, id: u32) -> io::Result<bool> {
+pub fn detach_by_id(index: u32, direction: BpfDirection, id: u32) -> io::Result<bool> {
     let (ids, revision) = query(index, direction)?;
     let Some(place) = ids.iter().position(|there| *there == id) else { return Ok(false) };
     // target_ifindex, attach_type, attach_flags, relative_id, expected_revision
-    let attributes = Attributes::new().number(0, index).number(8, direction.tcx());
+    let attributes = BpfAttr::new().number(0, index).number(8, direction.tcx());
     let mut attributes = match place.checked_sub(1).and_then(|before| ids.get(before)) {
         Some(before) => attributes.number(12, ATTACH_AFTER | ATTACH_BY_ID).number(20, *before),
         // Before nothing is the first.
@@ -564,10 +562,10 @@ pub fn detach_by_id(index: u32, direction: Direction, id: u32) -> io::Result<boo
 
 /// The numbers, and the revision of the list.
 #[allow(unsafe_code)]
-fn query(index: u32, direction: Direction) -> io::Result<(Vec<u32>, u64)> {
+fn query(index: u32, direction: BpfDirection) -> io::Result<(Vec<u32>, u64)> {
     let mut ids = [0u32; QUERY_MAX];
     // target_ifindex, attach_type, prog_ids, count
-    let mut attributes = Attributes::new()
+    let mut attributes = BpfAttr::new()
         .number(0, index)
         .number(4, direction.tcx())
         .pointer(16, ids.as_mut_ptr())

@@ -143,18 +143,18 @@ fn receive(engine: &OwnedFd) -> Option<(u64, Option<OwnedFd>)> {
 
 /// A descriptor that the supervisor holds as well, until this is dropped. To be dropped after it.
 #[derive(Debug)]
-pub(super) struct Held(u64);
+pub(super) struct HeldFd(u64);
 
-impl Held {
+impl HeldFd {
     /// `None`: there is no supervisor, or it does not keep up; then closing takes its time here.
-    pub(super) fn new(fd: impl AsFd) -> Option<Held> {
+    pub(super) fn new(fd: impl AsFd) -> Option<HeldFd> {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        send(number, Some(fd.as_fd())).then_some(Held(number))
+        send(number, Some(fd.as_fd())).then_some(HeldFd(number))
     }
 }
 
-impl Drop for Held {
+impl Drop for HeldFd {
     fn drop(&mut self) {
         // If it cannot be told, it is closed with the rest.
         send(self.0, None);

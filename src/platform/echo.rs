@@ -12,7 +12,7 @@ pub const MESSAGE_MAX: usize = 64;
 
 /// What all requests of this process have in common.
 #[derive(Clone, Copy, Debug)]
-pub struct Mark {
+pub struct EchoId {
     /// The ICMP identifier.
     pub identifier: u16,
     /// Tells our replies from those to another program with the same identifier.
@@ -21,7 +21,7 @@ pub struct Mark {
 
 /// A reply to one of our requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Reply {
+pub struct EchoReply {
     /// The sequence number of the request.
     pub sequence: u16,
     /// When the request was sent, in microseconds of our clock.
@@ -29,7 +29,12 @@ pub struct Reply {
 }
 
 /// An echo request. The kernel fills in the checksum of ICMPv6, which it alone knows the source of.
-pub fn request(buffer: &mut [u8; MESSAGE_MAX], to: IpAddr, mark: Mark, reply: Reply) -> &[u8] {
+pub fn request(
+    buffer: &mut [u8; MESSAGE_MAX],
+    to: IpAddr,
+    mark: EchoId,
+    reply: EchoReply,
+) -> &[u8] {
     let mut data = [0; PAYLOAD];
     data[..8].copy_from_slice(&mark.cookie);
     data[8..].copy_from_slice(&reply.sent.to_be_bytes());
@@ -54,7 +59,7 @@ pub fn request(buffer: &mut [u8; MESSAGE_MAX], to: IpAddr, mark: Mark, reply: Re
 }
 
 /// Reads a packet as a raw socket hands it over: IPv4 with its IP header, IPv6 without.
-pub fn reply(from: IpAddr, packet: &[u8], mark: Mark) -> Option<Reply> {
+pub fn reply(from: IpAddr, packet: &[u8], mark: EchoId) -> Option<EchoReply> {
     let (ident, sequence, data) = match from {
         IpAddr::V4(_) => {
             let ip = Ipv4Packet::new_checked(packet).ok()?;
@@ -79,15 +84,15 @@ pub fn reply(from: IpAddr, packet: &[u8], mark: Mark) -> Option<Reply> {
     let (cookie, sent) = (data.get(..8)?, data.get(8..PAYLOAD)?);
     let ours = ident == mark.identifier && cookie == mark.cookie && data.len() == PAYLOAD;
     let sent = u64::from_be_bytes(*sent.first_chunk()?);
-    ours.then_some(Reply { sequence, sent })
+    ours.then_some(EchoReply { sequence, sent })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const MARK: Mark = Mark { identifier: 0x4c61, cookie: *b"latido!!" };
-    const SENT: Reply = Reply { sequence: 7, sent: 123_456 };
+    const MARK: EchoId = EchoId { identifier: 0x4c61, cookie: *b"latido!!" };
+    const SENT: EchoReply = EchoReply { sequence: 7, sent: 123_456 };
 
     /// The request as its reply, with an IP header as a raw socket shows it.
     fn answered(to: IpAddr) -> Vec<u8> {
@@ -118,9 +123,9 @@ mod tests {
             for length in 0..packet.len() {
                 assert_eq!(reply(host, &packet[..length], MARK), None, "{host}: {length} bytes");
             }
-            let other = Mark { identifier: 1, ..MARK };
+            let other = EchoId { identifier: 1, ..MARK };
             assert_eq!(reply(host, &packet, other), None, "{host}: another identifier");
-            let other = Mark { cookie: [0; 8], ..MARK };
+            let other = EchoId { cookie: [0; 8], ..MARK };
             assert_eq!(reply(host, &packet, other), None, "{host}: another program");
         }
     }

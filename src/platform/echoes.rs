@@ -1,6 +1,6 @@
 //! One address, asked as often as its caller wants.
-use super::echo::{self, MESSAGE_MAX, Mark, Reply};
-use crate::icmp::Echo;
+use super::echo::{self, EchoId, EchoReply, MESSAGE_MAX};
+use crate::icmp::IcmpSocket;
 use std::io;
 use std::net::IpAddr;
 use std::os::fd::{AsFd, BorrowedFd};
@@ -10,9 +10,9 @@ const PACKET_MAX: usize = 60 + MESSAGE_MAX;
 
 /// Sends echo requests (ICMP) to one address, and hears its replies.
 pub struct Echoes {
-    socket: Echo,
+    socket: IcmpSocket,
     address: IpAddr,
-    mark: Mark,
+    mark: EchoId,
     sequence: u16,
 }
 
@@ -25,8 +25,8 @@ impl Echoes {
         let mut random = [0; 10];
         rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
         let [a, b, cookie @ ..] = random;
-        let mark = Mark { identifier: u16::from_be_bytes([a, b]), cookie };
-        let socket = Echo::open(address.is_ipv6(), mark.identifier)?;
+        let mark = EchoId { identifier: u16::from_be_bytes([a, b]), cookie };
+        let socket = IcmpSocket::open(address.is_ipv6(), mark.identifier)?;
         Ok(Echoes { socket, address, mark, sequence: 0 })
     }
 
@@ -34,7 +34,7 @@ impl Echoes {
     pub fn ask(&mut self) {
         self.sequence = self.sequence.wrapping_add(1);
         let mut buffer = [0; MESSAGE_MAX];
-        let number = Reply { sequence: self.sequence, sent: 0 };
+        let number = EchoReply { sequence: self.sequence, sent: 0 };
         let request = echo::request(&mut buffer, self.address, self.mark, number);
         let _ = self.socket.send(self.address, request);
     }

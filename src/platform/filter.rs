@@ -106,7 +106,7 @@ impl HeaderFilter {
     }
 
     fn ethernet_program(&self, index: u32, form: &EthernetForm) -> Vec<SockFilter> {
-        let mut code = Program::default();
+        let mut code = FilterBuilder::default();
         // First what tells other traffic apart, in the fewest steps.
         code.load(HALF, ETHERTYPE_AT);
         code.drop_unless(JEQ, u32::from(form.ethertype));
@@ -130,7 +130,7 @@ impl HeaderFilter {
     }
 
     fn program(&self, cast: Cast) -> Vec<SockFilter> {
-        let mut code = Program::default();
+        let mut code = FilterBuilder::default();
         code.load_len();
         code.drop_unless(JGE, UDP_HEADER_LEN + FRAME_MIN);
         code.drop_if(JGT, UDP_HEADER_LEN + FRAME_MAX as u32);
@@ -178,11 +178,11 @@ const PACKET_LOOPBACK: u32 = 5;
 
 /// A filter under construction; every test either goes on or ends in "drop".
 #[derive(Default)]
-struct Program {
+struct FilterBuilder {
     code: Vec<SockFilter>,
 }
 
-impl Program {
+impl FilterBuilder {
     fn push(&mut self, code: u16, jump_true: u8, jump_false: u8, value: u32) {
         self.code.push(SockFilter::new(code, jump_true, jump_false, value));
     }

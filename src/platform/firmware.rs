@@ -10,7 +10,7 @@ const PROPERTY: Opcode = opcode::read_write::<*mut u8>(100, 0);
 const GET_THROTTLED: u32 = 0x0003_0046;
 const DONE: u32 = 0x8000_0000;
 /// Size, code, then one tag: its name, room, length and value; then the end.
-type Message = [u32; 7];
+type FirmwareMessage = [u32; 7];
 
 /// The flags of `vcgencmd get_throttled`; `None`: there is no such firmware, or it may not be
 /// asked.
@@ -21,16 +21,16 @@ pub fn throttled() -> Option<u32> {
     let mut message = question();
     // SAFETY: the driver reads and writes as many bytes as the first word of the message says,
     // which is its own length.
-    unsafe { ioctl(&firmware, Updater::<PROPERTY, Message>::new(&mut message)) }.ok()?;
+    unsafe { ioctl(&firmware, Updater::<PROPERTY, FirmwareMessage>::new(&mut message)) }.ok()?;
     answer(&message)
 }
 
 /// A value of 0 asks only; others would clear what the firmware remembers.
-fn question() -> Message {
-    [size_of::<Message>() as u32, 0, GET_THROTTLED, 4, 0, 0, 0]
+fn question() -> FirmwareMessage {
+    [size_of::<FirmwareMessage>() as u32, 0, GET_THROTTLED, 4, 0, 0, 0]
 }
 
-fn answer(message: &Message) -> Option<u32> {
+fn answer(message: &FirmwareMessage) -> Option<u32> {
     (message[1] == DONE && message[4] & DONE != 0).then_some(message[5])
 }
 

@@ -16,7 +16,7 @@ const THROTTLING: u32 = 1 << 2;
 
 /// What was read at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Feeling {
+pub struct HealthSample {
     /// The hottest zone, in thousandths of a degree Celsius.
     pub temperature: Option<i64>,
     /// The supply is too weak at this moment.
@@ -49,24 +49,24 @@ impl Unfit {
 
 /// Looks at a machine.
 #[derive(Clone, Debug)]
-pub struct Senses {
+pub struct HealthSensors {
     root: PathBuf,
 }
 
-impl Default for Senses {
-    fn default() -> Senses {
-        Senses::at(Path::new("/"))
+impl Default for HealthSensors {
+    fn default() -> HealthSensors {
+        HealthSensors::at(Path::new("/"))
     }
 }
 
-impl Senses {
+impl HealthSensors {
     /// Of the machine whose `/sys` and `/proc` are there.
-    pub fn at(root: &Path) -> Senses {
-        Senses { root: root.to_owned() }
+    pub fn at(root: &Path) -> HealthSensors {
+        HealthSensors { root: root.to_owned() }
     }
 
     /// One look. `writable`: what must be.
-    pub fn feel(&self, writable: &[String]) -> Feeling {
+    pub fn feel(&self, writable: &[String]) -> HealthSample {
         let flags = self.throttled();
         let alarm = self.entries("sys/class/hwmon").into_iter().find_map(|chip| {
             let name = fs::read_to_string(chip.join("name")).ok()?;
@@ -74,7 +74,7 @@ impl Senses {
             (name.trim() == "rpi_volt").then_some(alarm.trim() == "1")
         });
         let low = flags.map(|flags| flags & UNDER_VOLTAGE != 0);
-        Feeling {
+        HealthSample {
             temperature: self.hottest(),
             under_voltage: match (low, alarm) {
                 (None, None) => None,
@@ -192,8 +192,8 @@ mod tests {
             fs::write(path, text).expect("written");
         }
 
-        fn feel(&self) -> Feeling {
-            Senses::at(&self.0).feel(&["/".into(), "/var/lib/db".into()])
+        fn feel(&self) -> HealthSample {
+            HealthSensors::at(&self.0).feel(&["/".into(), "/var/lib/db".into()])
         }
     }
 
@@ -205,13 +205,13 @@ mod tests {
 
     #[test]
     fn what_is_not_there_is_not_felt() {
-        assert_eq!(Machine::new("bare").feel(), Feeling::default());
+        assert_eq!(Machine::new("bare").feel(), HealthSample::default());
     }
 
     #[test]
     fn a_pc_bears_what_its_firmware_says_and_a_raspberry_pi_the_usual() {
         let machine = Machine::new("bears");
-        let bearable = || Senses::at(&machine.0).bearable(85);
+        let bearable = || HealthSensors::at(&machine.0).bearable(85);
         assert_eq!(bearable(), 85);
         machine.write("sys/class/thermal/thermal_zone0/trip_point_0_type", "passive\n");
         machine.write("sys/class/thermal/thermal_zone0/trip_point_1_type", "critical\n");
@@ -237,7 +237,7 @@ mod tests {
                       /dev/sda1 /var/lib ext4 ro,noatime 0 0\n/dev/sdb /var/libel ext4 ro 0 0\n";
         pi.write("proc/mounts", mounts);
         let well = pi.feel();
-        let expected = Feeling {
+        let expected = HealthSample {
             temperature: Some(61_000),
             under_voltage: Some(false),
             throttled: Some(false),
@@ -256,7 +256,7 @@ mod tests {
 
     #[test]
     fn this_machine_answers() {
-        let feeling = Senses::default().feel(&["/proc".into()]);
+        let feeling = HealthSensors::default().feel(&["/proc".into()]);
         assert!(feeling.read_only.is_empty(), "{feeling:?}");
     }
 }

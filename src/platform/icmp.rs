@@ -17,11 +17,11 @@ const BUFFER: usize = 64 * 1024;
 /// IPv4 replies arrive with their IP header, IPv6 replies without; the kernel computes and checks
 /// the checksums of ICMPv6 (RFC 3542, section 3.1), and only those.
 #[derive(Debug)]
-pub struct Echo {
+pub struct IcmpSocket {
     socket: Socket,
 }
 
-impl Echo {
+impl IcmpSocket {
     /// For IPv4, or for IPv6 (`v6`). Everything but echo replies that carry `identifier` is dropped
     /// by the kernel before it is charged to the socket or wakes anybody.
     ///
@@ -37,7 +37,7 @@ impl Echo {
         socket.attach_filter(&program(v6, identifier))?;
         // The usual size would do as well.
         let _ = socket.set_recv_buffer_size(BUFFER);
-        Ok(Echo { socket })
+        Ok(IcmpSocket { socket })
     }
 
     /// Sends a message; never waits.
@@ -48,10 +48,10 @@ impl Echo {
         self.send_to(SocketAddr::new(to, 0), message)
     }
 
-    /// As [`Echo::send`], to an address that may need an interface to be one (`fe80::…`).
+    /// As [`IcmpSocket::send`], to an address that may need an interface to be one (`fe80::…`).
     ///
     /// # Errors
-    /// As [`Echo::send`].
+    /// As [`IcmpSocket::send`].
     pub fn send_to(&self, to: SocketAddr, message: &[u8]) -> io::Result<()> {
         let to = SockAddr::from(to);
         self.socket.send_to(message, &to).map(drop)
@@ -73,7 +73,7 @@ impl Echo {
     }
 }
 
-impl AsFd for Echo {
+impl AsFd for IcmpSocket {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.socket.as_fd()
     }

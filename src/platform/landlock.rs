@@ -25,7 +25,7 @@ struct Ruleset {
 
 /// `struct landlock_path_beneath_attr`.
 #[repr(C, packed)]
-struct Beneath {
+struct PathBeneath {
     allowed: u64,
     parent: i32,
 }
@@ -59,7 +59,7 @@ pub fn read_only(paths: &[&Path]) -> io::Result<()> {
         };
         let is_dir = FileType::from_raw_mode(fstat(&place)?.st_mode) == FileType::Directory;
         let allowed = EXECUTE | READ_FILE | if is_dir { READ_DIR } else { 0 };
-        let rule = Beneath { allowed, parent: place.as_raw_fd() };
+        let rule = PathBeneath { allowed, parent: place.as_raw_fd() };
         // SAFETY: the structure is plain data of the kind that is named, and outlives the call;
         // both descriptors are open.
         let added =

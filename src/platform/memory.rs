@@ -1,5 +1,5 @@
 //! Locked memory: heartbeats must not wait for a disk or for the swap device.
-use super::sched::Refused;
+use super::sched::SchedError;
 use rustix::io::Errno;
 use rustix::mm::{Advice, MlockAllFlags};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -14,7 +14,7 @@ use std::ops::Range;
 /// page of these is kept as soon as it is used. Memory mapped later is not locked (no
 /// `MCL_FUTURE`): under a limit, every later allocation could fail, and the engine allocates
 /// nothing anyway.
-pub fn lock_memory() -> Result<(), Refused> {
+pub fn lock_memory() -> Result<(), SchedError> {
     // The soft limit is often below the hard one; where neither may be raised, mlockall decides.
     let limit = getrlimit(Resource::Memlock);
     let unlimited = Rlimit { current: None, maximum: None };
@@ -34,7 +34,7 @@ pub fn lock_memory() -> Result<(), Refused> {
         Err(Errno::INVAL) => rustix::mm::mlockall(MlockAllFlags::CURRENT),
         Err(why) => Err(why),
     };
-    locked.map_err(|why| Refused {
+    locked.map_err(|why| SchedError {
         what: "memory lock".into(),
         why,
         cure: format!(
@@ -261,7 +261,7 @@ mod tests {
     fn what_tells_how_to_unwind_is_no_constant_and_no_code() {
         let tables = unwind_tables().expect("there are some");
         let text = "a constant that a takeover may need".as_ptr().addr();
-        let code = lock_memory as fn() -> Result<(), Refused> as *const ();
+        let code = lock_memory as fn() -> Result<(), SchedError> as *const ();
         assert!(tables.len() > 4096, "{} bytes", tables.len());
         assert!(!tables.contains(&text) && !tables.contains(&code.addr()));
     }

@@ -102,7 +102,7 @@ pub fn read(port: BorrowedFd<'_>) -> io::Result<Lines> {
 
 /// Our own lines, as the peer sees them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Own {
+pub enum OwnLines {
     /// DTR and RTS: this node is there.
     Both,
     /// RTS alone: an RS-485 transceiver sends.
@@ -113,10 +113,10 @@ pub enum Own {
 ///
 /// # Errors
 /// The device has none (a pseudo-terminal), or is gone.
-pub fn set(port: BorrowedFd<'_>, own: Own, up: bool) -> io::Result<()> {
+pub fn set(port: BorrowedFd<'_>, own: OwnLines, up: bool) -> io::Result<()> {
     let bits: libc::c_int = match own {
-        Own::Both => libc::TIOCM_DTR | libc::TIOCM_RTS,
-        Own::Rts => libc::TIOCM_RTS,
+        OwnLines::Both => libc::TIOCM_DTR | libc::TIOCM_RTS,
+        OwnLines::Rts => libc::TIOCM_RTS,
     };
     let request = if up { libc::TIOCMBIS } else { libc::TIOCMBIC };
     // SAFETY: both requests read one int, and that is what they get; the descriptor is open.
@@ -178,7 +178,7 @@ mod tests {
     fn a_pseudo_terminal_has_no_lines_and_no_transceiver() {
         let (_master, slave) = serialport::TTYPort::pair().expect("a pseudo-terminal");
         assert!(read(tty::descriptor(&slave)).is_err());
-        assert!(set(tty::descriptor(&slave), Own::Both, true).is_err());
+        assert!(set(tty::descriptor(&slave), OwnLines::Both, true).is_err());
         assert!(!kernel_rs485(tty::descriptor(&slave)));
     }
 }

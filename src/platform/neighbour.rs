@@ -143,7 +143,7 @@ pub fn show([a, b, c, d, e, f]: [u8; 6]) -> String {
 
 /// Who says to have an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Holder {
+pub struct AddressHolder {
     /// The address.
     pub address: IpAddr,
     /// Whose the address is said to be.
@@ -154,7 +154,7 @@ pub struct Holder {
 
 /// What a frame says about an address: any ARP packet that names it as its sender's (RFC 5227,
 /// section 2.1.1), or a neighbour advertisement of it.
-pub fn holder(frame: &[u8]) -> Option<Holder> {
+pub fn holder(frame: &[u8]) -> Option<AddressHolder> {
     let frame = EthernetFrame::new_checked(frame).ok()?;
     let sender = frame.src_addr();
     let (address, mac) = match frame.ethertype() {
@@ -170,7 +170,7 @@ pub fn holder(frame: &[u8]) -> Option<Holder> {
         EthernetProtocol::Ipv6 => advertised(frame.payload(), sender)?,
         _ => return None,
     };
-    Some(Holder { address, mac: mac.0, sender: sender.0 })
+    Some(AddressHolder { address, mac: mac.0, sender: sender.0 })
 }
 
 fn advertised(packet: &[u8], sender: EthernetAddress) -> Option<(IpAddr, EthernetAddress)> {
@@ -234,13 +234,16 @@ mod tests {
         reply[21] = 2;
         reply[28..32].copy_from_slice(&[10, 0, 0, 20]);
         let address = "10.0.0.20".parse().unwrap();
-        assert_eq!(holder(&reply), Some(Holder { address, mac: other, sender: other }));
+        assert_eq!(holder(&reply), Some(AddressHolder { address, mac: other, sender: other }));
 
         // An advertisement is a solicitation of another type, with flags.
         let mut advertisement = probe(other, "2001:db8::20".parse().unwrap());
         advertisement[54] = 136;
         let address = "2001:db8::20".parse().unwrap();
-        assert_eq!(holder(&advertisement), Some(Holder { address, mac: other, sender: other }));
+        assert_eq!(
+            holder(&advertisement),
+            Some(AddressHolder { address, mac: other, sender: other })
+        );
         for (at, byte) in ADVERTISEMENT {
             assert_eq!(advertisement[at as usize], byte);
         }

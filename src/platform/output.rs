@@ -15,7 +15,7 @@ const PER_SECOND: u32 = 10;
 const READ_MAX: usize = 64 * 1024;
 
 /// The output of one script.
-pub struct Output {
+pub struct ScriptOutput {
     pipe: Option<OwnedFd>,
     target: &'static str,
     label: String,
@@ -29,10 +29,10 @@ pub struct Output {
     dropped: u64,
 }
 
-impl Output {
+impl ScriptOutput {
     /// Reads from a non-blocking pipe; every line is logged, for `target`, as `label: line`.
     pub fn new(pipe: OwnedFd, target: &'static str, label: String, level: Level) -> Self {
-        Output {
+        ScriptOutput {
             pipe: Some(pipe),
             target,
             label,
@@ -147,10 +147,10 @@ impl Output {
 mod tests {
     use super::*;
 
-    fn output() -> (Output, OwnedFd) {
+    fn output() -> (ScriptOutput, OwnedFd) {
         let (reader, writer) = rustix::pipe::pipe().expect("a pipe");
         rustix::io::ioctl_fionbio(&reader, true).expect("non-blocking");
-        (Output::new(reader, "test", "test".into(), Level::Debug), writer)
+        (ScriptOutput::new(reader, "test", "test".into(), Level::Debug), writer)
     }
 
     #[test]

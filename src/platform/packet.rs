@@ -12,10 +12,10 @@ use socket2::{SockFilter, SockRef};
 use std::io;
 
 /// A non-blocking, close-on-exec AF_PACKET socket.
-pub struct Socket {
+pub struct PacketSocket {
     fd: OwnedFd,
     /// Dropped after `fd`: the supervisor then has the last copy, and does the slow closing.
-    _held: Option<closer::Held>,
+    _held: Option<closer::HeldFd>,
 }
 
 /// An interface, as a socket on it sees it.
@@ -30,13 +30,13 @@ pub struct Hardware {
 }
 
 /// Where on the Ethernet: `struct sockaddr_ll`.
-struct Place {
+struct LinkAddr {
     index: u32,
     protocol: u16,
     mac: [u8; 6],
 }
 
-impl Socket {
+impl PacketSocket {
     /// A socket that sends on any interface and hears nothing.
     ///
     /// # Errors
@@ -44,8 +44,8 @@ impl Socket {
     pub fn sender() -> io::Result<Self> {
         let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;
         let fd = rustix::net::socket_with(AddressFamily::PACKET, SocketType::RAW, flags, None)?;
-        let held = closer::Held::new(&fd);
-        Ok(Socket { fd, _held: held })
+        let held = closer::HeldFd::new(&fd);
+        Ok(PacketSocket { fd, _held: held })
     }
 
     /// A socket that also hears the frames of one EtherType on one interface.
@@ -63,7 +63,7 @@ impl Socket {
     /// # Errors
     /// `NODEV` without the interface, `NETDOWN` if it is off.
     pub fn listen(&self, index: u32, ethertype: u16) -> io::Result<()> {
-        let place = Place { index, protocol: ethertype, mac: [0; 6] };
+        let place = LinkAddr { index, protocol: ethertype, mac: [0; 6] };
         Ok(rustix::net::bind(&self.fd, &place)?)
     }
 
@@ -142,7 +142,7 @@ impl Socket {
     /// queue is full, `INVAL` for a frame shorter than its header.
     pub fn send(&self, index: u32, frame: &[u8]) -> io::Result<()> {
         let mac = frame.first_chunk::<6>().ok_or(Errno::INVAL)?;
-        let place = Place { index, protocol: 0, mac: *mac };
+        let place = LinkAddr { index, protocol: 0, mac: *mac };
         match rustix::net::sendto(&self.fd, frame, SendFlags::empty(), &place)? {
             sent if sent == frame.len() => Ok(()),
             _ => Err(Errno::MSGSIZE.into()),
@@ -162,7 +162,7 @@ impl Socket {
     }
 }
 
-impl AsFd for Socket {
+impl AsFd for PacketSocket {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.fd.as_fd()
     }
@@ -171,7 +171,7 @@ impl AsFd for Socket {
 #[allow(unsafe_code)]
 // SAFETY: `with_sockaddr` passes a pointer to a whole, initialised `sockaddr_ll` that lives for
 // the call, and its true size.
-unsafe impl SocketAddrArg for Place {
+unsafe impl SocketAddrArg for LinkAddr {
     // SAFETY: as required of the implementation, see above.
     unsafe fn with_sockaddr<R>(
         &self,

@@ -2,12 +2,12 @@
 use std::ffi::CString;
 
 /// A regular expression that was compiled.
-pub struct Pattern(Box<libc::regex_t>);
+pub struct PosixRegex(Box<libc::regex_t>);
 
 #[allow(unsafe_code)]
-impl Pattern {
+impl PosixRegex {
     /// `None`: it is none. `(?i)` at its beginning is the same as `any_case`.
-    pub fn new(text: &str, any_case: bool) -> Option<Pattern> {
+    pub fn new(text: &str, any_case: bool) -> Option<PosixRegex> {
         let marked = text.strip_prefix("(?i)");
         let text = CString::new(from_perl(marked.unwrap_or(text))).ok()?;
         let case = if any_case || marked.is_some() { libc::REG_ICASE } else { 0 };
@@ -15,7 +15,7 @@ impl Pattern {
         unsafe {
             let mut compiled: Box<libc::regex_t> = Box::new(std::mem::zeroed());
             let flags = libc::REG_EXTENDED | libc::REG_NOSUB | case;
-            (libc::regcomp(&mut *compiled, text.as_ptr(), flags) == 0).then(|| Pattern(compiled))
+            (libc::regcomp(&mut *compiled, text.as_ptr(), flags) == 0).then(|| PosixRegex(compiled))
         }
     }
 
@@ -27,7 +27,7 @@ impl Pattern {
     }
 }
 
-impl Drop for Pattern {
+impl Drop for PosixRegex {
     #[allow(unsafe_code)]
     fn drop(&mut self) {
         // SAFETY: it was compiled, and is not used again.
@@ -68,7 +68,7 @@ mod tests {
     #[test]
     fn what_people_write_for_perl_is_found() {
         let finds =
-            |pattern: &str, text: &str| Pattern::new(pattern, false).map(|it| it.is_in(text));
+            |pattern: &str, text: &str| PosixRegex::new(pattern, false).map(|it| it.is_in(text));
         assert_eq!(finds(r"^10\.[\d]+\s\S+ (?:a|b)$", "10.25 x-y b"), Some(true));
         assert_eq!(finds(r"^10\.\d+$", "10x25"), Some(false));
         assert_eq!(finds("(?i)welcome", "<p>\0ñ WELCOME"), Some(true));

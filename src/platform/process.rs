@@ -1,6 +1,6 @@
 //! Starts child processes that cannot disturb the daemon, and waits for them.
-use super::family::{self, Family};
-use super::private;
+use super::private_env;
+use super::process_tree::{self, Family};
 use super::user::User;
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -53,7 +53,7 @@ impl AsFd for Wake {
 
 /// How a child ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum ChildExit {
     /// With this exit code.
     Exited(i32),
     /// By this signal.
@@ -62,9 +62,9 @@ pub enum End {
 
 /// The process group of a child, for whoever must end it from another thread.
 #[derive(Debug, Default)]
-pub struct Group(AtomicI32);
+pub struct ProcessGroup(AtomicI32);
 
-impl Group {
+impl ProcessGroup {
     /// That of this child from now on.
     pub fn set(&self, child: &Child) {
         self.0.store(child.pid(), Ordering::Release);
@@ -93,7 +93,7 @@ pub struct Child {
     inner: std::process::Child,
     pid: Pid,
     pidfd: Option<OwnedFd>,
-    end: Option<End>,
+    end: Option<ChildExit>,
 }
 
 /// Starts a child: own session (and so process group), working directory `/`, nothing on stdin,
@@ -221,9 +221,9 @@ fn spawn_with(
     let output_end = output_end.unwrap_or_else(|| input.into());
     command.stdin(input_end).stdout(output_end).stderr(errors);
     command.current_dir(launch.directory.unwrap_or(Path::new("/")));
-    private::VARIABLES.iter().for_each(|name| _ = command.env_remove(name));
+    private_env::VARIABLES.iter().for_each(|name| _ = command.env_remove(name));
     if let Some(mark) = launch.family.and_then(Family::mark) {
-        command.env(family::MARK, mark);
+        command.env(process_tree::MARK, mark);
     }
     let parent = rustix::process::getpid();
     let door = launch.family.and_then(Family::door);
@@ -244,7 +244,7 @@ fn spawn_with(
     let begin = move || {
         end_with_parent()?;
         leave_parent()?;
-        door.iter().for_each(|door| family::join(door));
+        door.iter().for_each(|door| process_tree::join(door));
         limits.iter().try_for_each(|limit| set_limit(*limit))?;
         let Some(user) = &user else { return Ok(()) };
         // Last: it may take away what the rest needs. It ends the death signal, too (prctl(2)).
@@ -306,7 +306,8 @@ pub fn printed_by(command: Command, limit: Duration) -> Option<String> {
             text.extend_from_slice(&part[..count]);
         }
         if let Some(how) = ended {
-            return (how == End::Exited(0)).then(|| String::from_utf8_lossy(&text).into_owned());
+            return (how == ChildExit::Exited(0))
+                .then(|| String::from_utf8_lossy(&text).into_owned());
         }
         let left = end.saturating_duration_since(Instant::now());
         if left.is_zero() || text.len() > PRINTED_MAX {
@@ -374,16 +375,16 @@ impl Child {
     }
 
     /// How it ended, if it has; reaps it.
-    pub fn ended(&mut self) -> Option<End> {
+    pub fn ended(&mut self) -> Option<ChildExit> {
         if self.end.is_none() {
             self.end = match self.inner.try_wait() {
                 Ok(None) => None,
                 Ok(Some(status)) => Some(match (status.code(), status.signal()) {
-                    (Some(code), _) => End::Exited(code),
-                    (None, signal) => End::Signalled(signal.unwrap_or(0)),
+                    (Some(code), _) => ChildExit::Exited(code),
+                    (None, signal) => ChildExit::Signalled(signal.unwrap_or(0)),
                 }),
                 // Somebody else reaped it (SIGCHLD ignored): that it has ended is all we know.
-                Err(_) => Some(End::Signalled(0)),
+                Err(_) => Some(ChildExit::Signalled(0)),
             };
         }
         self.end
@@ -484,7 +485,7 @@ mod tests {
             assert!(start.elapsed() < Duration::from_secs(5), "it hangs");
             child.wait_for_news(None, &wake, Duration::from_secs(1));
         }
-        assert_eq!(child.ended(), Some(End::Exited(0)));
+        assert_eq!(child.ended(), Some(ChildExit::Exited(0)));
         let mut text = String::new();
         let _ = std::fs::File::from(pipe).read_to_string(&mut text);
         text
@@ -565,7 +566,7 @@ mod tests {
         while child.ended().is_none() {
             child.wait_for_news(None, &wake, Duration::from_secs(1));
         }
-        assert_eq!(child.ended(), Some(End::Signalled(9)));
+        assert_eq!(child.ended(), Some(ChildExit::Signalled(9)));
         let missing = spawn(Command::new("/no/such/program")).err().expect("refused");
         assert_eq!(missing.kind(), io::ErrorKind::NotFound);
     }

@@ -7,7 +7,7 @@ use rustix::io::Errno;
 
 /// A step that the kernel refused. Nothing has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refused {
+pub struct SchedError {
     /// What was wanted: `real-time priority 50`.
     pub what: String,
     /// What the kernel said.
@@ -16,20 +16,20 @@ pub struct Refused {
     pub cure: String,
 }
 
-impl std::fmt::Display for Refused {
+impl std::fmt::Display for SchedError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "no {}: {}; {}", self.what, self.why, self.cure)
     }
 }
 
-impl std::error::Error for Refused {}
+impl std::error::Error for SchedError {}
 
 /// Gives the calling thread `SCHED_RR` at `priority`, 1 (lowest) to 99; sched(7).
 ///
 /// Threads and processes that it starts afterwards get ordinary scheduling again
 /// (`SCHED_RESET_ON_FORK`): a resource's script must not run in front of everything.
-pub fn realtime(priority: u8) -> Result<(), Refused> {
-    set_round_robin(0, priority).map_err(|why| Refused {
+pub fn realtime(priority: u8) -> Result<(), SchedError> {
+    set_round_robin(0, priority).map_err(|why| SchedError {
         what: format!("real-time priority {priority}"),
         why,
         cure: match why {
@@ -94,7 +94,7 @@ pub fn keep_for_myself() {
 /// The calling thread's real-time priority, if it has one.
 #[allow(unsafe_code)]
 pub fn own() -> Option<u8> {
-    let mut parameters = Parameters { priority: 0 };
+    let mut parameters = SchedParam { priority: 0 };
     // SAFETY: the kernel fills a `struct sched_param` that lives until the call returns.
     unsafe { libc::syscall(libc::SYS_sched_getparam, 0, &raw mut parameters) };
     // Others have none.
@@ -103,7 +103,7 @@ pub fn own() -> Option<u8> {
 
 /// The kernel's `struct sched_param`; musl's is longer.
 #[repr(C)]
-struct Parameters {
+struct SchedParam {
     priority: libc::c_int,
 }
 
@@ -114,7 +114,7 @@ fn set_round_robin(thread: libc::pid_t, priority: u8) -> Result<(), Errno> {
 /// By system call: musl's wrapper always answers ENOSYS. `thread` 0: the calling one.
 #[allow(unsafe_code)]
 fn set(thread: libc::pid_t, policy: libc::c_int, priority: u8) -> Result<(), Errno> {
-    let parameters = Parameters { priority: libc::c_int::from(priority) };
+    let parameters = SchedParam { priority: libc::c_int::from(priority) };
     // SAFETY: the pointer names a `struct sched_param` as the kernel defines it, which lives until
     // the call returns.
     let result = unsafe {

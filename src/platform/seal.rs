@@ -7,7 +7,7 @@ const NONCE: usize = 24;
 const TAG: usize = 16;
 
 /// Keys by their numbers; the first one seals.
-pub type Keys = [(u8, [u8; 32])];
+pub type SealKeys = [(u8, [u8; 32])];
 
 /// So many random bytes.
 pub fn random<const N: usize>() -> [u8; N] {
@@ -22,7 +22,7 @@ pub fn random<const N: usize>() -> [u8; N] {
 
 /// Seals `text`, which is meant for `purpose` and means nothing for another: the key's number, a
 /// nonce, the sealed text.
-pub fn seal(keys: &Keys, purpose: &[u8], text: &[u8]) -> Vec<u8> {
+pub fn seal(keys: &SealKeys, purpose: &[u8], text: &[u8]) -> Vec<u8> {
     let Some((number, key)) = keys.first() else { return Vec::new() };
     let nonce: [u8; NONCE] = random();
     let mut body = text.to_vec();
@@ -35,7 +35,7 @@ pub fn seal(keys: &Keys, purpose: &[u8], text: &[u8]) -> Vec<u8> {
 }
 
 /// Opens what somebody of this cluster has sealed for this purpose; `None`: nobody has.
-pub fn open(keys: &Keys, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+pub fn open(keys: &SealKeys, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
     let (number, rest) = sealed.split_first()?;
     let (nonce, rest) = rest.split_first_chunk::<NONCE>()?;
     let (tag, body) = rest.split_first_chunk::<TAG>()?;

@@ -16,13 +16,13 @@ const KEPT: usize = 4 << 10;
 const BEGUN: usize = 8 << 10;
 
 /// The lowest and the highest address of what a thread has not used; both 0: free.
-struct Unused {
+struct UnusedStack {
     from: AtomicUsize,
     to: AtomicUsize,
 }
 
-static UNUSED: [Unused; KNOWN_MAX] =
-    [const { Unused { from: AtomicUsize::new(0), to: AtomicUsize::new(0) } }; KNOWN_MAX];
+static UNUSED: [UnusedStack; KNOWN_MAX] =
+    [const { UnusedStack { from: AtomicUsize::new(0), to: AtomicUsize::new(0) } }; KNOWN_MAX];
 
 /// A lock whose data stay good whoever panicked: every change under it is a whole one.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -42,14 +42,14 @@ pub fn start<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<JoinHandle<T>> {
     Builder::new().name(name.into()).stack_size(stack).spawn(move || {
-        let _place = Place::take(stack);
+        let _place = StackSlot::take(stack);
         work()
     })
 }
 
 /// The parts of all stacks that were not used when their threads began.
 pub(super) fn unused() -> Vec<Range<usize>> {
-    let range = |place: &Unused| {
+    let range = |place: &UnusedStack| {
         let to = place.to.load(Ordering::Acquire);
         let from = place.from.load(Ordering::Acquire);
         // Another thread may have taken the place meanwhile, or be taking it.
@@ -60,16 +60,16 @@ pub(super) fn unused() -> Vec<Range<usize>> {
 }
 
 /// A thread's entry in the table, for as long as the thread lives.
-struct Place(Option<&'static Unused>);
+struct StackSlot(Option<&'static UnusedStack>);
 
-impl Place {
+impl StackSlot {
     /// `stack`: how large the calling thread's stack is.
-    fn take(stack: usize) -> Place {
+    fn take(stack: usize) -> StackSlot {
         let here = 0u8;
         let here = std::ptr::from_ref(&here).addr();
         // The stack's lowest address lies below `from`, and nothing of its neighbours above it.
         let (from, to) = (here.saturating_sub(stack) + BEGUN, here.saturating_sub(KEPT));
-        let free = |place: &&Unused| {
+        let free = |place: &&UnusedStack| {
             let taken = place.from.compare_exchange(0, from, Ordering::AcqRel, Ordering::Relaxed);
             taken.is_ok()
         };
@@ -77,11 +77,11 @@ impl Place {
         if let Some(place) = place {
             place.to.store(to, Ordering::Release);
         }
-        Place(place)
+        StackSlot(place)
     }
 }
 
-impl Drop for Place {
+impl Drop for StackSlot {
     fn drop(&mut self) {
         if let Some(place) = self.0 {
             place.to.store(0, Ordering::Release);

@@ -4,7 +4,7 @@
 //! answer for any other. The settings for that are made here, on the macvlan and on the interface
 //! below it, and are set back when the last macvlan there goes. The former values are noted in the
 //! kernel, with the macvlan itself, so that they survive this process.
-use super::netlink::{Ipv4Setting, Link, LinkKind, Socket};
+use super::netlink::{Interface, Ipv4Setting, LinkKind, NetlinkSocket};
 use std::io;
 use std::net::IpAddr;
 
@@ -24,7 +24,7 @@ pub fn name(mac: [u8; 6]) -> String {
 }
 
 /// Whether it was made here.
-pub fn is_ours(link: &Link) -> bool {
+pub fn is_ours(link: &Interface) -> bool {
     link.kind.as_deref() == Some("macvlan")
         && link.alias.as_deref().is_some_and(|alias| alias.starts_with(NOTE))
 }
@@ -36,12 +36,12 @@ pub fn is_ours(link: &Link) -> bool {
 /// # Errors
 /// For people: the kernel's, or what stands in the way.
 pub fn ensure(
-    socket: &mut Socket,
-    parent: &Link,
+    socket: &mut NetlinkSocket,
+    parent: &Interface,
     mac: [u8; 6],
     address: IpAddr,
-    former: Option<&Link>,
-) -> Result<(Link, bool), String> {
+    former: Option<&Interface>,
+) -> Result<(Interface, bool), String> {
     let name = name(mac);
     if let Some(link) = socket.link(&name).map_err(text)? {
         if !is_ours(&link) {
@@ -67,13 +67,13 @@ pub fn ensure(
 }
 
 fn set_up(
-    socket: &mut Socket,
-    parent: &Link,
+    socket: &mut NetlinkSocket,
+    parent: &Interface,
     index: u32,
     (name, mac): (&str, [u8; 6]),
     address: IpAddr,
     former: &str,
-) -> Result<Link, String> {
+) -> Result<Interface, String> {
     socket.set_mac(index, mac).map_err(text)?;
     let mut note = NOTE.to_owned();
     if address.is_ipv4() {
@@ -129,7 +129,7 @@ fn quieten_ipv6(name: &str, address: IpAddr) -> io::Result<()> {
 ///
 /// # Errors
 /// For people: the kernel's.
-pub fn remove(socket: &mut Socket, mac: [u8; 6]) -> Result<bool, String> {
+pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, String> {
     match socket.link(&name(mac)).map_err(text)? {
         Some(link) if is_ours(&link) => remove_link(socket, &link).map(|()| true),
         _ => Ok(false),
@@ -140,13 +140,13 @@ pub fn remove(socket: &mut Socket, mac: [u8; 6]) -> Result<bool, String> {
 ///
 /// # Errors
 /// For people: the kernel's.
-pub fn remove_link(socket: &mut Socket, link: &Link) -> Result<(), String> {
+pub fn remove_link(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), String> {
     socket.delete_link(link.index).map_err(text)?;
     set_back(socket, link)
 }
 
 /// What was changed for an interface that [`is_ours`], and that is not there any more.
-fn changed(link: &Link) -> &str {
+fn changed(link: &Interface) -> &str {
     link.alias.as_deref().and_then(|alias| alias.strip_prefix(NOTE)).unwrap_or_default()
 }
 
@@ -161,7 +161,7 @@ fn before(changed: &str, setting: Ipv4Setting) -> Option<u32> {
 ///
 /// # Errors
 /// For people: the kernel's.
-pub fn set_back(socket: &mut Socket, link: &Link) -> Result<(), String> {
+pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), String> {
     let changed = changed(link);
     let Some(parent) = link.parent.filter(|_| !changed.is_empty()) else { return Ok(()) };
     let links = socket.links().map_err(text)?;
@@ -183,7 +183,7 @@ pub fn set_back(socket: &mut Socket, link: &Link) -> Result<(), String> {
     Ok(())
 }
 
-fn text(error: super::netlink::Error) -> String {
+fn text(error: super::netlink::NetlinkError) -> String {
     error.to_string()
 }
 
@@ -196,9 +196,9 @@ mod tests {
     const OTHER: [u8; 6] = [2, 0, 2, 2, 2, 2];
 
     /// A namespace with a cable whose near end is switched on.
-    fn lab() -> (Socket, Link) {
+    fn lab() -> (NetlinkSocket, Interface) {
         new_network().expect("these tests need root: run them as root");
-        let mut socket = Socket::open().expect("netlink");
+        let mut socket = NetlinkSocket::open().expect("netlink");
         let veth = LinkKind::Veth { peer: "peer0", peer_namespace: None };
         let index = socket.add_link("veth0", veth).expect("a cable");
         socket.set_up(index, true).expect("on");
@@ -206,7 +206,7 @@ mod tests {
         (socket, link)
     }
 
-    fn below(socket: &mut Socket, link: &Link) -> [Option<u32>; 2] {
+    fn below(socket: &mut NetlinkSocket, link: &Interface) -> [Option<u32>; 2] {
         BELOW.map(|(setting, _)| socket.ipv4_setting(link.index, setting).expect("asked"))
     }
 

@@ -4,20 +4,20 @@
 //! one starts it; closing it stops it only after a magic `V`, and not at all where the kernel was
 //! told so (`nowayout`). A close that does not stop it pets it once more, which is why an engine
 //! leaves it open for its successor.
-mod board;
-mod habits;
+mod fd_store;
 mod holder;
-mod kept;
 mod kernel;
 mod measured;
+mod quirks;
+mod status;
 
-pub use board::{Applies, Fact, WatchdogStatus};
-pub use holder::{Holder, holder, kept_by_init};
-pub use kept::{Drawer, inherit};
-pub use kernel::{Kernel, Known, expected, known, software};
-pub use measured::{APART, Marks, Measured, measured};
+pub use fd_store::{FdStore, inherit};
+pub use holder::{WatchdogHolder, holder, kept_by_init};
+pub use kernel::{Kernel, SysfsInfo, expected, known, software};
+pub use measured::{APART, ResetResult, ResetTest, measured};
+pub use status::{Applies, Fact, WatchdogStatus};
 
-use habits::Habit;
+use quirks::DriverQuirk;
 use rustix::fd::AsFd as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -73,7 +73,7 @@ pub trait Driver: Send {
 
 /// What is asked of a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wanted {
+pub struct WatchdogRequest {
     /// Its path.
     pub device: PathBuf,
     /// Its timeout.
@@ -82,7 +82,7 @@ pub struct Wanted {
     pub pretimeout: Option<Duration>,
 }
 
-impl Wanted {
+impl WatchdogRequest {
     /// The timeout as the kernel knows it, in whole seconds.
     fn seconds(&self) -> u32 {
         u32::try_from(self.timeout.as_millis().div_ceil(1000)).unwrap_or(u32::MAX)
@@ -91,7 +91,7 @@ impl Wanted {
 
 /// What is known of a running watchdog.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Info {
+pub struct ArmedInfo {
     /// Its path.
     pub device: PathBuf,
     /// How it calls itself.
@@ -117,27 +117,27 @@ pub struct Info {
 
 /// Why a device cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refused {
+pub struct WatchdogError {
     /// Why.
     pub why: String,
     /// What to do about it.
     pub cure: String,
     /// Who has it open.
-    pub holder: Option<Holder>,
+    pub holder: Option<WatchdogHolder>,
 }
 
-impl fmt::Display for Refused {
+impl fmt::Display for WatchdogError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.why, self.cure)
     }
 }
 
-impl std::error::Error for Refused {}
+impl std::error::Error for WatchdogError {}
 
 /// A watchdog that runs: it must be petted from now on.
 pub struct Armed<D: Driver = Kernel> {
     driver: D,
-    info: Info,
+    info: ArmedInfo,
 }
 
 /// Opens a device, which starts it, and asks for its timeout. One that a predecessor has left open
@@ -145,16 +145,16 @@ pub struct Armed<D: Driver = Kernel> {
 ///
 /// # Errors
 /// It is not there, held by somebody else, or does not say when it resets this machine.
-pub fn open(wanted: &Wanted) -> Result<Armed, Refused> {
+pub fn open(wanted: &WatchdogRequest) -> Result<Armed, WatchdogError> {
     let nowayout = known(&wanted.device).nowayout;
-    let armed = match kept::take(&wanted.device) {
+    let armed = match fd_store::take(&wanted.device) {
         Some((device, asked)) if asked == wanted.seconds() => {
             Armed::take_over(Kernel::from(device), nowayout, wanted)
         }
         Some((device, _)) => Armed::arm(Kernel::from(device), nowayout, wanted),
         None => Armed::arm(Kernel::open(&wanted.device)?, nowayout, wanted),
     }?;
-    kept::keep(armed.driver.as_fd(), wanted);
+    fd_store::keep(armed.driver.as_fd(), wanted);
     Ok(armed)
 }
 
@@ -164,25 +164,33 @@ impl<D: Driver> Armed<D> {
     /// # Errors
     /// The device does not say after what time it resets this machine, or it stops when the process
     /// that has it open dies. It is stopped again, if it can be.
-    pub fn arm(driver: D, nowayout: Option<bool>, wanted: &Wanted) -> Result<Self, Refused> {
+    pub fn arm(
+        driver: D,
+        nowayout: Option<bool>,
+        wanted: &WatchdogRequest,
+    ) -> Result<Self, WatchdogError> {
         let armed = Self::begin(driver, nowayout, wanted, false)?;
         let _ = armed.pet();
         Ok(armed)
     }
 
     /// The same for one that runs already with this timeout: nothing that would pet it is done.
-    fn take_over(driver: D, nowayout: Option<bool>, wanted: &Wanted) -> Result<Self, Refused> {
+    fn take_over(
+        driver: D,
+        nowayout: Option<bool>,
+        wanted: &WatchdogRequest,
+    ) -> Result<Self, WatchdogError> {
         Self::begin(driver, nowayout, wanted, true)
     }
 
     fn begin(
         driver: D,
         nowayout: Option<bool>,
-        wanted: &Wanted,
+        wanted: &WatchdogRequest,
         runs: bool,
-    ) -> Result<Self, Refused> {
+    ) -> Result<Self, WatchdogError> {
         let support = driver.support().unwrap_or_default();
-        let habit = Habit::of(&support.identity);
+        let habit = DriverQuirk::of(&support.identity);
         let mut remarks = Vec::new();
         let asked = wanted.seconds();
         // One that a former version has set too high is set anew.
@@ -197,7 +205,7 @@ impl<D: Driver> Armed<D> {
             answer => {
                 let _ = driver.allow_close();
                 let told = answer.map_or_else(|error| error.to_string(), |_| "0 s".to_owned());
-                return Err(Refused {
+                return Err(WatchdogError {
                     why: format!(
                         "{} does not say when it resets this machine ({told})",
                         wanted.device.display()
@@ -210,7 +218,7 @@ impl<D: Driver> Armed<D> {
         // Without the magic every close stops it, but for `nowayout`.
         if support.options & MAGICCLOSE == 0 && nowayout != Some(true) {
             let _ = driver.allow_close();
-            return Err(Refused {
+            return Err(WatchdogError {
                 why: format!("{} stops when its keeper dies", wanted.device.display()),
                 cure: "load its driver with nowayout=1 (`wdctl` names it), or use another".into(),
                 holder: None,
@@ -228,7 +236,7 @@ impl<D: Driver> Armed<D> {
             warn_before(&driver, support.options, span).map_err(|why| remarks.push(why)).ok()
         });
         let stoppable = support.options & MAGICCLOSE != 0 && nowayout != Some(true);
-        let info = Info {
+        let info = ArmedInfo {
             device: wanted.device.clone(),
             software: support.identity == SOFTDOG,
             identity: support.identity,
@@ -244,12 +252,12 @@ impl<D: Driver> Armed<D> {
     }
 
     /// What is known of it.
-    pub fn info(&self) -> &Info {
+    pub fn info(&self) -> &ArmedInfo {
         &self.info
     }
 
     /// Counts with what a test has measured.
-    pub fn count(&mut self, measured: &Measured) {
+    pub fn count(&mut self, measured: &ResetResult) {
         self.info.count(measured);
     }
 
@@ -265,14 +273,14 @@ impl<D: Driver> Armed<D> {
     /// unless somebody opens it again in time.
     pub fn disarm(self) -> bool {
         let allowed = self.driver.allow_close().is_ok();
-        kept::forget();
+        fd_store::forget();
         allowed && self.info.stoppable
     }
 
     /// Leaves it running, to bite in `left`: the close that follows pets it once more, and that
     /// must not give this machine a whole timeout.
     pub fn leave(self, left: Duration) {
-        let rounds = Habit::of(&self.info.identity).rounds;
+        let rounds = DriverQuirk::of(&self.info.identity).rounds;
         let seconds = u32::try_from(left.as_secs()).unwrap_or(u32::MAX) / rounds;
         settle(&self.driver, seconds.max(1));
     }
@@ -301,14 +309,14 @@ fn warn_before(driver: &impl Driver, options: u32, span: Duration) -> Result<Dur
 ///
 /// # Errors
 /// It cannot be opened, or goes on.
-pub fn stop(device: &Path) -> Result<(), Refused> {
-    let kept = kept::take(device).map(|(device, _)| Kernel::from(device));
+pub fn stop(device: &Path) -> Result<(), WatchdogError> {
+    let kept = fd_store::take(device).map(|(device, _)| Kernel::from(device));
     let driver = kept.map_or_else(|| Kernel::open(device), Ok)?;
     let stopped = driver.allow_close().is_ok() && known(device).nowayout != Some(true);
     if stopped {
         return Ok(());
     }
-    Err(Refused {
+    Err(WatchdogError {
         why: format!("{} goes on: it cannot be stopped (nowayout)", device.display()),
         cure: "name it in [watchdog] again and run `latido reload` at once, or it resets this \
                machine"

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// What the core was told, so long after the input before, or what it said.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Entry<'a> {
+pub(super) enum TapeEntry<'a> {
     /// It was asked what to do, and there was nothing.
     Quiet,
     /// It was asked what to do, and said this.
@@ -16,12 +16,12 @@ pub(super) enum Entry<'a> {
     /// Other keys from now on: their numbers.
     Keys(Duration, #[serde(borrow)] &'a [u8]),
     /// A frame.
-    Frame(Duration, #[serde(borrow)] Came<'a>),
+    Frame(Duration, #[serde(borrow)] RecordedFrame<'a>),
 }
 
 /// A frame that came.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct Came<'a> {
+pub(super) struct RecordedFrame<'a> {
     pub(super) link: LinkId,
     /// The place of its sender's last one.
     pub(super) slot: u8,

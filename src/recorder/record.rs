@@ -4,11 +4,12 @@
 //! |---|---|
 //! | 16 | `latido flight 1` and a line's end |
 //! | 4 | CRC-32C of the rest, little endian |
-//! | the rest | [`Record`], in the format of postcard |
+//! | the rest | [`Dump`], in the format of postcard |
 //!
-//! Every version reads the [`Head`]. The parts are replayed by the version that has written them.
-use super::recorder::Part;
-use super::texts;
+//! Every version reads the [`DumpHeader`]. The parts are replayed by the version that has written
+//! them.
+use super::redaction;
+use super::tape::TapeSegment;
 use crc::{CRC_32_ISCSI, Crc};
 use latido_core::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
@@ -21,7 +22,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// What is known of a record without replaying it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Head {
+pub struct DumpHeader {
     /// Version of the program that wrote it.
     pub version: String,
     /// Tells that boot of the machine from others.
@@ -43,19 +44,19 @@ pub struct Head {
     /// The groups'.
     pub groups: Vec<String>,
     /// What it was written for, the first first.
-    pub reasons: Vec<Reason>,
+    pub reasons: Vec<DumpReason>,
 }
 
 /// Something that needs explaining.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Reason {
+pub struct DumpReason {
     /// When it happened.
     pub at: Instant,
     /// As the log has it.
     pub text: String,
 }
 
-impl Head {
+impl DumpHeader {
     /// On the wall clock, in µs since 1970, UTC.
     pub fn wall_at(&self, at: Instant) -> u64 {
         let (later, earlier) = (at.since(self.at), self.at.since(at));
@@ -65,13 +66,13 @@ impl Head {
 
 /// The last minutes of a node before something that needs explaining.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Record {
+pub struct Dump {
     /// What is known without replaying it.
-    pub head: Head,
+    pub head: DumpHeader,
     /// Bytes of the text in which the node's file is told to others.
     pub(super) text_len: u16,
     /// One or two, the older one first: the second begins where the first ends.
-    pub(super) parts: Vec<Part>,
+    pub(super) parts: Vec<TapeSegment>,
 }
 
 /// Why bytes are no record.
@@ -107,13 +108,13 @@ impl fmt::Display for Unreadable {
 
 impl std::error::Error for Unreadable {}
 
-impl Record {
+impl Dump {
     /// A record of what was [copied](super::Tape::copy). `text_len` is
     /// [`Cluster::text_len`](latido_core::Cluster::text_len).
-    pub fn new(head: Head, text_len: usize, parts: Vec<Part>) -> Record {
-        let parts = parts.into_iter().map(texts::without).collect();
+    pub fn new(head: DumpHeader, text_len: usize, parts: Vec<TapeSegment>) -> Dump {
+        let parts = parts.into_iter().map(redaction::without).collect();
         let text_len = u16::try_from(text_len).unwrap_or(u16::MAX);
-        Record { head: Head { version: VERSION.to_owned(), ..head }, text_len, parts }
+        Dump { head: DumpHeader { version: VERSION.to_owned(), ..head }, text_len, parts }
     }
 
     /// The file.
@@ -127,7 +128,7 @@ impl Record {
     ///
     /// # Errors
     /// [`Unreadable`] says why it is none.
-    pub fn decode(bytes: &[u8]) -> Result<Record, Unreadable> {
+    pub fn decode(bytes: &[u8]) -> Result<Dump, Unreadable> {
         let rest = bytes.strip_prefix(FORMAT).ok_or(Unreadable::Format)?;
         let (crc, body) = rest.split_first_chunk::<4>().ok_or(Unreadable::Damaged)?;
         if u32::from_le_bytes(*crc) != CRC.checksum(body) {

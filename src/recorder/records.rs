@@ -1,5 +1,5 @@
 //! The records that a node keeps: `flight` in its state directory, each called by its number.
-use super::record::{Head, Record, Unreadable};
+use super::record::{Dump, DumpHeader, Unreadable};
 use latido_core::time::Instant;
 use std::fs;
 use std::io::{self, Read as _};
@@ -47,11 +47,11 @@ pub fn thin_out(dir: &Path, kept: usize) {
 ///
 /// # Errors
 /// The file cannot be read, or is none: the inner error is [`Unreadable`].
-pub fn read(path: &Path) -> io::Result<Record> {
+pub fn read(path: &Path) -> io::Result<Dump> {
     let mut bytes = Vec::new();
     fs::File::open(path)?.take(LONGEST).read_to_end(&mut bytes)?;
     let none = |why: Unreadable| io::Error::new(io::ErrorKind::InvalidData, why);
-    Record::decode(&bytes).map_err(none)
+    Dump::decode(&bytes).map_err(none)
 }
 
 /// The latest record that tells of what happened at `at` in that `boot` of this machine, which may
@@ -59,7 +59,7 @@ pub fn read(path: &Path) -> io::Result<Record> {
 pub fn find(dir: &Path, boot: &str, at: Instant) -> Option<(u32, PathBuf)> {
     let tells = |(_, path): &(u32, PathBuf)| {
         read(path).is_ok_and(|record| {
-            let Head { boot: its, at: end, .. } = &record.head;
+            let DumpHeader { boot: its, at: end, .. } = &record.head;
             !boot.is_empty() && its.starts_with(boot) && (record.began()..=*end).contains(&at)
         })
     };

@@ -1,7 +1,7 @@
 //! Gives a new core what an old one was told, and compares what both say.
-use super::changes::Changes;
-use super::entry::{Came, Entry};
-use super::record::{Record, Unreadable};
+use super::delta::DeltaCodec;
+use super::entry::{RecordedFrame, TapeEntry};
+use super::record::{Dump, Unreadable};
 use latido_core::io::{Input, Output};
 use latido_core::limits::FRAME_MAX;
 use latido_core::seal::Keys;
@@ -15,16 +15,16 @@ const STACK: usize = 32 << 20;
 
 /// One step, as the replay comes to it.
 #[derive(Clone, Copy, Debug)]
-pub struct Step<'a> {
+pub struct ReplayStep<'a> {
     /// When.
     pub at: Instant,
     /// What.
-    pub what: What<'a>,
+    pub what: StepKind<'a>,
 }
 
 /// What happened in a step.
 #[derive(Clone, Copy, Debug)]
-pub enum What<'a> {
+pub enum StepKind<'a> {
     /// The core was told this.
     Told(Input<'a>),
     /// The core said this.
@@ -39,12 +39,12 @@ pub struct Replayed {
     /// What it said, and had said before.
     pub outputs: u64,
     /// Where the two part; nothing after that was replayed.
-    pub difference: Option<Difference>,
+    pub difference: Option<ReplayMismatch>,
 }
 
 /// Where a replay parts from what was recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Difference {
+pub enum ReplayMismatch {
     /// The core says something else (`None`: nothing).
     Said {
         /// When.
@@ -61,14 +61,14 @@ pub enum Difference {
     },
 }
 
-impl Record {
+impl Dump {
     /// Replays it. `look` is shown each step when the core has taken it or said it.
     ///
     /// # Errors
     /// [`Unreadable`]: another version has written it, or not all of it can be read.
     pub fn replay(
         &self,
-        mut look: impl FnMut(&Step<'_>, &mut Cluster),
+        mut look: impl FnMut(&ReplayStep<'_>, &mut Cluster),
     ) -> Result<Replayed, Unreadable> {
         if !self.is_ours() {
             return Err(Unreadable::Version(self.head.version.clone()));
@@ -83,7 +83,7 @@ impl Record {
                 })?),
                 Some(cluster) => {
                     if !is_at(cluster, &part.state) {
-                        done.difference = Some(Difference::State { at: cluster.time() });
+                        done.difference = Some(ReplayMismatch::State { at: cluster.time() });
                         return Ok(done);
                     }
                     cluster
@@ -122,16 +122,16 @@ fn play(
     mut steps: &[u8],
     cluster: &mut Cluster,
     done: &mut Replayed,
-    look: &mut impl FnMut(&Step<'_>, &mut Cluster),
+    look: &mut impl FnMut(&ReplayStep<'_>, &mut Cluster),
 ) -> Result<(), Unreadable> {
-    let (mut changes, mut frame) = (Changes::new(), [0; FRAME_MAX]);
+    let (mut changes, mut frame) = (DeltaCodec::new(), [0; FRAME_MAX]);
     while !steps.is_empty() {
-        let read = postcard::take_from_bytes::<Entry<'_>>(steps);
+        let read = postcard::take_from_bytes::<TapeEntry<'_>>(steps);
         let (entry, after) = read.map_err(|_| Unreadable::Damaged)?;
         steps = after;
         let recorded = match entry {
-            Entry::Quiet => None,
-            Entry::Said(output) => Some(output),
+            TapeEntry::Quiet => None,
+            TapeEntry::Said(output) => Some(output),
             input => {
                 tell(input, cluster, &mut changes, look).ok_or(Unreadable::Damaged)?;
                 done.inputs += 1;
@@ -141,12 +141,12 @@ fn play(
         let replayed = cluster.poll(&mut frame);
         let at = cluster.time();
         if recorded != replayed {
-            done.difference = Some(Difference::Said { at, recorded, replayed });
+            done.difference = Some(ReplayMismatch::Said { at, recorded, replayed });
             return Ok(());
         }
         if let Some(output) = replayed {
             done.outputs += 1;
-            look(&Step { at, what: What::Said(output) }, cluster);
+            look(&ReplayStep { at, what: StepKind::Said(output) }, cluster);
         }
     }
     Ok(())
@@ -154,34 +154,34 @@ fn play(
 
 /// Gives the core an input; `None`: it cannot be read.
 fn tell(
-    entry: Entry<'_>,
+    entry: TapeEntry<'_>,
     cluster: &mut Cluster,
-    changes: &mut Changes,
-    look: &mut impl FnMut(&Step<'_>, &mut Cluster),
+    changes: &mut DeltaCodec,
+    look: &mut impl FnMut(&ReplayStep<'_>, &mut Cluster),
 ) -> Option<()> {
     let mut give = |after: Duration, input: Input<'_>| {
         let at = cluster.time() + after;
         cluster.handle(at, input);
-        look(&Step { at, what: What::Told(input) }, cluster);
+        look(&ReplayStep { at, what: StepKind::Told(input) }, cluster);
     };
     match entry {
-        Entry::Told(after, input) => give(after, input),
-        Entry::Keys(after, numbers) => {
+        TapeEntry::Told(after, input) => give(after, input),
+        TapeEntry::Keys(after, numbers) => {
             let keys: Keys = postcard::from_bytes(numbers).ok()?;
             give(after, Input::Keys { keys: &keys });
         }
-        Entry::Frame(after, came) => {
+        TapeEntry::Frame(after, came) => {
             let bytes = frame(changes, came)?;
             give(after, Input::Frame { link: came.link, bytes: &bytes });
         }
-        Entry::Quiet | Entry::Said(_) => {}
+        TapeEntry::Quiet | TapeEntry::Said(_) => {}
     }
     Some(())
 }
 
 /// A frame as it came, but sealed with a key that everybody knows. What no key had opened no key
 /// opens now, either.
-fn frame(changes: &mut Changes, came: Came<'_>) -> Option<Vec<u8>> {
+fn frame(changes: &mut DeltaCodec, came: RecordedFrame<'_>) -> Option<Vec<u8>> {
     let mut kept = changes.read(came.slot, came.change)?.to_vec();
     if let Some(len) = came.closed {
         kept.resize(usize::from(len), 0);

@@ -1,5 +1,5 @@
 //! A pair that is recorded for many minutes, one of which then dies.
-use super::{Head, Part, Record, Recorded, What};
+use super::{Dump, DumpHeader, RecordedCluster, StepKind, TapeSegment};
 use latido_core::id::{Incarnation, LinkId, NodeId};
 use latido_core::io::{Event, Input, Outcome, Output, Reason};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
@@ -12,7 +12,7 @@ const LINKS: usize = 2;
 
 /// Two nodes, each frame of which reaches the other one on both links at once.
 struct Pair {
-    nodes: [Option<Recorded>; 2],
+    nodes: [Option<RecordedCluster>; 2],
     now: Instant,
     /// Every so many frames one is lost on the first link.
     frames: u64,
@@ -41,7 +41,7 @@ impl Pair {
                 seed: 7,
             };
             let mut node =
-                Recorded::new(Cluster::new(change(me, setup.config(me)), &identity, now));
+                RecordedCluster::new(Cluster::new(change(me, setup.config(me)), &identity, now));
             links().for_each(|link| node.handle(now, Input::Link { link, up: true }));
             Some(node)
         };
@@ -89,15 +89,16 @@ impl Pair {
         }
     }
 
-    fn copy(&self, me: usize) -> (usize, Vec<Part>) {
+    fn copy(&self, me: usize) -> (usize, Vec<TapeSegment>) {
         let node = self.nodes[me].as_ref().expect("it lives");
         (node.text_len(), node.tape().copy())
     }
 
-    fn record(&self, me: usize) -> Record {
+    fn record(&self, me: usize) -> Dump {
         let (text_len, parts) = self.copy(me);
-        let record = Record::new(Head { at: self.now, ..Head::default() }, text_len, parts);
-        let read = Record::decode(&record.encode());
+        let record =
+            Dump::new(DumpHeader { at: self.now, ..DumpHeader::default() }, text_len, parts);
+        let read = Dump::decode(&record.encode());
         assert_eq!(read.as_ref(), Ok(&record));
         record
     }
@@ -117,8 +118,8 @@ fn many_minutes_are_kept_and_replayed_up_to_the_takeover() {
     assert_eq!(record.parts.len(), 2, "and the second one begins where the first one ends");
     let (mut heard, mut taken) = (0, false);
     let replayed = record.replay(|step, node| match step.what {
-        What::Told(Input::Frame { .. }) => heard += u64::from(node.received().is_some()),
-        What::Said(Output::Event(Event::Claim(_, _, Reason::OwnerDead(node)))) => {
+        StepKind::Told(Input::Frame { .. }) => heard += u64::from(node.received().is_some()),
+        StepKind::Said(Output::Event(Event::Claim(_, _, Reason::OwnerDead(node)))) => {
             taken |= node == NodeId::default();
         }
         _ => {}
@@ -130,7 +131,7 @@ fn many_minutes_are_kept_and_replayed_up_to_the_takeover() {
     assert!(heard > seconds * 5, "{heard} frames in {seconds} s");
 }
 
-fn sizes(record: &Record) -> Vec<(usize, usize)> {
+fn sizes(record: &Dump) -> Vec<(usize, usize)> {
     record.parts.iter().map(|part| (part.state.len(), part.steps.len())).collect()
 }
 
@@ -146,7 +147,7 @@ fn another_decision_is_noticed() {
     steps[last] ^= 1;
     let replayed = record.replay(|_, _| {});
     assert!(replayed.is_err() || replayed.is_ok_and(|done| done.difference.is_some()));
-    let other = Record { head: Head { version: "0.0.1".into(), ..record.head }, ..record };
+    let other = Dump { head: DumpHeader { version: "0.0.1".into(), ..record.head }, ..record };
     let refused = other.replay(|_, _| {}).expect_err("of another version");
     assert!(refused.to_string().contains("latido 0.0.1"), "{refused}");
 }

@@ -1,6 +1,6 @@
 //! Puts Latido onto a mounted Raspberry Pi OS card: program, unit, configuration, UART.
 use super::Profile;
-use latido_config::{Diagnostic, NewFile, Outlives, check_keys, load_for_another};
+use latido_config::{Diagnostic, Durability, NewFile, check_keys, load_for_another};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::{fs, io};
@@ -16,7 +16,7 @@ const X86_64: u16 = 62;
 
 /// What goes onto the card.
 #[derive(Clone, Debug)]
-pub struct Cargo<'a> {
+pub struct CardContents<'a> {
     /// The program for the card's machine.
     pub program: &'a Path,
     /// Configuration to put there.
@@ -28,14 +28,19 @@ pub struct Cargo<'a> {
 }
 
 /// What was done, line by line.
-pub type Done = Vec<String>;
+pub type CardSteps = Vec<String>;
 
 /// Puts `cargo` onto the card whose boot partition is mounted at `boot` and whose file system
 /// is at `root`. Repeating it changes nothing more.
 ///
 /// # Errors
 /// What does not fit, before anything was written, or what could not be written.
-pub fn add(profile: &Profile, boot: &Path, root: &Path, cargo: &Cargo<'_>) -> Result<Done, String> {
+pub fn add(
+    profile: &Profile,
+    boot: &Path,
+    root: &Path,
+    cargo: &CardContents<'_>,
+) -> Result<CardSteps, String> {
     look(profile, boot, root, cargo)?;
     let mut done = Vec::new();
     let mut put = |bytes: &[u8], place: &str, mode: u32| -> Result<(), String> {
@@ -59,7 +64,12 @@ pub fn add(profile: &Profile, boot: &Path, root: &Path, cargo: &Cargo<'_>) -> Re
 }
 
 /// Everything that can be wrong, before the first byte is written.
-fn look(profile: &Profile, boot: &Path, root: &Path, cargo: &Cargo<'_>) -> Result<(), String> {
+fn look(
+    profile: &Profile,
+    boot: &Path,
+    root: &Path,
+    cargo: &CardContents<'_>,
+) -> Result<(), String> {
     if !root.join("etc").is_dir() || !root.join("usr").is_dir() {
         return Err(format!(
             "{} is no Linux system: mount the card's second partition there, and \
@@ -137,7 +147,7 @@ fn write(bytes: &[u8], place: &Path, mode: Option<u32>) -> Result<String, String
     if let Some(mode) = mode {
         new.set_mode(mode).map_err(say)?;
     }
-    new.replace(Outlives::PowerCut).map_err(say)?;
+    new.replace(Durability::PowerCut).map_err(say)?;
     Ok(format!("{} written", place.display()))
 }
 
@@ -174,7 +184,7 @@ pub(super) fn holds_for_all(text: &str, wanted: &str) -> bool {
 }
 
 /// The UART to the pins, and no console on it.
-fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<Done, String> {
+fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<CardSteps, String> {
     let mut done = Vec::new();
     if profile.uart.boot.is_empty() {
         return Ok(done);
@@ -223,7 +233,7 @@ fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<Done, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::setup::{Wish, first_config, named};
+    use crate::setup::{InitialConfig, first_config, named};
     use std::path::PathBuf;
 
     struct Card(PathBuf);
@@ -248,11 +258,11 @@ mod tests {
             fs::read_to_string(self.0.join(place)).expect("readable")
         }
 
-        fn add(&self, machine: u16) -> Result<Done, String> {
+        fn add(&self, machine: u16) -> Result<CardSteps, String> {
             self.put(machine, &first_config(&named("pi-4").expect("known"), &wish()))
         }
 
-        fn put(&self, machine: u16, config: &str) -> Result<Done, String> {
+        fn put(&self, machine: u16, config: &str) -> Result<CardSteps, String> {
             let mut elf = vec![0; 64];
             elf[..4].copy_from_slice(b"\x7fELF");
             elf[18..20].copy_from_slice(&machine.to_le_bytes());
@@ -264,14 +274,18 @@ mod tests {
             fs::set_permissions(self.0.join("keys"), private).expect("set");
             let (program, config) = (self.0.join("latido"), self.0.join("latido.toml"));
             let keys = self.0.join("keys");
-            let cargo =
-                Cargo { program: &program, config: Some(&config), keys: Some(&keys), enable: true };
+            let cargo = CardContents {
+                program: &program,
+                config: Some(&config),
+                keys: Some(&keys),
+                enable: true,
+            };
             add(&profile, &self.0.join("boot"), &self.0.join("root"), &cargo)
         }
     }
 
-    fn wish() -> Wish {
-        Wish {
+    fn wish() -> InitialConfig {
+        InitialConfig {
             cluster: "home".into(),
             nodes: ["pi".into(), "laptop".into()],
             interface: "eth0".into(),

@@ -3,9 +3,9 @@
 //! `boards/NAME.toml` are the profiles; they are part of the program.
 pub(crate) mod card;
 pub(crate) mod doctor;
-mod first;
+mod initial_config;
 
-pub use first::{Wish, first_config};
+pub use initial_config::{InitialConfig, first_config};
 
 use serde::Deserialize;
 use std::fs;
@@ -39,12 +39,12 @@ pub struct Profile {
     /// The line for the heartbeat cable.
     pub uart: Uart,
     /// Its watchdog.
-    pub watchdog: Watchdog,
+    pub watchdog: BoardWatchdog,
     /// Its pins, where it has any.
     pub gpio: Option<Gpio>,
     /// Known problems, each with its solution.
     #[serde(default, rename = "trap")]
-    pub traps: Vec<Trap>,
+    pub traps: Vec<KnownIssue>,
 }
 
 /// A serial line.
@@ -70,7 +70,7 @@ pub struct Uart {
 /// A watchdog.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Watchdog {
+pub struct BoardWatchdog {
     /// Its device.
     pub device: String,
     /// The kernel's module.
@@ -108,7 +108,7 @@ pub struct Gpio {
 /// A known problem, and its solution.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Trap {
+pub struct KnownIssue {
     /// What happens.
     pub what: String,
     /// What to do.

@@ -1,5 +1,5 @@
 //! The invariants, looked at after every event.
-use super::machine::{Machine, Runs};
+use super::machine::{RunState, SimMachine};
 use super::world::{Violation, World};
 use latido_core::Rule;
 use latido_core::id::{NodeId, Term};
@@ -31,13 +31,13 @@ impl World {
     pub(super) fn judge_conditions(&mut self) {
         let now = self.now;
         // Who cannot write down who it is has no successor that takes over its lease.
-        let run = |machine: &Machine| {
+        let run = |machine: &SimMachine| {
             machine.on && !machine.frozen && machine.disk && machine.engine.is_some()
         };
         let nodes = &self.machines[..self.setup.nodes];
         let copied = self.machines[self.setup.copies()].iter().any(|copy| copy.on);
         // With two lists of voters about, neither may have its majority.
-        let list = |machine: &Machine| machine.version >= super::Setup::SHORTER;
+        let list = |machine: &SimMachine| machine.version >= super::Setup::SHORTER;
         let one_list = nodes.iter().all(|machine| list(machine) == list(&nodes[0]));
         let machines_run = nodes.iter().all(run) && !copied && one_list;
         let good = machines_run && (0..self.network.links()).any(|link| self.link_good(link, now));
@@ -118,7 +118,7 @@ impl World {
             });
             return if doubled { Ok(()) } else { self.check_one_owner(group) };
         }
-        let serves = |machine: &&Machine| {
+        let serves = |machine: &&SimMachine| {
             let service = &machine.services[group];
             machine.runs() && service.serves(now) && !service.stuck
         };
@@ -142,8 +142,8 @@ impl World {
             let service = &machine.services[group];
             // A stop that began when stops hung ends at its limit, though they work again since.
             let stopping =
-                service.work.is_some_and(|(work, ..)| work == super::machine::Work::Stop);
-            let works = service.stop == super::machine::Fate::Works && !stopping;
+                service.work.is_some_and(|(work, ..)| work == super::machine::ScriptJob::Stop);
+            let works = service.stop == super::machine::ScriptBehaviour::Works && !stopping;
             service.probe_takes + if works { service.stop_takes } else { service.limit }
         });
         let stop = stop.max().unwrap_or(0);
@@ -239,7 +239,7 @@ impl World {
             let (machine, (since, last)) =
                 (&self.machines[*other], self.machines[node].heard[*other]);
             let service = &machine.services[group];
-            let serves = service.runs == Runs::All && service.serves(now) && !service.stuck;
+            let serves = service.runs == RunState::All && service.serves(now) && !service.stuck;
             let heard = last > 0 && long(since) && now - last < dead * 9 / 10;
             serves && long(service.since) && heard && machine.runs() && machine.engine.is_some()
         };
@@ -310,7 +310,7 @@ impl World {
         let id = NodeId::new(node).expect("nodes are few");
         // Who died before it had told the times of another file is given longer.
         let patient = self.now < since + self.burial(self.setup.patience());
-        let misled = |machine: &Machine| {
+        let misled = |machine: &SimMachine| {
             let watched = machine.runs() && !machine.frozen && machine.awake_since <= since;
             let engine = machine.engine.as_ref().filter(|_| watched);
             engine.is_some_and(|engine| {
@@ -342,13 +342,14 @@ impl World {
 
     /// Every group is served by exactly one node, and nothing else of it runs.
     pub(super) fn settled(&self, group: usize) -> bool {
-        let runs = |machine: &&Machine| {
+        let runs = |machine: &&SimMachine| {
             let service = &machine.services[group];
             // What a failed stop left after a release is the operator's to clean.
-            machine.on && service.runs != Runs::Nothing && !service.stuck
+            machine.on && service.runs != RunState::Nothing && !service.stuck
         };
         let serving = self.machines.iter().filter(|machine| {
-            machine.services[group].runs == Runs::All && machine.services[group].serves(self.now)
+            machine.services[group].runs == RunState::All
+                && machine.services[group].serves(self.now)
         });
         self.machines.iter().filter(runs).count() == 1 && serving.count() == 1
     }

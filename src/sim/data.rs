@@ -1,10 +1,10 @@
 //! The files of group 0: clients' writes, each node's copy and its record, and the companion that
 //! copies them. `data_checker.rs` judges what is served.
-use super::data_checker::Ledger;
-use super::machine::{Pending, Runs};
+use super::data_checker::WriteLedger;
+use super::machine::{PendingInput, RunState};
 use super::setup::Setup;
-use super::trace::Line;
-use super::world::{Happening, World};
+use super::trace::TraceLine;
+use super::world::{SimEvent, World};
 use latido_core::Bar;
 use latido_core::id::{JobId, NodeId};
 use latido_core::io::Phase;
@@ -28,7 +28,7 @@ pub enum DataFault {
 
 /// What one node has on its disk, and what its companion does.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Disk {
+pub(super) struct SimDisk {
     pub(super) files: Writes,
     /// Those that the record stands for, and since when.
     pub(super) recorded: Writes,
@@ -52,19 +52,20 @@ pub(super) struct Disk {
 
 /// The files in a simulated cluster.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Data {
-    pub(super) disks: Vec<Disk>,
+pub(super) struct SimData {
+    pub(super) disks: Vec<SimDisk>,
     pub(super) blocked_since: Option<u64>,
-    pub(super) ledger: Ledger,
+    pub(super) ledger: WriteLedger,
 }
 
 impl World {
     /// Gives group 0 files, which every node lacks at first. `waits`: `when_unsure = "wait"`.
     pub fn copy_files(&mut self, waits: bool) {
-        let disk = Disk { record: Replica { waits, ..Replica::default() }, ..Disk::default() };
+        let disk =
+            SimDisk { record: Replica { waits, ..Replica::default() }, ..SimDisk::default() };
         self.data.disks = vec![disk; self.setup.nodes];
         self.trace.quiet = true;
-        self.schedule(self.now, Happening::Companions);
+        self.schedule(self.now, SimEvent::Companions);
     }
 
     /// How many of the acknowledged writes a node has in place, and how many as conflict copies.
@@ -99,10 +100,10 @@ impl World {
     }
 
     fn write(&mut self, node: usize) {
-        if self.machines[node].services[0].runs == Runs::All
+        if self.machines[node].services[0].runs == RunState::All
             && let Some(write) = self.acknowledge(node)
         {
-            self.trace.push(self.now, node, Line::Files("writes", write));
+            self.trace.push(self.now, node, TraceLine::Files("writes", write));
             let disk = &mut self.data.disks[node];
             disk.files |= write;
             disk.unnoticed |= write;
@@ -160,14 +161,14 @@ impl World {
     pub(super) fn copy_first(&mut self, node: usize, to: NodeId, job: JobId) {
         let at = self.now + self.random.between(100, self.setup.dead);
         let process = self.machines[node].process;
-        self.schedule(at, Happening::CopiedFirst { node, process, to: to.index(), job });
+        self.schedule(at, SimEvent::CopiedFirst { node, process, to: to.index(), job });
     }
 
     pub(super) fn copied_first(&mut self, (node, process): (usize, u64), to: usize, job: JobId) {
         if self.machines[node].process == process {
             self.notice(node);
             let all = self.copy_all(node, to);
-            self.enqueue(node, Pending::Copied { job, all });
+            self.enqueue(node, PendingInput::Copied { job, all });
         }
     }
 
@@ -180,7 +181,7 @@ impl World {
             }
         }
         let next = self.now + self.random.between(1, 2 * self.setup.interval);
-        self.schedule(next, Happening::Companions);
+        self.schedule(next, SimEvent::Companions);
     }
 
     fn run_companion(&mut self, node: usize) {
@@ -233,7 +234,7 @@ impl World {
         disk.saved |= disk.files & !source.files & part;
         disk.files = disk.files & !part | source.files & part;
         (disk.source, disk.level_at) = (Some(from), None);
-        self.trace.push(now, to, Line::Files("begins to receive", disk.files));
+        self.trace.push(now, to, TraceLine::Files("begins to receive", disk.files));
     }
 
     /// Whether `to` is connected to `from`: then it has everything now.
@@ -249,7 +250,7 @@ impl World {
         disk.saved |= disk.files & !source.files;
         if (disk.files, disk.recorded) != (source.files, source.recorded) {
             (disk.files, disk.recorded, disk.recorded_at) = (source.files, source.recorded, now);
-            self.trace.push(now, to, Line::Files("has received", disk.files));
+            self.trace.push(now, to, TraceLine::Files("has received", disk.files));
         }
         disk.record.received(&source.record);
         (disk.incomplete, disk.level_at, disk.record.follows) = (false, Some(now), true);
@@ -279,7 +280,7 @@ impl World {
         let disk = &self.data.disks[node];
         let replica = Replica { conflicts: disk.saved != 0, ..disk.record };
         if self.data.ledger.is_news(node, replica) {
-            self.enqueue(node, Pending::Replica { group: Setup::group(0), replica });
+            self.enqueue(node, PendingInput::Replica { group: Setup::group(0), replica });
         }
     }
 

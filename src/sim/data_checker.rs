@@ -14,7 +14,7 @@ const FORCED: u64 = 10_000_000;
 
 /// What has become of the writes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Ledger {
+pub(super) struct WriteLedger {
     acknowledged: Writes,
     /// Written on a chain that no other node had confirmed.
     provisional: Writes,
@@ -30,7 +30,7 @@ pub(super) struct Ledger {
     told: [Option<Replica>; VOTERS_MAX],
 }
 
-impl Ledger {
+impl WriteLedger {
     /// A node's engine has started; `first`: and its daemon.
     pub(super) fn started(&mut self, node: usize, first: bool) {
         self.told[node] = None;
@@ -115,7 +115,7 @@ impl World {
             }
         }
         let there = self.data.disks.iter().fold(0, |all, disk| all | disk.files | disk.saved);
-        let Ledger { acknowledged, destroyed, .. } = self.data.ledger;
+        let WriteLedger { acknowledged, destroyed, .. } = self.data.ledger;
         match acknowledged & !there & !destroyed {
             0 => Ok(()),
             gone => Err(self.violation(format!("the writes {gone:#b} are on no disk any more"))),

@@ -1,10 +1,10 @@
 //! The engine's contract with the core: one clock reading for each turn, inputs, the timers, and
 //! everything that the core says carried out in its order.
 use super::fault::Fault;
-use super::machine::{ADDRESS_LIFETIME, Engine, Pending, Runs, Service, Work};
+use super::machine::{ADDRESS_LIFETIME, PendingInput, RunState, ScriptJob, SimEngine, SimService};
 use super::setup::Setup;
-use super::trace::Line;
-use super::world::{Happening, Violation, World};
+use super::trace::TraceLine;
+use super::world::{SimEvent, Violation, World};
 use latido_core::id::{GroupId, Incarnation, JobId, LinkId, LinkSet};
 use latido_core::io::{Input, Output, Phase};
 use latido_core::limits::{FRAME_MAX, LINKS_MAX};
@@ -76,7 +76,9 @@ impl World {
                     service.orphan &= until <= service.address_until.max(true_now);
                     service.address_until = until;
                 }
-            } else if held.is_some_and(|held| held > now) && service.runs != Runs::Nothing && there
+            } else if held.is_some_and(|held| held > now)
+                && service.runs != RunState::Nothing
+                && there
             {
                 service.address_until = true_now + ADDRESS_LIFETIME.max(2 * self.setup.dead);
             }
@@ -87,57 +89,61 @@ impl World {
         self.wake_at(node, due.max(true_now + 1));
     }
 
-    fn feed(&mut self, node: usize, now: Instant, pending: Pending) -> Result<(), Violation> {
+    fn feed(&mut self, node: usize, now: Instant, pending: PendingInput) -> Result<(), Violation> {
         match pending {
-            Pending::Frame { link, bytes } => {
-                self.trace.push(self.now, node, Line::Heard(link.index(), bytes.len()));
+            PendingInput::Frame { link, bytes } => {
+                self.trace.push(self.now, node, TraceLine::Heard(link.index(), bytes.len()));
                 self.note_heard(node, &bytes);
                 self.give(node, now, Input::Frame { link, bytes: &bytes })
             }
-            Pending::Link { link, up } => {
-                self.trace.push(self.now, node, Line::Link(link.index(), up));
+            PendingInput::Link { link, up } => {
+                self.trace.push(self.now, node, TraceLine::Link(link.index(), up));
                 self.give(node, now, Input::Link { link, up })
             }
-            Pending::HungUp { link } => {
-                self.trace.push(self.now, node, Line::Link(link.index(), false));
+            PendingInput::HungUp { link } => {
+                self.trace.push(self.now, node, TraceLine::Link(link.index(), false));
                 self.give(node, now, Input::HungUp { link })
             }
-            Pending::CarrierLost { link } => {
-                self.trace.push(self.now, node, Line::Link(link.index(), false));
+            PendingInput::CarrierLost { link } => {
+                self.trace.push(self.now, node, TraceLine::Link(link.index(), false));
                 self.give(node, now, Input::CarrierLost { link })
             }
-            Pending::Able { group, able } => {
-                self.trace.push(self.now, node, Line::Able(group.index(), able));
+            PendingInput::Able { group, able } => {
+                self.trace.push(self.now, node, TraceLine::Able(group.index(), able));
                 self.give(node, now, Input::Able { group, able })
             }
-            Pending::Failing { group, failing } => {
+            PendingInput::Failing { group, failing } => {
                 let note = if failing.is_some() { "fails again and again" } else { "runs again" };
-                self.trace.push(self.now, node, Line::Service(group.index(), note));
+                self.trace.push(self.now, node, TraceLine::Service(group.index(), note));
                 self.give(node, now, Input::Failing { group, failing })
             }
-            Pending::Suits { group, suits } => self.give(node, now, Input::Suits { group, suits }),
-            Pending::Maintained { on } => self.give(node, now, Input::Maintained { on }),
-            Pending::Report { group, job, outcome } => {
-                self.trace.push(self.now, node, Line::Report(group.index(), outcome));
+            PendingInput::Suits { group, suits } => {
+                self.give(node, now, Input::Suits { group, suits })
+            }
+            PendingInput::Maintained { on } => self.give(node, now, Input::Maintained { on }),
+            PendingInput::Report { group, job, outcome } => {
+                self.trace.push(self.now, node, TraceLine::Report(group.index(), outcome));
                 self.give(node, now, Input::Report { group, job, outcome })
             }
-            Pending::Fenced { node: target, request, outcome } => {
-                self.trace.push(self.now, node, Line::Fenced(target.index(), outcome));
+            PendingInput::Fenced { node: target, request, outcome } => {
+                self.trace.push(self.now, node, TraceLine::Fenced(target.index(), outcome));
                 self.give(node, now, Input::Fenced { node: target, request, outcome })
             }
-            Pending::Contested { group } => self.give(node, now, Input::Contested { group }),
-            Pending::Beat { node: beating } => self.give(node, now, Input::Beat { node: beating }),
-            Pending::Noted { number } => self.give(node, now, Input::Noted { number }),
-            Pending::Replica { group, replica } => {
+            PendingInput::Contested { group } => self.give(node, now, Input::Contested { group }),
+            PendingInput::Beat { node: beating } => {
+                self.give(node, now, Input::Beat { node: beating })
+            }
+            PendingInput::Noted { number } => self.give(node, now, Input::Noted { number }),
+            PendingInput::Replica { group, replica } => {
                 self.give(node, now, Input::Replica { group, replica })
             }
-            Pending::Copied { job, all } => {
+            PendingInput::Copied { job, all } => {
                 self.give(node, now, Input::Copied { group: Setup::group(0), job, all })
             }
-            Pending::Command { id, command } => {
+            PendingInput::Command { id, command } => {
                 self.note_command(node, command);
                 self.checker.forgotten_at = self.now;
-                self.trace.push(self.now, node, Line::Command(command));
+                self.trace.push(self.now, node, TraceLine::Command(command));
                 self.give(node, now, Input::Command { id, command })
             }
         }
@@ -163,9 +169,9 @@ impl World {
             }
             match output {
                 Output::Remember => self.remember(node),
-                Output::Stop { group, job } => self.order(node, group, job, Work::Stop),
-                Output::Probe { group, job } => self.order(node, group, job, Work::Probe),
-                Output::Start { group, job } => self.order(node, group, job, Work::Start),
+                Output::Stop { group, job } => self.order(node, group, job, ScriptJob::Stop),
+                Output::Probe { group, job } => self.order(node, group, job, ScriptJob::Probe),
+                Output::Start { group, job } => self.order(node, group, job, ScriptJob::Start),
                 Output::Transmit { links, len } => {
                     self.send(node, links, &frame[..usize::from(len)]);
                 }
@@ -179,15 +185,15 @@ impl World {
                 // No LAN to be asked yet.
                 Output::Ask { .. } => {}
                 Output::Announce { group } => {
-                    self.trace.push(self.now, node, Line::Ordered("announce", group.index()));
+                    self.trace.push(self.now, node, TraceLine::Ordered("announce", group.index()));
                     self.machines[node].announced += 1;
                 }
                 Output::Reply { id, reply } => {
-                    self.trace.push(self.now, node, Line::Reply(reply));
+                    self.trace.push(self.now, node, TraceLine::Reply(reply));
                     self.machines[node].replies.push((id, reply));
                 }
                 Output::Event(event) => {
-                    self.trace.push(self.now, node, Line::Told(event));
+                    self.trace.push(self.now, node, TraceLine::Told(event));
                     self.machines[node].events.push((self.now, event));
                     self.check_event(node, event)?;
                     self.check_files_at(node, event)?;
@@ -202,11 +208,11 @@ impl World {
                     self.apply(Fault::Revive(node));
                 }
                 Output::Exit => {
-                    self.trace.push(self.now, node, Line::Note("ends"));
+                    self.trace.push(self.now, node, TraceLine::Note("ends"));
                     // The runtime directory stays as long as the machine runs: it has the terms.
                     self.machines[node].exited = true;
                     // Closed in order, a watchdog sleeps; but not with something left.
-                    if !self.machines[node].services.iter().any(Service::is_there) {
+                    if !self.machines[node].services.iter().any(SimService::is_there) {
                         self.machines[node].bites_at = None;
                     }
                     self.apply(Fault::Kill(node));
@@ -234,7 +240,7 @@ impl World {
         let settled = engine.cluster.leases_settled();
         machine.leases.0 = std::array::from_fn(longest);
         machine.leases.1 = if settled { digest } else { machine.leases.1 };
-        self.enqueue(node, Pending::Noted { number });
+        self.enqueue(node, PendingInput::Noted { number });
     }
 
     fn remember(&mut self, node: usize) {
@@ -252,7 +258,7 @@ impl World {
     }
 
     pub(super) fn send(&mut self, node: usize, links: LinkSet, bytes: &[u8]) {
-        self.trace.push(self.now, node, Line::Sent(links));
+        self.trace.push(self.now, node, TraceLine::Sent(links));
         self.fingerprint.bytes(bytes);
         let bytes: Rc<[u8]> = bytes.into();
         if let Some(capture) = &mut self.capture {
@@ -267,7 +273,7 @@ impl World {
                 let arrivals = self.network.carry(&mut self.random, self.now, path);
                 for at in arrivals.into_iter().flatten() {
                     let bytes = bytes.clone();
-                    self.schedule(at, Happening::Arrive { node: to, link, bytes });
+                    self.schedule(at, SimEvent::Arrive { node: to, link, bytes });
                 }
             }
         }
@@ -312,18 +318,19 @@ impl World {
         let mut queue = VecDeque::new();
         for link in 0..self.setup.links {
             let up = machine.carrier[link];
-            queue.push_back(Pending::Link { link: LinkId::new(link).expect("few links"), up });
+            queue.push_back(PendingInput::Link { link: LinkId::new(link).expect("few links"), up });
         }
         for (index, service) in machine.services.iter().enumerate() {
-            queue.push_back(Pending::Able { group: Setup::group(index), able: service.able });
+            queue.push_back(PendingInput::Able { group: Setup::group(index), able: service.able });
             if !service.suits {
-                queue.push_back(Pending::Suits { group: Setup::group(index), suits: false });
+                queue.push_back(PendingInput::Suits { group: Setup::group(index), suits: false });
             }
         }
         if machine.maintained {
-            queue.push_back(Pending::Maintained { on: true });
+            queue.push_back(PendingInput::Maintained { on: true });
         }
-        machine.engine = Some(Engine { cluster, queue, queued_frames: [0; LINKS_MAX], wake: None });
+        machine.engine =
+            Some(SimEngine { cluster, queue, queued_frames: [0; LINKS_MAX], wake: None });
         machine.awake_since = self.now;
         machine.heard.fill((0, 0));
         machine.ticks = (0, 0);

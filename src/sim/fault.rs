@@ -1,11 +1,11 @@
 //! What can go wrong with the machines and the cables, and how it is put right.
 use super::data::DataFault;
-use super::machine::{Engine, Fate, Pending, Runs};
-use super::network::Wire;
-use super::power::Device;
-use super::trace::Line;
+use super::machine::{PendingInput, RunState, ScriptBehaviour, SimEngine};
+use super::network::SimWire;
+use super::power::SimFenceDevice;
+use super::trace::TraceLine;
 use super::worker::Recovery;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 use latido_core::Rule;
 use latido_core::id::{LinkId, NodeId};
 use latido_core::io::Command;
@@ -38,7 +38,7 @@ pub enum Fault {
     /// A node's engine is started again with this version of the configuration.
     Configure(usize, u32),
     /// How the device behaves that switches a machine.
-    Device(usize, Device),
+    Device(usize, SimFenceDevice),
     /// Whether the runtime directory can be written to.
     Disk(usize, bool),
     /// The operator vouches on a node that another machine runs nothing, if that is so.
@@ -63,10 +63,10 @@ pub enum Fault {
         /// Receiver.
         to: usize,
         /// How it is.
-        wire: Wire,
+        wire: SimWire,
     },
     /// Every wire of a link is like this from now on (cuts stay as they are).
-    Quality(usize, Wire),
+    Quality(usize, SimWire),
     /// A machine's link loses or regains its carrier.
     Carrier(usize, usize, bool),
     /// The same of a cable from machine to machine.
@@ -76,11 +76,11 @@ pub enum Fault {
     /// A machine can, or cannot, serve a group's clients.
     Able(usize, usize, bool),
     /// How a group's start ends on a machine.
-    Starts(usize, usize, Fate),
+    Starts(usize, usize, ScriptBehaviour),
     /// How a group's stop ends on a machine.
-    Stops(usize, usize, Fate),
+    Stops(usize, usize, ScriptBehaviour),
     /// Whether the kernel can kill a group's processes on a machine.
-    Kills(usize, usize, Fate),
+    Kills(usize, usize, ScriptBehaviour),
     /// A group's service ends by itself again and again on a machine, or does not any more.
     Breaks(usize, usize, bool),
     /// Whether every condition that a group needs is good on a machine.
@@ -98,7 +98,7 @@ pub enum Fault {
 impl World {
     /// Does it now.
     pub fn apply(&mut self, fault: Fault) {
-        self.trace.push(self.now, 0, Line::Fault(fault));
+        self.trace.push(self.now, 0, TraceLine::Fault(fault));
         *self.faults.entry(fault.kind()).or_default() += 1;
         match fault {
             Fault::PowerOn(node) => self.power_on(node),
@@ -140,7 +140,7 @@ impl World {
             }
             Fault::Wire { link, from, to, wire } => {
                 let place = self.network.wire(link, from, to);
-                *place = Wire { cut: place.cut, ..wire };
+                *place = SimWire { cut: place.cut, ..wire };
             }
             Fault::Cut { link, from, to, cut } => self.network.wire(link, from, to).cut = cut,
             Fault::Quality(link, quality) => self.quality(link, quality),
@@ -149,7 +149,7 @@ impl World {
             Fault::Lines(node, link, up) => self.lines(node, link, up),
             Fault::Able(node, group, able) => {
                 self.machines[node].services[group].able = able;
-                self.enqueue(node, Pending::Able { group: super::Setup::group(group), able });
+                self.enqueue(node, PendingInput::Able { group: super::Setup::group(group), able });
             }
             Fault::Starts(node, group, fate) => self.machines[node].services[group].start = fate,
             Fault::Stops(node, group, fate) => self.machines[node].services[group].stop = fate,
@@ -160,7 +160,10 @@ impl World {
             }
             Fault::Suits(node, group, suits) => {
                 self.machines[node].services[group].suits = suits;
-                self.enqueue(node, Pending::Suits { group: super::Setup::group(group), suits });
+                self.enqueue(
+                    node,
+                    PendingInput::Suits { group: super::Setup::group(group), suits },
+                );
             }
             Fault::Maintain(node, on) => self.maintain(node, on),
             Fault::Command(node, command) => {
@@ -172,11 +175,11 @@ impl World {
         self.judge_conditions();
     }
 
-    fn quality(&mut self, link: usize, quality: Wire) {
+    fn quality(&mut self, link: usize, quality: SimWire) {
         let nodes = self.machines.len();
         for (from, to) in (0..nodes).flat_map(|from| (0..nodes).map(move |to| (from, to))) {
             let wire = self.network.wire(link, from, to);
-            *wire = Wire { cut: wire.cut, ..quality };
+            *wire = SimWire { cut: wire.cut, ..quality };
         }
     }
 
@@ -203,7 +206,7 @@ impl World {
             machine.off_since = self.now;
             for dead in [self.setup.dead, self.setup.patience()] {
                 let at = self.now + self.burial(dead);
-                self.schedule(at, Happening::Buried { node, since: self.now });
+                self.schedule(at, SimEvent::Buried { node, since: self.now });
             }
         }
         let machine = &mut self.machines[node];
@@ -216,7 +219,7 @@ impl World {
         machine.disk = true;
         machine.held_until = [Instant::default(); latido_core::limits::GROUPS_MAX];
         for service in &mut machine.services {
-            service.runs = Runs::Nothing;
+            service.runs = RunState::Nothing;
             service.stuck = false;
             service.orphan = false;
             service.address_until = 0;
@@ -273,7 +276,7 @@ impl World {
     /// A running machine's copy goes on beside it, processes and all, as after a snapshot.
     pub fn copy_running(&mut self, node: usize, copy: usize) {
         let original = &self.machines[node];
-        let engine = original.engine.clone().map(|engine| Engine { wake: None, ..engine });
+        let engine = original.engine.clone().map(|engine| SimEngine { wake: None, ..engine });
         let (clock, memory, services) =
             (original.clock, original.memory.clone(), original.services.clone());
         let machine = &mut self.machines[copy];
@@ -312,7 +315,7 @@ impl World {
             machine.excused_until = self.now + lease * 102 / 100;
         }
         for (group, ticket) in std::mem::take(&mut machine.postponed) {
-            self.schedule(self.now + 1, Happening::Done { node, group, ticket });
+            self.schedule(self.now + 1, SimEvent::Done { node, group, ticket });
         }
         self.thaw(node);
     }
@@ -323,7 +326,7 @@ impl World {
             return;
         }
         let link = LinkId::new(link).expect("links are few");
-        self.enqueue(node, Pending::Link { link, up });
+        self.enqueue(node, PendingInput::Link { link, up });
     }
 
     fn cable(&mut self, node: usize, link: usize, up: bool) {
@@ -332,7 +335,7 @@ impl World {
         }
         self.machines[node].carrier[link] = false;
         let link = LinkId::new(link).expect("links are few");
-        self.enqueue(node, Pending::CarrierLost { link });
+        self.enqueue(node, PendingInput::CarrierLost { link });
     }
 
     fn lines(&mut self, node: usize, link: usize, up: bool) {
@@ -340,20 +343,20 @@ impl World {
             return;
         }
         let link = LinkId::new(link).expect("links are few");
-        let what = if up { Pending::Link { link, up } } else { Pending::HungUp { link } };
+        let what = if up { PendingInput::Link { link, up } } else { PendingInput::HungUp { link } };
         self.enqueue(node, what);
     }
 
     fn mend(&mut self) {
         for wire in self.network.wires() {
-            *wire = Wire::GOOD;
+            *wire = SimWire::GOOD;
         }
         let copies = self.setup.copies();
         for clone in copies.clone() {
             self.power_off(clone);
         }
         for node in (0..self.machines.len()).filter(|node| !copies.contains(node)) {
-            self.devices[node] = Device::GOOD;
+            self.devices[node] = SimFenceDevice::GOOD;
             self.machines[node].disk = true;
             for link in 0..self.network.links() {
                 if !self.machines[node].carrier[link] {
@@ -362,8 +365,8 @@ impl World {
             }
             let groups = if self.is_witness(node) { 0 } else { self.setup.groups };
             for group in 0..groups {
-                self.machines[node].services[group].start = Fate::Works;
-                self.machines[node].services[group].stop = Fate::Works;
+                self.machines[node].services[group].start = ScriptBehaviour::Works;
+                self.machines[node].services[group].stop = ScriptBehaviour::Works;
                 if !self.machines[node].services[group].able {
                     self.apply(Fault::Able(node, group, true));
                 }

@@ -7,7 +7,7 @@ use latido_core::{Config, GroupSettings, Outline, Rule, Settings};
 
 /// How the file of node 1 differs from the others'.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Files {
+pub struct ConfigSkew {
     /// Its times are so many times shorter; 0: they are the same.
     pub faster: u64,
     /// It lacks the last group.
@@ -29,8 +29,8 @@ impl Setup {
     /// The settings of `node` by its own file.
     pub(super) fn by_its_file(&self, node: usize, settings: Settings) -> Config {
         let mut settings = settings;
-        let odd = node % self.nodes == 1 && self.files != Files::default();
-        let files = if odd { self.files } else { Files::default() };
+        let odd = node % self.nodes == 1 && self.files != ConfigSkew::default();
+        let files = if odd { self.files } else { ConfigSkew::default() };
         if odd {
             settings.digest += 1000;
             settings.voters_digest += u32::from(files.voters);

@@ -30,9 +30,9 @@ impl Debug for Fingerprint {
 const BASIS: u64 = 0xcbf2_9ce4_8422_2325;
 const PRIME: u64 = 0x0000_0100_0000_01b3;
 
-struct Text<'a>(&'a mut u64);
+struct HashWriter<'a>(&'a mut u64);
 
-impl Write for Text<'_> {
+impl Write for HashWriter<'_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
         bytes(self.0, text.as_bytes());
         Ok(())
@@ -59,7 +59,7 @@ impl Fingerprint {
     pub(super) fn act(&mut self, now: u64, node: usize, what: &impl Debug) {
         number(&mut self.done, now);
         number(&mut self.done, node as u64);
-        let _ = write!(Text(&mut self.done), "{what:?}");
+        let _ = write!(HashWriter(&mut self.done), "{what:?}");
     }
 
     /// These bytes belong to it.
@@ -71,7 +71,7 @@ impl Fingerprint {
     pub(super) fn tell(&mut self, now: u64, node: usize, what: &impl Debug) {
         number(&mut self.told, now);
         number(&mut self.told, node as u64);
-        let _ = write!(Text(&mut self.told), "{what:?}");
+        let _ = write!(HashWriter(&mut self.told), "{what:?}");
     }
 
     /// Another run follows.

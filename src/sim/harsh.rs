@@ -3,10 +3,10 @@
 //!
 //! Each step draws what it does and to whom when its time has come, the owner more often than not.
 use super::fault::Fault;
-use super::files::Files;
-use super::machine::Fate;
-use super::network::Wire;
-use super::power::Device;
+use super::files::ConfigSkew;
+use super::machine::ScriptBehaviour;
+use super::network::SimWire;
+use super::power::SimFenceDevice;
 use super::random::Random;
 use super::setup::Setup;
 use super::swarm::{self, Summary};
@@ -56,7 +56,7 @@ pub fn setup(seed: u64) -> Setup {
         blackout: if random.chance(800_000) { 0 } else { 2 * lease },
         drift: (0..=nodes).map(|_| swarm::drift(&mut random)).collect(),
         latency,
-        files: Files::default(),
+        files: ConfigSkew::default(),
     }
 }
 
@@ -147,7 +147,7 @@ pub fn run_fencing(seed: u64) -> Result<Summary, Violation> {
 }
 
 /// What a seed has drawn.
-struct Day {
+struct HarshRun {
     random: Random,
     /// How often each kind of step is taken.
     weights: [u64; KINDS],
@@ -187,7 +187,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     }
     let mut troubles = Random::new(seed ^ 0x7206_b1e5);
     let troubles = troubles.chance(500_000).then_some(troubles);
-    let mut day = Day { random, weights, limit, lease, troubles };
+    let mut day = HarshRun { random, weights, limit, lease, troubles };
     world.run_until(world.setup.initial_dead + world.setup.blackout + 3 * lease)?;
     let pause = day.random.between(lease / 8, lease);
     for _ in 0..day.random.between(10, 40) {
@@ -195,7 +195,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
         world.run_until(world.now + day.random.between(1, 2 * pause))?;
     }
     for node in 0..world.setup.nodes {
-        world.apply(Fault::Device(node, Device::GOOD));
+        world.apply(Fault::Device(node, SimFenceDevice::GOOD));
     }
     // What was begun ends first; then the last change of the configuration reaches everybody.
     world.run_until(world.now + 8 * lease + 30 * world.setup.dead)?;
@@ -214,7 +214,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     swarm::settle(world)
 }
 
-impl Day {
+impl HarshRun {
     fn step(&mut self, world: &mut World) {
         if let Some(random) = &mut self.troubles
             && random.chance(250_000)
@@ -277,13 +277,17 @@ impl Day {
                 self.plan_restart(world, one, at);
             }
             SCRIPTS => {
-                let fate = if self.random.chance(500_000) { Fate::Fails } else { Fate::Hangs };
+                let fate = if self.random.chance(500_000) {
+                    ScriptBehaviour::Fails
+                } else {
+                    ScriptBehaviour::Hangs
+                };
                 let group = self.random.index(world.setup.groups);
                 world.apply(Fault::Stops(one, group, fate));
-                world.plan(world.now + span, Fault::Stops(one, group, Fate::Works));
+                world.plan(world.now + span, Fault::Stops(one, group, ScriptBehaviour::Works));
                 if world.kills() && self.random.chance(700_000) {
                     world.apply(Fault::Kills(one, group, fate));
-                    world.plan(world.now + span, Fault::Kills(one, group, Fate::Works));
+                    world.plan(world.now + span, Fault::Kills(one, group, ScriptBehaviour::Works));
                 }
                 self.flap(world, one);
             }
@@ -405,12 +409,12 @@ impl Day {
     fn slow(&mut self, world: &mut World, node: usize, span: u64) {
         let dead = world.setup.dead;
         let longest = if self.random.chance(250_000) { 6 * dead } else { dead };
-        let wire = Wire {
+        let wire = SimWire {
             delay: self.random.between(50, longest),
             jitter: self.random.between(0, dead),
             loss: self.random.between(0, 200_000),
             doubled: self.random.between(0, 300_000),
-            ..Wire::GOOD
+            ..SimWire::GOOD
         };
         let link = self.random.index(world.setup.links);
         let machines = world.setup.machines();
@@ -423,7 +427,7 @@ impl Day {
             };
             if meant && from != to {
                 world.apply(Fault::Wire { link, from, to, wire });
-                let good = Fault::Wire { link, from, to, wire: Wire::GOOD };
+                let good = Fault::Wire { link, from, to, wire: SimWire::GOOD };
                 world.plan(world.now + 2 * span, good);
             }
         }
@@ -433,7 +437,7 @@ impl Day {
     fn device(&mut self, world: &mut World, node: usize, span: u64) {
         let late = if self.random.chance(500_000) { self.lease } else { 20 * self.lease };
         let slowest = if self.random.chance(500_000) { late } else { 20_000 };
-        let device = Device {
+        let device = SimFenceDevice {
             strikes: self.random.chance(800_000),
             knows: self.random.chance(800_000),
             lies: false,
@@ -442,7 +446,7 @@ impl Day {
             report_after: self.random.between(100, late),
         };
         world.apply(Fault::Device(node, device));
-        world.plan(world.now + 6 * span, Fault::Device(node, Device::GOOD));
+        world.plan(world.now + 6 * span, Fault::Device(node, SimFenceDevice::GOOD));
         if self.random.chance(500_000) {
             let at = world.now + self.random.between(0, span);
             self.plan_restart(world, node, at);
@@ -452,7 +456,7 @@ impl Day {
     /// One dies and the other takes over; that one is stopped, and comes back, unheard, when the
     /// first has taken over from it. No device helps: an operator looks, each time.
     fn alternate(&mut self, world: &mut World, one: usize, other: usize) {
-        let broken = Device { strikes: false, ..Device::GOOD };
+        let broken = SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD };
         world.apply(Fault::Device(one, broken));
         world.apply(Fault::Device(other, broken));
         world.apply(Fault::PowerOff(one));
@@ -478,7 +482,7 @@ impl Day {
         }
         world.plan(back, Fault::Revive(other));
         for node in [one, other] {
-            world.plan(mended, Fault::Device(node, Device::GOOD));
+            world.plan(mended, Fault::Device(node, SimFenceDevice::GOOD));
         }
     }
 
@@ -497,12 +501,12 @@ impl Day {
     /// A machine's frames take longer than `dead`, on all links; then it is gone.
     fn lag(&mut self, world: &mut World, node: usize, span: u64) {
         let dead = world.setup.dead;
-        let wire = Wire { delay: self.random.between(dead, 8 * dead), ..Wire::GOOD };
+        let wire = SimWire { delay: self.random.between(dead, 8 * dead), ..SimWire::GOOD };
         let (nodes, links) = (world.setup.machines(), world.setup.links);
         let others = (0..nodes).filter(|other| *other != node);
         for (link, to) in others.flat_map(|to| (0..links).map(move |link| (link, to))) {
             world.apply(Fault::Wire { link, from: node, to, wire });
-            let good = Fault::Wire { link, from: node, to, wire: Wire::GOOD };
+            let good = Fault::Wire { link, from: node, to, wire: SimWire::GOOD };
             world.plan(world.now + 20 * dead + span, good);
         }
         let at = world.now + self.random.between(0, 10 * dead);

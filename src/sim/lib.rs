@@ -33,8 +33,8 @@ pub mod world;
 
 pub use data::DataFault;
 pub use fault::Fault;
-pub use files::Files;
+pub use files::ConfigSkew;
 pub use fingerprint::Fingerprint;
-pub use power::Device;
+pub use power::SimFenceDevice;
 pub use setup::Setup;
 pub use world::{Violation, World};

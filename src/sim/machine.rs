@@ -17,7 +17,7 @@ pub(super) const ADDRESS_LIFETIME: u64 = 1_000_000;
 
 /// What waits for the engine.
 #[derive(Clone, Debug)]
-pub(super) enum Pending {
+pub(super) enum PendingInput {
     Frame { link: LinkId, bytes: Rc<[u8]> },
     Link { link: LinkId, up: bool },
     HungUp { link: LinkId },
@@ -38,7 +38,7 @@ pub(super) enum Pending {
 
 /// How a script behaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum ScriptBehaviour {
     /// It does what it should.
     Works,
     /// It ends with an error.
@@ -49,7 +49,7 @@ pub enum Fate {
 
 /// What really runs of a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Runs {
+pub enum RunState {
     /// Nothing.
     Nothing,
     /// Something, perhaps its address.
@@ -60,7 +60,7 @@ pub enum Runs {
 
 /// What a script was started for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Work {
+pub(super) enum ScriptJob {
     Probe,
     Start,
     Stop,
@@ -68,9 +68,9 @@ pub(super) enum Work {
 
 /// One group's resources on one machine.
 #[derive(Clone, Debug)]
-pub struct Service {
+pub struct SimService {
     /// What runs.
-    pub runs: Runs,
+    pub runs: RunState,
     /// Until when (true time) the kernel keeps the address without a sign of the engine.
     pub address_until: u64,
     /// Since when all of it runs.
@@ -91,13 +91,13 @@ pub struct Service {
     /// Time limit of start and stop, in µs.
     pub limit: u64,
     /// How a start ends.
-    pub start: Fate,
+    pub start: ScriptBehaviour,
     /// How a stop ends.
-    pub stop: Fate,
+    pub stop: ScriptBehaviour,
     /// How long it takes to kill what runs, in µs.
     pub kill_takes: u64,
     /// How that ends.
-    pub kill: Fate,
+    pub kill: ScriptBehaviour,
     /// It ends by itself again and again.
     pub(super) breaks: bool,
     /// Every condition that it needs is good.
@@ -107,13 +107,13 @@ pub struct Service {
     pub(super) stopped_until: u64,
     /// Its stop was broken off: it is being killed.
     pub(super) killed: bool,
-    pub(super) work: Option<(Work, JobId, u64)>,
+    pub(super) work: Option<(ScriptJob, JobId, u64)>,
 }
 
-impl Service {
-    pub(super) fn new() -> Service {
-        Service {
-            runs: Runs::Nothing,
+impl SimService {
+    pub(super) fn new() -> SimService {
+        SimService {
+            runs: RunState::Nothing,
             address_until: 0,
             since: 0,
             orphan: false,
@@ -123,10 +123,10 @@ impl Service {
             stop_takes: 2_000,
             probe_takes: 500,
             limit: 100_000,
-            start: Fate::Works,
-            stop: Fate::Works,
+            start: ScriptBehaviour::Works,
+            stop: ScriptBehaviour::Works,
             kill_takes: 500,
-            kill: Fate::Works,
+            kill: ScriptBehaviour::Works,
             breaks: false,
             suits: true,
             recovery: Recovery::default(),
@@ -139,32 +139,32 @@ impl Service {
     /// Whether anything of it is in use at true time `now`, while a lease stands for it.
     pub(super) fn in_use(&self, now: u64) -> bool {
         let cut_off = self.orphan && now >= self.address_until;
-        self.runs != Runs::Nothing && !self.stuck && !cut_off
+        self.runs != RunState::Nothing && !self.stuck && !cut_off
     }
 
     /// Whether anything of it is there, gate or no gate.
     pub(super) fn is_there(&self) -> bool {
-        self.runs != Runs::Nothing
+        self.runs != RunState::Nothing
     }
 
     /// Whether clients may be answered from here at true time `now`.
     pub fn serves(&self, now: u64) -> bool {
-        self.runs != Runs::Nothing && now < self.address_until
+        self.runs != RunState::Nothing && now < self.address_until
     }
 }
 
 /// The engine's process.
 #[derive(Clone)]
-pub(super) struct Engine {
+pub(super) struct SimEngine {
     pub(super) cluster: Cluster,
-    pub(super) queue: VecDeque<Pending>,
+    pub(super) queue: VecDeque<PendingInput>,
     pub(super) queued_frames: [usize; latido_core::limits::LINKS_MAX],
     /// Due wake: true time and ticket; an older ticket is void.
     pub(super) wake: Option<(u64, u64)>,
 }
 
 /// One machine of the cluster.
-pub struct Machine {
+pub struct SimMachine {
     pub(super) config: Config,
     pub(super) clock: Clock,
     /// The power is on.
@@ -173,9 +173,9 @@ pub struct Machine {
     pub(super) boot: u64,
     /// Counts the boots and the losses of its runtime directory.
     pub(super) life: u64,
-    pub(super) engine: Option<Engine>,
+    pub(super) engine: Option<SimEngine>,
     /// In its place on a witness.
-    pub(super) voter: Option<super::witness::Voter>,
+    pub(super) voter: Option<super::witness::SimWitness>,
     /// Counts the processes.
     pub(super) process: u64,
     /// When its engine was started the last two times.
@@ -190,7 +190,7 @@ pub struct Machine {
     pub(super) memory: Option<Vec<u8>>,
     pub(super) held_until: [Instant; GROUPS_MAX],
     pub(super) carrier: Vec<bool>,
-    pub(super) services: Vec<Service>,
+    pub(super) services: Vec<SimService>,
     pub(super) events: Vec<(u64, Event)>,
     pub(super) replies: Vec<(u32, Reply)>,
     pub(super) announced: u64,
@@ -226,7 +226,7 @@ pub struct Machine {
     pub(super) postponed: Vec<(usize, u64)>,
 }
 
-impl Machine {
+impl SimMachine {
     /// Whether anything happens on it.
     pub(super) fn runs(&self) -> bool {
         self.on && self.suspended.is_none()
@@ -234,6 +234,6 @@ impl Machine {
 
     /// Whether an operator can truthfully say that nothing runs here.
     pub(super) fn is_idle(&self) -> bool {
-        !self.on || self.exited && !self.services.iter().any(Service::is_there)
+        !self.on || self.exited && !self.services.iter().any(SimService::is_there)
     }
 }

@@ -3,7 +3,7 @@ use super::random::Random;
 
 /// One direction of one link. Times in µs, chances in parts per million.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Wire {
+pub struct SimWire {
     /// Nothing passes.
     pub cut: bool,
     /// The least time a frame takes.
@@ -22,9 +22,9 @@ pub struct Wire {
     pub bad_until: u64,
 }
 
-impl Wire {
+impl SimWire {
     /// A good cable: 100 to 150 µs, nothing lost.
-    pub const GOOD: Wire = Wire {
+    pub const GOOD: SimWire = SimWire {
         cut: false,
         delay: 100,
         jitter: 50,
@@ -44,16 +44,16 @@ impl Wire {
 
 /// All the wires.
 #[derive(Clone, Debug)]
-pub struct Network {
+pub struct SimNetwork {
     nodes: usize,
     links: usize,
-    wires: Vec<Wire>,
+    wires: Vec<SimWire>,
 }
 
-impl Network {
+impl SimNetwork {
     /// Good cables from every node to every other on every link.
-    pub fn new(nodes: usize, links: usize) -> Network {
-        Network { nodes, links, wires: vec![Wire::GOOD; nodes * nodes * links] }
+    pub fn new(nodes: usize, links: usize) -> SimNetwork {
+        SimNetwork { nodes, links, wires: vec![SimWire::GOOD; nodes * nodes * links] }
     }
 
     /// How many links there are.
@@ -62,12 +62,12 @@ impl Network {
     }
 
     /// The direction `from` → `to` of `link`.
-    pub fn wire(&mut self, link: usize, from: usize, to: usize) -> &mut Wire {
+    pub fn wire(&mut self, link: usize, from: usize, to: usize) -> &mut SimWire {
         &mut self.wires[(link * self.nodes + from) * self.nodes + to]
     }
 
     /// All of them.
-    pub fn wires(&mut self) -> impl Iterator<Item = &mut Wire> {
+    pub fn wires(&mut self) -> impl Iterator<Item = &mut SimWire> {
         self.wires.iter_mut()
     }
 

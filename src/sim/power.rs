@@ -1,15 +1,15 @@
 //! What switches machines off and on: fence devices, and watchdogs.
 use super::fault::Fault;
-use super::machine::Pending;
-use super::trace::Line;
-use super::world::{Happening, World};
+use super::machine::PendingInput;
+use super::trace::TraceLine;
+use super::world::{SimEvent, World};
 use latido_core::id::{JobId, NodeId};
 use latido_core::io::{Fenced, Watchdog};
 use latido_core::time::Duration;
 
 /// The device that switches one machine. It may be slow, late or broken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Device {
+pub struct SimFenceDevice {
     /// Whether it switches at all; if not, it reports a failure.
     pub strikes: bool,
     /// Whether it can tell that it has; if not, it reports a failure all the same.
@@ -24,9 +24,9 @@ pub struct Device {
     pub report_after: u64,
 }
 
-impl Device {
+impl SimFenceDevice {
     /// A relay nearby.
-    pub const GOOD: Device = Device {
+    pub const GOOD: SimFenceDevice = SimFenceDevice {
         strikes: true,
         knows: true,
         lies: false,
@@ -39,12 +39,12 @@ impl Device {
 impl World {
     /// `node` asks the device of `target`.
     pub(super) fn fence(&mut self, node: usize, target: NodeId, request: JobId) {
-        self.trace.push(self.now, node, Line::Ordered("fence n", target.index()));
+        self.trace.push(self.now, node, TraceLine::Ordered("fence n", target.index()));
         let device = self.devices[target.index()];
         let off = self.now + device.off_after;
         if device.strikes {
             self.striking += 1;
-            self.schedule(off, Happening::Strike { target: target.index(), dark: device.dark });
+            self.schedule(off, SimEvent::Strike { target: target.index(), dark: device.dark });
         }
         let told = device.strikes && device.knows && !self.is_twice(target.index());
         let outcome = match told || device.lies {
@@ -52,7 +52,7 @@ impl World {
             false => Fenced::Failed,
         };
         let process = self.machines[node].process;
-        let verdict = Happening::Verdict { node, process, target, request, outcome };
+        let verdict = SimEvent::Verdict { node, process, target, request, outcome };
         self.schedule(off + device.report_after, verdict);
     }
 
@@ -78,7 +78,7 @@ impl World {
         let lies = self.devices[target.index()].lies;
         let outcome = if self.is_twice(target.index()) && !lies { Fenced::Failed } else { outcome };
         if self.machines[node].process == process {
-            self.enqueue(node, Pending::Fenced { node: target, request, outcome });
+            self.enqueue(node, PendingInput::Fenced { node: target, request, outcome });
         }
     }
 
@@ -100,14 +100,14 @@ impl World {
                 machine.closed = false;
                 let boot = machine.boot;
                 if sleeps {
-                    self.schedule(at, Happening::Bite { node, boot });
+                    self.schedule(at, SimEvent::Bite { node, boot });
                 }
             }
             Watchdog::Reset(group) => {
-                self.trace.push(self.now, node, Line::Ordered("reset", group.index()));
+                self.trace.push(self.now, node, TraceLine::Ordered("reset", group.index()));
                 let within = self.setup.reset_takes.unwrap_or(0);
                 let at = self.now + self.random.between(0, within);
-                self.schedule(at, Happening::Reset { node, boot: self.machines[node].boot });
+                self.schedule(at, SimEvent::Reset { node, boot: self.machines[node].boot });
             }
         }
     }
@@ -121,12 +121,12 @@ impl World {
         if machine.suspended.is_some() {
             // It stands still with its machine.
             let at = self.now + self.setup.dead;
-            self.schedule(at, Happening::Bite { node, boot });
+            self.schedule(at, SimEvent::Bite { node, boot });
         } else if self.now >= at {
-            self.trace.push(self.now, node, Line::Note("is reset by its watchdog"));
+            self.trace.push(self.now, node, TraceLine::Note("is reset by its watchdog"));
             self.reset(node, boot);
         } else {
-            self.schedule(at, Happening::Bite { node, boot });
+            self.schedule(at, SimEvent::Bite { node, boot });
         }
     }
 

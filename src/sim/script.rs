@@ -1,49 +1,50 @@
 //! The scripts of a group: they take their time, and end as they are told to.
-use super::machine::{ADDRESS_LIFETIME, Fate, Pending, Runs, Work};
+use super::machine::{ADDRESS_LIFETIME, PendingInput, RunState, ScriptBehaviour, ScriptJob};
 use super::setup::Setup;
-use super::trace::Line;
+use super::trace::TraceLine;
 use super::worker::Recovery;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 use latido_core::Rule;
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
 
 impl World {
-    pub(super) fn order(&mut self, node: usize, group: GroupId, job: JobId, work: Work) {
+    pub(super) fn order(&mut self, node: usize, group: GroupId, job: JobId, work: ScriptJob) {
         let name = match work {
-            Work::Probe => "probe",
-            Work::Start => "start",
-            Work::Stop => "stop",
+            ScriptJob::Probe => "probe",
+            ScriptJob::Start => "start",
+            ScriptJob::Stop => "stop",
         };
-        self.trace.push(self.now, node, Line::Ordered(name, group.index()));
+        self.trace.push(self.now, node, TraceLine::Ordered(name, group.index()));
         let now = self.now;
         let service = &mut self.machines[node].services[group.index()];
         let (fate, takes) = match work {
-            Work::Probe => (Fate::Works, service.probe_takes),
-            Work::Start => (service.start, service.start_takes),
-            Work::Stop => (service.stop, service.stop_takes),
+            ScriptJob::Probe => (ScriptBehaviour::Works, service.probe_takes),
+            ScriptJob::Start => (service.start, service.start_takes),
+            ScriptJob::Stop => (service.stop, service.stop_takes),
         };
         match work {
-            Work::Probe => {}
-            Work::Start => {
+            ScriptJob::Probe => {}
+            ScriptJob::Start => {
                 // What runs is not started again: its keeper takes it over as it is.
-                if service.runs == Runs::Nothing {
-                    service.runs = Runs::Some;
+                if service.runs == RunState::Nothing {
+                    service.runs = RunState::Some;
                 }
                 service.stuck = false;
                 if self.setup.rule != Rule::Majority {
                     service.address_until = now + ADDRESS_LIFETIME.max(2 * self.setup.dead);
                 }
             }
-            Work::Stop if service.runs != Runs::Nothing => service.runs = Runs::Some,
-            Work::Stop => {}
+            ScriptJob::Stop if service.runs != RunState::Nothing => service.runs = RunState::Some,
+            ScriptJob::Stop => {}
         }
-        let takes = if fate == Fate::Hangs { service.limit } else { takes.min(service.limit) };
+        let takes =
+            if fate == ScriptBehaviour::Hangs { service.limit } else { takes.min(service.limit) };
         let ticket = self.tickets + 1;
         (service.recovery, service.killed) = (Recovery::default(), false);
         service.work = Some((work, job, ticket));
-        self.schedule(now + takes, Happening::Done { node, group: group.index(), ticket });
-        if work == Work::Stop {
+        self.schedule(now + takes, SimEvent::Done { node, group: group.index(), ticket });
+        if work == ScriptJob::Stop {
             self.limit_stop(node, group.index(), ticket);
         }
     }
@@ -56,41 +57,42 @@ impl World {
         }
         let work = self.machines[node].services[group].work.filter(|work| work.2 == ticket);
         match work.filter(|_| group == 0 && !self.data.disks.is_empty()) {
-            Some((Work::Start, ..)) => self.data_begins(node),
-            Some((Work::Stop, ..)) => self.data_ended(node),
+            Some((ScriptJob::Start, ..)) => self.data_begins(node),
+            Some((ScriptJob::Stop, ..)) => self.data_ended(node),
             _ => {}
         }
         let service = &mut self.machines[node].services[group];
         let Some((work, job, _)) = service.work.filter(|work| work.2 == ticket) else { return };
         service.work = None;
-        let ends = if service.killed { service.kill } else { service.stop } == Fate::Works;
-        if work == Work::Stop && !ends && !service.killed && kills {
+        let ends =
+            if service.killed { service.kill } else { service.stop } == ScriptBehaviour::Works;
+        if work == ScriptJob::Stop && !ends && !service.killed && kills {
             return self.kill_service(node, group, job);
         }
         let outcome = match work {
-            Work::Probe => match service.runs {
-                Runs::Nothing => Outcome::Stopped,
-                Runs::All if now < service.address_until => Outcome::Running,
-                Runs::All | Runs::Some => Outcome::Partial,
+            ScriptJob::Probe => match service.runs {
+                RunState::Nothing => Outcome::Stopped,
+                RunState::All if now < service.address_until => Outcome::Running,
+                RunState::All | RunState::Some => Outcome::Partial,
             },
-            Work::Start if service.start == Fate::Works => {
-                service.runs = Runs::All;
+            ScriptJob::Start if service.start == ScriptBehaviour::Works => {
+                service.runs = RunState::All;
                 service.since = now;
                 Outcome::Running
             }
-            Work::Stop if ends || service.runs == Runs::Nothing => {
-                service.runs = Runs::Nothing;
+            ScriptJob::Stop if ends || service.runs == RunState::Nothing => {
+                service.runs = RunState::Nothing;
                 service.orphan = false;
                 service.stuck = false;
                 Outcome::Stopped
             }
-            Work::Stop => {
+            ScriptJob::Stop => {
                 service.stuck = true;
                 Outcome::Failed
             }
-            Work::Start => Outcome::Failed,
+            ScriptJob::Start => Outcome::Failed,
         };
-        self.enqueue(node, Pending::Report { group: Setup::group(group), job, outcome });
+        self.enqueue(node, PendingInput::Report { group: Setup::group(group), job, outcome });
         self.look_after(node, group);
     }
 }

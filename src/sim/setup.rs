@@ -1,5 +1,5 @@
 //! What a simulated cluster is made of.
-use super::files::Files;
+use super::files::ConfigSkew;
 use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};
 use latido_core::seal::Keys;
 use latido_core::time::Duration;
@@ -69,7 +69,7 @@ pub struct Setup {
     /// From an input to the engine's wake: at most so long, in µs.
     pub latency: u64,
     /// What node 1's file says otherwise.
-    pub files: Files,
+    pub files: ConfigSkew,
 }
 
 impl Default for Setup {
@@ -101,7 +101,7 @@ impl Default for Setup {
             blackout: 0,
             drift: vec![0, 0],
             latency: 20,
-            files: Files::default(),
+            files: ConfigSkew::default(),
         }
     }
 }

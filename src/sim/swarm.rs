@@ -1,10 +1,10 @@
 //! Each seed draws its own settings and its own mix of faults; then everything is mended, and
 //! every group must find exactly one owner in time, and stay there.
 use super::fault::Fault;
-use super::files::Files;
+use super::files::ConfigSkew;
 use super::fingerprint::Fingerprint;
-use super::machine::Fate;
-use super::network::Wire;
+use super::machine::ScriptBehaviour;
+use super::network::SimWire;
 use super::random::Random;
 use super::setup::Setup;
 use super::world::{Violation, World};
@@ -117,7 +117,7 @@ pub fn setup(seed: u64) -> Setup {
         blackout: 0,
         drift: (0..2).map(|_| random.between(0, 20_000).cast_signed() - 10_000).collect(),
         latency: random.between(1, 300),
-        files: Files::default(),
+        files: ConfigSkew::default(),
     }
 }
 
@@ -172,7 +172,7 @@ pub fn run_majority(seed: u64) -> Result<Summary, Violation> {
 pub fn setup_files(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0xf11e);
     let mut third = || random.chance(333_000);
-    let files = Files {
+    let files = ConfigSkew {
         faster: if third() { 4 } else { 0 },
         lacks: third(),
         renamed: third(),
@@ -387,17 +387,17 @@ fn plan_partition(world: &mut World, random: &mut Random, at: u64, span: u64) {
 /// A bad link for a while.
 fn plan_quality(world: &mut World, random: &mut Random, [at, span]: [u64; 2], link: usize) {
     let dead = world.setup.dead;
-    let bad = Wire {
+    let bad = SimWire {
         delay: random.between(50, dead / 8),
         jitter: random.between(0, dead / 8),
         loss: random.between(0, 300_000),
         doubled: random.between(0, 300_000),
         bursts: random.between(0, 20_000),
         burst: random.between(0, dead),
-        ..Wire::GOOD
+        ..SimWire::GOOD
     };
     world.plan(at, Fault::Quality(link, bad));
-    world.plan(at + span, Fault::Quality(link, Wire::GOOD));
+    world.plan(at + span, Fault::Quality(link, SimWire::GOOD));
 }
 
 fn plan_one(world: &mut World, random: &mut Random, mix: &Mix, storm: u64) {
@@ -442,15 +442,19 @@ fn plan_one(world: &mut World, random: &mut Random, mix: &Mix, storm: u64) {
             }
         }
         7 if mix.scripts => {
-            let fate = if random.chance(500_000) { Fate::Fails } else { Fate::Hangs };
+            let fate = if random.chance(500_000) {
+                ScriptBehaviour::Fails
+            } else {
+                ScriptBehaviour::Hangs
+            };
             if random.chance(500_000) {
                 pair(
                     world,
                     Fault::Starts(node, group, fate),
-                    Fault::Starts(node, group, Fate::Works),
+                    Fault::Starts(node, group, ScriptBehaviour::Works),
                 );
             } else {
-                let works = Fault::Stops(node, group, Fate::Works);
+                let works = Fault::Stops(node, group, ScriptBehaviour::Works);
                 pair(world, Fault::Stops(node, group, fate), works);
             }
         }

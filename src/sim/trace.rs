@@ -9,7 +9,7 @@ const KEPT: usize = 300;
 
 /// One line of the trace.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Line {
+pub(super) enum TraceLine {
     Fault(Fault),
     Sent(LinkSet),
     Heard(usize, usize),
@@ -30,14 +30,14 @@ pub(super) enum Line {
 /// A ring of lines.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Trace {
-    ring: VecDeque<(u64, usize, Line)>,
+    ring: VecDeque<(u64, usize, TraceLine)>,
     /// Frames are left out: what happens to files takes many heartbeats.
     pub(super) quiet: bool,
 }
 
 impl Trace {
-    pub(super) fn push(&mut self, now: u64, node: usize, line: Line) {
-        if self.quiet && matches!(line, Line::Sent(_) | Line::Heard(..)) {
+    pub(super) fn push(&mut self, now: u64, node: usize, line: TraceLine) {
+        if self.quiet && matches!(line, TraceLine::Sent(_) | TraceLine::Heard(..)) {
             return;
         }
         if self.ring.len() == KEPT {
@@ -53,23 +53,25 @@ impl fmt::Display for Trace {
             let (seconds, micros) = (at / 1_000_000, at % 1_000_000);
             write!(f, "{seconds:>6}.{micros:06}  ")?;
             match line {
-                Line::Fault(fault) => writeln!(f, "** {fault:?}")?,
-                Line::Sent(links) => writeln!(f, "n{node} sends on {:#b}", links.0)?,
-                Line::Heard(link, len) => writeln!(f, "n{node} reads {len} bytes on l{link}")?,
-                Line::Link(link, up) => writeln!(f, "n{node} l{link} up: {up}")?,
-                Line::Able(group, able) => writeln!(f, "n{node} g{group} able: {able}")?,
-                Line::Report(group, outcome) => writeln!(f, "n{node} g{group} is {outcome:?}")?,
-                Line::Service(group, what) => writeln!(f, "n{node} g{group} {what}")?,
-                Line::Fenced(target, outcome) => {
+                TraceLine::Fault(fault) => writeln!(f, "** {fault:?}")?,
+                TraceLine::Sent(links) => writeln!(f, "n{node} sends on {:#b}", links.0)?,
+                TraceLine::Heard(link, len) => writeln!(f, "n{node} reads {len} bytes on l{link}")?,
+                TraceLine::Link(link, up) => writeln!(f, "n{node} l{link} up: {up}")?,
+                TraceLine::Able(group, able) => writeln!(f, "n{node} g{group} able: {able}")?,
+                TraceLine::Report(group, outcome) => {
+                    writeln!(f, "n{node} g{group} is {outcome:?}")?
+                }
+                TraceLine::Service(group, what) => writeln!(f, "n{node} g{group} {what}")?,
+                TraceLine::Fenced(target, outcome) => {
                     writeln!(f, "n{node} learns: the fence of n{target} is {outcome:?}")?;
                 }
-                Line::Command(command) => writeln!(f, "n{node} is asked: {command:?}")?,
-                Line::Reply(reply) => writeln!(f, "n{node} answers: {reply:?}")?,
-                Line::Ordered(what, group) => writeln!(f, "n{node} g{group}: {what}")?,
-                Line::Told(event) => writeln!(f, "n{node} tells {event:?}")?,
-                Line::Noted(event) => writeln!(f, "n{node} notes {event:?}")?,
-                Line::Files(what, writes) => writeln!(f, "n{node} {what} {writes:#b}")?,
-                Line::Note(note) => writeln!(f, "n{node} {note}")?,
+                TraceLine::Command(command) => writeln!(f, "n{node} is asked: {command:?}")?,
+                TraceLine::Reply(reply) => writeln!(f, "n{node} answers: {reply:?}")?,
+                TraceLine::Ordered(what, group) => writeln!(f, "n{node} g{group}: {what}")?,
+                TraceLine::Told(event) => writeln!(f, "n{node} tells {event:?}")?,
+                TraceLine::Noted(event) => writeln!(f, "n{node} notes {event:?}")?,
+                TraceLine::Files(what, writes) => writeln!(f, "n{node} {what} {writes:#b}")?,
+                TraceLine::Note(note) => writeln!(f, "n{node} {note}")?,
             }
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! Witnesses: machines without groups, whose voter forgets everything when it starts.
 use super::machine::SOCKET_BUFFER;
-use super::trace::Line;
-use super::world::{Happening, World};
+use super::trace::TraceLine;
+use super::world::{SimEvent, World};
 use latido_core::id::{Incarnation, LinkId};
 use latido_core::limits::FRAME_MAX;
 use latido_core::time::Instant;
@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// The process on a witness.
-pub(super) struct Voter {
+pub(super) struct SimWitness {
     witness: Witness<1>,
     mail: VecDeque<(LinkId, Rc<[u8]>)>,
     /// When it listens next.
@@ -44,7 +44,7 @@ impl World {
             let link = LinkId::new(index).expect("few links");
             witness.handle(now, Input::Link { link, up: *up });
         }
-        machine.voter = Some(Voter { witness, mail: VecDeque::new(), wakes_at: None });
+        machine.voter = Some(SimWitness { witness, mail: VecDeque::new(), wakes_at: None });
         self.listen_at(node, self.now + 1);
     }
 
@@ -61,7 +61,7 @@ impl World {
         let Some(voter) = &mut self.machines[node].voter else { return };
         if voter.wakes_at.is_none_or(|due| at < due) {
             voter.wakes_at = Some(at);
-            self.schedule(at, Happening::Listen { node });
+            self.schedule(at, SimEvent::Listen { node });
         }
     }
 
@@ -82,7 +82,7 @@ impl World {
             self.handled += 1;
             self.tell_witness(node, now, Input::Frame { link, bytes: &bytes });
         }
-        let due = |machine: &super::machine::Machine| {
+        let due = |machine: &super::machine::SimMachine| {
             machine.voter.as_ref().map(|voter| voter.witness.deadline())
         };
         if due(&self.machines[node]).is_some_and(|due| due <= now) {
@@ -106,7 +106,9 @@ impl World {
                 Output::Transmit { links, len } => {
                     self.send(node, links, &frame[..usize::from(len)]);
                 }
-                Output::Event(note) => self.trace.push(self.now, node, Line::Noted(note.event)),
+                Output::Event(note) => {
+                    self.trace.push(self.now, node, TraceLine::Noted(note.event))
+                }
                 Output::Restart => {
                     self.machines[node].voter = None;
                     self.revive_witness(node);

@@ -2,9 +2,9 @@
 //! what has failed and says when that happens too often; and when a lease ends before an orderly
 //! stop has, it kills what is left.
 use super::fault::Fault;
-use super::machine::{Fate, Pending, Runs, Work};
+use super::machine::{PendingInput, RunState, ScriptBehaviour, ScriptJob};
 use super::setup::Setup;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 use latido_core::Rule;
 use latido_core::id::JobId;
 use latido_core::time::Duration;
@@ -30,20 +30,20 @@ impl World {
         let service = &mut machine.services[group];
         let watched = machine.engine.is_some() && service.work.is_none();
         // Where people are at work it is left alone until they are done.
-        if !service.breaks || service.runs != Runs::All || !watched || machine.maintained {
+        if !service.breaks || service.runs != RunState::All || !watched || machine.maintained {
             return;
         }
-        service.runs = Runs::Some;
+        service.runs = RunState::Some;
         let recovery = &mut service.recovery;
         recovery.count += 1;
         let tells = recovery.count > RESTARTS && !std::mem::replace(&mut recovery.told, true);
         let pause = self.setup.dead / 8 * (1 << recovery.count.min(4));
         recovery.next = Some(self.tickets + 1);
         let ticket = self.tickets + 1;
-        self.schedule(self.now + pause, Happening::Restart { node, group, ticket });
+        self.schedule(self.now + pause, SimEvent::Restart { node, group, ticket });
         if tells {
             let failing = Some(Duration::from_micros(self.setup.failure_timeout));
-            self.enqueue(node, Pending::Failing { group: Setup::group(group), failing });
+            self.enqueue(node, PendingInput::Failing { group: Setup::group(group), failing });
         }
     }
 
@@ -58,22 +58,22 @@ impl World {
             service.recovery.next = Some(self.tickets + 1);
             let ticket = self.tickets + 1;
             let later = self.now + self.setup.dead;
-            return self.schedule(later, Happening::Restart { node, group, ticket });
+            return self.schedule(later, SimEvent::Restart { node, group, ticket });
         }
         service.recovery.next = None;
-        service.runs = Runs::All;
+        service.runs = RunState::All;
         if service.breaks {
             return self.look_after(node, group);
         }
         if std::mem::take(&mut service.recovery).told {
-            self.enqueue(node, Pending::Failing { group: Setup::group(group), failing: None });
+            self.enqueue(node, PendingInput::Failing { group: Setup::group(group), failing: None });
         }
     }
 
     /// People begin or end their work on a machine.
     pub(super) fn maintain(&mut self, node: usize, on: bool) {
         self.machines[node].maintained = on;
-        self.enqueue(node, Pending::Maintained { on });
+        self.enqueue(node, PendingInput::Maintained { on });
         for group in 0..self.setup.groups {
             self.look_after(node, group);
         }
@@ -92,7 +92,7 @@ impl World {
     pub(super) fn limit_stop(&mut self, node: usize, group: usize, ticket: u64) {
         if self.kills() {
             let at = self.kill_due(node, group).clamp(self.now + 1, self.now + self.setup.dead);
-            self.schedule(at, Happening::Kill { node, group, ticket });
+            self.schedule(at, SimEvent::Kill { node, group, ticket });
         }
     }
 
@@ -105,7 +105,9 @@ impl World {
 
     /// Is the stop still under way, and the lease about to end?
     pub(super) fn end_stop(&mut self, node: usize, group: usize, ticket: u64) {
-        let Some((Work::Stop, job, due)) = self.machines[node].services[group].work else { return };
+        let Some((ScriptJob::Stop, job, due)) = self.machines[node].services[group].work else {
+            return;
+        };
         if due != ticket {
             return;
         }
@@ -122,15 +124,16 @@ impl World {
         let ticket = self.tickets + 1;
         let service = &mut self.machines[node].services[group];
         service.killed = true;
-        service.work = Some((Work::Stop, job, ticket));
-        let takes = if service.kill == Fate::Works { service.kill_takes } else { service.limit };
-        self.schedule(self.now + takes, Happening::Done { node, group, ticket });
+        service.work = Some((ScriptJob::Stop, job, ticket));
+        let takes =
+            if service.kill == ScriptBehaviour::Works { service.kill_takes } else { service.limit };
+        self.schedule(self.now + takes, SimEvent::Done { node, group, ticket });
     }
 
     /// Everything that can go wrong with a service while it runs is over.
     pub(super) fn mend_service(&mut self, node: usize, group: usize) {
         let service = &mut self.machines[node].services[group];
-        (service.breaks, service.kill) = (false, Fate::Works);
+        (service.breaks, service.kill) = (false, ScriptBehaviour::Works);
         if !service.suits {
             self.apply(Fault::Suits(node, group, true));
         }

@@ -1,12 +1,12 @@
 //! The machines, what happens next, and the engine's contract with the core.
 use super::checker::Checker;
 use super::clock::Clock;
-use super::data::Data;
+use super::data::SimData;
 use super::fault::Fault;
 use super::fingerprint::Fingerprint;
-use super::machine::{Machine, Pending, SOCKET_BUFFER, Service};
-use super::network::Network;
-use super::power::Device;
+use super::machine::{PendingInput, SOCKET_BUFFER, SimMachine, SimService};
+use super::network::SimNetwork;
+use super::power::SimFenceDevice;
 use super::random::Random;
 use super::setup::Setup;
 use super::trace::Trace;
@@ -36,7 +36,7 @@ impl fmt::Display for Violation {
 
 /// Something that is going to happen.
 #[derive(Clone, Debug)]
-pub(super) enum Happening {
+pub(super) enum SimEvent {
     Arrive {
         node: usize,
         link: LinkId,
@@ -108,7 +108,7 @@ pub(super) enum Happening {
 }
 
 /// A frame as it was sent.
-pub type Sent = (usize, u64, Rc<[u8]>);
+pub type SentFrame = (usize, u64, Rc<[u8]>);
 
 /// A simulated cluster.
 pub struct World {
@@ -117,7 +117,7 @@ pub struct World {
     /// True time, in µs.
     pub now: u64,
     /// The cables.
-    pub network: Network,
+    pub network: SimNetwork,
     /// How many ownerships began.
     pub moves: u64,
     /// Inputs handled.
@@ -127,26 +127,26 @@ pub struct World {
     /// Faults by kind.
     pub faults: BTreeMap<&'static str, u64>,
     /// Frames as they were sent: sender, true time, bytes; kept if wanted.
-    pub capture: Option<Vec<Sent>>,
+    pub capture: Option<Vec<SentFrame>>,
     /// What all nodes said so far.
     pub fingerprint: Fingerprint,
-    pub(super) machines: Vec<Machine>,
+    pub(super) machines: Vec<SimMachine>,
     /// What switches each machine.
-    pub(super) devices: Vec<Device>,
+    pub(super) devices: Vec<SimFenceDevice>,
     /// Fences on their way.
     pub(super) striking: u64,
     pub(super) random: Random,
     pub(super) trace: Trace,
     pub(super) checker: Checker,
     /// The files of group 0, if it has any.
-    pub(super) data: Data,
+    pub(super) data: SimData,
     /// When, the ticket (what was scheduled first happens first), and its place in `happenings`.
     agenda: BinaryHeap<Reverse<(u64, u64, usize)>>,
-    happenings: Vec<Option<Happening>>,
+    happenings: Vec<Option<SimEvent>>,
     /// Places in `happenings` that are free.
     free: Vec<usize>,
     /// A queue that waits for its next use.
-    pub(super) spare: VecDeque<super::machine::Pending>,
+    pub(super) spare: VecDeque<super::machine::PendingInput>,
     pub(super) tickets: u64,
     commands: u32,
 }
@@ -154,7 +154,7 @@ pub struct World {
 impl World {
     /// A cluster whose machines are all off.
     pub fn new(setup: Setup) -> World {
-        let machine = |node: usize| Machine {
+        let machine = |node: usize| SimMachine {
             config: setup.config(node),
             clock: Clock::new(0, 0, 0),
             on: false,
@@ -170,7 +170,7 @@ impl World {
             memory: None,
             held_until: [Instant::default(); GROUPS_MAX],
             carrier: vec![true; setup.links],
-            services: vec![Service::new(); setup.groups],
+            services: vec![SimService::new(); setup.groups],
             events: Vec::new(),
             replies: Vec::new(),
             announced: 0,
@@ -192,7 +192,7 @@ impl World {
         };
         World {
             now: 0,
-            network: Network::new(setup.machines(), setup.links),
+            network: SimNetwork::new(setup.machines(), setup.links),
             moves: 0,
             handled: 0,
             woken: 0,
@@ -200,12 +200,12 @@ impl World {
             capture: None,
             fingerprint: Fingerprint::default(),
             machines: (0..setup.machines()).map(machine).collect(),
-            devices: vec![Device::GOOD; setup.machines()],
+            devices: vec![SimFenceDevice::GOOD; setup.machines()],
             striking: 0,
             random: Random::new(setup.seed),
             trace: Trace::default(),
             checker: Checker::default(),
-            data: Data::default(),
+            data: SimData::default(),
             agenda: BinaryHeap::new(),
             happenings: Vec::new(),
             free: Vec::new(),
@@ -218,7 +218,7 @@ impl World {
 
     /// Lets the fault happen at true time `at`.
     pub fn plan(&mut self, at: u64, fault: Fault) {
-        self.schedule(at, Happening::Fault(fault));
+        self.schedule(at, SimEvent::Fault(fault));
     }
 
     /// Runs until true time `end`.
@@ -241,7 +241,7 @@ impl World {
         Ok(())
     }
 
-    pub(super) fn schedule(&mut self, at: u64, happening: Happening) {
+    pub(super) fn schedule(&mut self, at: u64, happening: SimEvent) {
         self.tickets += 1;
         let place = self.free.pop().unwrap_or_else(|| {
             self.happenings.push(None);
@@ -251,55 +251,55 @@ impl World {
         self.agenda.push(Reverse((at, self.tickets, place)));
     }
 
-    fn happen(&mut self, happening: Happening) -> Result<(), Violation> {
+    fn happen(&mut self, happening: SimEvent) -> Result<(), Violation> {
         match happening {
-            Happening::Arrive { node, link, bytes } => {
+            SimEvent::Arrive { node, link, bytes } => {
                 self.arrive(node, link, bytes);
                 Ok(())
             }
-            Happening::Wake { node, ticket } => self.wake(node, ticket),
-            Happening::Done { node, group, ticket } => {
+            SimEvent::Wake { node, ticket } => self.wake(node, ticket),
+            SimEvent::Done { node, group, ticket } => {
                 self.done(node, group, ticket);
                 Ok(())
             }
-            Happening::Restart { node, group, ticket } => {
+            SimEvent::Restart { node, group, ticket } => {
                 self.restart(node, group, ticket);
                 Ok(())
             }
-            Happening::Kill { node, group, ticket } => {
+            SimEvent::Kill { node, group, ticket } => {
                 self.end_stop(node, group, ticket);
                 Ok(())
             }
-            Happening::Fault(fault) => {
+            SimEvent::Fault(fault) => {
                 self.apply(fault);
                 Ok(())
             }
-            Happening::Strike { target, dark } => {
+            SimEvent::Strike { target, dark } => {
                 self.strike(target, dark);
                 Ok(())
             }
-            Happening::Verdict { node, process, target, request, outcome } => {
+            SimEvent::Verdict { node, process, target, request, outcome } => {
                 self.verdict((node, process), target, request, outcome);
                 Ok(())
             }
-            Happening::Bite { node, boot } => {
+            SimEvent::Bite { node, boot } => {
                 self.bite(node, boot);
                 Ok(())
             }
-            Happening::Reset { node, boot } => {
+            SimEvent::Reset { node, boot } => {
                 self.reset(node, boot);
                 Ok(())
             }
-            Happening::Listen { node } => {
+            SimEvent::Listen { node } => {
                 self.listen(node);
                 Ok(())
             }
-            Happening::Buried { node, since } => self.check_buried(node, since),
-            Happening::Companions => {
+            SimEvent::Buried { node, since } => self.check_buried(node, since),
+            SimEvent::Companions => {
                 self.run_companions();
                 Ok(())
             }
-            Happening::CopiedFirst { node, process, to, job } => {
+            SimEvent::CopiedFirst { node, process, to, job } => {
                 self.copied_first((node, process), to, job);
                 Ok(())
             }
@@ -320,17 +320,17 @@ impl World {
         let waiting = &mut engine.queued_frames[link.index()];
         if *waiting < SOCKET_BUFFER {
             *waiting += 1;
-            self.enqueue(node, Pending::Frame { link, bytes });
+            self.enqueue(node, PendingInput::Frame { link, bytes });
         }
     }
 
     /// Lets `bytes` arrive at a machine at true time `at`, from anybody.
     pub fn inject(&mut self, at: u64, node: usize, link: usize, bytes: &[u8]) {
         let link = LinkId::new(link).expect("links are few");
-        self.schedule(at, Happening::Arrive { node, link, bytes: bytes.into() });
+        self.schedule(at, SimEvent::Arrive { node, link, bytes: bytes.into() });
     }
 
-    pub(super) fn enqueue(&mut self, node: usize, pending: Pending) {
+    pub(super) fn enqueue(&mut self, node: usize, pending: PendingInput) {
         let Some(engine) = &mut self.machines[node].engine else { return };
         engine.queue.push_back(pending);
         let latency = self.random.between(1, self.setup.latency.max(1));
@@ -346,24 +346,24 @@ impl World {
         if let Some(engine) = &mut self.machines[node].engine {
             engine.wake = Some((at, ticket));
         }
-        self.schedule(at, Happening::Wake { node, ticket });
+        self.schedule(at, SimEvent::Wake { node, ticket });
     }
 
     /// Lets a node see the heartbeat wire of another change.
     pub fn beat(&mut self, node: usize, of: NodeId) {
-        self.enqueue(node, Pending::Beat { node: of });
+        self.enqueue(node, PendingInput::Beat { node: of });
     }
 
     /// Another machine says that it has an address of a group, and comes first.
     pub fn contest(&mut self, node: usize, group: usize) {
-        self.enqueue(node, Pending::Contested { group: Setup::group(group) });
+        self.enqueue(node, PendingInput::Contested { group: Setup::group(group) });
     }
 
     /// Gives an operator's command; its number.
     pub fn command_sent(&mut self, node: usize, command: Command) -> u32 {
         self.commands += 1;
         let id = self.commands;
-        self.enqueue(node, Pending::Command { id, command });
+        self.enqueue(node, PendingInput::Command { id, command });
         id
     }
 
@@ -387,7 +387,7 @@ impl World {
     }
 
     /// One group's resources on one machine.
-    pub fn service(&mut self, node: usize, group: usize) -> &mut Service {
+    pub fn service(&mut self, node: usize, group: usize) -> &mut SimService {
         &mut self.machines[node].services[group]
     }
 

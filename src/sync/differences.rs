@@ -3,8 +3,8 @@
 //!
 //! It is `PLACE/undo/GROUP.json`, a line for each file. The versions that only the owner had
 //! changed lie beside it, in batches like conflict copies. Both go when a person has decided.
-use super::kept::Shelf;
-use super::words::Name;
+use super::conflict_store::ConflictStore;
+use super::protocol::WirePath;
 use latido_config::FileSync;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ pub(super) const UNDO: &str = "undo";
 /// Who had changed a file since the two copies were the same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Side {
+pub(super) enum ChangedSide {
     /// This node alone; its version is a conflict copy.
     Here,
     /// Nobody: the owner had lost this node's version, which is a conflict copy.
@@ -34,9 +34,9 @@ pub(super) enum Side {
 
 /// One file. A conflict copy without such a line was changed on both sides, for all that is known.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Difference {
-    pub(super) path: Name,
-    pub(super) side: Side,
+pub(super) struct FileDifference {
+    pub(super) path: WirePath,
+    pub(super) side: ChangedSide,
     /// The owner's version that took its place; `None`: it had none.
     pub(super) version: Option<u64>,
 }
@@ -46,7 +46,7 @@ pub(super) struct Difference {
 pub(super) struct Differences {
     file: PathBuf,
     /// This node's versions of the files that only the owner had changed, as far as there is room.
-    pub(super) shelf: Shelf,
+    pub(super) shelf: ConflictStore,
 }
 
 impl Differences {
@@ -54,7 +54,7 @@ impl Differences {
         let dir = place.join(UNDO).join(sync.group.replace('/', "_"));
         Differences {
             file: dir.with_added_extension("json"),
-            shelf: Shelf { dir, ..Shelf::of(place, sync) },
+            shelf: ConflictStore { dir, ..ConflictStore::of(place, sync) },
         }
     }
 
@@ -62,7 +62,7 @@ impl Differences {
     ///
     /// # Errors
     /// The kernel's.
-    pub(super) fn add(&self, differences: &[Difference]) -> io::Result<()> {
+    pub(super) fn add(&self, differences: &[FileDifference]) -> io::Result<()> {
         if differences.is_empty() {
             return Ok(());
         }
@@ -78,11 +78,12 @@ impl Differences {
     }
 
     /// The last line of each file.
-    pub(super) fn read(&self) -> Vec<Difference> {
+    pub(super) fn read(&self) -> Vec<FileDifference> {
         let bytes = fs::read(&self.file).unwrap_or_default();
         let lines = bytes.split(|byte| *byte == b'\n');
-        let all = lines.filter_map(|line| serde_json::from_slice::<Difference>(line).ok());
-        let last: BTreeMap<Name, Difference> = all.map(|one| (one.path.clone(), one)).collect();
+        let all = lines.filter_map(|line| serde_json::from_slice::<FileDifference>(line).ok());
+        let last: BTreeMap<WirePath, FileDifference> =
+            all.map(|one| (one.path.clone(), one)).collect();
         last.into_values().collect()
     }
 
@@ -93,7 +94,7 @@ impl Differences {
 
     /// How many files that this node had deleted are back.
     pub(super) fn undeleted(&self) -> u64 {
-        self.read().iter().filter(|one| one.side == Side::DeletedHere).count() as u64
+        self.read().iter().filter(|one| one.side == ChangedSide::DeletedHere).count() as u64
     }
 
     /// Somebody has decided, or there is nothing to decide.

@@ -11,10 +11,10 @@
 //! ```
 //!
 //! Nothing of the machine's own ssh is read or changed: neither /etc/ssh nor ~/.ssh.
-use super::words::Name;
-use super::{known, programs};
+use super::protocol::WirePath;
+use super::{known_versions, programs};
 use latido_api::SyncSettings;
-use latido_config::{NewFile, Outlives, SYNC_PORT, directory};
+use latido_config::{Durability, NewFile, SYNC_PORT, directory};
 use latido_platform::thread::lock;
 use std::fs;
 use std::io::ErrorKind;
@@ -92,7 +92,7 @@ pub(super) fn learn(settings: &SyncSettings, node: &str, key: &PublicKey) -> Res
     }
     // It was installed anew: what its disk had before is there no longer.
     for sync in &settings.syncs {
-        let had = known::place_of(&settings.place, sync, node);
+        let had = known_versions::place_of(&settings.place, sync, node);
         if let Err(error) = fs::remove_dir_all(&had)
             && error.kind() != ErrorKind::NotFound
         {
@@ -101,7 +101,7 @@ pub(super) fn learn(settings: &SyncSettings, node: &str, key: &PublicKey) -> Res
     }
     let dir = settings.place.join("known");
     make_dir(&dir)?;
-    write(&dir.join(node), &format!("{} {node}\n", key.as_str()), Outlives::PowerCut)?;
+    write(&dir.join(node), &format!("{} {node}\n", key.as_str()), Durability::PowerCut)?;
     lay_out(settings)?;
     Ok(true)
 }
@@ -126,7 +126,7 @@ pub(super) fn lay_out(settings: &SyncSettings) -> Result<(), String> {
         .filter_map(|node| Some((node, key_of(settings, node)?)))
         .collect();
     let hosts = |(node, key): &(&str, PublicKey)| format!("{node} {}\n", key.as_str());
-    let paths: Vec<Name> =
+    let paths: Vec<WirePath> =
         settings.syncs.iter().flat_map(|sync| &sync.paths).map(|it| it.as_path().into()).collect();
     let files = [
         ("sshd_config", server_config(place)?),
@@ -140,7 +140,7 @@ pub(super) fn lay_out(settings: &SyncSettings) -> Result<(), String> {
         let path = place.join(name);
         // It is made anew whenever it is not so: nothing is lost by a power cut.
         if fs::read(&path).ok().as_deref() != Some(text.as_bytes()) {
-            write(&path, &text, Outlives::Process)?;
+            write(&path, &text, Durability::Process)?;
         }
     }
     Ok(())
@@ -331,7 +331,7 @@ fn make_dir(path: &Path) -> Result<(), String> {
 }
 
 /// A file that is root's alone: the whole of it, or the old one stays.
-pub(super) fn write(path: &Path, text: &str, outlives: Outlives) -> Result<(), String> {
+pub(super) fn write(path: &Path, text: &str, outlives: Durability) -> Result<(), String> {
     NewFile::write(path, text.as_bytes(), 0o600)
         .and_then(|new| new.replace(outlives))
         .map_err(|error| trouble(path, &error))

@@ -6,49 +6,51 @@
 //! and never while it owns the group itself. Each node records how far its copy has got
 //! (`latido_api::replica`), and the core places the group by that.
 mod apply;
-mod ask;
-mod complaints;
-mod decide;
+mod cluster_requests;
+mod conflict_commands;
+mod conflict_store;
 mod differences;
-mod door;
 mod duplicate;
+mod error_messages;
 mod groups;
 mod identity;
-mod kept;
-mod known;
-mod lines;
-mod meddling;
+mod known_versions;
+mod local_changes;
 mod outbox;
 mod pattern;
 mod port;
 mod programs;
+mod protocol;
 mod receive;
+mod receiver_state;
 mod record;
-mod recover;
+mod requests;
 mod restore;
 mod rsync;
+mod scan;
 #[cfg(test)]
 mod scratch;
 mod serve;
 mod setup;
+mod socket;
 mod ssh;
-mod standing;
-mod survey;
-mod words;
+mod subprocess;
 
-pub use ask::Step;
-pub use decide::{Conflicts, Files};
+pub use cluster_requests::{Conflicts, GroupFiles};
+pub use conflict_commands::{
+    ConflictCopy, each_kept, last_kept, remove_kept, restore_kept, review_kept,
+};
 pub use programs::missing as missing_programs;
-pub use recover::{KeptFile, each_kept, last_kept, remove_kept, restore_kept, review_kept};
+pub use requests::RestoreStep;
 pub use serve::serve;
 pub use setup::set_up;
 
-use groups::{Groups, Note};
+use groups::{SyncGroups, SyncNotice};
 use latido_api::history::Record;
-use latido_api::{Client, ClientError, Order, Request, SyncReport};
+use latido_api::{Client, ClientError, ControlRequest, Order, SyncReport};
 use latido_config::SYNC_DOOR;
 use latido_platform::thread;
-use port::Port;
+use port::SyncPort;
 use rustix::process::{Signal, set_parent_process_death_signal};
 use std::io::Write as _;
 use std::os::fd::AsFd;
@@ -84,17 +86,17 @@ pub fn run() -> u8 {
             return 1;
         }
     };
-    let groups = Arc::new(Groups::new(settings.clone()));
+    let groups = Arc::new(SyncGroups::new(settings.clone()));
     let door = settings.runtime.join(SYNC_DOOR);
-    let opened = door::open(&door, groups.clone())
+    let opened = socket::open(&door, groups.clone())
         .map_err(|error| format!("{}: {error}", door.display()))
         .and_then(|()| {
             let none = |error| format!("no thread is to be had: {error}");
-            Ok((follow(&settings.runtime).map_err(none)?, Port::open(settings).map_err(none)?))
+            Ok((follow(&settings.runtime).map_err(none)?, SyncPort::open(settings).map_err(none)?))
         });
     match opened {
         Ok((news, port)) => {
-            Course { client, groups, port, told: Vec::new(), looked: None }.run(&news)
+            SyncLoop { client, groups, port, told: Vec::new(), looked: None }.run(&news)
         }
         Err(why) => {
             println!("{why}");
@@ -122,17 +124,17 @@ fn follow(runtime: &Path) -> std::io::Result<Receiver<()>> {
     Ok(news)
 }
 
-struct Course {
+struct SyncLoop {
     client: Client,
-    groups: Arc<Groups>,
-    port: Port,
+    groups: Arc<SyncGroups>,
+    port: SyncPort,
     /// What the engine has heard, and when.
     told: Vec<(SyncReport, Instant)>,
     /// When it was last looked at who owns what.
     looked: Option<Instant>,
 }
 
-impl Course {
+impl SyncLoop {
     fn run(&mut self, news: &Receiver<()>) -> u8 {
         let mut fresh = true;
         loop {
@@ -172,18 +174,19 @@ impl Course {
                 continue;
             }
             let sync = Some(report.clone());
-            self.client.send(&Request { sync, ..Request::of(Order::Told) })?;
+            self.client.send(&ControlRequest { sync, ..ControlRequest::of(Order::Told) })?;
             let now = (report, Instant::now());
             match told {
                 Some(place) => self.told[place] = now,
                 None => self.told.push(now),
             }
         }
-        for Note { group, cause, text } in self.groups.notes() {
+        for SyncNotice { group, cause, text } in self.groups.notes() {
             println!("{text}");
             let cause = cause.map(str::to_owned);
             let event = Record { group: Some(group), cause, ..Record::new("data", "notice", text) };
-            self.client.send(&Request { event: Some(event), ..Request::of(Order::Note) })?;
+            self.client
+                .send(&ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) })?;
         }
         Ok(())
     }

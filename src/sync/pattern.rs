@@ -41,7 +41,7 @@ impl Patterns {
 
 /// Which part of a path a pattern is compared with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Place {
+enum PatternAnchor {
     /// All of it.
     Whole,
     /// So many names at its end.
@@ -56,20 +56,20 @@ struct Pattern {
     leaves_out: bool,
     /// It fits directories only.
     directories: bool,
-    place: Place,
+    place: PatternAnchor,
     /// It begins with `**`, which may stand for the beginning itself.
     open: bool,
     /// It ends with `***`: a directory fits with all that is in it.
     contents: bool,
-    parts: Vec<Part>,
+    parts: Vec<PatternToken>,
 }
 
 /// One element of a pattern.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Part {
+enum PatternToken {
     Byte(u8),
     /// `?` and `[…]`: one of these.
-    OneOf(Set),
+    OneOf(ByteSet),
     /// `*`: any number, but no slash.
     Star,
     /// `**`: any number.
@@ -90,13 +90,16 @@ impl Pattern {
         let slashes = word.matches('/').count();
         let (open, spans) = (word.starts_with("**"), word.contains("**"));
         let place = match () {
-            () if anchored.is_some() || open => Place::Whole,
-            () if spans => Place::Any,
-            () => Place::Last(slashes + 1),
+            () if anchored.is_some() || open => PatternAnchor::Whole,
+            () if spans => PatternAnchor::Any,
+            () => PatternAnchor::Last(slashes + 1),
         };
         let text = anchored.unwrap_or(word).as_bytes();
-        let parts =
-            if is_wild { parts(text)? } else { text.iter().copied().map(Part::Byte).collect() };
+        let parts = if is_wild {
+            parts(text)?
+        } else {
+            text.iter().copied().map(PatternToken::Byte).collect()
+        };
         let contents = is_wild && word.ends_with("***");
         (!word.is_empty()).then_some(Pattern {
             leaves_out,
@@ -118,12 +121,12 @@ impl Pattern {
         text.extend((self.contents && is_directory).then_some(b'/'));
         let slashes = (0..text.len()).filter(|at| text[*at] == b'/');
         match self.place {
-            Place::Whole => self.is_like(&text),
-            Place::Last(names) => {
+            PatternAnchor::Whole => self.is_like(&text),
+            PatternAnchor::Last(names) => {
                 let mut begins = std::iter::once(0).chain(slashes.map(|slash| slash + 1)).rev();
                 begins.nth(names - 1).is_some_and(|begin| self.is_like(&text[begin..]))
             }
-            Place::Any => {
+            PatternAnchor::Any => {
                 self.is_like(&text) || slashes.into_iter().any(|at| self.is_like(&text[at + 1..]))
             }
         }
@@ -140,10 +143,10 @@ impl Pattern {
             let mut next = vec![false; reached.len()];
             for (at, part) in self.parts.iter().enumerate().filter(|(at, _)| reached[*at]) {
                 match part {
-                    Part::Byte(wanted) => next[at + 1] |= wanted == byte,
-                    Part::OneOf(set) => next[at + 1] |= set.has(*byte),
-                    Part::Star => next[at] |= *byte != b'/',
-                    Part::Stars => next[at] = true,
+                    PatternToken::Byte(wanted) => next[at + 1] |= wanted == byte,
+                    PatternToken::OneOf(set) => next[at + 1] |= set.has(*byte),
+                    PatternToken::Star => next[at] |= *byte != b'/',
+                    PatternToken::Stars => next[at] = true,
                 }
             }
             self.pass_stars(&mut next);
@@ -155,7 +158,7 @@ impl Pattern {
     /// Stars may stand for nothing.
     fn pass_stars(&self, reached: &mut [bool]) {
         for (at, part) in self.parts.iter().enumerate() {
-            if matches!(part, Part::Star | Part::Stars) {
+            if matches!(part, PatternToken::Star | PatternToken::Stars) {
                 reached[at + 1] |= reached[at];
             }
         }
@@ -164,9 +167,9 @@ impl Pattern {
 
 /// A set of bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Set([u64; 4]);
+struct ByteSet([u64; 4]);
 
-impl Set {
+impl ByteSet {
     fn add(&mut self, byte: u8) {
         self.0[usize::from(byte / 64)] |= 1 << (byte % 64);
     }
@@ -176,18 +179,18 @@ impl Set {
     }
 
     /// All that are not in it, but never a slash.
-    fn others(self) -> Set {
-        Set(self.0.map(|bits| !bits)).without_slash()
+    fn others(self) -> ByteSet {
+        ByteSet(self.0.map(|bits| !bits)).without_slash()
     }
 
-    fn without_slash(mut self) -> Set {
+    fn without_slash(mut self) -> ByteSet {
         self.0[0] &= !(1 << b'/');
         self
     }
 }
 
 /// `None`: a `[` without its end, which fits nothing.
-fn parts(text: &[u8]) -> Option<Vec<Part>> {
+fn parts(text: &[u8]) -> Option<Vec<PatternToken>> {
     let mut parts = Vec::new();
     let mut rest = text;
     while let Some((first, after)) = rest.split_first() {
@@ -195,21 +198,21 @@ fn parts(text: &[u8]) -> Option<Vec<Part>> {
             b'*' => {
                 let stars = after.iter().take_while(|byte| **byte == b'*').count();
                 rest = &after[stars..];
-                if stars == 0 { Part::Star } else { Part::Stars }
+                if stars == 0 { PatternToken::Star } else { PatternToken::Stars }
             }
             b'?' => {
                 rest = after;
-                Part::OneOf(Set::default().others())
+                PatternToken::OneOf(ByteSet::default().others())
             }
             b'[' => {
                 let (set, after) = class(after)?;
                 rest = after;
-                Part::OneOf(set)
+                PatternToken::OneOf(set)
             }
             _ => {
                 let (byte, after) = literal(rest)?;
                 rest = after;
-                Part::Byte(byte)
+                PatternToken::Byte(byte)
             }
         });
     }
@@ -217,10 +220,10 @@ fn parts(text: &[u8]) -> Option<Vec<Part>> {
 }
 
 /// A class after its `[`, and what follows its end.
-fn class(text: &[u8]) -> Option<(Set, &[u8])> {
+fn class(text: &[u8]) -> Option<(ByteSet, &[u8])> {
     let negated = matches!(text.first(), Some(b'!' | b'^'));
     let mut rest = &text[usize::from(negated)..];
-    let mut set = Set::default();
+    let mut set = ByteSet::default();
     let mut before = None;
     let mut is_first = true;
     loop {

@@ -41,9 +41,9 @@ const NO_DIRECTORY: &str = "Missing privilege separation directory:";
 
 /// The port. It stays open as long as the process lives.
 #[derive(Clone)]
-pub(super) struct Port(Arc<Shared>);
+pub(super) struct SyncPort(Arc<PortShared>);
 
-struct Shared {
+struct PortShared {
     settings: Mutex<Arc<SyncSettings>>,
     /// When the engine was asked for them again.
     asked: Mutex<Option<Instant>>,
@@ -57,13 +57,13 @@ struct Shared {
     strangers: Mutex<Vec<IpAddr>>,
 }
 
-impl Port {
+impl SyncPort {
     /// Opens it; tries again as long as it cannot be opened.
     ///
     /// # Errors
     /// The kernel has no thread for it.
-    pub(super) fn open(settings: SyncSettings) -> io::Result<Port> {
-        let port = Port(Arc::new(Shared {
+    pub(super) fn open(settings: SyncSettings) -> io::Result<SyncPort> {
+        let port = SyncPort(Arc::new(PortShared {
             settings: Mutex::new(Arc::new(settings)),
             asked: Mutex::default(),
             closed: Mutex::default(),
@@ -150,7 +150,7 @@ impl Port {
     }
 
     fn admit(&self, stream: TcpStream, from: IpAddr) {
-        let Some(pass) = Pass::new(&self.0, from) else { return };
+        let Some(pass) = PreAuthSlot::new(&self.0, from) else { return };
         let port = self.clone();
         // Without a thread for it the connection ends, and the other node tries again.
         let _ = thread::start("caller", STACK, move || match first(&stream) {
@@ -165,7 +165,7 @@ impl Port {
     }
 
     /// Lets sshd speak with it, and ends with it: the kernel ends sshd when this thread ends.
-    fn hand_over(&self, stream: TcpStream, pass: Pass, settings: &SyncSettings) {
+    fn hand_over(&self, stream: TcpStream, pass: PreAuthSlot, settings: &SyncSettings) {
         let Some(sshd) = programs::find("sshd") else { return };
         if identity::lay_out(settings).is_err() || stream.set_read_timeout(None).is_err() {
             return;
@@ -183,7 +183,7 @@ impl Port {
     }
 
     /// Reads what an sshd says until it ends.
-    fn listen_to(&self, pipe: File, pass: Pass) {
+    fn listen_to(&self, pipe: File, pass: PreAuthSlot) {
         let (mut lines, mut pass) = (BufReader::new(pipe), Some(pass));
         let (mut line, mut silent) = (Vec::new(), true);
         while matches!(lines.by_ref().take(LINE_MAX).read_until(b'\n', &mut line), Ok(1..)) {
@@ -289,11 +289,11 @@ fn first(stream: &TcpStream) -> Option<u8> {
 }
 
 /// The place of one who has not shown yet who it is.
-struct Pass(Arc<Shared>, IpAddr);
+struct PreAuthSlot(Arc<PortShared>, IpAddr);
 
-impl Pass {
+impl PreAuthSlot {
     /// `None`: there are too many.
-    fn new(shared: &Arc<Shared>, from: IpAddr) -> Option<Pass> {
+    fn new(shared: &Arc<PortShared>, from: IpAddr) -> Option<PreAuthSlot> {
         let from = network(from);
         let mut strangers = lock(&shared.strangers);
         let same = strangers.iter().filter(|one| **one == from).count();
@@ -301,11 +301,11 @@ impl Pass {
             return None;
         }
         strangers.push(from);
-        Some(Pass(Arc::clone(shared), from))
+        Some(PreAuthSlot(Arc::clone(shared), from))
     }
 }
 
-impl Drop for Pass {
+impl Drop for PreAuthSlot {
     fn drop(&mut self) {
         let mut strangers = lock(&self.0.strangers);
         if let Some(place) = strangers.iter().position(|one| *one == self.1) {
@@ -328,7 +328,7 @@ mod tests {
 
     #[test]
     fn one_stranger_cannot_take_all_places() {
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(PortShared {
             settings: Mutex::default(),
             asked: Mutex::default(),
             closed: Mutex::default(),
@@ -336,8 +336,9 @@ mod tests {
             refuses: Mutex::default(),
             strangers: Mutex::default(),
         });
-        let from = |text: &str| Pass::new(&shared, text.parse().expect("an address"));
-        let mut taken: Vec<Pass> = (0..SAME_MAX).filter_map(|_| from("2001:db8::1")).collect();
+        let from = |text: &str| PreAuthSlot::new(&shared, text.parse().expect("an address"));
+        let mut taken: Vec<PreAuthSlot> =
+            (0..SAME_MAX).filter_map(|_| from("2001:db8::1")).collect();
         assert_eq!(taken.len(), SAME_MAX);
         assert!(from("2001:db8::2:3").is_none(), "the same network");
         assert!(from("192.0.2.1").is_some());

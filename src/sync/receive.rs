@@ -6,21 +6,21 @@
 mod big;
 mod work;
 
-use super::apply::Doubt;
+use super::apply::OwnerTrust;
+use super::conflict_store::ConflictStore;
 use super::differences::Differences;
-use super::kept::Shelf;
-use super::known::{Known, place_of};
-use super::lines::{Ended, Halt, Line, read_lines};
-use super::meddling::Meddling;
-use super::record::Recorder;
-use super::standing::Standing;
-use super::words::{Held, Hello, News, Report, Welcome};
+use super::known_versions::{KnownVersions, place_of};
+use super::local_changes::LocalWatcher;
+use super::protocol::{ChangeBatch, HeldFiles, Hello, ReceiverReport, Welcome};
+use super::receiver_state::ReceiverState;
+use super::record::RecordWriter;
+use super::subprocess::{Halt, OutputEnd, OutputLine, read_lines};
 use latido_api::SyncPeerReport;
 use latido_api::replica::{Sample, before_records};
 use latido_config::FileSync;
 use latido_core::generation::Generation;
 use latido_core::replica::Replica;
-use latido_platform::changes::Changes;
+use latido_platform::changes::FsWatcher;
 use latido_platform::process::Wake;
 use latido_platform::thread::{self, lock};
 use rustix::fd::OwnedFd;
@@ -43,7 +43,7 @@ const STACK: usize = 1 << 20;
 
 /// How the owner is reached.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Link {
+pub(super) struct OwnerLink {
     /// The owner.
     pub(super) node: String,
     /// The term by which it owns the group, as this node's engine knows it.
@@ -56,33 +56,33 @@ pub(super) struct Link {
 }
 
 /// Finds out anew how the owner is reached; else why it is not.
-type Renew = dyn Fn() -> Result<Vec<String>, String> + Send + Sync;
+type RenewFn = dyn Fn() -> Result<Vec<String>, String> + Send + Sync;
 
 /// Receives until it is stopped.
 pub(super) struct Receiver {
-    shared: Arc<Shared>,
+    shared: Arc<ReceiverShared>,
     /// The thread that changes files.
     writer: Mutex<Option<JoinHandle<()>>>,
 }
 
-struct Shared {
+struct ReceiverShared {
     sync: FileSync,
     me: String,
     /// The owner, its term, and the words that reach it now.
     node: String,
     term: u32,
     ssh: Mutex<Vec<String>>,
-    renew: Mutex<Option<Arc<Renew>>>,
+    renew: Mutex<Option<Arc<RenewFn>>>,
     place: PathBuf,
     told: Box<dyn Fn(&str) + Send + Sync>,
-    recorder: Arc<Recorder>,
+    recorder: Arc<RecordWriter>,
     /// The owner may send although this copy is the better one.
     yields: AtomicBool,
-    known: Known,
-    shelf: Shelf,
+    known: KnownVersions,
+    shelf: ConflictStore,
     differences: Differences,
-    doubt: Mutex<Doubt>,
-    held: Mutex<Held>,
+    doubt: Mutex<OwnerTrust>,
+    held: Mutex<HeldFiles>,
     /// Files that have arrived, or were found to be the owner's, since the record was written.
     sample: Mutex<Sample>,
     halt: Halt,
@@ -90,8 +90,8 @@ struct Shared {
     big: Mutex<Option<Arc<Halt>>>,
     /// There is something to do, perhaps.
     work: Arc<Wake>,
-    standing: Mutex<Standing>,
-    meddling: Meddling,
+    standing: Mutex<ReceiverState>,
+    meddling: LocalWatcher,
     /// To the owner, while it is connected.
     owner: Mutex<Option<Arc<OwnedFd>>>,
     /// The kernel writes to the disk; nobody else changes anything.
@@ -106,16 +106,16 @@ impl Receiver {
     pub(super) fn start(
         sync: FileSync,
         me: String,
-        from: Link,
-        (place, recorder): (PathBuf, Arc<Recorder>),
+        from: OwnerLink,
+        (place, recorder): (PathBuf, Arc<RecordWriter>),
         told: Box<dyn Fn(&str) + Send + Sync>,
     ) -> io::Result<Receiver> {
         let work = Arc::new(Wake::new()?);
-        let shared = Arc::new(Shared {
-            standing: Mutex::new(Standing::new(&from.node)),
-            meddling: Meddling::new(&sync, work.clone())?,
-            known: Known::open(&place_of(&place, &sync, &from.node)),
-            shelf: Shelf::of(&place, &sync),
+        let shared = Arc::new(ReceiverShared {
+            standing: Mutex::new(ReceiverState::new(&from.node)),
+            meddling: LocalWatcher::new(&sync, work.clone())?,
+            known: KnownVersions::open(&place_of(&place, &sync, &from.node)),
+            shelf: ConflictStore::of(&place, &sync),
             differences: Differences::of(&place, &sync),
             doubt: Mutex::default(),
             held: Mutex::default(),
@@ -137,10 +137,12 @@ impl Receiver {
             told,
         });
         let receiver = Receiver { shared, writer: Mutex::default() };
-        let watch: fn(&Shared) = |shared| shared.meddling.watch(&shared.halt);
-        for (name, work) in
-            [("sync-guard", watch), ("sync-talk", Shared::talk), ("sync-in", Shared::work)]
-        {
+        let watch: fn(&ReceiverShared) = |shared| shared.meddling.watch(&shared.halt);
+        for (name, work) in [
+            ("sync-guard", watch),
+            ("sync-talk", ReceiverShared::talk),
+            ("sync-in", ReceiverShared::work),
+        ] {
             let shared = Arc::clone(&receiver.shared);
             let thread = thread::start(name, STACK, move || work(&shared));
             let thread = thread.inspect_err(|_| receiver.stop())?;
@@ -150,8 +152,8 @@ impl Receiver {
         Ok(receiver)
     }
 
-    /// Has the words of its [`Link`] asked for anew before each attempt to connect: a node may have
-    /// another address by then, or be reached by another of its addresses.
+    /// Has the words of its [`OwnerLink`] asked for anew before each attempt to connect: a node may
+    /// have another address by then, or be reached by another of its addresses.
     pub(super) fn renew(
         &self,
         words: impl Fn() -> Result<Vec<String>, String> + Send + Sync + 'static,
@@ -174,7 +176,7 @@ impl Receiver {
 
     /// Stops, because this node owns the group now. Returns whether its files are known to be those
     /// that it has received, and the watch over them.
-    pub(super) fn hand_over(&self) -> (bool, Option<Changes>) {
+    pub(super) fn hand_over(&self) -> (bool, Option<FsWatcher>) {
         self.stop();
         let (untouched, watch) = self.shared.meddling.end();
         (untouched && self.state().complete, watch)
@@ -196,18 +198,18 @@ impl Receiver {
     }
 
     /// What waits for a person's decision.
-    pub(super) fn held(&self) -> Held {
+    pub(super) fn held(&self) -> HeldFiles {
         lock(&self.shared.held).clone()
     }
 
     /// What has failed, or waits, is tried again at once.
     pub(super) fn retry(&self) {
-        *lock(&self.shared.held) = Held::default();
+        *lock(&self.shared.held) = HeldFiles::default();
         lock(&self.shared.standing).retry(Instant::now());
         self.shared.work.set();
     }
 
-    /// See [`Link::yields`].
+    /// See [`OwnerLink::yields`].
     pub(super) fn set_yields(&self, yields: bool) {
         self.shared.yields.store(yields, Ordering::Relaxed);
     }
@@ -232,7 +234,7 @@ fn line_of(words: &impl Serialize) -> Vec<u8> {
 }
 
 /// Talking with the owner.
-impl Shared {
+impl ReceiverShared {
     /// The thread that does it.
     fn talk(&self) {
         let mut pause = AGAIN.0;
@@ -284,14 +286,14 @@ impl Shared {
         send(&output, &line_of(&hello))?;
         let (mut welcomed, mut why) = (false, None);
         let mut last = String::new();
-        let mut on_line = |line: Line<'_>| {
+        let mut on_line = |line: OutputLine<'_>| {
             let done = match line {
-                Line::Complained(line) => {
+                OutputLine::Complained(line) => {
                     last = String::from_utf8_lossy(line).trim().to_owned();
                     Ok(())
                 }
-                Line::Said(line) if welcomed => self.hear(line),
-                Line::Said(line) => self.welcome(line, &output).map(|()| {
+                OutputLine::Said(line) if welcomed => self.hear(line),
+                OutputLine::Said(line) => self.welcome(line, &output).map(|()| {
                     welcomed = true;
                     self.work.set();
                 }),
@@ -301,7 +303,7 @@ impl Shared {
         };
         let ended = read_lines(command, Some(input), &self.halt, SILENCE, &mut on_line)?;
         Ok(why.unwrap_or_else(|| match ended {
-            Ended::Stuck => "it has been silent for 20 s".to_owned(),
+            OutputEnd::Stuck => "it has been silent for 20 s".to_owned(),
             _ if last.is_empty() => "the connection has ended".to_owned(),
             _ if last.contains("key verification") || last.contains("Permission denied") => {
                 format!(
@@ -346,7 +348,7 @@ impl Shared {
             }
         }
         let own = self.recorder.replica();
-        *lock(&self.doubt) = Doubt::of(&welcome, &own);
+        *lock(&self.doubt) = OwnerTrust::of(&welcome, &own);
         *lock(&self.owner) = Some(Arc::clone(output));
         let mut standing = lock(&self.standing);
         standing.connected(Instant::now());
@@ -359,7 +361,7 @@ impl Shared {
     }
 
     fn hear(&self, line: &[u8]) -> Result<(), String> {
-        let news: News = serde_json::from_slice(line)
+        let news: ChangeBatch = serde_json::from_slice(line)
             .map_err(|error| format!("its news are broken: {error}"))?;
         lock(&self.doubt).hear(&news, &self.recorder.replica());
         lock(&self.standing).heard(news, Instant::now());
@@ -368,8 +370,8 @@ impl Shared {
     }
 
     /// Tells the owner, if it is connected.
-    fn report(&self, report: Report) {
-        let report = &Report { deferred: lock(&self.standing).deferred(), ..report };
+    fn report(&self, report: ReceiverReport) {
+        let report = &ReceiverReport { deferred: lock(&self.standing).deferred(), ..report };
         let owner = lock(&self.owner).clone();
         if let Some(owner) = owner {
             // If it is gone, the other thread notices it.

@@ -1,15 +1,17 @@
 //! Brings back, on the owner, what a node has lost when the owner's files replaced its own. What
 //! that displaces is saved in its turn.
 use super::apply::here;
-use super::ask::{Answer, Question, Saved, Step, What, Which, ask};
-use super::differences::{Difference, Side};
-use super::kept::{Shelf, place_in};
-use super::known::version;
-use super::lines::Halt;
-use super::recover::{put_back, refuse_links};
-use super::rsync::{Fault, Lane, Rsync};
+use super::conflict_commands::{put_back, refuse_links};
+use super::conflict_store::{ConflictStore, place_in};
+use super::differences::{ChangedSide, FileDifference};
+use super::known_versions::version;
+use super::protocol::WirePath;
+use super::requests::{
+    QueryKind, QueryReply, RestoreScope, RestoreStep, SavedFile, SyncQuery, ask,
+};
+use super::rsync::{Lane, Rsync, RsyncError};
 use super::ssh;
-use super::words::Name;
+use super::subprocess::Halt;
 use latido_api::SyncSettings;
 use latido_api::report::Report;
 use latido_config::FileSync;
@@ -23,7 +25,7 @@ use std::{fs, io};
 const AT_ONCE: (usize, u64) = (1000, 64 << 20);
 
 /// One restoration.
-pub(super) struct Restoring<'a> {
+pub(super) struct RestoreJob<'a> {
     pub(super) cluster: (&'a SyncSettings, &'a Report),
     pub(super) sync: &'a FileSync,
     /// The node that has the conflict copies; it may be this one.
@@ -33,104 +35,114 @@ pub(super) struct Restoring<'a> {
 }
 
 /// What is done with each path, and the version that is restored.
-type Plan<'a> = BTreeMap<&'a Path, (Step, Option<&'a Saved>)>;
+type RestorePlan<'a> = BTreeMap<&'a Path, (RestoreStep, Option<&'a SavedFile>)>;
 
 /// What to do about the files that another node has saved. `now`: this node's version of a file.
 fn plan<'a>(
-    (saved, differences): (&'a [Saved], &'a [Difference]),
-    which: &Which,
+    (saved, differences): (&'a [SavedFile], &'a [FileDifference]),
+    which: &RestoreScope,
     now: &dyn Fn(&Path) -> Option<u64>,
-) -> Plan<'a> {
-    let named = |file: &Saved| match which {
-        Which::Below(Name(path)) => {
+) -> RestorePlan<'a> {
+    let named = |file: &SavedFile| match which {
+        RestoreScope::Below(WirePath(path)) => {
             let place = || place_in(&file.batch.0, &file.path.0);
             file.path.0.starts_with(path) || place().starts_with(path)
         }
-        Which::All | Which::Merge => !file.reviewed,
+        RestoreScope::All | RestoreScope::Merge => !file.reviewed,
     };
     // Acknowledged ones may be what an earlier restoration has displaced.
     let any_new = saved.iter().any(|file| named(file) && !file.undo && !file.reviewed);
-    let wanted = |file: &&Saved| named(file) && !(any_new && file.reviewed);
+    let wanted = |file: &&SavedFile| named(file) && !(any_new && file.reviewed);
     // They come oldest first: the last version of each counts.
-    let last = |undo: bool| -> BTreeMap<&Path, &Saved> {
+    let last = |undo: bool| -> BTreeMap<&Path, &SavedFile> {
         let files = saved.iter().filter(|file| file.undo == undo).filter(wanted);
         files.map(|file| (file.path.0.as_path(), file)).collect()
     };
-    let (conflicts, undo, mut plan) = (last(false), last(true), Plan::new());
-    let sides: BTreeMap<&Path, &Difference> =
+    let (conflicts, undo, mut plan) = (last(false), last(true), RestorePlan::new());
+    let sides: BTreeMap<&Path, &FileDifference> =
         differences.iter().map(|one| (one.path.0.as_path(), one)).collect();
     for (path, file) in conflicts {
         let here = now(path);
         let one_sided = sides.get(path).is_some_and(|it| {
-            matches!(it.side, Side::Here | Side::LostThere) && it.version == here
+            matches!(it.side, ChangedSide::Here | ChangedSide::LostThere) && it.version == here
         });
-        let restored = *which != Which::Merge || here.is_none() || one_sided;
-        plan.insert(path, (if restored { Step::Restore } else { Step::Both }, Some(file)));
+        let restored = *which != RestoreScope::Merge || here.is_none() || one_sided;
+        plan.insert(
+            path,
+            (if restored { RestoreStep::Restore } else { RestoreStep::Both }, Some(file)),
+        );
     }
     for (path, difference) in sides {
         let (here, file) = (now(path), undo.get(path).copied());
         let step = match (difference.side, which) {
-            (_, Which::Below(_)) | (Side::Here | Side::LostThere, _) => continue,
-            (Side::DeletedHere | Side::CreatedThere, _) if here.is_none() => continue,
-            (Side::DeletedHere, Which::Merge) if here != difference.version => Step::Both,
-            (Side::DeletedHere, _) | (Side::CreatedThere, Which::All) => Step::Delete,
-            (Side::There, Which::All) if file.is_some() => Step::Restore,
-            (Side::There, Which::All) => Step::Unsaved,
-            (Side::There | Side::CreatedThere, Which::Merge) => continue,
+            (_, RestoreScope::Below(_)) | (ChangedSide::Here | ChangedSide::LostThere, _) => {
+                continue;
+            }
+            (ChangedSide::DeletedHere | ChangedSide::CreatedThere, _) if here.is_none() => continue,
+            (ChangedSide::DeletedHere, RestoreScope::Merge) if here != difference.version => {
+                RestoreStep::Both
+            }
+            (ChangedSide::DeletedHere, _) | (ChangedSide::CreatedThere, RestoreScope::All) => {
+                RestoreStep::Delete
+            }
+            (ChangedSide::There, RestoreScope::All) if file.is_some() => RestoreStep::Restore,
+            (ChangedSide::There, RestoreScope::All) => RestoreStep::Unsaved,
+            (ChangedSide::There | ChangedSide::CreatedThere, RestoreScope::Merge) => continue,
         };
         plan.entry(path).or_insert((step, file));
     }
     plan
 }
 
-impl Restoring<'_> {
+impl RestoreJob<'_> {
     /// Says each step, and takes it unless this is a `dry` run.
     ///
     /// # Errors
     /// What is in the way. The steps that were said are done, and no version is lost.
     pub(super) fn run(
         &self,
-        which: &Which,
+        which: &RestoreScope,
         dry: bool,
-        say: &mut dyn FnMut(Answer),
+        say: &mut dyn FnMut(QueryReply),
     ) -> Result<(), String> {
         let (mut saved, mut differences) = (Vec::new(), Vec::new());
-        self.ask(What::Conflicts, &mut |answer| match answer {
-            Answer::Saved(file) if self.is_copied(&file.path.0) => saved.push(file),
-            Answer::Difference(one) if self.is_copied(&one.path.0) => differences.push(one),
+        self.ask(QueryKind::Conflicts, &mut |answer| match answer {
+            QueryReply::Saved(file) if self.is_copied(&file.path.0) => saved.push(file),
+            QueryReply::Difference(one) if self.is_copied(&one.path.0) => differences.push(one),
             _ => {}
         })?;
         let now = |path: &Path| Some(version(path, &self.found(path)?));
         let plan = plan((&saved, &differences), which, &now);
         // What is deleted may stand in the way of what is restored.
         let (restored, others): (Vec<_>, Vec<_>) =
-            plan.into_iter().partition(|(_, (step, _))| *step == Step::Restore && !dry);
-        let deleted = others.iter().filter(|(_, (step, _))| *step == Step::Delete && !dry);
+            plan.into_iter().partition(|(_, (step, _))| *step == RestoreStep::Restore && !dry);
+        let deleted = others.iter().filter(|(_, (step, _))| *step == RestoreStep::Delete && !dry);
         self.delete(&deleted.map(|(path, _)| *path).collect::<Vec<_>>())?;
-        others.iter().for_each(|(path, (step, _))| say(Answer::Step(*step, (*path).into())));
+        others.iter().for_each(|(path, (step, _))| say(QueryReply::Step(*step, (*path).into())));
         let files = restored.into_iter().filter_map(|(_, it)| it.1);
-        let (mut files, clashes): (Vec<&Saved>, _) =
+        let (mut files, clashes): (Vec<&SavedFile>, _) =
             files.partition(|file| self.has_room(&file.path.0));
-        clashes.iter().for_each(|file| say(Answer::Step(Step::Both, file.path.clone())));
+        clashes.iter().for_each(|file| say(QueryReply::Step(RestoreStep::Both, file.path.clone())));
         files.sort_by_key(|file| &file.batch);
         let mut rest = &files[..];
         while let [first, ..] = rest {
             let mut bytes = 0;
-            let fits = |file: &&&Saved| {
+            let fits = |file: &&&SavedFile| {
                 bytes += file.bytes;
                 file.batch == first.batch && bytes <= AT_ONCE.1
             };
             let count = rest.iter().take(AT_ONCE.0).take_while(fits).count().max(1);
             let (some, later) = rest.split_at(count);
             self.restore(&first.batch.0, some)?;
-            some.iter().for_each(|file| say(Answer::Step(Step::Restore, file.path.clone())));
+            some.iter()
+                .for_each(|file| say(QueryReply::Step(RestoreStep::Restore, file.path.clone())));
             rest = later;
         }
         Ok(())
     }
 
-    fn ask(&self, what: What, each: &mut dyn FnMut(Answer)) -> Result<(), String> {
-        ask(self.cluster, self.from, &Question { group: self.sync.group.clone(), what }, each)
+    fn ask(&self, what: QueryKind, each: &mut dyn FnMut(QueryReply)) -> Result<(), String> {
+        ask(self.cluster, self.from, &SyncQuery { group: self.sync.group.clone(), what }, each)
     }
 
     /// Nothing is written outside the group's directories, whatever another node says.
@@ -155,8 +167,8 @@ impl Restoring<'_> {
             && (!is_dir() || refuse_links(path).is_ok() && remove_empty(path))
     }
 
-    fn shelf(&self) -> Shelf {
-        Shelf::of(&self.cluster.0.place, self.sync)
+    fn shelf(&self) -> ConflictStore {
+        ConflictStore::of(&self.cluster.0.place, self.sync)
     }
 
     fn delete(&self, paths: &[&Path]) -> Result<(), String> {
@@ -178,7 +190,7 @@ impl Restoring<'_> {
     }
 
     /// Restores files of one batch.
-    fn restore(&self, batch: &Path, files: &[&Saved]) -> Result<(), String> {
+    fn restore(&self, batch: &Path, files: &[&SavedFile]) -> Result<(), String> {
         (self.owns)()?;
         let settings = self.cluster.0;
         let fetched = settings.place.join(format!("fetched-{:?}", std::thread::current().id()));
@@ -190,8 +202,8 @@ impl Restoring<'_> {
         });
         let _ = fs::remove_dir_all(&fetched);
         done?;
-        let places = paths.iter().map(|path| Name(place_in(batch, path))).collect();
-        self.ask(What::Forget(places), &mut |_| {})
+        let places = paths.iter().map(|path| WirePath(place_in(batch, path))).collect();
+        self.ask(QueryKind::Forget(places), &mut |_| {})
     }
 
     /// Fetches files of the other node's batch into a directory that is laid out the same way.
@@ -205,8 +217,8 @@ impl Restoring<'_> {
         let rsync = Rsync { sync, owner, ssh, halt: &halt, lane, limits: Default::default() };
         let names: Vec<PathBuf> = paths.iter().map(|path| place_in(Path::new(""), path)).collect();
         match rsync.fetch_from(batch, to, &names) {
-            Err(Fault::All(why) | Fault::Lost(why) | Fault::Some(why)) => Err(why),
-            Ok(()) | Err(Fault::Halted) => Ok(()),
+            Err(RsyncError::All(why) | RsyncError::Lost(why) | RsyncError::Some(why)) => Err(why),
+            Ok(()) | Err(RsyncError::Halted) => Ok(()),
         }
     }
 }
@@ -228,10 +240,10 @@ mod tests {
 
     #[test]
     fn a_merge_takes_what_one_side_changed_and_keeping_a_node_takes_all_of_it() {
-        let name = |name: &str| Name(Path::new("/www").join(name));
-        let saved = |file: &str, undo| Saved {
+        let name = |name: &str| WirePath(Path::new("/www").join(name));
+        let saved = |file: &str, undo| SavedFile {
             path: name(file),
-            batch: Name("/kept/1".into()),
+            batch: WirePath("/kept/1".into()),
             at: 0.0,
             bytes: 1,
             why: String::new(),
@@ -242,29 +254,29 @@ mod tests {
             ["new", "edited", "both", "edited since"].map(|it| saved(it, false)).to_vec();
         files.push(saved("theirs", true));
         let differences = [
-            ("edited", Side::Here, 1),
-            ("edited since", Side::Here, 2),
-            ("deleted", Side::DeletedHere, 1),
-            ("theirs", Side::There, 1),
-            ("too big", Side::There, 1),
-            ("created", Side::CreatedThere, 1),
+            ("edited", ChangedSide::Here, 1),
+            ("edited since", ChangedSide::Here, 2),
+            ("deleted", ChangedSide::DeletedHere, 1),
+            ("theirs", ChangedSide::There, 1),
+            ("too big", ChangedSide::There, 1),
+            ("created", ChangedSide::CreatedThere, 1),
         ]
-        .map(|(file, side, version)| Difference {
+        .map(|(file, side, version)| FileDifference {
             path: name(file),
             side,
             version: Some(version),
         });
         let now = |path: &Path| (!path.ends_with("new")).then_some(1);
-        let steps = |which: Which| -> Vec<String> {
+        let steps = |which: RestoreScope| -> Vec<String> {
             let plan = plan((&files, &differences), &which, &now);
             plan.iter().map(|(path, (step, _))| format!("{step:?} {}", path.display())).collect()
         };
         assert_eq!(
-            steps(Which::Merge).join(", ").replace("/www/", ""),
+            steps(RestoreScope::Merge).join(", ").replace("/www/", ""),
             "Both both, Delete deleted, Restore edited, Both edited since, Restore new"
         );
         assert_eq!(
-            steps(Which::All).join(", ").replace("/www/", ""),
+            steps(RestoreScope::All).join(", ").replace("/www/", ""),
             "Restore both, Delete created, Delete deleted, Restore edited, Restore edited since, \
              Restore new, Restore theirs, Unsaved too big"
         );

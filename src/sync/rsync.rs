@@ -2,9 +2,9 @@
 //!
 //! Only what rsync has since 3.1.0 is used, and no option by which it deletes: what goes here is
 //! decided in `apply`.
-use super::complaints::Complaints;
-use super::lines::{Ended, Halt, Line, read_lines};
-use super::words::{Amount, BIG};
+use super::error_messages::RsyncErrors;
+use super::protocol::{Amount, BIG};
+use super::subprocess::{Halt, OutputEnd, OutputLine, read_lines};
 use latido_config::FileSync;
 use latido_platform::thread::lock;
 use rustix::fd::OwnedFd;
@@ -48,7 +48,7 @@ impl Lane {
 
 /// What one side cannot do in a directory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Limits {
+pub(super) struct FsLimits {
     no_acls: bool,
     no_attributes: bool,
     /// The file system here keeps times to so many seconds only; `None`: to the nanosecond.
@@ -57,7 +57,7 @@ pub(super) struct Limits {
 
 /// Why something could not be fetched.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Fault {
+pub(super) enum RsyncError {
     /// Nobody wants it any more.
     Halted,
     /// Nothing can be fetched before something has changed.
@@ -70,7 +70,7 @@ pub(super) enum Fault {
 
 /// What of a directory is looked at. Names are relative to it.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Scope<'a> {
+pub(super) enum RsyncScope<'a> {
     /// All of it.
     Everything,
     /// These directories with all that is in them.
@@ -85,7 +85,7 @@ pub(super) enum Scope<'a> {
 
 /// How a file differs from the owner's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum ItemChange {
     /// Not at all.
     None,
     /// In its owner, mode, times …: it stays the same file.
@@ -98,8 +98,8 @@ pub(super) enum Change {
 
 /// A line that rsync prints for each file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Item {
-    pub(super) change: Change,
+pub(super) struct RsyncItem {
+    pub(super) change: ItemChange,
     /// It is a directory at the owner's; of what is gone: here.
     pub(super) is_dir: bool,
     pub(super) bytes: u64,
@@ -111,11 +111,18 @@ pub(super) struct Item {
     pub(super) leader: Option<PathBuf>,
 }
 
-impl Item {
+impl RsyncItem {
     /// Of a file that the owner does not have.
-    pub(super) fn gone() -> Item {
+    pub(super) fn gone() -> RsyncItem {
         let (name, leader) = (PathBuf::new(), None);
-        Item { change: Change::Gone, is_dir: false, bytes: 0, modified: None, name, leader }
+        RsyncItem {
+            change: ItemChange::Gone,
+            is_dir: false,
+            bytes: 0,
+            modified: None,
+            name,
+            leader,
+        }
     }
 }
 
@@ -127,7 +134,7 @@ pub(super) struct Rsync<'a> {
     pub(super) ssh: &'a Mutex<Vec<String>>,
     pub(super) halt: &'a Halt,
     pub(super) lane: Lane,
-    pub(super) limits: RefCell<BTreeMap<PathBuf, Limits>>,
+    pub(super) limits: RefCell<BTreeMap<PathBuf, FsLimits>>,
 }
 
 impl Rsync<'_> {
@@ -135,10 +142,10 @@ impl Rsync<'_> {
     pub(super) fn look(
         &self,
         root: &Path,
-        scope: Scope<'_>,
+        scope: RsyncScope<'_>,
         exact: bool,
         each: &mut dyn FnMut(&[u8]),
-    ) -> Result<(), Fault> {
+    ) -> Result<(), RsyncError> {
         self.run(root, scope, (true, exact), each)
     }
 
@@ -149,16 +156,16 @@ impl Rsync<'_> {
         names: &[PathBuf],
         exact: bool,
         each: &mut dyn FnMut(&[u8]),
-    ) -> Result<(), Fault> {
-        let scope = if names.is_empty() { Scope::Itself } else { Scope::These(names) };
+    ) -> Result<(), RsyncError> {
+        let scope = if names.is_empty() { RsyncScope::Itself } else { RsyncScope::These(names) };
         self.run(root, scope, (false, exact), each)
     }
 
     /// Fetches all of a directory but its big files. Returns how much the owner has, without
     /// directories: a line for each file would cost time on both ends of the pipe.
-    pub(super) fn fetch_all(&self, root: &Path) -> Result<Amount, Fault> {
+    pub(super) fn fetch_all(&self, root: &Path) -> Result<Amount, RsyncError> {
         let mut all = Amount::default();
-        self.run(root, Scope::Everything, (false, false), &mut |line| {
+        self.run(root, RsyncScope::Everything, (false, false), &mut |line| {
             let line = String::from_utf8_lossy(line);
             let after = |words: &str| -> Option<u64> {
                 line.split_once(words)?
@@ -182,13 +189,13 @@ impl Rsync<'_> {
         from: &Path,
         to: &Path,
         names: &[PathBuf],
-    ) -> Result<(), Fault> {
-        let mut complaints = Complaints::new(to, self.owner);
-        let list = list_of(Scope::These(names)).map_err(|error| complaints.of_io(&error))?;
+    ) -> Result<(), RsyncError> {
+        let mut complaints = RsyncErrors::new(to, self.owner);
+        let list = list_of(RsyncScope::These(names)).map_err(|error| complaints.of_io(&error))?;
         let mut command = self.program("-dlptgoDHSAX");
         command.args(["--files-from=-", "--from0"]).arg(source(self.owner, from)).arg(to.join(""));
         let ended = read_lines(command, Some(list), self.halt, SILENCE, &mut |line| {
-            if let Line::Complained(line) = line {
+            if let OutputLine::Complained(line) = line {
                 complaints.hear(line);
             }
             true
@@ -199,19 +206,19 @@ impl Rsync<'_> {
     fn run(
         &self,
         root: &Path,
-        scope: Scope<'_>,
+        scope: RsyncScope<'_>,
         (dry, exact): (bool, bool),
         each: &mut dyn FnMut(&[u8]),
-    ) -> Result<(), Fault> {
+    ) -> Result<(), RsyncError> {
         loop {
-            let mut complaints = Complaints::new(root, self.owner);
+            let mut complaints = RsyncErrors::new(root, self.owner);
             let list = list_of(scope).map_err(|error| complaints.of_io(&error))?;
-            let mut on_line = |line: Line<'_>| {
+            let mut on_line = |line: OutputLine<'_>| {
                 match line {
-                    Line::Said([b'=', item @ ..]) => each(item),
-                    Line::Said(line) if is_afresh(scope, dry) => each(line),
-                    Line::Said(_) => {}
-                    Line::Complained(line) => match blocked(line).filter(|_| dry) {
+                    OutputLine::Said([b'=', item @ ..]) => each(item),
+                    OutputLine::Said(line) if is_afresh(scope, dry) => each(line),
+                    OutputLine::Said(_) => {}
+                    OutputLine::Complained(line) => match blocked(line).filter(|_| dry) {
                         Some(item) => each(&item),
                         None => complaints.hear(line),
                     },
@@ -220,12 +227,12 @@ impl Rsync<'_> {
             };
             let command = self.command(root, scope, dry, exact);
             let ended = read_lines(command, Some(list), self.halt, SILENCE, &mut on_line);
-            if ended.as_ref().is_ok_and(|ended| *ended != Ended::Halted) {
+            if ended.as_ref().is_ok_and(|ended| *ended != OutputEnd::Halted) {
                 let (acls, attributes) = complaints.lacking();
                 let known = self.limits_of(root);
                 let (no_acls, no_attributes) =
                     (known.no_acls | acls, known.no_attributes | attributes);
-                let now = Limits { no_acls, no_attributes, ..known };
+                let now = FsLimits { no_acls, no_attributes, ..known };
                 if now != known {
                     self.limits.borrow_mut().insert(root.to_owned(), now);
                     continue;
@@ -235,9 +242,9 @@ impl Rsync<'_> {
         }
     }
 
-    fn limits_of(&self, root: &Path) -> Limits {
+    fn limits_of(&self, root: &Path) -> FsLimits {
         let mut limits = self.limits.borrow_mut();
-        let first = || Limits { coarse: coarseness(&root.join(OWN)), ..Limits::default() };
+        let first = || FsLimits { coarse: coarseness(&root.join(OWN)), ..FsLimits::default() };
         *limits.entry(root.to_owned()).or_insert_with(first)
     }
 
@@ -262,8 +269,8 @@ impl Rsync<'_> {
         command
     }
 
-    fn command(&self, root: &Path, scope: Scope<'_>, dry: bool, exact: bool) -> Command {
-        let Limits { no_acls, no_attributes, coarse } = self.limits_of(root);
+    fn command(&self, root: &Path, scope: RsyncScope<'_>, dry: bool, exact: bool) -> Command {
+        let FsLimits { no_acls, no_attributes, coarse } = self.limits_of(root);
         let mut letters = "-lptgoDHS".to_owned();
         for (letter, given) in [('A', !no_acls), ('X', !no_attributes), ('c', exact), ('n', dry)] {
             letters.extend(given.then_some(letter));
@@ -285,12 +292,12 @@ impl Rsync<'_> {
             _ if afresh => {
                 command.args(["-r", "--ignore-existing"]).arg(format!("--max-size={BIG}"))
             }
-            Scope::Everything | Scope::Trees(_) => command.args(["-r", "--delete"]),
-            Scope::Inside(_) => command.args(["-d", "--delete"]),
-            Scope::These(_) => command.arg("-d"),
-            Scope::Itself => command.args(["-d", "--exclude=/*"]),
+            RsyncScope::Everything | RsyncScope::Trees(_) => command.args(["-r", "--delete"]),
+            RsyncScope::Inside(_) => command.args(["-d", "--delete"]),
+            RsyncScope::These(_) => command.arg("-d"),
+            RsyncScope::Itself => command.args(["-d", "--exclude=/*"]),
         };
-        if !matches!(scope, Scope::Everything | Scope::Itself) {
+        if !matches!(scope, RsyncScope::Everything | RsyncScope::Itself) {
             command.args(["--ignore-missing-args", "--files-from=-", "--from0"]);
         }
         // With one directory for all that is half written, ext4 takes three times as long.
@@ -305,8 +312,8 @@ impl Rsync<'_> {
 }
 
 /// Everything is fetched at once only into an empty directory.
-fn is_afresh(scope: Scope<'_>, dry: bool) -> bool {
-    !dry && matches!(scope, Scope::Everything)
+fn is_afresh(scope: RsyncScope<'_>, dry: bool) -> bool {
+    !dry && matches!(scope, RsyncScope::Everything)
 }
 
 /// To how many seconds the file system of this directory of ours keeps times; `None`: more finely.
@@ -332,11 +339,11 @@ fn seconds(stamp: &str) -> Option<i64> {
 }
 
 /// The names, each ended by a zero byte: an option or a comment is none with `./` before it.
-fn list_of(scope: Scope<'_>) -> io::Result<OwnedFd> {
+fn list_of(scope: RsyncScope<'_>) -> io::Result<OwnedFd> {
     let (names, end) = match scope {
-        Scope::Everything | Scope::Itself => (&[][..], &b"\0"[..]),
-        Scope::Inside(names) => (names, &b"/\0"[..]),
-        Scope::Trees(names) | Scope::These(names) => (names, &b"\0"[..]),
+        RsyncScope::Everything | RsyncScope::Itself => (&[][..], &b"\0"[..]),
+        RsyncScope::Inside(names) => (names, &b"/\0"[..]),
+        RsyncScope::Trees(names) | RsyncScope::These(names) => (names, &b"\0"[..]),
     };
     let list = rustix::fs::memfd_create("names", rustix::fs::MemfdFlags::CLOEXEC)?;
     let mut list = io::BufWriter::new(fs::File::from(list));
@@ -394,7 +401,7 @@ fn blocked(complaint: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Reads `CODE SIZE@TIME NAME//MORE`; `None`: it is nothing of that kind.
-pub(super) fn item(line: &[u8]) -> Option<Item> {
+pub(super) fn item(line: &[u8]) -> Option<RsyncItem> {
     let (code, rest) = line.split_at_checked(11)?;
     let rest = rest.strip_prefix(b" ")?;
     let blank = rest.iter().position(|byte| *byte == b' ')?;
@@ -403,15 +410,19 @@ pub(super) fn item(line: &[u8]) -> Option<Item> {
     let (name, more) = (unescaped(&rest[..end]), &rest[end + 2..]);
     let leader = more.strip_prefix(b" => ").map(unescaped).filter(|_| code[1] != b'L');
     let change = match code {
-        [b'*', ..] => Change::Gone,
+        [b'*', ..] => ItemChange::Gone,
         [b'.' | b'h', _, rest @ ..] if leader.is_none() => {
-            if rest.iter().all(|byte| *byte == b' ') { Change::None } else { Change::Attributes }
+            if rest.iter().all(|byte| *byte == b' ') {
+                ItemChange::None
+            } else {
+                ItemChange::Attributes
+            }
         }
-        _ => Change::Content,
+        _ => ItemChange::Content,
     };
     let size = std::str::from_utf8(size).ok()?;
     let (size, modified) = size.split_once('@').unwrap_or((size, ""));
-    Some(Item {
+    Some(RsyncItem {
         change,
         is_dir: more == b"/",
         bytes: size.parse().ok()?,
@@ -503,17 +514,17 @@ mod tests {
     fn lines_are_read_whatever_the_names_are() {
         let read = |line: &[u8]| item(line).expect("an item");
         let plain = read(b">f+++++++++ 12 a/b c//");
-        assert_eq!((plain.change, plain.bytes, plain.is_dir), (Change::Content, 12, false));
+        assert_eq!((plain.change, plain.bytes, plain.is_dir), (ItemChange::Content, 12, false));
         assert_eq!(plain.name, Path::new("a/b c"));
-        assert_eq!(read(b"*deleting   0 old///").change, Change::Gone);
+        assert_eq!(read(b"*deleting   0 old///").change, ItemChange::Gone);
         assert!(read(b"*deleting   0 old///").is_dir && !read(b"*deleting   0 old//").is_dir);
         assert_eq!(read(b".d..t...... 4096 .///").name, Path::new(""));
-        assert_eq!(read(b".f          1 x//").change, Change::None);
-        assert_eq!(read(b"hf          1 x//").change, Change::None);
-        assert_eq!(read(b".f...p..... 1 x//").change, Change::Attributes);
+        assert_eq!(read(b".f          1 x//").change, ItemChange::None);
+        assert_eq!(read(b"hf          1 x//").change, ItemChange::None);
+        assert_eq!(read(b".f...p..... 1 x//").change, ItemChange::Attributes);
         let link = read(b"hf+++++++++ 1 b// => a\\#012");
         assert_eq!(link.leader.as_deref(), Some(Path::new("a\n")));
-        assert_eq!(link.change, Change::Content);
+        assert_eq!(link.change, ItemChange::Content);
         let symlink = read(b"cL+++++++++ 8 s// -> x => //y");
         assert_eq!((symlink.leader, symlink.name), (None, "s".into()));
         let name = read(b">f+++++++++ 1 back\\#134#123 \\#01 \xff//").name;

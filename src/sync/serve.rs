@@ -1,10 +1,10 @@
 //! What another node may do here by ssh: talk to the companion, read the files of a group that
 //! this node owns, and read its conflict copies. sshd starts this program, whatever the other node
 //! has asked for.
+use super::conflict_store::KEPT;
 use super::differences::UNDO;
-use super::kept::KEPT;
 use super::programs;
-use super::words::{Name, unescaped};
+use super::protocol::{WirePath, unescaped};
 use latido_config::SYNC_DOOR;
 use latido_platform::landlock::read_only;
 use std::ffi::{OsStr, OsString};
@@ -113,7 +113,7 @@ fn pass_on(from: &mut impl Read, to: &mut impl Write) -> io::Result<()> {
 fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Error, String> {
     let (options, path) = read(asked)?;
     let listed = std::fs::read(place.join("paths")).unwrap_or_default();
-    let known: Vec<Name> = serde_json::from_slice(&listed).unwrap_or_default();
+    let known: Vec<WirePath> = serde_json::from_slice(&listed).unwrap_or_default();
     let is_saved = [KEPT, UNDO].iter().any(|dir| path.starts_with(place.join(dir)));
     if !is_saved && !known.iter().any(|known| known.0 == path) {
         return Err(format!("no [[sync]] here has {}", path.display()));
@@ -144,7 +144,7 @@ fn confine(path: &Path) -> Result<(), String> {
 
 /// Whether this node owns the files, and the other one has a right to them.
 fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
-    let name = serde_json::to_string(&Name::from(path)).unwrap_or_default();
+    let name = serde_json::to_string(&WirePath::from(path)).unwrap_or_default();
     let door = knock(runtime, &format!("may {node} {}", name.trim_matches('"')))?;
     let mut answer = String::new();
     let read = door.set_read_timeout(Some(PATIENCE));

@@ -13,10 +13,10 @@
 //! ```
 use super::identity::{self, PublicKey};
 use super::programs;
-use super::ssh::{Unreached, addresses, connect};
+use super::ssh::{ConnectError, addresses, connect};
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, SyncSettings};
-use latido_config::{Outlives, format_duration};
+use latido_config::{Durability, format_duration};
 use latido_platform::clock;
 use latido_platform::seal::{from_hex, open, random, seal, to_hex};
 use serde::de::DeserializeOwned;
@@ -48,7 +48,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Who asks, and its key.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-struct Ask {
+struct SetupRequest {
     /// The other side's word.
     word: String,
     /// Is to be in the reply.
@@ -63,7 +63,7 @@ struct Ask {
 /// The answer.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-struct Reply {
+struct SetupReply {
     question: String,
     /// The key of who answers; none: the asker's key was not taken.
     key: Option<String>,
@@ -90,7 +90,7 @@ pub(super) fn answer(
     // Strangers, and what was recorded, get nothing.
     let line = read_line(stream, end).ok()?;
     let settings = settings();
-    let ask: Ask = unseal(&settings, ASK, &line)?;
+    let ask: SetupRequest = unseal(&settings, ASK, &line)?;
     if ask.word != word {
         return None;
     }
@@ -100,10 +100,13 @@ pub(super) fn answer(
 }
 
 /// What is said to it, and whether its key is a new one.
-fn judge(ask: &Ask, settings: &SyncSettings) -> (Reply, bool) {
-    let reply =
-        Reply { question: ask.question.clone(), missing: programs::missing(), ..Reply::default() };
-    let refuse = |why: String| (Reply { refused: Some(why), ..reply.clone() }, false);
+fn judge(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
+    let reply = SetupReply {
+        question: ask.question.clone(),
+        missing: programs::missing(),
+        ..SetupReply::default()
+    };
+    let refuse = |why: String| (SetupReply { refused: Some(why), ..reply.clone() }, false);
     if ask.cluster != settings.cluster || ask.to != settings.node {
         return refuse(format!("it is {} of {}", settings.node, settings.cluster));
     }
@@ -117,11 +120,11 @@ fn judge(ask: &Ask, settings: &SyncSettings) -> (Reply, bool) {
     let known = identity::key_of(settings, &ask.from);
     let renewed = known.as_ref().is_some_and(|known| *known != key);
     if known.as_ref() != Some(&key) && !is_open(settings) {
-        return (Reply { renewed, ..reply }, false);
+        return (SetupReply { renewed, ..reply }, false);
     }
     let own = identity::own_key(settings);
     match own.and_then(|own| Ok((own, identity::learn(settings, &ask.from, &key)?))) {
-        Ok((own, new)) => (Reply { key: Some(own.as_str().to_owned()), ..reply }, new),
+        Ok((own, new)) => (SetupReply { key: Some(own.as_str().to_owned()), ..reply }, new),
         Err(why) => refuse(why),
     }
 }
@@ -204,7 +207,7 @@ fn begin(settings: &SyncSettings) -> Result<(), String> {
     identity::own_key(settings)?;
     let boot = clock::boot().map_err(|error| format!("{}: {error}", clock::BOOT_ID))?;
     let until = clock::now().micros() / 1_000_000 + OPEN_FOR.as_secs();
-    identity::write(&settings.place.join(OPEN), &format!("{boot} {until}\n"), Outlives::Process)
+    identity::write(&settings.place.join(OPEN), &format!("{boot} {until}\n"), Durability::Process)
 }
 
 /// Whether somebody has said that this node is to take new keys. Counted by a clock that nobody
@@ -222,7 +225,7 @@ fn is_open(settings: &SyncSettings) -> bool {
 fn introduce(settings: &SyncSettings, report: &Report, node: &str) -> Result<(), String> {
     let alive = report.nodes.iter().any(|known| known.name == node && known.is_heard());
     let addresses = addresses(settings, report, node);
-    let mut last = Unreached::Nowhere.say(node, alive);
+    let mut last = ConnectError::Nowhere.say(node, alive);
     // Several may answer, and one be the node.
     for address in &addresses {
         let outcome = connect(std::slice::from_ref(address))
@@ -251,7 +254,7 @@ fn exchange(
     };
     let word = send(stream, GREETING).and_then(|()| read_line(stream, end)).map_err(lost)?;
     let question = to_hex(&random::<32>());
-    let ask = Ask {
+    let ask = SetupRequest {
         word,
         question: question.clone(),
         cluster: settings.cluster.clone(),
@@ -260,7 +263,7 @@ fn exchange(
         key: identity::own_key(settings)?.as_str().to_owned(),
     };
     let answer = send(stream, &sealed(settings, ASK, &ask)).and_then(|()| read_line(stream, end));
-    let reply = answer.ok().and_then(|line| unseal::<Reply>(settings, REPLY, &line));
+    let reply = answer.ok().and_then(|line| unseal::<SetupReply>(settings, REPLY, &line));
     let Some(reply) = reply.filter(|reply| reply.question == question) else {
         return Err(format!(
             "{address} cannot read what this node says: the key files differ. Copy this node's \
@@ -318,7 +321,7 @@ fn read_line(mut stream: &TcpStream, end: Instant) -> io::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::known::{Known, place_of};
+    use super::super::known_versions::{KnownVersions, place_of};
     use super::*;
     use latido_config::FileSync;
     use std::net::TcpListener;
@@ -415,7 +418,7 @@ mod tests {
         let dir = Scratch::new("anew");
         let mut pi = node(&dir.0, "pi", 'a');
         pi.syncs = vec![FileSync { group: "www".to_owned(), ..FileSync::of("/srv/www".into()) }];
-        let had = |node| Known::open(&place_of(&pi.place, &pi.syncs[0], node));
+        let had = |node| KnownVersions::open(&place_of(&pi.place, &pi.syncs[0], node));
         let learn = |letter| {
             let key = identity::own_key(&node(&dir.0, "laptop", letter)).expect("a key");
             identity::learn(&pi, "laptop", &key).expect("learned")
@@ -442,7 +445,7 @@ mod tests {
             let word = read_line(stream, end).expect("a word");
             let key = identity::own_key(&laptop).expect("a key").as_str().to_owned();
             let (cluster, from, to) = ("home".into(), "laptop".into(), "pi".into());
-            let ask = Ask { word, question: "?".into(), cluster, from, to, key };
+            let ask = SetupRequest { word, question: "?".into(), cluster, from, to, key };
             let line = line.map_or_else(|| sealed(&laptop, ASK, &ask), str::to_owned);
             send(stream, &line).expect("sent");
             (line, read_line(stream, end))

@@ -27,7 +27,7 @@ pub(super) fn addresses(settings: &SyncSettings, report: &Report, node: &str) ->
 
 /// Why nobody could be connected to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Unreached {
+pub(super) enum ConnectError {
     /// No address of the node is known.
     Nowhere,
     /// The machine at this address says that nobody listens.
@@ -38,40 +38,40 @@ pub(super) enum Unreached {
     Other(String),
 }
 
-impl Unreached {
+impl ConnectError {
     /// For people; `alive`: heartbeats of that node come in.
     pub(super) fn say(&self, node: &str, alive: bool) -> String {
         match self {
-            Unreached::Nowhere => format!(
+            ConnectError::Nowhere => format!(
                 "no address of {node} is known, as no heartbeats come by UDP: add its address to \
                  [[sync]]: `hosts = [\"192.0.2.7\"]`"
             ),
-            Unreached::Closed(address) if alive => format!(
+            ConnectError::Closed(address) if alive => format!(
                 "{node} runs, but nobody listens at {address}, TCP port {SYNC_PORT}: its \
                  configuration needs the same [[sync]]; then `latido reload` there"
             ),
-            Unreached::Closed(address) => {
+            ConnectError::Closed(address) => {
                 format!("nobody listens at {address}, TCP port {SYNC_PORT}: start Latido on {node}")
             }
-            Unreached::Silent(address) => format!(
+            ConnectError::Silent(address) => format!(
                 "{address} does not answer at TCP port {SYNC_PORT}: if {node} runs, a firewall \
                  drops it. There: `ufw allow {SYNC_PORT}/tcp`, or `firewall-cmd --permanent \
                  --add-port={SYNC_PORT}/tcp && firewall-cmd --reload`, or `nft insert rule inet \
                  filter input tcp dport {SYNC_PORT} accept`"
             ),
-            Unreached::Other(why) => format!("no connection to {node} comes about: {why}"),
+            ConnectError::Other(why) => format!("no connection to {node} comes about: {why}"),
         }
     }
 }
 
 /// Connects to each of these addresses, until one answers.
-pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, Unreached> {
-    let mut last = Unreached::Nowhere;
+pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, ConnectError> {
+    let mut last = ConnectError::Nowhere;
     for address in addresses {
         let found: Vec<SocketAddr> = match (address.as_str(), SYNC_PORT).to_socket_addrs() {
             Ok(found) => found.collect(),
             Err(error) => {
-                last = Unreached::Other(format!("{address}: {error}"));
+                last = ConnectError::Other(format!("{address}: {error}"));
                 continue;
             }
         };
@@ -85,12 +85,14 @@ pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, Unreached> {
     Err(last)
 }
 
-fn unreached(address: &str, error: &std::io::Error) -> Unreached {
+fn unreached(address: &str, error: &std::io::Error) -> ConnectError {
     match error.kind() {
-        ErrorKind::ConnectionRefused => Unreached::Closed(address.to_owned()),
+        ErrorKind::ConnectionRefused => ConnectError::Closed(address.to_owned()),
         // Firewalls that refuse aloud say that the host is unreachable.
-        ErrorKind::TimedOut | ErrorKind::HostUnreachable => Unreached::Silent(address.to_owned()),
-        _ => Unreached::Other(format!("{address}: {error}")),
+        ErrorKind::TimedOut | ErrorKind::HostUnreachable => {
+            ConnectError::Silent(address.to_owned())
+        }
+        _ => ConnectError::Other(format!("{address}: {error}")),
     }
 }
 

@@ -14,7 +14,7 @@ const PROVEN: u32 = 10;
 
 /// How a way is.
 #[derive(Clone, Debug)]
-pub(super) struct Standing {
+pub(super) struct UplinkHealth {
     pub(super) state: UplinkState,
     /// Since when it is so.
     pub(super) since: Instant,
@@ -31,10 +31,10 @@ pub(super) struct Standing {
     used: Option<Instant>,
 }
 
-impl Standing {
+impl UplinkHealth {
     /// Nothing is known yet. `trusted`: it is used as soon as it answers.
-    pub(super) fn new(uplink: &Uplink, trusted: bool, now: Instant) -> Standing {
-        Standing {
+    pub(super) fn new(uplink: &Uplink, trusted: bool, now: Instant) -> UplinkHealth {
+        UplinkHealth {
             state: UplinkState::Unknown,
             since: now,
             rise: uplink.rise,
@@ -122,14 +122,14 @@ impl Standing {
 
 /// The way to use. `order`: all of them, best first; `used`: the one that is used; `None`: none.
 pub(super) fn choose(
-    ways: &[Standing],
+    ways: &[UplinkHealth],
     order: &[usize],
     used: Option<usize>,
     now: Instant,
 ) -> Option<usize> {
     let state = |way: usize| ways.get(way).map(|way| way.state);
     let up = |way: &usize| state(*way) == Some(UplinkState::Up);
-    let holds = |way: &Standing| way.state != UplinkState::Down && !way.is_doubtful();
+    let holds = |way: &UplinkHealth| way.state != UplinkState::Down && !way.is_doubtful();
     match used.filter(|used| ways.get(*used).is_some_and(holds)) {
         Some(used) => {
             let mut better = order.iter().take_while(|way| **way != used);
@@ -152,7 +152,7 @@ mod tests {
     /// Two ways that are asked each second; `1` and `0` are the answers of the first one, the
     /// second always works.
     struct Pair {
-        ways: Vec<Standing>,
+        ways: Vec<UplinkHealth>,
         used: Option<usize>,
         now: Instant,
     }
@@ -166,7 +166,7 @@ mod tests {
                 hold: Duration::from_secs(hold),
                 ..Uplink::new("fibre", "eth0")
             };
-            let ways = vec![Standing::new(&uplink, true, now); 2];
+            let ways = vec![UplinkHealth::new(&uplink, true, now); 2];
             Pair { ways, used: None, now }
         }
 
@@ -239,7 +239,7 @@ mod tests {
     fn with_every_way_down_nothing_changes_until_one_works() {
         let now = Instant::now();
         let uplink = Uplink { fall: 1, ..Uplink::new("fibre", "eth0") };
-        let mut ways = vec![Standing::new(&uplink, true, now); 2];
+        let mut ways = vec![UplinkHealth::new(&uplink, true, now); 2];
         ways.iter_mut().for_each(|way| _ = way.fail(now));
         assert_eq!(choose(&ways, &[0, 1], Some(0), now), Some(0));
         assert_eq!(choose(&ways, &[0, 1], None, now), None);

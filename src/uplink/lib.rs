@@ -4,10 +4,10 @@
 //! who may do nothing but open raw sockets and change routes. What it has set outlives it: the next
 //! one goes on from there, and the engine removes it at an orderly end.
 mod choice;
-mod place;
-mod question;
-mod round;
-mod story;
+mod local_route;
+mod probe;
+mod scheduler;
+mod summary;
 mod verdict;
 
 use latido_api::{Client, ClientError};
@@ -31,7 +31,7 @@ pub fn run() -> u8 {
             return 1;
         }
     };
-    let mut round = match round::Round::new(client, settings) {
+    let mut round = match scheduler::UplinkLoop::new(client, settings) {
         Ok(round) => round,
         Err(error) => {
             println!("the ways out cannot be watched: {error}");

@@ -8,7 +8,7 @@ use latido_config::Uplink;
 use std::time::{Duration, Instant};
 
 /// What this node says of itself.
-pub(super) struct Verdict {
+pub(super) struct UplinkVerdict {
     /// By this time every other node has noticed the same.
     grace: Duration,
     /// Why it is bad.
@@ -17,11 +17,11 @@ pub(super) struct Verdict {
     differs: Option<Instant>,
 }
 
-impl Verdict {
-    pub(super) fn new<'a>(ways: impl Iterator<Item = &'a Uplink>) -> Verdict {
+impl UplinkVerdict {
+    pub(super) fn new<'a>(ways: impl Iterator<Item = &'a Uplink>) -> UplinkVerdict {
         // A round in which neither name servers nor targets answer takes two timeouts.
         let round = ways.map(|way| way.every.max(way.timeout * 2)).max().unwrap_or_default();
-        Verdict { grace: round * 2, bad: None, differs: None }
+        UplinkVerdict { grace: round * 2, bad: None, differs: None }
     }
 
     /// `lost`: why no way leads out now. `serves`: whether a group that needs one runs here.
@@ -50,7 +50,7 @@ mod tests {
         let way = Uplink::new("fibre", "eth0");
         let start = Instant::now();
         for (owner_late, other_late) in [(0, 5), (5, 0)] {
-            let [mut owner, mut other] = [(); 2].map(|()| Verdict::new([&way].into_iter()));
+            let [mut owner, mut other] = [(); 2].map(|()| UplinkVerdict::new([&way].into_iter()));
             let mut was_bad = false;
             for second in 0..100 {
                 let now = start + Duration::from_secs(second);

@@ -6,20 +6,20 @@ use std::task::{Context, Poll, ready};
 use tokio::sync::mpsc::Receiver;
 
 /// The body of an answer.
-pub(super) enum Text {
+pub(super) enum ResponseBody {
     /// All of it; `None`: it was taken.
     Whole(Option<Bytes>),
     /// Piece by piece, until the other end of the channel is gone.
     Stream(Receiver<Bytes>),
 }
 
-impl From<String> for Text {
-    fn from(text: String) -> Text {
-        Text::Whole(Some(text.into()))
+impl From<String> for ResponseBody {
+    fn from(text: String) -> ResponseBody {
+        ResponseBody::Whole(Some(text.into()))
     }
 }
 
-impl Body for Text {
+impl Body for ResponseBody {
     type Data = Bytes;
     type Error = Infallible;
 
@@ -28,22 +28,22 @@ impl Body for Text {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
         let piece = match self.get_mut() {
-            Text::Whole(text) => text.take().filter(|text| !text.is_empty()),
-            Text::Stream(pieces) => ready!(pieces.poll_recv(context)),
+            ResponseBody::Whole(text) => text.take().filter(|text| !text.is_empty()),
+            ResponseBody::Stream(pieces) => ready!(pieces.poll_recv(context)),
         };
         Poll::Ready(piece.map(|piece| Ok(Frame::data(piece))))
     }
 
     fn is_end_stream(&self) -> bool {
-        matches!(self, Text::Whole(text) if text.as_ref().is_none_or(Bytes::is_empty))
+        matches!(self, ResponseBody::Whole(text) if text.as_ref().is_none_or(Bytes::is_empty))
     }
 
     fn size_hint(&self) -> SizeHint {
         match self {
-            Text::Whole(text) => {
+            ResponseBody::Whole(text) => {
                 SizeHint::with_exact(text.as_ref().map_or(0, |text| text.len() as u64))
             }
-            Text::Stream(_) => SizeHint::default(),
+            ResponseBody::Stream(_) => SizeHint::default(),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The connection to the engine's control socket: questions and their answers, and events in
 //! between.
-use latido_api::{Answer, EventsReport, Request};
+use latido_api::{ControlReply, ControlRequest, EventsReport};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::io;
@@ -18,11 +18,11 @@ const LONGEST: usize = 4096;
 const LINE_MAX: u64 = 1 << 20;
 
 /// Who asks; one question at a time.
-pub(super) struct Engine {
-    connection: Mutex<Talk>,
+pub(super) struct EngineClient {
+    connection: Mutex<EngineConn>,
 }
 
-struct Talk {
+struct EngineConn {
     writer: OwnedWriteHalf,
     answers: mpsc::Receiver<String>,
     /// Answers that will still come: some belong to questions that were given up.
@@ -31,37 +31,46 @@ struct Talk {
 
 /// Tells news from answers: only those have this field.
 #[derive(Deserialize)]
-struct News {
+struct PushMarker {
     more: Option<bool>,
 }
 
-impl Engine {
+impl EngineClient {
     /// Over an open connection. The second value gets the events that are asked for.
     ///
     /// # Errors
     /// The connection is none.
     pub(super) fn connect(
         connection: UnixStream,
-    ) -> io::Result<(Engine, mpsc::Receiver<EventsReport>)> {
+    ) -> io::Result<(EngineClient, mpsc::Receiver<EventsReport>)> {
         connection.set_nonblocking(true)?;
         let (reader, writer) = tokio::net::UnixStream::from_std(connection)?.into_split();
         let (answers, answered) = mpsc::channel(4);
         let (news, events) = mpsc::channel(64);
         tokio::spawn(read(reader, answers, news));
-        Ok((Engine { connection: Mutex::new(Talk { writer, answers: answered, owed: 0 }) }, events))
+        Ok((
+            EngineClient {
+                connection: Mutex::new(EngineConn { writer, answers: answered, owed: 0 }),
+            },
+            events,
+        ))
     }
 
     /// Asks, and reads the answer.
     ///
     /// # Errors
     /// It was refused, or the engine has ended: why, and what to do.
-    pub(super) async fn ask<T: DeserializeOwned>(&self, request: &Request) -> Result<T, String> {
+    pub(super) async fn ask<T: DeserializeOwned>(
+        &self,
+        request: &ControlRequest,
+    ) -> Result<T, String> {
         let line = self.send(request).await?;
         let line = match line {
             Some(line) => line,
             None => return Err("the engine does not answer: see its log".to_owned()),
         };
-        let answer: Answer = serde_json::from_str(&line).map_err(|error| error.to_string())?;
+        let answer: ControlReply =
+            serde_json::from_str(&line).map_err(|error| error.to_string())?;
         if !answer.ok {
             let (why, cure) = (answer.why.unwrap_or_default(), answer.cure.unwrap_or_default());
             return Err(format!("{why}; {cure}"));
@@ -73,11 +82,11 @@ impl Engine {
     ///
     /// # Errors
     /// The engine has ended.
-    pub(super) async fn follow(&self, request: &Request) -> Result<(), String> {
+    pub(super) async fn follow(&self, request: &ControlRequest) -> Result<(), String> {
         write(&mut self.connection.lock().await.writer, request).await
     }
 
-    async fn send(&self, request: &Request) -> Result<Option<String>, String> {
+    async fn send(&self, request: &ControlRequest) -> Result<Option<String>, String> {
         let mut talk = self.connection.lock().await;
         write(&mut talk.writer, request).await?;
         talk.owed += 1;
@@ -94,7 +103,7 @@ impl Engine {
     }
 }
 
-async fn write(writer: &mut OwnedWriteHalf, request: &Request) -> Result<(), String> {
+async fn write(writer: &mut OwnedWriteHalf, request: &ControlRequest) -> Result<(), String> {
     let mut line = serde_json::to_vec(request).map_err(|error| error.to_string())?;
     line.push(b'\n');
     if line.len() > LONGEST {
@@ -117,7 +126,8 @@ async fn read(
         if !matches!(read, Ok(1..)) {
             return;
         }
-        let is_news = serde_json::from_str::<News>(&line).is_ok_and(|news| news.more.is_some());
+        let is_news =
+            serde_json::from_str::<PushMarker>(&line).is_ok_and(|news| news.more.is_some());
         if is_news {
             if let Ok(events) = serde_json::from_str(&line)
                 && news.send(events).await.is_err()

@@ -5,16 +5,16 @@
 //! cluster's, so that they need no TLS. A recorded question, sent again, is answered with what its
 //! sender cannot read. An order (somebody has logged in here and moves a group there) is carried
 //! out once: it bears a word that the other desk has given out for one order.
-use super::names;
-use super::notify::Told;
-use super::state::Desk;
+use super::ddns;
+use super::notify::ChannelReport;
+use super::state::WebState;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
 use latido_api::history::{self, Record, Ring};
 use latido_api::report::Report;
-use latido_api::{Answer, Request};
+use latido_api::{ControlReply, ControlRequest};
 use latido_config::PAGE_PORT;
 use latido_platform::seal::{random, seal, to_hex};
 use serde::{Deserialize, Serialize};
@@ -47,7 +47,7 @@ const TICKETS: usize = 64;
 /// A question.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-struct Question {
+struct PeerRequest {
     /// Who asks.
     node: String,
     /// The number of the last event that it has of us.
@@ -55,13 +55,13 @@ struct Question {
     /// The last news that it has of us.
     seen: u64,
     /// What somebody wants done here, and the word that permits it.
-    order: Option<(String, Request)>,
+    order: Option<(String, ControlRequest)>,
 }
 
 /// What one desk tells another.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Words {
+pub(super) struct PeerUpdate {
     /// Who says it.
     pub(super) node: String,
     /// Its clock, in seconds since 1970.
@@ -77,20 +77,20 @@ pub(super) struct Words {
     /// The number of its last event.
     pub(super) last: u64,
     /// What people were told by it, or are being told.
-    pub(super) told: Vec<Told>,
+    pub(super) told: Vec<ChannelReport>,
     /// What those who answer for names were told by it.
-    pub(super) names: Vec<names::Told>,
+    pub(super) names: Vec<ddns::SentUpdate>,
     /// Permits one order.
     pub(super) ticket: String,
     /// What came of an order.
-    pub(super) done: Option<Answer>,
+    pub(super) done: Option<ControlReply>,
 }
 
 /// Words that permit an order, each once.
 #[derive(Default)]
-pub(super) struct Tickets(std::sync::Mutex<VecDeque<String>>);
+pub(super) struct OneTimeTokens(std::sync::Mutex<VecDeque<String>>);
 
-impl Tickets {
+impl OneTimeTokens {
     fn give(&self) -> String {
         let mut tickets = latido_platform::thread::lock(&self.0);
         if tickets.len() == TICKETS {
@@ -109,14 +109,14 @@ impl Tickets {
 }
 
 /// Answers a question of another desk; `None`: it is from none.
-pub(super) async fn answer(desk: &Arc<Desk>, sealed: &[u8]) -> Option<Vec<u8>> {
+pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>> {
     let text = desk.open(b"question", sealed).await?;
-    let question: Question = serde_json::from_slice(&text).ok()?;
-    let mut words = Words::default();
+    let question: PeerRequest = serde_json::from_slice(&text).ok()?;
+    let mut words = PeerUpdate::default();
     if let Some((ticket, order)) = &question.order {
         words.done = Some(match desk.tickets.take(ticket) {
             true => desk.order(order).await,
-            false => Answer::no("the order came too late, or twice", "try again"),
+            false => ControlReply::no("the order came too late, or twice", "try again"),
         });
     } else {
         let mut news = desk.own_news();
@@ -152,13 +152,13 @@ fn now() -> f64 {
 }
 
 /// Asks every other node's desk until the end.
-pub(super) async fn run(desk: Arc<Desk>) {
+pub(super) async fn run(desk: Arc<WebState>) {
     for node in desk.others().into_keys() {
         tokio::spawn(ask(desk.clone(), node));
     }
 }
 
-async fn ask(desk: Arc<Desk>, node: String) {
+async fn ask(desk: Arc<WebState>, node: String) {
     let ring = Ring::new(kept(&desk, &node), KEPT);
     let mut known = ring.read();
     history::settle_times(&mut known);
@@ -176,7 +176,7 @@ async fn ask(desk: Arc<Desk>, node: String) {
 }
 
 /// Where another node's records are kept: `latido events` reads them there.
-fn kept(desk: &Desk, node: &str) -> PathBuf {
+fn kept(desk: &WebState, node: &str) -> PathBuf {
     history::place(&desk.known.place, &desk.known.cluster, node).join(history::ELSEWHERE)
 }
 
@@ -194,9 +194,9 @@ async fn keep(ring: Ring, place: PathBuf, mut waiting: mpsc::Receiver<Vec<Record
     }
 }
 
-type Connection = SendRequest<Full<Bytes>>;
+type PeerConn = SendRequest<Full<Bytes>>;
 
-async fn connect(desk: &Desk, node: &str) -> Result<(Connection, SocketAddr), String> {
+async fn connect(desk: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), String> {
     let mut why = "its address is not known: name it in `nodes` of [page]".to_owned();
     for address in addresses(desk, node).await {
         match timeout(Duration::from_secs(2), TcpStream::connect(address)).await {
@@ -218,7 +218,7 @@ async fn connect(desk: &Desk, node: &str) -> Result<(Connection, SocketAddr), St
 
 /// Where a node's desk may be: where it was, from where its heartbeats come, then what the
 /// configuration names.
-async fn addresses(desk: &Desk, node: &str) -> Vec<SocketAddr> {
+async fn addresses(desk: &WebState, node: &str) -> Vec<SocketAddr> {
     let status = desk.status();
     let known = status.iter().flat_map(|(report, _)| &report.nodes);
     let heard = known.filter(|one| one.name == node).filter_map(|one| one.address.clone());
@@ -247,7 +247,7 @@ async fn addresses(desk: &Desk, node: &str) -> Vec<SocketAddr> {
 }
 
 async fn talk(
-    desk: &Arc<Desk>,
+    desk: &Arc<WebState>,
     node: &str,
     writes: &mpsc::Sender<Vec<Record>>,
 ) -> Result<(), String> {
@@ -261,7 +261,7 @@ async fn talk(
             })
             .unwrap_or_default();
         let node_here = desk.node().to_owned();
-        let question = Question { node: node_here, since, seen, order: None };
+        let question = PeerRequest { node: node_here, since, seen, order: None };
         let words = send(desk, &mut connection, &question).await?;
         let right = words.node == node;
         desk.with_other(node, |other| match right {
@@ -279,10 +279,10 @@ async fn talk(
 }
 
 async fn send(
-    desk: &Desk,
-    connection: &mut Connection,
-    question: &Question,
-) -> Result<Words, String> {
+    desk: &WebState,
+    connection: &mut PeerConn,
+    question: &PeerRequest,
+) -> Result<PeerUpdate, String> {
     let text = serde_json::to_vec(question).map_err(|error| error.to_string())?;
     let sealed = seal(&desk.keys(), b"question", &text);
     let purpose = purpose(&sealed);
@@ -307,7 +307,12 @@ async fn send(
 }
 
 /// Notes what another desk has said.
-fn take(desk: &Arc<Desk>, node: &str, mut words: Words, writes: &mpsc::Sender<Vec<Record>>) {
+fn take(
+    desk: &Arc<WebState>,
+    node: &str,
+    mut words: PeerUpdate,
+    writes: &mpsc::Sender<Vec<Record>>,
+) {
     // By our clock: only then the records of both can be put into one order.
     let late = now() - words.time;
     let mut events = std::mem::take(&mut words.events);
@@ -343,21 +348,25 @@ fn take(desk: &Arc<Desk>, node: &str, mut words: Words, writes: &mpsc::Sender<Ve
 ///
 /// # Errors
 /// Why not, and what to do.
-pub(super) async fn order(desk: &Desk, node: &str, order: Request) -> Answer {
+pub(super) async fn order(desk: &WebState, node: &str, order: ControlRequest) -> ControlReply {
     let ticket =
         desk.with_other(node, |other| other.said.as_ref().map(|(words, _)| words.ticket.clone()));
     let Some(Some(ticket)) = ticket else {
-        return Answer::no(format!("the desk of {node} is not reached"), "give the command there");
+        return ControlReply::no(
+            format!("the desk of {node} is not reached"),
+            "give the command there",
+        );
     };
     let sent = async {
         let (mut connection, _) = connect(desk, node).await?;
         let order = Some((ticket, order));
-        let question = Question { node: desk.node().to_owned(), order, ..Question::default() };
+        let question =
+            PeerRequest { node: desk.node().to_owned(), order, ..PeerRequest::default() };
         send(desk, &mut connection, &question).await
     };
     match sent.await {
         Ok(words) => words.done.unwrap_or_default(),
-        Err(why) => Answer::no(format!("{node}: {why}"), "give the command there"),
+        Err(why) => ControlReply::no(format!("{node}: {why}"), "give the command there"),
     }
 }
 
@@ -368,7 +377,7 @@ mod tests {
 
     #[test]
     fn a_ticket_permits_one_order() {
-        let tickets = Tickets::default();
+        let tickets = OneTimeTokens::default();
         let ticket = tickets.give();
         assert!(tickets.take(&ticket) && !tickets.take(&ticket) && !tickets.take(""));
         let first = tickets.give();

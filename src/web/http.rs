@@ -6,7 +6,7 @@ use hyper::body::Bytes;
 use hyper::client::conn::http1;
 use hyper::{Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
-use latido_config::Enclosed;
+use latido_config::InlinedFile;
 use rustls::pki_types::ServerName;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -19,24 +19,24 @@ const ANSWER: usize = 64 << 10;
 
 /// Why a server does not do what it is asked for, and what to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Failure {
+pub(super) enum HttpError {
     /// It may work in a while: nobody answers.
     Later(String),
     /// It works only after somebody has changed something.
     Refused(String),
 }
 
-impl Failure {
+impl HttpError {
     /// In words.
     pub(super) fn why(&self) -> &str {
-        let (Failure::Later(why) | Failure::Refused(why)) = self;
+        let (HttpError::Later(why) | HttpError::Refused(why)) = self;
         why
     }
 }
 
 /// What is sent.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Call {
+pub(super) struct HttpCall {
     pub(super) url: String,
     pub(super) head: Vec<(String, String)>,
     /// `None`: nothing is sent, only fetched.
@@ -49,7 +49,7 @@ pub(super) struct Call {
 
 /// What a server has answered.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Answer {
+pub(super) struct HttpReply {
     pub(super) status: u16,
     /// The same in words: `404 Not Found`.
     pub(super) said: String,
@@ -72,15 +72,15 @@ pub(super) fn host(url: &str) -> &str {
 ///
 /// # Errors
 /// It does not.
-pub(super) async fn ping(url: &str) -> Result<(), Failure> {
-    send(&Call { url: url.to_owned(), ..Call::default() }, &None).await
+pub(super) async fn ping(url: &str) -> Result<(), HttpError> {
+    send(&HttpCall { url: url.to_owned(), ..HttpCall::default() }, &None).await
 }
 
 /// Sends a request. The server says that it has taken it.
 ///
 /// # Errors
 /// It does not: why, and what to do.
-pub(super) async fn send(call: &Call, ca: &Option<Enclosed>) -> Result<(), Failure> {
+pub(super) async fn send(call: &HttpCall, ca: &Option<InlinedFile>) -> Result<(), HttpError> {
     // What it says besides that all is well, nobody reads, or waits for.
     judge(&ask(call, ca, |status| !status.is_success()).await?)
 }
@@ -89,21 +89,28 @@ pub(super) async fn send(call: &Call, ca: &Option<Enclosed>) -> Result<(), Failu
 ///
 /// # Errors
 /// It is not reached, or does not answer.
-pub(super) async fn fetch(call: &Call, ca: &Option<Enclosed>) -> Result<Answer, Failure> {
+pub(super) async fn fetch(
+    call: &HttpCall,
+    ca: &Option<InlinedFile>,
+) -> Result<HttpReply, HttpError> {
     ask(call, ca, |_| true).await
 }
 
 /// Whether the rest of an answer is read.
-type Reads = fn(StatusCode) -> bool;
+type BodyFilter = fn(StatusCode) -> bool;
 
-async fn ask(call: &Call, ca: &Option<Enclosed>, reads: Reads) -> Result<Answer, Failure> {
+async fn ask(
+    call: &HttpCall,
+    ca: &Option<InlinedFile>,
+    reads: BodyFilter,
+) -> Result<HttpReply, HttpError> {
     let url: Uri = call.url.parse().map_err(|_| {
         let why = "its address is none that a web server has; write odd characters as %20";
-        Failure::Refused(why.to_owned())
+        HttpError::Refused(why.to_owned())
     })?;
     let (Some(host), Some(scheme)) = (url.host(), url.scheme_str()) else {
         let why = "its address has no host; it begins with https:// or http://";
-        return Err(Failure::Refused(why.to_owned()));
+        return Err(HttpError::Refused(why.to_owned()));
     };
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let is_tls = scheme == "https";
@@ -113,11 +120,12 @@ async fn ask(call: &Call, ca: &Option<Enclosed>, reads: Reads) -> Result<Answer,
     if !is_tls {
         return exchange(stream, request, reads).await;
     }
-    let name = ServerName::try_from(host.to_owned())
-        .map_err(|_| Failure::Refused(format!("{host} is no name that a certificate can have")))?;
+    let name = ServerName::try_from(host.to_owned()).map_err(|_| {
+        HttpError::Refused(format!("{host} is no name that a certificate can have"))
+    })?;
     let connector = tokio_rustls::TlsConnector::from(trust::client(ca)?);
     let stream = connector.connect(name, stream).await.map_err(|error| {
-        trust::refusal(&error).unwrap_or_else(|| Failure::Later(format!("{host}: {error}")))
+        trust::refusal(&error).unwrap_or_else(|| HttpError::Later(format!("{host}: {error}")))
     })?;
     exchange(stream, request, reads).await
 }
@@ -130,9 +138,9 @@ pub(super) async fn connect(
     host: &str,
     port: u16,
     by_ipv6: Option<bool>,
-) -> Result<TcpStream, Failure> {
+) -> Result<TcpStream, HttpError> {
     let addresses = resolve::addresses(host, port).await.map_err(|error| {
-        Failure::Later(format!("{host}: {error}; look at this machine's name server"))
+        HttpError::Later(format!("{host}: {error}; look at this machine's name server"))
     })?;
     let mut last = match by_ipv6 {
         None => "it has no address".to_owned(),
@@ -147,10 +155,10 @@ pub(super) async fn connect(
             Err(_) => last = format!("{address}: no answer"),
         }
     }
-    Err(Failure::Later(format!("{last}; is it reached from this machine?")))
+    Err(HttpError::Later(format!("{last}; is it reached from this machine?")))
 }
 
-fn request(call: &Call, url: &Uri) -> Result<Request<Full<Bytes>>, Failure> {
+fn request(call: &HttpCall, url: &Uri) -> Result<Request<Full<Bytes>>, HttpError> {
     let path = url.path_and_query().map_or("/", |path| path.as_str());
     let authority = url.authority().map_or("", |authority| authority.as_str());
     let host = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
@@ -170,20 +178,20 @@ fn request(call: &Call, url: &Uri) -> Result<Request<Full<Bytes>>, Failure> {
     let body = Bytes::from(call.body.clone().unwrap_or_default());
     request.body(Full::new(body)).map_err(|_| {
         let why = "a line of its `headers` has a name that none can have";
-        Failure::Refused(why.to_owned())
+        HttpError::Refused(why.to_owned())
     })
 }
 
 async fn exchange<S>(
     stream: S,
     request: Request<Full<Bytes>>,
-    reads: Reads,
-) -> Result<Answer, Failure>
+    reads: BodyFilter,
+) -> Result<HttpReply, HttpError>
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let lost = |error: hyper::Error| {
-        Failure::Later(format!("it has closed the connection without an answer: {error}"))
+        HttpError::Later(format!("it has closed the connection without an answer: {error}"))
     };
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(lost)?;
     let connection = tokio::spawn(connection);
@@ -196,7 +204,7 @@ where
     outcome
 }
 
-async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: Reads) -> Answer {
+async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: BodyFilter) -> HttpReply {
     let status = answer.status();
     let line = |name: &str| answer.headers().get(name)?.to_str().ok().map(str::to_owned);
     let (location, wait) = (line("location"), line("retry-after"));
@@ -209,7 +217,7 @@ async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: Reads) -> A
         text.extend(frame.data_ref().into_iter().flatten());
     }
     text.truncate(ANSWER);
-    Answer {
+    HttpReply {
         status: status.as_u16(),
         said: status.to_string(),
         location,
@@ -219,7 +227,7 @@ async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: Reads) -> A
 }
 
 /// Whether a server has taken what it was sent.
-fn judge(answer: &Answer) -> Result<(), Failure> {
+fn judge(answer: &HttpReply) -> Result<(), HttpError> {
     if (200..300).contains(&answer.status) {
         return Ok(());
     }
@@ -236,13 +244,15 @@ fn judge(answer: &Answer) -> Result<(), Failure> {
             // The rest of that address may be a secret.
             Some(to) => {
                 let to = clean(host(to));
-                Failure::Refused(format!("{why}; write the address it leads to, at {to}"))
+                HttpError::Refused(format!("{why}; write the address it leads to, at {to}"))
             }
-            None => Failure::Refused(format!("{why}; look at the address")),
+            None => HttpError::Refused(format!("{why}; look at the address")),
         },
-        401 | 403 => Failure::Refused(format!("{why}; look at the secret and at who may do this")),
-        408 | 425 | 429 => Failure::Later(format!("{why}; it is tried again")),
-        400..500 => Failure::Refused(format!("{why}; look at the address and the template")),
-        _ => Failure::Later(format!("{why}; look at that server, it is tried again")),
+        401 | 403 => {
+            HttpError::Refused(format!("{why}; look at the secret and at who may do this"))
+        }
+        408 | 425 | 429 => HttpError::Later(format!("{why}; it is tried again")),
+        400..500 => HttpError::Refused(format!("{why}; look at the address and the template")),
+        _ => HttpError::Later(format!("{why}; look at that server, it is tried again")),
     })
 }

@@ -15,21 +15,21 @@
 //!                              └───► names ──► who answers for names in the Internet
 //! ```
 mod body;
+mod commands;
+mod connections;
+mod ddns;
 mod engine;
+mod engine_requests;
 mod exchange;
-mod guests;
+mod history;
 mod http;
 mod login;
 mod metrics;
-mod names;
 mod notify;
-mod orders;
 mod page;
-mod past;
 mod resolve;
 mod routes;
 mod server;
-mod settings;
 mod spanish;
 mod state;
 mod tls;
@@ -37,14 +37,14 @@ mod trust;
 mod view;
 mod watches;
 
+pub use ddns::{ASKED_AGAIN, NameReport, names_told};
 pub use login::hash;
-pub use names::{ASKED_AGAIN, NameReport, names_told};
-pub use notify::{Open, open_notices, way_labels};
+pub use notify::{OpenIncident, open_notices, way_labels};
 
-use engine::Engine;
+use engine::EngineClient;
 use latido_api::DeskReport;
 use rustix::process::{Signal, set_parent_process_death_signal};
-use state::Desk;
+use state::WebState;
 use std::io::Write as _;
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
@@ -79,14 +79,14 @@ pub fn run() -> u8 {
 }
 
 async fn serve(connection: UnixStream) -> u8 {
-    let (engine, events) = match Engine::connect(connection) {
+    let (engine, events) = match EngineClient::connect(connection) {
         Ok(connected) => connected,
         Err(error) => {
             println!("the connection to the engine cannot be used: {error}");
             return 1;
         }
     };
-    let known: DeskReport = match engine.ask(&settings::request()).await {
+    let known: DeskReport = match engine.ask(&engine_requests::request()).await {
         Ok(known) => known,
         Err(why) => {
             println!("the engine does not say what to do: {why}");
@@ -96,9 +96,9 @@ async fn serve(connection: UnixStream) -> u8 {
     for trouble in &known.troubles {
         println!("{trouble}");
     }
-    let desk = Arc::new(Desk::new(known, engine));
+    let desk = Arc::new(WebState::new(known, engine));
     tokio::spawn(exchange::run(desk.clone()));
-    tokio::spawn(names::run(desk.clone()));
+    tokio::spawn(ddns::run(desk.clone()));
     tokio::spawn(notify::run(desk.clone()));
     tokio::spawn(server::run(desk.clone()));
     tokio::spawn(live());

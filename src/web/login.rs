@@ -2,7 +2,7 @@
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use argon2::{Algorithm, Argon2, Params, Version};
-use latido_platform::seal::{Keys, from_hex, open, random, seal, to_hex};
+use latido_platform::seal::{SealKeys, from_hex, open, random, seal, to_hex};
 use latido_platform::thread::lock;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
@@ -51,7 +51,11 @@ impl Session {
     /// The session of a cookie; `None`: it is none, or over, or its user is gone.
     ///
     /// Every node of the cluster opens it: after a takeover nobody has to log in again.
-    pub(super) fn read(cookie: &str, keys: &Keys, users: &[(String, String)]) -> Option<Session> {
+    pub(super) fn read(
+        cookie: &str,
+        keys: &SealKeys,
+        users: &[(String, String)],
+    ) -> Option<Session> {
         let text = open(keys, b"session", &from_hex(cookie)?)?;
         let session: Session = serde_json::from_slice(&text).ok()?;
         let (_, hash) = users.iter().find(|(name, _)| *name == session.user)?;
@@ -61,7 +65,7 @@ impl Session {
     }
 
     /// The cookie's value.
-    pub(super) fn cookie(&self, keys: &Keys) -> String {
+    pub(super) fn cookie(&self, keys: &SealKeys) -> String {
         to_hex(&seal(keys, b"session", &serde_json::to_vec(self).unwrap_or_default()))
     }
 }
@@ -77,15 +81,15 @@ fn mark(hash: &str) -> String {
 }
 
 /// The wrong passwords that came from an address.
-struct Guesses {
+struct FailedLogins {
     from: IpAddr,
     count: u32,
     last: Instant,
 }
 
 /// Lets people in.
-pub(super) struct Door {
-    guesses: Mutex<Vec<Guesses>>,
+pub(super) struct Authenticator {
+    guesses: Mutex<Vec<FailedLogins>>,
     /// One at a time: hashes take memory.
     turn: tokio::sync::Semaphore,
     waiting: tokio::sync::Semaphore,
@@ -93,35 +97,39 @@ pub(super) struct Door {
 
 /// Why somebody does not come in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Refused {
+pub(super) enum LoginError {
     /// The name or the password is wrong.
     Wrong,
     /// Too many wrong ones came from there: so long nobody is asked.
     Wait(Duration),
 }
 
-impl Default for Door {
-    fn default() -> Door {
+impl Default for Authenticator {
+    fn default() -> Authenticator {
         let turn = tokio::sync::Semaphore::new(1);
-        Door { guesses: Mutex::default(), turn, waiting: tokio::sync::Semaphore::new(WAITING) }
+        Authenticator {
+            guesses: Mutex::default(),
+            turn,
+            waiting: tokio::sync::Semaphore::new(WAITING),
+        }
     }
 }
 
-impl Door {
+impl Authenticator {
     /// Looks at a name and a password that came from an address.
     pub(super) async fn enter(
         &self,
         (name, password): (&str, String),
         from: IpAddr,
         users: &[(String, String)],
-    ) -> Result<Session, Refused> {
+    ) -> Result<Session, LoginError> {
         if let Some(left) = self.pause(from) {
-            return Err(Refused::Wait(left));
+            return Err(LoginError::Wait(left));
         }
         let Ok(_place) = self.waiting.try_acquire() else {
-            return Err(Refused::Wait(Duration::from_secs(2)));
+            return Err(LoginError::Wait(Duration::from_secs(2)));
         };
-        let Ok(_turn) = self.turn.acquire().await else { return Err(Refused::Wrong) };
+        let Ok(_turn) = self.turn.acquire().await else { return Err(LoginError::Wrong) };
         let known = users.iter().find(|(user, _)| user == name).map(|(_, hash)| hash.clone());
         // Who does not exist takes as long as who does.
         let hash = known.clone().unwrap_or_else(|| NOBODY.to_owned());
@@ -129,7 +137,7 @@ impl Door {
         let hash = known.filter(|_| looked.unwrap_or(false));
         let Some(hash) = hash else {
             self.note(from);
-            return Err(Refused::Wrong);
+            return Err(LoginError::Wrong);
         };
         lock(&self.guesses).retain(|one| one.from != from);
         let (user, token) = (name.to_owned(), to_hex(&random::<16>()));
@@ -163,7 +171,7 @@ impl Door {
             let quiet = quiet.map_or(0, |(at, _)| at);
             guesses.swap_remove(quiet);
         }
-        guesses.push(Guesses { from, count: 1, last });
+        guesses.push(FailedLogins { from, count: 1, last });
     }
 }
 
@@ -190,7 +198,7 @@ mod tests {
     fn who_knows_the_password_comes_in_until_it_is_changed() {
         let users = [("ana".to_owned(), hash("correct horse").expect("hashed"))];
         let from = IpAddr::from([192, 0, 2, 1]);
-        let door = Door::default();
+        let door = Authenticator::default();
         run(async {
             let session = door.enter(("ana", "correct horse".into()), from, &users).await;
             let session = session.expect("let in");
@@ -201,8 +209,8 @@ mod tests {
             let changed = [("ana".to_owned(), hash("another one").expect("hashed"))];
             assert_eq!(Session::read(&cookie, &KEYS, &changed), None);
             let refused = door.enter(("ana", "wrong".into()), from, &users).await;
-            assert_eq!(refused, Err(Refused::Wrong));
-            assert_eq!(door.enter(("eve", "".into()), from, &users).await, Err(Refused::Wrong));
+            assert_eq!(refused, Err(LoginError::Wrong));
+            assert_eq!(door.enter(("eve", "".into()), from, &users).await, Err(LoginError::Wrong));
         });
     }
 
@@ -210,11 +218,13 @@ mod tests {
     fn guessing_takes_longer_and_longer_and_keeps_nobody_else_out() {
         let users = [("ana".to_owned(), hash("secret").expect("hashed"))];
         let (eve, ana) = (IpAddr::from([192, 0, 2, 6]), IpAddr::from([192, 0, 2, 1]));
-        let door = Door::default();
+        let door = Authenticator::default();
         (0..10).for_each(|_| door.note(eve));
         run(async {
             let refused = door.enter(("ana", "secret".into()), eve, &users).await;
-            assert!(matches!(refused, Err(Refused::Wait(left)) if left > Duration::from_secs(60)));
+            assert!(
+                matches!(refused, Err(LoginError::Wait(left)) if left > Duration::from_secs(60))
+            );
             assert!(door.enter(("ana", "secret".into()), ana, &users).await.is_ok());
         });
         for last in 0..=255 {

@@ -1,30 +1,30 @@
 //! Figures for Prometheus and for whatever else reads its format. docs/metrics.md lists them all.
-use super::state::Desk;
+use super::state::WebState;
 use latido_api::report::{GroupReport, NodeReport, Report, ResourceReport};
-use latido_api::words::{ResourceState, SelfTest, WatchdogKind, Word, Worded};
+use latido_api::states::{ResourceState, SelfTest, StateWord, WatchdogKind, Worded};
 use latido_api::{Quality, SyncPeerReport, SyncRole, UplinkReport, UplinkState};
 use latido_core::io::{LinkState, NodeState, Phase};
 use std::fmt::Write;
 
 /// Families of series: each with its type and its help once.
-struct Figures {
+struct MetricsWriter {
     text: String,
     /// As OpenMetrics has it: a counter's family lacks the `_total` of its series.
     open: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Kind {
+enum MetricKind {
     Gauge,
     Counter,
 }
 
 type Labels<'a> = [(&'a str, &'a str)];
 
-impl Figures {
+impl MetricsWriter {
     /// Begins a family.
-    fn family(&mut self, name: &str, kind: Kind, help: &str) {
-        let word = if kind == Kind::Gauge { "gauge" } else { "counter" };
+    fn family(&mut self, name: &str, kind: MetricKind, help: &str) {
+        let word = if kind == MetricKind::Gauge { "gauge" } else { "counter" };
         let name = if self.open { name.strip_suffix("_total").unwrap_or(name) } else { name };
         let _ = write!(self.text, "# HELP {name} {help}\n# TYPE {name} {word}\n");
     }
@@ -40,7 +40,7 @@ impl Figures {
     }
 
     /// One series for each state, of which one is 1.
-    fn states<T: Worded>(&mut self, name: &str, labels: &Labels<'_>, state: &Word<T>) {
+    fn states<T: Worded>(&mut self, name: &str, labels: &Labels<'_>, state: &StateWord<T>) {
         for one in T::ALL {
             let labels = [labels, &[("state", one.word())]].concat();
             self.put(name, &labels, truth(state.known() == Some(*one)));
@@ -58,13 +58,17 @@ fn escape(text: &str) -> String {
 }
 
 /// Everything, in the format that is asked for.
-pub(super) fn text(desk: &Desk, open: bool) -> String {
-    let mut figures = Figures { text: String::new(), open };
-    figures.family("latido_build_info", Kind::Gauge, "The version of Latido on this node.");
+pub(super) fn text(desk: &WebState, open: bool) -> String {
+    let mut figures = MetricsWriter { text: String::new(), open };
+    figures.family("latido_build_info", MetricKind::Gauge, "The version of Latido on this node.");
     let build = [("version", env!("CARGO_PKG_VERSION")), ("node", desk.node())];
     figures.put("latido_build_info", &build, 1.0);
     let status = desk.status().filter(|(_, age)| age.as_secs() < 30);
-    figures.family("latido_engine_up", Kind::Gauge, "Whether the engine of this node answers.");
+    figures.family(
+        "latido_engine_up",
+        MetricKind::Gauge,
+        "Whether the engine of this node answers.",
+    );
     figures.put("latido_engine_up", &[], truth(status.is_some()));
     if let Some((report, _)) = &status {
         own(&mut figures, report);
@@ -76,7 +80,11 @@ pub(super) fn text(desk: &Desk, open: bool) -> String {
         uplinks(&mut figures, report);
         served(&mut figures, desk, report);
     }
-    figures.family("latido_desk_up", Kind::Gauge, "Whether the page of another node is reached.");
+    figures.family(
+        "latido_desk_up",
+        MetricKind::Gauge,
+        "Whether the page of another node is reached.",
+    );
     for (name, other) in desk.others() {
         figures.put("latido_desk_up", &[("node", &name)], truth(other.is_there()));
     }
@@ -87,9 +95,9 @@ pub(super) fn text(desk: &Desk, open: bool) -> String {
     figures.text
 }
 
-fn own(figures: &mut Figures, report: &Report) {
+fn own(figures: &mut MetricsWriter, report: &Report) {
     let mut gauge = |name: &str, help: &str, value: f64| {
-        figures.family(name, Kind::Gauge, help);
+        figures.family(name, MetricKind::Gauge, help);
         figures.put(name, &[], value);
     };
     let problems = report.problems.len() as f64;
@@ -116,11 +124,11 @@ fn own(figures: &mut Figures, report: &Report) {
         truth(armed),
     );
     let counters = &report.counters;
-    figures.family("latido_frames_sent_total", Kind::Counter, "Heartbeats sent.");
+    figures.family("latido_frames_sent_total", MetricKind::Counter, "Heartbeats sent.");
     figures.put("latido_frames_sent_total", &[], counters.sent as f64);
     figures.family(
         "latido_frames_received_total",
-        Kind::Counter,
+        MetricKind::Counter,
         "Frames that came, by what they were.",
     );
     for (result, count) in [
@@ -135,30 +143,42 @@ fn own(figures: &mut Figures, report: &Report) {
     }
 }
 
-fn nodes(figures: &mut Figures, report: &Report) {
+fn nodes(figures: &mut MetricsWriter, report: &Report) {
     let voters = || {
         let kind = |kind| move |node| (node, kind);
         let nodes = report.nodes.iter().map(kind("node"));
         nodes.chain(report.witnesses.iter().map(kind("witness")))
     };
-    figures.family("latido_node_state", Kind::Gauge, "The state of each node and witness.");
+    figures.family("latido_node_state", MetricKind::Gauge, "The state of each node and witness.");
     for (node, kind) in voters() {
         // It reports, so it lives.
-        let state = if node.me { Word::Known(NodeState::Alive) } else { node.state.clone() };
+        let state = if node.me { StateWord::Known(NodeState::Alive) } else { node.state.clone() };
         figures.states("latido_node_state", &[("node", &node.name), ("type", kind)], &state);
     }
-    figures.family("latido_node_standby", Kind::Gauge, "Whether a node takes nothing, on purpose.");
+    figures.family(
+        "latido_node_standby",
+        MetricKind::Gauge,
+        "Whether a node takes nothing, on purpose.",
+    );
     for node in &report.nodes {
         figures.put("latido_node_standby", &[("node", &node.name)], truth(node.standby));
     }
-    figures.family("latido_node_silence_seconds", Kind::Gauge, "Time since a node was heard.");
+    figures.family(
+        "latido_node_silence_seconds",
+        MetricKind::Gauge,
+        "Time since a node was heard.",
+    );
     for node in voters().map(|(node, _)| node) {
         if let Some(ms) = node.silence_ms {
             let labels = [("node", node.name.as_str())];
             figures.put("latido_node_silence_seconds", &labels, ms as f64 / 1e3);
         }
     }
-    figures.family("latido_link_up", Kind::Gauge, "Whether a link of this node can carry frames.");
+    figures.family(
+        "latido_link_up",
+        MetricKind::Gauge,
+        "Whether a link of this node can carry frames.",
+    );
     for link in &report.links {
         figures.put("latido_link_up", &[("link", &link.name)], truth(link.up));
     }
@@ -166,30 +186,42 @@ fn nodes(figures: &mut Figures, report: &Report) {
 }
 
 /// Links to other nodes.
-fn paths(figures: &mut Figures, nodes: &[NodeReport]) {
+fn paths(figures: &mut MetricsWriter, nodes: &[NodeReport]) {
     type Value = fn(&latido_api::report::PeerLinkReport) -> Option<f64>;
-    let families: [(&str, Kind, &str, Value); 6] = [
-        ("latido_path_up", Kind::Gauge, "Whether a link to a node works both ways.", |link| {
-            Some(truth(link.state == LinkState::Up))
-        }),
-        ("latido_path_rtt_seconds", Kind::Gauge, "Round trip on a link, smoothed.", |link| {
+    let families: [(&str, MetricKind, &str, Value); 6] = [
+        (
+            "latido_path_up",
+            MetricKind::Gauge,
+            "Whether a link to a node works both ways.",
+            |link| Some(truth(link.state == LinkState::Up)),
+        ),
+        ("latido_path_rtt_seconds", MetricKind::Gauge, "Round trip on a link, smoothed.", |link| {
             link.rtt_mean_us.map(|us| us as f64 / 1e6)
         }),
         (
             "latido_path_jitter_seconds",
-            Kind::Gauge,
+            MetricKind::Gauge,
             "How much the travelling time varies.",
             |link| link.jitter_us.map(|us| us as f64 / 1e6),
         ),
-        ("latido_path_loss_ratio", Kind::Gauge, "Frames lost within the last minute.", |link| {
-            link.loss_ppm.map(|ppm| f64::from(ppm) / 1e6)
-        }),
-        ("latido_path_frames_total", Kind::Counter, "Frames that the node has sent.", |link| {
-            Some(link.sent as f64)
-        }),
-        ("latido_path_frames_lost_total", Kind::Counter, "Those that did not come.", |link| {
-            Some(link.lost as f64)
-        }),
+        (
+            "latido_path_loss_ratio",
+            MetricKind::Gauge,
+            "Frames lost within the last minute.",
+            |link| link.loss_ppm.map(|ppm| f64::from(ppm) / 1e6),
+        ),
+        (
+            "latido_path_frames_total",
+            MetricKind::Counter,
+            "Frames that the node has sent.",
+            |link| Some(link.sent as f64),
+        ),
+        (
+            "latido_path_frames_lost_total",
+            MetricKind::Counter,
+            "Those that did not come.",
+            |link| Some(link.lost as f64),
+        ),
     ];
     for (name, kind, help, value) in families {
         figures.family(name, kind, help);
@@ -203,8 +235,8 @@ fn paths(figures: &mut Figures, nodes: &[NodeReport]) {
     }
 }
 
-fn groups(figures: &mut Figures, report: &Report) {
-    figures.family("latido_group_owner", Kind::Gauge, "Which node owns a group.");
+fn groups(figures: &mut MetricsWriter, report: &Report) {
+    figures.family("latido_group_owner", MetricKind::Gauge, "Which node owns a group.");
     for group in &report.groups {
         for node in &report.nodes {
             let owns = group.owner.as_ref() == Some(&node.name);
@@ -212,7 +244,11 @@ fn groups(figures: &mut Figures, report: &Report) {
             figures.put("latido_group_owner", &labels, truth(owns));
         }
     }
-    figures.family("latido_group_state", Kind::Gauge, "What the owner of a group does with it.");
+    figures.family(
+        "latido_group_state",
+        MetricKind::Gauge,
+        "What the owner of a group does with it.",
+    );
     for group in &report.groups {
         figures.states::<Phase>("latido_group_state", &[("group", &group.name)], &group.state);
     }
@@ -235,7 +271,7 @@ fn groups(figures: &mut Figures, report: &Report) {
         }),
     ];
     for (name, help, value) in families {
-        figures.family(name, Kind::Gauge, help);
+        figures.family(name, MetricKind::Gauge, help);
         for group in &report.groups {
             if let Some(value) = value(group) {
                 figures.put(name, &[("group", &group.name)], value);
@@ -244,11 +280,11 @@ fn groups(figures: &mut Figures, report: &Report) {
     }
 }
 
-fn resources(figures: &mut Figures, report: &Report) {
+fn resources(figures: &mut MetricsWriter, report: &Report) {
     let all = || {
         report.groups.iter().flat_map(|group| group.resources.iter().map(move |one| (group, one)))
     };
-    figures.family("latido_resource_state", Kind::Gauge, "How a resource is on this node.");
+    figures.family("latido_resource_state", MetricKind::Gauge, "How a resource is on this node.");
     for (group, one) in all().filter(|(_, one)| !one.state.is_unsaid()) {
         let kind = one.kind.as_str();
         let labels = [("group", group.name.as_str()), ("resource", &one.name), ("kind", kind)];
@@ -256,7 +292,7 @@ fn resources(figures: &mut Figures, report: &Report) {
     }
     figures.family(
         "latido_resource_restarts",
-        Kind::Gauge,
+        MetricKind::Gauge,
         "How often it was started again lately.",
     );
     let names = |group: &GroupReport, one: &ResourceReport| {
@@ -269,7 +305,7 @@ fn resources(figures: &mut Figures, report: &Report) {
     }
     figures.family(
         "latido_check_well",
-        Kind::Gauge,
+        MetricKind::Gauge,
         "Whether the last answer to a check was good.",
     );
     for (group, one) in all() {
@@ -282,20 +318,24 @@ fn resources(figures: &mut Figures, report: &Report) {
     }
 }
 
-fn around(figures: &mut Figures, report: &Report) {
-    figures.family("latido_condition", Kind::Gauge, "What is told of this node from outside.");
+fn around(figures: &mut MetricsWriter, report: &Report) {
+    figures.family(
+        "latido_condition",
+        MetricKind::Gauge,
+        "What is told of this node from outside.",
+    );
     for condition in &report.conditions {
         let labels = [("condition", condition.name.as_str())];
         figures.states::<Quality>("latido_condition", &labels, &condition.state);
     }
-    figures.family("latido_reference_reached", Kind::Gauge, "Whether a reference answers.");
+    figures.family("latido_reference_reached", MetricKind::Gauge, "Whether a reference answers.");
     for reference in &report.references {
         let labels = [("reference", reference.name.as_str())];
         figures.put("latido_reference_reached", &labels, truth(reference.reached == Some(true)));
     }
     figures.family(
         "latido_fence_ready",
-        Kind::Gauge,
+        MetricKind::Gauge,
         "Whether a fence device has passed its test.",
     );
     for node in &report.nodes {
@@ -309,14 +349,14 @@ fn around(figures: &mut Figures, report: &Report) {
 
 /// How far the copies of each group's files are behind. The owner tells it of all others, each of
 /// these of itself.
-fn files(figures: &mut Figures, report: &Report) {
+fn files(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&SyncPeerReport) -> u64;
     let families: [(&str, &str, Value); 2] = [
         ("latido_files_lag_seconds", "How old the files of a node are.", |peer| peer.lag_s),
         ("latido_files_missing", "How many files a node lacks.", |peer| peer.files),
     ];
     for (name, help, value) in families {
-        figures.family(name, Kind::Gauge, help);
+        figures.family(name, MetricKind::Gauge, help);
         for sync in &report.syncs {
             for peer in &sync.peers {
                 let ours = sync.role == SyncRole::Receives;
@@ -327,13 +367,17 @@ fn files(figures: &mut Figures, report: &Report) {
         }
     }
     let name = "latido_files_put_aside";
-    figures.family(name, Kind::Gauge, "Files that the owner has never had, kept on this node.");
+    figures.family(
+        name,
+        MetricKind::Gauge,
+        "Files that the owner has never had, kept on this node.",
+    );
     for sync in &report.syncs {
         figures.put(name, &[("group", &sync.group)], sync.kept as f64);
     }
 }
 
-fn uplinks(figures: &mut Figures, report: &Report) {
+fn uplinks(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&UplinkReport) -> bool;
     let families: [(&str, &str, Value); 2] = [
         ("latido_uplink_up", "Whether the Internet answers by a way out.", |way| {
@@ -342,7 +386,7 @@ fn uplinks(figures: &mut Figures, report: &Report) {
         ("latido_uplink_used", "Whether packets leave by it.", |way| way.used),
     ];
     for (name, help, value) in families {
-        figures.family(name, Kind::Gauge, help);
+        figures.family(name, MetricKind::Gauge, help);
         for way in report.uplinks.iter().flat_map(|uplinks| &uplinks.ways) {
             figures.put(name, &[("uplink", &way.name)], truth(value(way)));
         }
@@ -350,14 +394,14 @@ fn uplinks(figures: &mut Figures, report: &Report) {
 }
 
 /// The availability of each group, by the history of all nodes.
-fn served(figures: &mut Figures, desk: &Desk, report: &Report) {
+fn served(figures: &mut MetricsWriter, desk: &WebState, report: &Report) {
     let name = "latido_availability_ratio";
-    figures.family(name, Kind::Gauge, "The part of the time in which a group was served.");
+    figures.family(name, MetricKind::Gauge, "The part of the time in which a group was served.");
     for (group, window, ratio) in &desk.past().ratios {
         figures.put(name, &[("group", group), ("window", window)], *ratio);
     }
     let name = "latido_availability_objective";
-    figures.family(name, Kind::Gauge, "The part that is to be reached.");
+    figures.family(name, MetricKind::Gauge, "The part that is to be reached.");
     for group in &report.groups {
         if let Some(objective) = group.objective {
             figures.put(name, &[("group", &group.name)], objective);
@@ -366,14 +410,18 @@ fn served(figures: &mut Figures, desk: &Desk, report: &Report) {
 }
 
 /// What has happened since this process was started.
-fn happened(figures: &mut Figures, desk: &Desk) {
+fn happened(figures: &mut MetricsWriter, desk: &WebState) {
     let name = "latido_events_total";
-    figures.family(name, Kind::Counter, "What has happened on this node, by kind and group.");
+    figures.family(name, MetricKind::Counter, "What has happened on this node, by kind and group.");
     for ((event, group), count) in desk.happened() {
         figures.put(name, &[("event", &event), ("group", &group)], count as f64);
     }
     let name = "latido_outage_seconds_total";
-    figures.family(name, Kind::Counter, "For so long nobody served a group that this node took.");
+    figures.family(
+        name,
+        MetricKind::Counter,
+        "For so long nobody served a group that this node took.",
+    );
     for (group, seconds) in desk.lost() {
         figures.put(name, &[("group", &group)], seconds);
     }

@@ -2,7 +2,7 @@
 //!
 //! Mostly that name server is the first router: it fails just when a name has to be changed, and
 //! people have to be told.
-use latido_checks::Limit;
+use latido_checks::CheckLimit;
 use latido_platform::thread::lock;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -50,7 +50,7 @@ async fn find(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, bool)> {
         Err(_) => None,
     };
     let name = host.to_owned();
-    let ask = move || latido_checks::look_up(server, &name, Limit::within(PATIENCE));
+    let ask = move || latido_checks::look_up(server, &name, CheckLimit::within(PATIENCE));
     match (tokio::task::spawn_blocking(ask).await, failed) {
         (Ok(Ok(found)), _) => {
             Ok((found.into_iter().map(|it| SocketAddr::new(it, port)).collect(), true))

@@ -1,10 +1,10 @@
 //! Which request gets which answer.
-use super::body::Text;
-use super::login::{Refused, Session};
-use super::page::{self, Action, Filter, Language, Watched};
-use super::state::Desk;
+use super::body::ResponseBody;
+use super::login::{LoginError, Session};
+use super::page::{self, FormAction, Language, WatchFilter, WatchesPage};
+use super::state::WebState;
 use super::view::View;
-use super::{exchange, metrics, orders, watches};
+use super::{commands, exchange, metrics, watches};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{
@@ -44,47 +44,47 @@ const HTML: &str = "text/html; charset=utf-8";
 
 /// What is served at one address.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Scope {
+pub(super) struct RouteScope {
     pub(super) page: bool,
     pub(super) metrics: bool,
     pub(super) exchange: bool,
 }
 
-impl Scope {
+impl RouteScope {
     /// Where people expect TLS, and somebody comes without.
-    pub(super) fn without_tls(self) -> Scope {
-        Scope { page: false, metrics: false, ..self }
+    pub(super) fn without_tls(self) -> RouteScope {
+        RouteScope { page: false, metrics: false, ..self }
     }
 }
 
 /// Who asks.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Visitor {
+pub(super) struct HttpPeer {
     pub(super) from: IpAddr,
-    pub(super) scope: Scope,
+    pub(super) scope: RouteScope,
     /// By TLS.
     pub(super) secure: bool,
 }
 
-type Answer = Response<Text>;
-type Form = BTreeMap<String, String>;
+type WebResponse = Response<ResponseBody>;
+type FormFields = BTreeMap<String, String>;
 
 /// A request that was read.
-struct Asked<'a> {
-    desk: &'a Arc<Desk>,
-    visitor: Visitor,
+struct WebRequest<'a> {
+    desk: &'a Arc<WebState>,
+    visitor: HttpPeer,
     head: HeaderMap,
-    query: Form,
+    query: FormFields,
     session: Option<Session>,
     language: Language,
 }
 
 /// The answer to a request.
 pub(super) async fn answer(
-    desk: &Arc<Desk>,
-    visitor: Visitor,
+    desk: &Arc<WebState>,
+    visitor: HttpPeer,
     request: Request<Incoming>,
-) -> Answer {
+) -> WebResponse {
     let (head, body) = request.into_parts();
     let path = head.uri.path().to_owned();
     let query = form(head.uri.query().unwrap_or_default().as_bytes());
@@ -121,7 +121,7 @@ pub(super) async fn answer(
         // Its page says so if nobody can log in.
         desk.users(USERS_RENEWED).await;
     }
-    let asked = Asked { desk, visitor, head: head.headers, query, session, language };
+    let asked = WebRequest { desk, visitor, head: head.headers, query, session, language };
     match (head.method, path.as_str()) {
         (Method::GET | Method::HEAD, "/metrics") if scope.metrics && !asked.is_kept_out() => {
             asked.metrics()
@@ -136,12 +136,12 @@ pub(super) async fn answer(
     }
 }
 
-impl Asked<'_> {
+impl WebRequest<'_> {
     fn view(&self) -> View {
         view(self.desk, self.session.as_ref())
     }
 
-    async fn look(&self, path: &str) -> Answer {
+    async fn look(&self, path: &str) -> WebResponse {
         match path {
             "/style.css" => self.file("text/css; charset=utf-8", page::STYLE),
             "/page.js" => self.file("text/javascript; charset=utf-8", page::SCRIPT),
@@ -151,7 +151,7 @@ impl Asked<'_> {
             "/" => self.html(StatusCode::OK, page::whole(&self.view(), self.language)),
             "/watches" if self.desk.known.watches => {
                 let (view, known) = (self.view(), watches::look(self.desk).await);
-                let page = Watched { view: &view, known: &known, filter: &self.filter() };
+                let page = WatchesPage { view: &view, known: &known, filter: &self.filter() };
                 self.html(StatusCode::OK, page.whole(self.language))
             }
             "/follow" => self.follow(),
@@ -159,8 +159,8 @@ impl Asked<'_> {
         }
     }
 
-    fn filter(&self) -> Filter {
-        Filter::of(&|name| self.query.get(name).cloned())
+    fn filter(&self) -> WatchFilter {
+        WatchFilter::of(&|name| self.query.get(name).cloned())
     }
 
     fn must_log_in(&self) -> bool {
@@ -175,7 +175,7 @@ impl Asked<'_> {
     }
 
     /// For programs that watch pages: the status says whether all is well, the text what is wrong.
-    fn health(&self) -> Answer {
+    fn health(&self) -> WebResponse {
         let view = self.view();
         let problems = match &view.status {
             Some(report) => report.problems.clone(),
@@ -192,7 +192,7 @@ impl Asked<'_> {
         plain(status, "text/plain; charset=utf-8", text)
     }
 
-    fn metrics(&self) -> Answer {
+    fn metrics(&self) -> WebResponse {
         let accepts = self.head.get(ACCEPT).and_then(|value| value.to_str().ok());
         let open = accepts.is_some_and(|types| types.contains("application/openmetrics-text"));
         let kind = match open {
@@ -203,7 +203,7 @@ impl Asked<'_> {
     }
 
     /// Sends the changing part of the page whenever it has changed.
-    fn follow(&self) -> Answer {
+    fn follow(&self) -> WebResponse {
         let (sender, pieces) = mpsc::channel(2);
         let (desk, language) = (self.desk.clone(), self.language);
         let session = self.session.clone();
@@ -225,7 +225,7 @@ impl Asked<'_> {
                     None => page::part(&view, language),
                     Some(filter) => {
                         let known = watches::look(&desk).await;
-                        Watched { view: &view, known: &known, filter }.part(language)
+                        WatchesPage { view: &view, known: &known, filter }.part(language)
                     }
                 };
                 let piece = if part == last { ALIVE.to_owned() } else { event(&part) };
@@ -239,11 +239,11 @@ impl Asked<'_> {
             }
         });
         let mut answer = plain(StatusCode::OK, "text/event-stream", "");
-        *answer.body_mut() = Text::Stream(pieces);
+        *answer.body_mut() = ResponseBody::Stream(pieces);
         answer
     }
 
-    async fn post(&self, path: &str, form: Form) -> Answer {
+    async fn post(&self, path: &str, form: FormFields) -> WebResponse {
         if !self.is_ours() {
             return self.refuse(StatusCode::FORBIDDEN, "that form stands on another page");
         }
@@ -255,7 +255,7 @@ impl Asked<'_> {
         if get("token") != session.token {
             return self.refuse(StatusCode::FORBIDDEN, "that form is too old: load the page again");
         }
-        let action = Action {
+        let action = FormAction {
             what: get("do"),
             group: get("group"),
             node: get("node"),
@@ -287,7 +287,7 @@ impl Asked<'_> {
                 let text = page::confirm(&self.view(), self.language, &action);
                 self.html(StatusCode::OK, text)
             }
-            "/do" => match orders::carry_out(self.desk, &session.user, &action).await {
+            "/do" => match commands::carry_out(self.desk, &session.user, &action).await {
                 Ok(()) => {
                     // The next question may be for another node.
                     let mut answer = self.go("/");
@@ -300,13 +300,13 @@ impl Asked<'_> {
         }
     }
 
-    async fn log_in(&self, user: String, password: String) -> Answer {
+    async fn log_in(&self, user: String, password: String) -> WebResponse {
         // Asked anew: somebody may have been added since.
         let users = self.desk.users(USERS_ASKED).await;
         let (desk, from) = (self.desk.clone(), self.visitor.from);
         // A task of its own: it counts even if the browser breaks off.
         let entered = async move { desk.door.enter((&user, password), from, &users).await };
-        let entered = tokio::spawn(entered).await.unwrap_or(Err(Refused::Wrong));
+        let entered = tokio::spawn(entered).await.unwrap_or(Err(LoginError::Wrong));
         let (status, why) = match entered {
             Ok(session) => {
                 let mut answer = self.go("/");
@@ -317,8 +317,8 @@ impl Asked<'_> {
                 put(&mut answer, SET_COOKIE, &cookie);
                 return answer;
             }
-            Err(Refused::Wrong) => (StatusCode::FORBIDDEN, "wrong".to_owned()),
-            Err(Refused::Wait(left)) => {
+            Err(LoginError::Wrong) => (StatusCode::FORBIDDEN, "wrong".to_owned()),
+            Err(LoginError::Wait(left)) => {
                 (StatusCode::TOO_MANY_REQUESTS, left.as_secs().max(1).to_string())
             }
         };
@@ -333,7 +333,7 @@ impl Asked<'_> {
         host.is_some() && host == text(HOST)
     }
 
-    fn file(&self, kind: &str, text: &'static str) -> Answer {
+    fn file(&self, kind: &str, text: &'static str) -> WebResponse {
         let tag = format!(
             "\"{:08x}\"",
             crc::Crc::<u32>::new(&crc::CRC_32_ISCSI).checksum(text.as_bytes())
@@ -349,11 +349,11 @@ impl Asked<'_> {
         answer
     }
 
-    fn html(&self, status: StatusCode, text: String) -> Answer {
+    fn html(&self, status: StatusCode, text: String) -> WebResponse {
         plain(status, HTML, text)
     }
 
-    fn go(&self, path: &str) -> Answer {
+    fn go(&self, path: &str) -> WebResponse {
         let mut answer = plain(StatusCode::SEE_OTHER, HTML, "");
         let language = self.query.get("lang").map_or(String::new(), |word| match word.as_str() {
             "es" => "?lang=es".to_owned(),
@@ -363,13 +363,13 @@ impl Asked<'_> {
         answer
     }
 
-    fn refuse(&self, status: StatusCode, why: &str) -> Answer {
+    fn refuse(&self, status: StatusCode, why: &str) -> WebResponse {
         let title = status.canonical_reason().unwrap_or("refused");
         self.html(status, page::message(self.language, title, why))
     }
 
     /// Nothing is served here, or not in this way.
-    fn nothing(&self, path: &str) -> Answer {
+    fn nothing(&self, path: &str) -> WebResponse {
         let page = self.desk.known.desk.page.as_ref();
         let secure = page.is_some_and(|page| page.tls.is_some()) && !self.visitor.secure;
         let host = self.head.get(HOST).and_then(|value| value.to_str().ok());
@@ -385,7 +385,7 @@ impl Asked<'_> {
 }
 
 /// What a page shows to somebody.
-fn view(desk: &Desk, session: Option<&Session>) -> View {
+fn view(desk: &WebState, session: Option<&Session>) -> View {
     let mut view = View::of(desk);
     if let Some(session) = session {
         (view.user, view.token) = (Some(session.user.clone()), session.token.clone());
@@ -399,8 +399,8 @@ fn event(text: &str) -> String {
     format!("event: page\n{lines}\n")
 }
 
-fn plain(status: StatusCode, kind: &str, text: impl Into<Bytes>) -> Answer {
-    let mut answer = Response::new(Text::Whole(Some(text.into())));
+fn plain(status: StatusCode, kind: &str, text: impl Into<Bytes>) -> WebResponse {
+    let mut answer = Response::new(ResponseBody::Whole(Some(text.into())));
     *answer.status_mut() = status;
     for (name, value) in [
         (CONTENT_TYPE, kind),
@@ -415,7 +415,7 @@ fn plain(status: StatusCode, kind: &str, text: impl Into<Bytes>) -> Answer {
 }
 
 /// What cannot stand in a head is left out.
-fn put(answer: &mut Answer, name: HeaderName, value: &str) {
+fn put(answer: &mut WebResponse, name: HeaderName, value: &str) {
     if let Ok(value) = HeaderValue::from_str(value) {
         answer.headers_mut().insert(name, value);
     }
@@ -427,7 +427,7 @@ async fn read(body: Incoming, most: usize) -> Option<Bytes> {
     Some(whole.ok()?.ok()?.to_bytes())
 }
 
-fn form(text: &[u8]) -> Form {
+fn form(text: &[u8]) -> FormFields {
     form_urlencoded::parse(text).map(|(name, value)| (name.into(), value.into())).collect()
 }
 

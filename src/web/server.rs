@@ -1,8 +1,8 @@
 //! Listens for browsers, for Prometheus and for the other nodes' desks.
-use super::guests::{Guest, Guests};
+use super::connections::{ConnGuard, ConnTable};
 use super::notify::note;
-use super::routes::{self, Scope};
-use super::state::Desk;
+use super::routes::{self, RouteScope};
+use super::state::WebState;
 use super::tls;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -31,14 +31,14 @@ const HANDSHAKE: u8 = 22;
 
 /// What the listeners share.
 #[derive(Clone)]
-struct House {
-    desk: Arc<Desk>,
-    guests: Guests,
+struct ServerState {
+    desk: Arc<WebState>,
+    guests: ConnTable,
     tls: Option<TlsAcceptor>,
 }
 
 /// Serves until the end.
-pub(super) async fn run(desk: Arc<Desk>) {
+pub(super) async fn run(desk: Arc<WebState>) {
     let tls = match tls::acceptor(&desk) {
         Ok(tls) => tls,
         Err(why) => {
@@ -54,18 +54,18 @@ pub(super) async fn run(desk: Arc<Desk>) {
     // Figures are where they are wanted, else where the page is.
     let figures = settings.metrics.as_ref().map(|metrics| &metrics.listen);
     let here = |at: &SocketAddr| figures.is_some_and(|own| own.is_empty() || own.contains(at));
-    let page = |at: &SocketAddr| Scope { page: true, metrics: here(at), exchange: true };
+    let page = |at: &SocketAddr| RouteScope { page: true, metrics: here(at), exchange: true };
     let places: Vec<SocketAddr> =
         settings.page.iter().flat_map(|page| page.listen.clone()).collect();
     let pages = places.iter().map(|at| (*at, page(at)));
-    let alone = Scope { page: false, metrics: true, exchange: true };
+    let alone = RouteScope { page: false, metrics: true, exchange: true };
     let own = figures.into_iter().flat_map(|own| match &own[..] {
         [] if settings.page.is_none() => Page::usual_listen(),
         own => own.to_vec(),
     });
     let own = own.filter(|at| !places.contains(at));
-    let wanted: Vec<(SocketAddr, Scope)> = pages.chain(own.map(|at| (at, alone))).collect();
-    let house = House { desk: desk.clone(), guests: Guests::default(), tls };
+    let wanted: Vec<(SocketAddr, RouteScope)> = pages.chain(own.map(|at| (at, alone))).collect();
+    let house = ServerState { desk: desk.clone(), guests: ConnTable::default(), tls };
     for (address, scope) in &wanted {
         let both =
             wanted.iter().any(|(other, _)| other.is_ipv4() && other.port() == address.port());
@@ -75,8 +75,8 @@ pub(super) async fn run(desk: Arc<Desk>) {
 }
 
 /// Listens for the other desks where their nodes send heartbeats to.
-async fn meet(house: House) {
-    let scope = Scope { page: false, metrics: false, exchange: true };
+async fn meet(house: ServerState) {
+    let scope = RouteScope { page: false, metrics: false, exchange: true };
     let mut known: BTreeSet<IpAddr> = BTreeSet::new();
     loop {
         let status = house.desk.status();
@@ -106,7 +106,7 @@ fn towards(peer: &str) -> Option<IpAddr> {
     socket.local_addr().ok().map(|own| own.ip()).filter(|own| !own.is_loopback())
 }
 
-async fn listen(house: House, address: SocketAddr, scope: Scope, only_v6: bool) {
+async fn listen(house: ServerState, address: SocketAddr, scope: RouteScope, only_v6: bool) {
     let mut told = false;
     loop {
         match bind(address, only_v6) {
@@ -144,7 +144,7 @@ fn bind(address: SocketAddr, only_v6: bool) -> io::Result<TcpListener> {
     TcpListener::from_std(socket.into())
 }
 
-async fn serve(house: House, listener: TcpListener, scope: Scope) {
+async fn serve(house: ServerState, listener: TcpListener, scope: RouteScope) {
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {
@@ -159,7 +159,7 @@ async fn serve(house: House, listener: TcpListener, scope: Scope) {
     }
 }
 
-async fn attend(house: House, stream: TcpStream, guest: Arc<Guest>, scope: Scope) {
+async fn attend(house: ServerState, stream: TcpStream, guest: Arc<ConnGuard>, scope: RouteScope) {
     let leaves = guest.clone();
     let work = async {
         let _ = stream.set_nodelay(true);
@@ -189,15 +189,15 @@ async fn attend(house: House, stream: TcpStream, guest: Arc<Guest>, scope: Scope
 }
 
 async fn answer(
-    desk: Arc<Desk>,
+    desk: Arc<WebState>,
     stream: impl AsyncRead + AsyncWrite + Unpin,
-    guest: Arc<Guest>,
-    scope: Scope,
+    guest: Arc<ConnGuard>,
+    scope: RouteScope,
     secure: bool,
 ) {
     let service = service_fn(move |request| {
         guest.asks();
-        let visitor = routes::Visitor { from: guest.from, scope, secure };
+        let visitor = routes::HttpPeer { from: guest.from, scope, secure };
         let desk = desk.clone();
         async move { Ok::<_, Infallible>(routes::answer(&desk, visitor, request).await) }
     });

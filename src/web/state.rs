@@ -1,15 +1,15 @@
 //! What the desk knows: of this node by its engine, of the others by their desks.
-use super::engine::Engine;
-use super::exchange::{Tickets, Words};
-use super::login::Door;
-use super::names::Names;
-use super::notify::Notices;
-use super::past::Counted;
-use super::settings;
-use super::watches::Watches;
+use super::ddns::DdnsState;
+use super::engine::EngineClient;
+use super::engine_requests;
+use super::exchange::{OneTimeTokens, PeerUpdate};
+use super::history::StatsCache;
+use super::login::Authenticator;
+use super::notify::Notifier;
+use super::watches::OverviewCache;
 use latido_api::history::{self, Record};
 use latido_api::report::Report;
-use latido_api::{Answer, DeskReport, EventsReport, Request};
+use latido_api::{ControlReply, ControlRequest, DeskReport, EventsReport};
 use latido_platform::seal::open;
 use latido_platform::thread::lock;
 use std::collections::BTreeMap;
@@ -31,10 +31,10 @@ pub(super) const RECORDS_MAX: usize = 4000;
 pub(super) type Users = Arc<[(String, String)]>;
 
 /// Everything that the tasks share.
-pub(super) struct Desk {
+pub(super) struct WebState {
     /// What it works by.
     pub(super) known: DeskReport,
-    pub(super) engine: Engine,
+    pub(super) engine: EngineClient,
     /// The cluster as this node sees it.
     status: Mutex<Option<(Arc<Report>, Instant)>>,
     /// What this node has noted, oldest first.
@@ -42,23 +42,23 @@ pub(super) struct Desk {
     /// The number of the last one, as the engine says it: the old ones take a moment to arrive.
     noted: Mutex<Option<u64>>,
     /// The other nodes, by their names.
-    others: Mutex<BTreeMap<String, Other>>,
+    others: Mutex<BTreeMap<String, PeerState>>,
     /// Grows with everything that a page could show.
     news: watch::Sender<u64>,
     /// Grows with what the other desks do not know yet.
     own_news: watch::Sender<u64>,
     /// Words by which other desks give orders.
-    pub(super) tickets: Tickets,
+    pub(super) tickets: OneTimeTokens,
     /// Each event once, as soon as it is known here, whoever has noted it.
     events: broadcast::Sender<Arc<Record>>,
     /// What people were told, and what they have acknowledged.
-    pub(super) notices: Notices,
+    pub(super) notices: Notifier,
     /// Names in the Internet, and who was told what of them.
-    pub(super) names: Names,
+    pub(super) names: DdnsState,
     /// How the watched services were a moment ago.
-    pub(super) watches: Watches,
+    pub(super) watches: OverviewCache,
     /// Lets people in.
-    pub(super) door: Door,
+    pub(super) door: Authenticator,
     users: Mutex<(Users, Instant)>,
     /// They change without a new process, and are asked for together with the users.
     keys: Mutex<Vec<(u8, [u8; 32])>>,
@@ -66,13 +66,13 @@ pub(super) struct Desk {
     troubles: Mutex<Vec<String>>,
     /// What could not be done, and when.
     refused: Mutex<Option<(String, Instant)>>,
-    counts: Mutex<Counts>,
-    pub(super) counted: Counted,
+    counts: Mutex<EventCounts>,
+    pub(super) counted: StatsCache,
 }
 
 /// What has happened on this node since the desk was started.
 #[derive(Default)]
-struct Counts {
+struct EventCounts {
     /// By event and group.
     events: BTreeMap<(String, String), u64>,
     /// By group: for how many seconds nobody served it.
@@ -81,9 +81,9 @@ struct Counts {
 
 /// What is known of another node by its desk.
 #[derive(Clone, Default)]
-pub(super) struct Other {
+pub(super) struct PeerState {
     /// What it said last, and when.
-    pub(super) said: Option<(Arc<Words>, Instant)>,
+    pub(super) said: Option<(Arc<PeerUpdate>, Instant)>,
     /// What it has noted, by our clock, oldest first.
     pub(super) records: Vec<Record>,
     /// Why its desk is not reached.
@@ -94,7 +94,7 @@ pub(super) struct Other {
     pub(super) strangers: Vec<SocketAddr>,
 }
 
-impl Other {
+impl PeerState {
     /// Whether its desk has answered lately.
     pub(super) fn is_there(&self) -> bool {
         let heard = self.said.as_ref().map(|(_, at)| at.elapsed());
@@ -102,15 +102,15 @@ impl Other {
     }
 }
 
-impl Desk {
-    pub(super) fn new(known: DeskReport, engine: Engine) -> Desk {
+impl WebState {
+    pub(super) fn new(known: DeskReport, engine: EngineClient) -> WebState {
         let names = known.nodes.iter().filter(|node| **node != known.node);
-        let others = names.map(|node| (node.clone(), Other::default())).collect();
-        let (notices, door) = (Notices::new(&known), Door::default());
-        let names = Names::new(&known);
+        let others = names.map(|node| (node.clone(), PeerState::default())).collect();
+        let (notices, door) = (Notifier::new(&known), Authenticator::default());
+        let names = DdnsState::new(&known);
         let troubles = Mutex::new(known.troubles.clone());
         let users = Mutex::new((known.users.clone().into(), Instant::now()));
-        Desk {
+        WebState {
             keys: Mutex::new(known.keys.clone()),
             known,
             engine,
@@ -121,17 +121,17 @@ impl Desk {
             news: watch::Sender::new(0),
             // Another number after each start of this process: the others count from it.
             own_news: watch::Sender::new(u64::from_le_bytes(latido_platform::seal::random()) >> 16),
-            tickets: Tickets::default(),
+            tickets: OneTimeTokens::default(),
             events: broadcast::Sender::new(1024),
             notices,
             names,
-            watches: Watches::default(),
+            watches: OverviewCache::default(),
             door,
             users,
             troubles,
             refused: Mutex::default(),
             counts: Mutex::default(),
-            counted: Counted::default(),
+            counted: StatsCache::default(),
         }
     }
 
@@ -162,13 +162,13 @@ impl Desk {
     }
 
     /// Has the engine do something; what it answers.
-    pub(super) async fn order(&self, order: &Request) -> Answer {
-        let answer = self.engine.ask::<Answer>(order).await;
+    pub(super) async fn order(&self, order: &ControlRequest) -> ControlReply {
+        let answer = self.engine.ask::<ControlReply>(order).await;
         // What has changed is on the page at once.
         self.look().await;
         answer.unwrap_or_else(|refusal| {
             let (why, cure) = refusal.split_once("; ").unwrap_or((&refusal, ""));
-            Answer::no(why, cure)
+            ControlReply::no(why, cure)
         })
     }
 
@@ -178,7 +178,7 @@ impl Desk {
         if at.elapsed() <= oldest {
             return known;
         }
-        let report = self.engine.ask::<DeskReport>(&settings::request()).await;
+        let report = self.engine.ask::<DeskReport>(&engine_requests::request()).await;
         if let Ok(report) = &report {
             lock(&self.keys).clone_from(&report.keys);
         }
@@ -187,7 +187,7 @@ impl Desk {
         users
     }
 
-    /// By which the desks know each other and their visitors, as of the last [`Desk::users`].
+    /// By which the desks know each other and their visitors, as of the last [`WebState::users`].
     pub(super) fn keys(&self) -> Vec<(u8, [u8; 32])> {
         lock(&self.keys).clone()
     }
@@ -297,7 +297,7 @@ impl Desk {
     }
 
     /// The other nodes.
-    pub(super) fn others(&self) -> BTreeMap<String, Other> {
+    pub(super) fn others(&self) -> BTreeMap<String, PeerState> {
         lock(&self.others).clone()
     }
 
@@ -305,7 +305,7 @@ impl Desk {
     pub(super) fn with_other<T>(
         &self,
         node: &str,
-        work: impl FnOnce(&mut Other) -> T,
+        work: impl FnOnce(&mut PeerState) -> T,
     ) -> Option<T> {
         lock(&self.others).get_mut(node).map(work)
     }
@@ -320,7 +320,9 @@ impl Desk {
 
     /// Asks the engine how everything is.
     async fn look(&self) {
-        let Ok(report) = self.engine.ask::<Report>(&settings::status()).await else { return };
+        let Ok(report) = self.engine.ask::<Report>(&engine_requests::status()).await else {
+            return;
+        };
         super::resolve::set_spare(report.uplinks.as_ref().and_then(|ways| ways.name_server));
         *lock(&self.status) = Some((Arc::new(report), Instant::now()));
         self.changed();
@@ -337,8 +339,8 @@ impl Desk {
 }
 
 /// Keeps up with the engine until it ends.
-pub(super) async fn follow(desk: Arc<Desk>, mut events: mpsc::Receiver<EventsReport>) {
-    if desk.engine.follow(&settings::events(0)).await.is_err() {
+pub(super) async fn follow(desk: Arc<WebState>, mut events: mpsc::Receiver<EventsReport>) {
+    if desk.engine.follow(&engine_requests::events(0)).await.is_err() {
         return;
     }
     let mut old = true;

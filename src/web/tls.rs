@@ -1,5 +1,5 @@
 //! TLS for the page: by a certificate that was given, or by one that is made at the first start.
-use super::state::Desk;
+use super::state::WebState;
 use latido_config::Tls;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject;
@@ -22,7 +22,7 @@ pub(super) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
 ///
 /// # Errors
 /// The certificate cannot be used: why, and what to do.
-pub(super) fn acceptor(desk: &Desk) -> Result<Option<TlsAcceptor>, String> {
+pub(super) fn acceptor(desk: &WebState) -> Result<Option<TlsAcceptor>, String> {
     let tls = desk.known.desk.page.as_ref().and_then(|page| page.tls.as_ref());
     let (certificate, key) = match tls {
         None => return Ok(None),

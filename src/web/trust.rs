@@ -1,8 +1,8 @@
 //! Whom to trust behind an encrypted connection, and what to do about a certificate that is not
 //! accepted.
-use super::http::Failure;
+use super::http::HttpError;
 use super::tls::provider;
-use latido_config::Enclosed;
+use latido_config::InlinedFile;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{CertificateError, ClientConfig, RootCertStore};
@@ -13,7 +13,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// There are none in the file.
-pub(super) fn client(ca: &Option<Enclosed>) -> Result<Arc<ClientConfig>, Failure> {
+pub(super) fn client(ca: &Option<InlinedFile>) -> Result<Arc<ClientConfig>, HttpError> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     if let Some(ca) = ca {
@@ -24,17 +24,17 @@ pub(super) fn client(ca: &Option<Enclosed>) -> Result<Arc<ClientConfig>, Failure
                 "{}: no certificate stands in it: it has to begin with BEGIN CERTIFICATE",
                 ca.file.display()
             );
-            return Err(Failure::Refused(why));
+            return Err(HttpError::Refused(why));
         }
     }
     let config = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()
-        .map_err(|error| Failure::Refused(error.to_string()))?;
+        .map_err(|error| HttpError::Refused(error.to_string()))?;
     Ok(Arc::new(config.with_root_certificates(roots).with_no_client_auth()))
 }
 
 /// If a connection has failed because of the other side's certificate: why, and what to do.
-pub(super) fn refusal(error: &(dyn Error + 'static)) -> Option<Failure> {
+pub(super) fn refusal(error: &(dyn Error + 'static)) -> Option<HttpError> {
     let found = find(error)?;
     let why = match found {
         rustls::Error::InvalidCertificate(why) => match why {
@@ -61,7 +61,7 @@ pub(super) fn refusal(error: &(dyn Error + 'static)) -> Option<Failure> {
         },
         other => format!("no encrypted connection comes about: {other}; does it speak TLS there?"),
     };
-    Some(Failure::Refused(why))
+    Some(HttpError::Refused(why))
 }
 
 /// The error of the encryption behind another one.

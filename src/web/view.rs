@@ -1,5 +1,5 @@
 //! Everything that a page shows, gathered at one moment.
-use super::state::Desk;
+use super::state::WebState;
 use latido_api::history::{Availability, Day, Objective, Record, Span, availability};
 use latido_api::report::Report;
 use std::collections::BTreeMap;
@@ -25,11 +25,11 @@ pub(super) struct View {
     /// So old is that.
     pub(super) age: Duration,
     /// The other nodes.
-    pub(super) others: Vec<Neighbour>,
+    pub(super) others: Vec<PeerView>,
     /// The last events of all nodes, newest first.
     pub(super) events: Vec<Record>,
     /// How the groups were served.
-    pub(super) served: Vec<Served>,
+    pub(super) served: Vec<GroupUptime>,
     /// Who has logged in.
     pub(super) user: Option<String>,
     /// What a form must bring back, so that no other page can send it.
@@ -44,7 +44,7 @@ pub(super) struct View {
 
 /// Another node, by its desk.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Neighbour {
+pub(super) struct PeerView {
     pub(super) name: String,
     /// The cluster as it sees it. `None`: its desk does not answer.
     pub(super) status: Option<Arc<Report>>,
@@ -54,7 +54,7 @@ pub(super) struct Neighbour {
 
 /// How a group was served.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Served {
+pub(super) struct GroupUptime {
     pub(super) group: String,
     pub(super) objective: Option<Objective>,
     /// The last 90 days, oldest first.
@@ -67,7 +67,7 @@ pub(super) struct Served {
 
 impl View {
     /// The present moment.
-    pub(super) fn of(desk: &Desk) -> View {
+    pub(super) fn of(desk: &WebState) -> View {
         let (status, age) = desk.status().unzip();
         let past = desk.past();
         let others = desk.others().into_iter().map(|(name, other)| {
@@ -77,7 +77,7 @@ impl View {
             let age = heard.map(|at| at.elapsed()).unwrap_or_default();
             let age = age + Duration::from_secs_f64(before);
             let status = words.and_then(|words| words.status.clone()).map(Arc::new);
-            Neighbour { name, status, age }
+            PeerView { name, status, age }
         });
         View {
             node: desk.node().to_owned(),
@@ -101,14 +101,14 @@ pub(super) fn now() -> f64 {
     SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs_f64()
 }
 
-impl Served {
+impl GroupUptime {
     /// The last 90 days of a group, today among them, by what all nodes have noted.
     pub(super) fn of(
         history: &[Record],
         group: &str,
         objective: Option<Objective>,
         now: f64,
-    ) -> Served {
+    ) -> GroupUptime {
         let midnight = latido_platform::calendar::midnight(now);
         let first = midnight - (DAYS - 1) as f64 * DAY;
         let whole = availability(history, group, Span { from: first, to: now });
@@ -117,7 +117,13 @@ impl Served {
             whole.day(Span { from, to: (from + DAY).min(now) })
         };
         let days = (0..DAYS).map(day).collect();
-        Served { group: group.to_owned(), objective, days, began: began(history, group), whole }
+        GroupUptime {
+            group: group.to_owned(),
+            objective,
+            days,
+            began: began(history, group),
+            whole,
+        }
     }
 }
 

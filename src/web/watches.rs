@@ -1,6 +1,6 @@
 //! The watched services, which the page has from the companion `monitor`; and what people who have
 //! logged in do with them.
-use super::state::Desk;
+use super::state::WebState;
 use latido_api::watched::{self, Overview, escape};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -10,14 +10,14 @@ use tokio::sync::Mutex;
 const FRESH: Duration = Duration::from_secs(1);
 
 /// How the services are, or why that is not known.
-pub(super) type Known = Arc<Result<Overview, String>>;
+pub(super) type OverviewResult = Arc<Result<Overview, String>>;
 
 /// What the companion has said last, and when.
 #[derive(Default)]
-pub(super) struct Watches(Mutex<Option<(Known, Instant)>>);
+pub(super) struct OverviewCache(Mutex<Option<(OverviewResult, Instant)>>);
 
 /// How they are now.
-pub(super) async fn look(desk: &Desk) -> Known {
+pub(super) async fn look(desk: &WebState) -> OverviewResult {
     let mut kept = desk.watches.0.lock().await;
     if let Some((known, _)) = kept.as_ref().filter(|(_, at)| at.elapsed() < FRESH) {
         return known.clone();
@@ -33,7 +33,7 @@ pub(super) async fn look(desk: &Desk) -> Known {
 /// # Errors
 /// Why not.
 pub(super) async fn carry_out(
-    desk: &Desk,
+    desk: &WebState,
     user: &str,
     [what, subject, why]: [&str; 3],
 ) -> Result<(), String> {
@@ -51,7 +51,7 @@ pub(super) async fn carry_out(
     done.map(drop)
 }
 
-async fn ask(desk: &Desk, commands: Vec<String>) -> Result<String, String> {
+async fn ask(desk: &WebState, commands: Vec<String>) -> Result<String, String> {
     let place = watched::place(&desk.known.place);
     let asked = tokio::task::spawn_blocking(move || watched::ask(&place, &commands)).await;
     asked.unwrap_or_else(|error| Err(error.to_string()))

@@ -1,6 +1,6 @@
 //! What `latido.toml` says of addresses beyond where they are.
 use super::*;
-use latido_config::{Address, Kind};
+use latido_config::{AddressConfig, ResourceSpec};
 use std::net::IpAddr;
 
 const ADDRESS: &str = "{ address = \"192.168.0.20/24\", interface = \"eth0\" }";
@@ -14,9 +14,9 @@ fn with(group: &str, address: &str) -> Loaded {
     Dir::toml(&text.replacen(ADDRESS, &written, 1)).1
 }
 
-fn address(loaded: &Loaded) -> Address {
+fn address(loaded: &Loaded) -> AddressConfig {
     match &good(loaded).groups[0].resources[0].kind {
-        Kind::Address(address) => address.clone(),
+        ResourceSpec::Address(address) => address.clone(),
         other => panic!("{other:?}"),
     }
 }

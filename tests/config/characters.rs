@@ -5,7 +5,7 @@ use super::*;
 /// What a file says with a change in its bytes; nothing else is wrong with it.
 fn toml(text: &[u8]) -> (Dir, Loaded) {
     let (dir, _) = Dir::toml(TOML);
-    let loaded = load(&Source::Latido(dir.write("latido.toml", text)));
+    let loaded = load(&ConfigSource::Latido(dir.write("latido.toml", text)));
     (dir, loaded)
 }
 

@@ -4,7 +4,7 @@ use super::*;
 #[test]
 fn check_says_what_a_good_one_means() {
     let dir = Dir::fixture("pi-and-laptop");
-    let outcome = check::check(vec![Source::Heartbeat(dir.0.clone())]);
+    let outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.clone())]);
     assert!(!outcome.failed());
     let text = outcome.text(false);
     for expected in [
@@ -55,22 +55,22 @@ fn keygen_makes_a_private_file_once() {
     let names = fs::read_dir(dir.0.join("new")).unwrap().count();
     assert_eq!(names, 1, "nothing is left over");
     let toml = dir.write("latido.toml", TOML.replace("\"keys\"", "\"new/keys\""));
-    good(&load(&Source::Latido(toml)));
+    good(&load(&ConfigSource::Latido(toml)));
 }
 
 #[test]
 fn source_is_chosen() {
     let (file, dir) = (PathBuf::from("/nowhere/latido.toml"), PathBuf::from("/nowhere"));
-    assert!(Source::find(Some(file.clone()), Some(dir.clone())).is_err());
-    assert_eq!(Source::find(Some(file.clone()), None), Ok(Source::Latido(file)));
-    assert_eq!(Source::find(None, Some(dir.clone())), Ok(Source::Heartbeat(dir)));
+    assert!(ConfigSource::find(Some(file.clone()), Some(dir.clone())).is_err());
+    assert_eq!(ConfigSource::find(Some(file.clone()), None), Ok(ConfigSource::Latido(file)));
+    assert_eq!(ConfigSource::find(None, Some(dir.clone())), Ok(ConfigSource::Heartbeat(dir)));
 }
 
 #[test]
 fn a_short_dead_time_is_named_beside_the_lifetime_in_the_kernel() {
     for (dead, said) in [("1s", true), ("1300ms", false), ("2s", false)] {
         let (dir, _) = Dir::toml(&TOML.replace("\"1s\"", &format!("\"{dead}\"")));
-        let outcome = check::check(vec![Source::Latido(dir.0.join("latido.toml"))]);
+        let outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
         let text = outcome.text(false);
         assert_eq!(text.contains("owner stays\n          up to about 1.3 s"), said, "{text}");
     }
@@ -80,7 +80,7 @@ fn a_short_dead_time_is_named_beside_the_lifetime_in_the_kernel() {
 fn this_machine_is_looked_for_among_the_nodes() {
     let dir = Dir::heartbeat(None, None, None);
     let outcome = |node| {
-        let mut outcome = check::check(vec![Source::Heartbeat(dir.0.clone())]);
+        let mut outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.clone())]);
         outcome.find_node(node);
         outcome
     };
@@ -102,8 +102,9 @@ fn a_migrated_copy_does_not_name_the_copy() {
     let dirs = |place: Option<&Path>| {
         let text = migrate::convert(&dir.0, &loaded, None, place).unwrap();
         let path = dir.write("latido.toml", &text);
-        let again = load(&Source::Latido(path));
-        let Kind::Service { script_dirs, .. } = &good(&again).groups[0].resources[1].kind else {
+        let again = load(&ConfigSource::Latido(path));
+        let ResourceSpec::Service { script_dirs, .. } = &good(&again).groups[0].resources[1].kind
+        else {
             panic!("vsftpd is a service:\n{text}");
         };
         (script_dirs.clone(), text)
@@ -135,7 +136,7 @@ const ADDRESS: &str = "{ address = \"192.168.0.20/24\", interface = \"eth0\" }";
 fn check_shows_where_each_part_of_a_lease_comes_from() {
     let service = format!("{ADDRESS}, {{ service = \"vsftpd\", kill_timeout = \"9s\" }}");
     let (dir, _) = Dir::toml(&three(&service, ""));
-    let outcome = check::check(vec![Source::Latido(dir.0.join("latido.toml"))]);
+    let outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
     let text = outcome.text(false);
     for line in [
         "lease     ftp: 10.413s",
@@ -169,7 +170,7 @@ fn check_shows_where_each_part_of_a_lease_comes_from() {
 #[test]
 fn addresses_alone_are_quick_and_safe_behind_the_gate() {
     let (dir, _) = Dir::toml(&three(ADDRESS, ""));
-    let mut outcome = check::check(vec![Source::Latido(dir.0.join("latido.toml"))]);
+    let mut outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
     let text = outcome.text(false);
     for line in [
         "lease     ftp: 1.225s",
@@ -224,7 +225,7 @@ fn what_the_readme_shows_works() {
         let keys = dir.0.join("keys");
         keygen::generate(&keys, false).unwrap();
         let text = shown.replace("/etc/latido/keys", &keys.display().to_string());
-        let outcome = check::check(vec![Source::Latido(dir.write("latido.toml", text))]);
+        let outcome = check::check(vec![ConfigSource::Latido(dir.write("latido.toml", text))]);
         let said = outcome.text(false);
         assert!(!outcome.failed(), "{said}");
         for expected in [

@@ -4,27 +4,27 @@ use super::*;
 const NODES: &str = "keepalive 1\ndeadtime 10\nauto_failback on\nnode alpha beta\n";
 
 /// What comes of two Heartbeat directories whose ha.cf differ in these lines.
-fn heartbeats(one: &str, other: &str) -> (check::Outcome, [Dir; 2]) {
+fn heartbeats(one: &str, other: &str) -> (check::ConfigCheck, [Dir; 2]) {
     let dirs = [one, other].map(|lines| {
         Dir::heartbeat(Some(&format!("{lines}\n{NODES}")), Some("alpha 10.1.1.5/24/eth0\n"), None)
     });
-    (check::check(dirs.iter().map(|dir| Source::Heartbeat(dir.0.clone())).collect()), dirs)
+    (check::check(dirs.iter().map(|dir| ConfigSource::Heartbeat(dir.0.clone())).collect()), dirs)
 }
 
 /// The same of two latido.toml with these links.
-fn tomls(one: &[&str], other: &[&str]) -> (check::Outcome, [Dir; 2]) {
+fn tomls(one: &[&str], other: &[&str]) -> (check::ConfigCheck, [Dir; 2]) {
     let start = TOML.find("[[link]]").expect("links");
     let end = TOML.find("[[group]]").expect("groups");
     let dirs = [one, other].map(|links| {
         let links: String = links.iter().map(|link| format!("[[link]]\n{link}\n")).collect();
         Dir::toml(&format!("{}{links}{}", &TOML[..start], &TOML[end..])).0
     });
-    let sources = dirs.iter().map(|dir| Source::Latido(dir.0.join("latido.toml"))).collect();
+    let sources = dirs.iter().map(|dir| ConfigSource::Latido(dir.0.join("latido.toml"))).collect();
     (check::check(sources), dirs)
 }
 
 /// Warnings and errors about the comparison, as one line.
-fn told(outcome: &check::Outcome) -> String {
+fn told(outcome: &check::ConfigCheck) -> String {
     let found = outcome.checked.iter().flat_map(|(_, loaded)| &loaded.diagnostics);
     let warnings = found.filter(|one| one.message.contains("the nodes differ"));
     let warnings = warnings.map(|one| format!("{one} "));
@@ -102,7 +102,7 @@ fn what_links_are_called_and_whom_they_name_is_each_nodes_own() {
 #[test]
 fn what_has_to_be_copied_is_what_differs() {
     let pair = |one: Dir, other: Dir| {
-        let sources = [&one, &other].map(|dir| Source::Heartbeat(dir.0.clone()));
+        let sources = [&one, &other].map(|dir| ConfigSource::Heartbeat(dir.0.clone()));
         told(&check::check(sources.to_vec()))
     };
     let usual = || Dir::heartbeat(None, None, None);

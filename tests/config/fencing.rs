@@ -30,8 +30,9 @@ fn devices_are_read_checked_compared_and_written() {
     let config = good(&loaded);
     assert_eq!(said(&loaded), "");
     assert_eq!((config.rule, config.stop_failure), (Rule::Fencing, StopFailure::Fence));
-    let [pi, debian] = [1, 0]
-        .map(|node| config.devices_of(node).map(latido_config::Device::name).collect::<Vec<_>>());
+    let [pi, debian] = [1, 0].map(|node| {
+        config.devices_of(node).map(latido_config::FenceDevice::name).collect::<Vec<_>>()
+    });
     assert_eq!(pi, ["/usr/local/sbin/plug", "fence_ipmilan 10.0.0.5 7"]);
     assert_eq!(debian, ["fence_ipmilan 10.0.0.5 7"]);
     // 2 x 4 s + 3 s, two intervals and dead.
@@ -59,7 +60,7 @@ fn devices_are_read_checked_compared_and_written() {
 #[test]
 fn check_tells_who_switches_whom_and_how_long_a_takeover_takes() {
     let (dir, _loaded) = fencing("", DEVICES);
-    let outcome = check::check(vec![Source::Latido(dir.0.join("latido.toml"))]);
+    let outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
     let text = outcome.text(false);
     for words in [
         "pi: /usr/local/sbin/plug (off and on, 2 x 4s, tested every 10m), then fence_ipmilan",

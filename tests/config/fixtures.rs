@@ -1,14 +1,14 @@
 //! The clusters of `tests/fixtures`, as their builders documented them.
 use super::*;
 
-fn address(config: &Config) -> &latido_config::Address {
+fn address(config: &NodeConfig) -> &latido_config::AddressConfig {
     match &config.groups[0].resources[0].kind {
-        Kind::Address(address) => address,
+        ResourceSpec::Address(address) => address,
         other => panic!("no address: {other:?}"),
     }
 }
 
-fn names(config: &Config) -> Vec<&str> {
+fn names(config: &NodeConfig) -> Vec<&str> {
     config.groups[0].resources.iter().map(|one| one.name.as_str()).collect()
 }
 
@@ -67,7 +67,7 @@ fn web_mail_dns() {
     assert_eq!(config.timing.interval, Duration::from_secs(1), "Heartbeat's default");
     assert_eq!(config.timing.warn, Duration::from_secs(5), "half of deadtime");
     assert_eq!(config.timing.initial_dead, Duration::from_secs(20), "twice deadtime");
-    let line = latido_config::Line::default();
+    let line = latido_config::SerialLine::default();
     let serial = Medium::Serial { device: PathBuf::from("/dev/ttyS0"), baud: 19_200, line };
     assert_eq!(config.links[0].medium, serial);
     assert_eq!(config.links[1].name, "eth1 broadcast");
@@ -96,15 +96,15 @@ fn web_two_routers() {
     let disk = &config.groups[0].resources[4];
     assert_eq!(disk.name, "Filesystem::/dev/drbd0::/data::ext3");
     match &disk.kind {
-        Kind::Mount(mount) => {
+        ResourceSpec::Mount(mount) => {
             let found = (mount.device.as_str(), mount.directory.as_path(), mount.fs.as_deref());
             assert_eq!(found, ("/dev/drbd0", Path::new("/data"), Some("ext3")));
         }
         other => panic!("no mount: {other:?}"),
     }
-    assert_eq!(config.groups[0].resources[3].kind, Kind::Drbd("data".into()));
+    assert_eq!(config.groups[0].resources[3].kind, ResourceSpec::Drbd("data".into()));
     match &config.groups[0].resources[2].kind {
-        Kind::Service { script_dirs, .. } => {
+        ResourceSpec::Service { script_dirs, .. } => {
             assert_eq!(script_dirs[0], dir.0.join("resource.d"));
             assert_eq!(script_dirs[2], Path::new("/etc/init.d"));
         }
@@ -133,7 +133,7 @@ fn web_two_routers() {
     let dir = Dir::fixture("web-two-routers");
     let keys = dir.write("keys", latido_config::key_file(&config.keys));
     let text = format!("{ways}\n{}", latido_config::migrate_with_keys(config, &keys));
-    let again = latido_config::load(&Source::Latido(dir.write("new.toml", text)));
+    let again = latido_config::load(&ConfigSource::Latido(dir.write("new.toml", text)));
     assert_eq!(good(&again).uplinks.len(), 2);
 }
 
@@ -161,7 +161,7 @@ fn web_two_vms_differ() {
     assert!(lines[0].starts_with("preferred nodes of group 172.23.19.48: "), "{lines:?}");
     assert!(lines[0].contains("`master-cluster, then slave-cluster`"), "{lines:?}");
 
-    let sources = [&master, &slave].map(|dir| Source::Heartbeat(dir.0.clone())).to_vec();
+    let sources = [&master, &slave].map(|dir| ConfigSource::Heartbeat(dir.0.clone())).to_vec();
     let outcome = check::check(sources);
     assert!(outcome.failed());
     let text = outcome.text(false);
@@ -191,7 +191,7 @@ fn every_good_one_survives_migration() {
         let keys = dir.write("keys", key_file(&config.keys));
         let text = migrate::convert(&dir.0, &loaded, Some(&keys), None).unwrap();
         let path = dir.write("latido.toml", &text);
-        let again = load(&Source::Latido(path));
+        let again = load(&ConfigSource::Latido(path));
         let mut back = good(&again).clone();
         back.source = config.source.clone();
         assert_eq!(&back, config, "{text}");

@@ -1,6 +1,6 @@
 //! Relays, watchdog chips, the panel, health.
 use super::*;
-use latido_config::{DeviceKind, Health, Method, Panel, Relay};
+use latido_config::{DeviceKind, HealthLimits, Method, Panel, Relay};
 
 const RELAY: &str = "
 [[fence]]
@@ -53,13 +53,13 @@ fn pins_and_thresholds_are_read_and_written_back() {
     let panel =
         Panel { owner: Some("gpiochip0:5".into()), button: Some("!6".into()), ..Panel::default() };
     assert_eq!(config.panel, panel);
-    let health = Health {
+    let health = HealthLimits {
         temperature: Some(80),
         usual_temperature: false,
         disk_errors: None,
         writable: vec!["/".into(), "/srv".into()],
         lasts: Duration::from_secs(5),
-        ..Health::default()
+        ..HealthLimits::default()
     };
     assert_eq!(config.health, Some(health));
     assert!(said(&loaded).contains("counts as the proof"), "without a sense: {}", said(&loaded));

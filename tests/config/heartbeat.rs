@@ -155,7 +155,7 @@ fn links() {
     let peers = ["10.0.0.1", "10.0.0.2", "fe80::2"].map(str::to_string).to_vec();
     let unicast = Medium::Unicast { interface: "eth1".into(), port: 700, peers };
     assert_eq!(good(&loaded).links[5].medium, unicast);
-    let line = latido_config::Line::default();
+    let line = latido_config::SerialLine::default();
     let serial = Medium::Serial { device: "/dev/ttyUSB0".into(), baud: 9_600, line };
     assert_eq!(good(&loaded).links[6].medium, serial);
     let many = with("bcast a1 a2 a3 a4 a5 a6 a7");
@@ -198,7 +198,7 @@ fn resources_are_read_as_they_stand() {
     assert_eq!(config.groups[0].prefer, [1, 0]);
     assert_eq!(config.groups[1].prefer, [0, 1]);
     let broadcast = |group: usize| match &config.groups[group].resources[0].kind {
-        Kind::Address(address) => address.broadcast,
+        ResourceSpec::Address(address) => address.broadcast,
         _ => None,
     };
     assert_eq!(broadcast(0), Some(IpAddr::from([10, 1, 1, 127])));
@@ -317,7 +317,7 @@ fn what_no_node_can_serve_does_not_work_though_the_other_groups_do() {
         let dir = Dir::heartbeat(None, Some(&format!("beta 10.1.1.9/24/eth0\n{line}\n")), None);
         let loaded = dir.load();
         assert!(good(&loaded).groups.len() == 2, "a daemon serves the first one: {line}");
-        let outcome = check::check(vec![Source::Heartbeat(dir.0.clone())]);
+        let outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.clone())]);
         let checked = &outcome.checked[0].1;
         let found = find(checked, "no node can serve this group");
         assert!(found.is_error() && found.line == 2, "{line}: {}", said(checked));
@@ -543,7 +543,7 @@ fn every_directive_is_documented() {
 
 #[test]
 fn a_speed_too_low_is_the_one_the_daemon_reckons_with() {
-    let line = latido_config::Line::default;
+    let line = latido_config::SerialLine::default;
     let serial = |baud| Medium::Serial { device: "/dev/ttyS0".into(), baud, line: line() };
     let interval = Duration::from_millis(100);
     assert_eq!(serial(115_200).every(interval), 1);

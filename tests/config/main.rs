@@ -23,8 +23,8 @@ mod written;
 
 use latido::cli::{check, keygen, migrate};
 use latido_config::{
-    Config, Diagnostic, Failback, Kind, Loaded, Medium, Rule, Severity, Source, StopFailure,
-    UNAUTHENTICATED_KEY, derive, differences, key_file, load, migrate as to_toml,
+    ConfigSource, Diagnostic, Failback, Loaded, Medium, NodeConfig, ResourceSpec, Rule, Severity,
+    StopFailure, UNAUTHENTICATED_KEY, derive, differences, key_file, load, migrate as to_toml,
     migrate_with_keys,
 };
 use std::fs;
@@ -74,7 +74,7 @@ impl Dir {
     }
 
     fn load(&self) -> Loaded {
-        load(&Source::Heartbeat(self.0.clone()))
+        load(&ConfigSource::Heartbeat(self.0.clone()))
     }
 
     /// A latido.toml, with a good key file beside it.
@@ -82,7 +82,7 @@ impl Dir {
         let dir = Dir::new();
         dir.write("keys", format!("use 1\n1 {}\n", "0123456789abcdef".repeat(4)));
         let path = dir.write("latido.toml", text);
-        let loaded = load(&Source::Latido(path));
+        let loaded = load(&ConfigSource::Latido(path));
         (dir, loaded)
     }
 }
@@ -136,7 +136,7 @@ resources = [
 ]
 "#;
 
-fn good(loaded: &Loaded) -> &Config {
+fn good(loaded: &Loaded) -> &NodeConfig {
     match &loaded.config {
         Some(config) => config,
         None => panic!("refused:\n{}", said(loaded)),

@@ -183,8 +183,8 @@ proptest! {
         let (dir, loaded) = Dir::toml(TOML);
         good(&loaded);
         dir.write("keys", &keys);
-        look(&load(&Source::Latido(dir.0.join("latido.toml"))));
-        look(&load(&Source::Latido(dir.write("other.toml", &toml))));
+        look(&load(&ConfigSource::Latido(dir.0.join("latido.toml"))));
+        look(&load(&ConfigSource::Latido(dir.write("other.toml", &toml))));
     }
 
     #[test]
@@ -194,7 +194,7 @@ proptest! {
         prop_assume!(loaded.config.is_some() || said(&loaded).contains("the same link"));
         if let Some(config) = &loaded.config {
             let written = migrate_with_keys(config, Path::new("keys"));
-            let again = load(&Source::Latido(dir.write("again.toml", &written)));
+            let again = load(&ConfigSource::Latido(dir.write("again.toml", &written)));
             let mut back = good(&again).clone();
             back.source = config.source.clone();
             prop_assert_eq!(&back, config, "{}", written);

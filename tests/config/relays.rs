@@ -1,7 +1,7 @@
 //! Fence devices under `majority`, among them the relays of a witness.
 use super::*;
 use latido_config::lease::Silencer;
-use latido_config::{Device, DeviceKind, Method};
+use latido_config::{DeviceKind, FenceDevice, Method};
 
 const WITNESS: &str = "\n[[witness]]\nname = \"pico\"\n";
 
@@ -22,7 +22,7 @@ fn the_relays_of_a_witness_are_a_device() {
     let [relays] = &config.fencing.devices[..] else { panic!("one device") };
     assert_eq!(relays.kind, DeviceKind::Witness("pico".into()));
     assert_eq!((relays.method, relays.nodes.len()), (Method::Reset, 2));
-    assert_eq!(config.devices_of(0).map(Device::name).collect::<Vec<_>>(), ["witness pico"]);
+    assert_eq!(config.devices_of(0).map(FenceDevice::name).collect::<Vec<_>>(), ["witness pico"]);
     // What is written means the same.
     let (_dir, again) = Dir::toml(&to_toml(config).replace("/etc/latido/keys", "keys"));
     assert_eq!(good(&again).fencing, config.fencing);

@@ -16,17 +16,17 @@ fn what_takes_the_place_of_a_script_is_the_same_resource() {
     for name in ["Raid1", "LVM", "drbddisk", "Filesystem", "IPsrcaddr", "SendArp", "MailTo"] {
         fs::write(scripts.join(name), "#!/bin/sh\n").unwrap();
     }
-    let source = Source::Heartbeat(dir.0.clone()).with_scripts(true);
+    let source = ConfigSource::Heartbeat(dir.0.clone()).with_scripts(true);
     let (own, run) = (dir.load(), load(&source));
     let (own, run) = (good(&own), good(&run));
     let others = &run.groups[0].resources[1..];
-    assert!(others.iter().all(|one| matches!(one.kind, Kind::Script { .. })), "{others:?}");
+    assert!(others.iter().all(|one| matches!(one.kind, ResourceSpec::Script { .. })), "{others:?}");
     let others = &own.groups[0].resources[1..];
     assert!(matches!(
         [&others[2].kind, &others[3].kind, &others[4].kind],
-        [Kind::Drbd(_), Kind::Mount(_), Kind::Source(_)]
+        [ResourceSpec::Drbd(_), ResourceSpec::Mount(_), ResourceSpec::Source(_)]
     ));
-    let seen = |config: &Config| {
+    let seen = |config: &NodeConfig| {
         let names: Vec<String> =
             config.groups[0].resources.iter().map(|one| one.name.clone()).collect();
         (names, config.digest(), config.outline().groups[0].contents)
@@ -36,8 +36,8 @@ fn what_takes_the_place_of_a_script_is_the_same_resource() {
     let keys = dir.write("keys", key_file(&own.keys));
     for config in [own, run] {
         let copy = dir.write("latido.toml", migrate_with_keys(config, &keys));
-        let again = load(&Source::Latido(copy));
-        let again = Config { source: config.source.clone(), ..good(&again).clone() };
+        let again = load(&ConfigSource::Latido(copy));
+        let again = NodeConfig { source: config.source.clone(), ..good(&again).clone() };
         assert_eq!((&again, seen(&again)), (config, seen(config)));
     }
 }
@@ -47,7 +47,7 @@ fn a_script_that_is_preferred_but_not_there_is_replaced_and_check_says_so() {
     let dir = Dir::heartbeat(None, Some("alpha 10.1.1.5 drbddisk::r0 IPsrcaddr::10.1.1.5\n"), None);
     fs::create_dir(dir.0.join("resource.d")).unwrap();
     fs::write(dir.0.join("resource.d/drbddisk"), "#!/bin/sh\n").unwrap();
-    let source = || Source::Heartbeat(dir.0.clone());
+    let source = || ConfigSource::Heartbeat(dir.0.clone());
     let text = check::check(vec![source()]).text(false);
     assert!(text.contains("10.1.1.5 → drbd r0 → source 10.1.1.5\n"), "{text}");
     let text = check::check(vec![source().with_scripts(true)]).text(false);

@@ -232,7 +232,7 @@ fn key_files_are_private() {
     good(&loaded);
     for mode in [0o640, 0o604, 0o620] {
         fs::set_permissions(dir.0.join("keys"), fs::Permissions::from_mode(mode)).unwrap();
-        let loaded = load(&Source::Latido(dir.0.join("latido.toml")));
+        let loaded = load(&ConfigSource::Latido(dir.0.join("latido.toml")));
         only_error(&loaded, 0, "others than its owner may read or change it", "chmod 600");
     }
 }
@@ -291,7 +291,7 @@ fn a_byte_order_mark_is_skipped() {
     good(&loaded);
     let keys = fs::read_to_string(dir.0.join("keys")).unwrap();
     dir.write("keys", format!("\u{feff}{keys}"));
-    good(&load(&Source::Latido(dir.0.join("latido.toml"))));
+    good(&load(&ConfigSource::Latido(dir.0.join("latido.toml"))));
     let dir = Dir::heartbeat(None, None, None);
     for name in ["ha.cf", "haresources", "authkeys"] {
         let text = fs::read_to_string(dir.0.join(name)).unwrap();

@@ -1,6 +1,6 @@
 //! `[watchdog]`, and Heartbeat's `watchdog`.
 use super::*;
-use latido_config::Watchdog;
+use latido_config::WatchdogConfig;
 use latido_config::lease::Silencer;
 
 fn watched(table: &str) -> (Dir, Loaded) {
@@ -20,11 +20,11 @@ fn a_table_alone_means_the_first_device_and_is_written_back() {
     ] {
         let (_dir, loaded) = watched(table);
         let config = good(&loaded);
-        let expected = Watchdog {
+        let expected = WatchdogConfig {
             device: device.into(),
             timeout: Duration::from_secs(timeout),
             pretimeout: pretimeout.map(Duration::from_secs),
-            ..Watchdog::default()
+            ..WatchdogConfig::default()
         };
         assert_eq!(config.watchdog.as_ref(), Some(&expected));
         let (_dir, again) = Dir::toml(&to_toml(config).replace("/etc/latido/keys", "keys"));

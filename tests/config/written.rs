@@ -300,7 +300,7 @@ fn is_written_whole(dir: &Dir, loaded: &Loaded) {
     let config = good(loaded);
     let keys = dir.write("written.keys", key_file(&config.keys));
     let written = migrate_with_keys(config, &keys);
-    let again = load(&Source::Latido(dir.write("written.toml", &written)));
+    let again = load(&ConfigSource::Latido(dir.write("written.toml", &written)));
     let mut back = good(&again).clone();
     back.source = config.source.clone();
     assert_eq!(&back, config, "{written}");

@@ -9,7 +9,7 @@ use latido_core::wire::{Body, Header};
 use latido_core::witness::{self, Witness};
 use latido_core::{Cluster, Config, Identity, MEMORY_MAX, Rule, identify_body};
 use latido_sim::clock::Clock;
-use latido_sim::machine::Runs;
+use latido_sim::machine::RunState;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ pub(crate) struct Frame {
 
 /// What a script was started for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Work {
+pub(crate) enum ScriptJob {
     Probe,
     Start,
     Stop,
@@ -36,19 +36,19 @@ pub(crate) enum Work {
 
 /// The group's resources on one machine.
 #[derive(Clone, Debug)]
-pub(crate) struct Service {
-    pub(crate) runs: Runs,
+pub(crate) struct SimService {
+    pub(crate) runs: RunState,
     /// The gate is closed from then on (true time).
     pub(crate) open_until: u64,
     /// Its engine was killed or stood still, and its lease was not renewed since.
     pub(crate) orphan: bool,
     /// The script under way, and when it ends (true time).
-    pub(crate) work: Option<(Work, JobId, u64)>,
+    pub(crate) work: Option<(ScriptJob, JobId, u64)>,
 }
 
 /// One machine of the cluster.
 #[derive(Clone)]
-pub(crate) struct Machine {
+pub(crate) struct SimMachine {
     pub(crate) node: usize,
     /// A witness has none.
     config: Option<Arc<Config>>,
@@ -56,7 +56,7 @@ pub(crate) struct Machine {
     pub(crate) frozen: bool,
     clock: Clock,
     booted: u64,
-    pub(crate) engine: Option<Engine>,
+    pub(crate) engine: Option<SimEngine>,
     /// Counts the processes.
     process: u64,
     /// When the engine wakes by itself (true time).
@@ -70,7 +70,7 @@ pub(crate) struct Machine {
     /// The group can be served here: the network of its clients is plugged in.
     pub(crate) able: bool,
     held_until: Instant,
-    pub(crate) service: Service,
+    pub(crate) service: SimService,
     /// The last ownership that began here in this boot.
     term: Option<Term>,
     /// Stands for all of it.
@@ -79,16 +79,16 @@ pub(crate) struct Machine {
 
 /// The process that is observed.
 #[derive(Clone)]
-pub(crate) enum Engine {
+pub(crate) enum SimEngine {
     Node(Box<Cluster>),
     Witness(Box<Witness<1>>),
 }
 
-impl Engine {
+impl SimEngine {
     fn deadline(&self) -> Instant {
         match self {
-            Engine::Node(cluster) => cluster.deadline().at,
-            Engine::Witness(witness) => witness.deadline(),
+            SimEngine::Node(cluster) => cluster.deadline().at,
+            SimEngine::Witness(witness) => witness.deadline(),
         }
     }
 }
@@ -135,9 +135,9 @@ impl Turn {
     }
 }
 
-impl Machine {
-    pub(crate) fn off(setup: &Setup, node: usize) -> Machine {
-        Machine {
+impl SimMachine {
+    pub(crate) fn off(setup: &Setup, node: usize) -> SimMachine {
+        SimMachine {
             node,
             config: (node < setup.nodes).then(|| Arc::new(setup.config(node))),
             on: false,
@@ -152,7 +152,12 @@ impl Machine {
             full: false,
             able: true,
             held_until: Instant::default(),
-            service: Service { runs: Runs::Nothing, open_until: 0, orphan: false, work: None },
+            service: SimService {
+                runs: RunState::Nothing,
+                open_until: 0,
+                orphan: false,
+                work: None,
+            },
             term: None,
             identity: 0,
         }
@@ -174,7 +179,8 @@ impl Machine {
         self.memory = None;
         self.held_until = Instant::default();
         self.term = None;
-        self.service = Service { runs: Runs::Nothing, open_until: 0, orphan: false, work: None };
+        self.service =
+            SimService { runs: RunState::Nothing, open_until: 0, orphan: false, work: None };
     }
 
     pub(crate) fn kill(&mut self) {
@@ -232,9 +238,9 @@ impl Machine {
         let local = self.clock.local(now);
         self.engine = Some(match &self.config {
             Some(config) => {
-                Engine::Node(Box::new(Cluster::new((**config).clone(), &identity, local)))
+                SimEngine::Node(Box::new(Cluster::new((**config).clone(), &identity, local)))
             }
-            None => Engine::Witness(Box::new(Setup::new_witness(identity.incarnation, local))),
+            None => SimEngine::Witness(Box::new(Setup::new_witness(identity.incarnation, local))),
         });
         let link = LinkId::new(0).expect("one link");
         self.give(now, setup, Input::Link { link, up: true }, turn);
@@ -285,7 +291,7 @@ impl Machine {
     /// The node, if it is one and its engine runs.
     pub(crate) fn core(&self) -> Option<&Cluster> {
         match &self.engine {
-            Some(Engine::Node(cluster)) => Some(cluster),
+            Some(SimEngine::Node(cluster)) => Some(cluster),
             _ => None,
         }
     }
@@ -309,19 +315,19 @@ impl Machine {
     pub(crate) fn work_ends(&mut self, now: u64, setup: &Setup, turn: &mut Turn) {
         let Some((work, job, _)) = self.service.work.take() else { return };
         let outcome = match work {
-            Work::Probe => match self.service.runs {
-                Runs::Nothing => Outcome::Stopped,
-                Runs::All if setup.rule != Rule::Majority || now < self.service.open_until => {
+            ScriptJob::Probe => match self.service.runs {
+                RunState::Nothing => Outcome::Stopped,
+                RunState::All if setup.rule != Rule::Majority || now < self.service.open_until => {
                     Outcome::Running
                 }
-                Runs::All | Runs::Some => Outcome::Partial,
+                RunState::All | RunState::Some => Outcome::Partial,
             },
-            Work::Start => {
-                self.service.runs = Runs::All;
+            ScriptJob::Start => {
+                self.service.runs = RunState::All;
                 Outcome::Running
             }
-            Work::Stop => {
-                self.service.runs = Runs::Nothing;
+            ScriptJob::Stop => {
+                self.service.runs = RunState::Nothing;
                 self.service.orphan = false;
                 Outcome::Stopped
             }
@@ -338,13 +344,13 @@ impl Machine {
     /// The end of the engine's turn: the timers decide, it vouches for what runs, and sleeps.
     fn sleep(&mut self, now: u64, setup: &Setup, turn: &mut Turn) {
         let local = self.clock.local(now);
-        let due = self.engine.as_ref().map(Engine::deadline);
+        let due = self.engine.as_ref().map(SimEngine::deadline);
         if due.is_some_and(|due| local >= due) {
             self.give(now, setup, Input::Tick, turn);
         }
         let Some(engine) = &self.engine else { return };
         self.wake = self.clock.when(engine.deadline()).max(now + 1);
-        let Engine::Node(cluster) = engine else { return };
+        let SimEngine::Node(cluster) = engine else { return };
         let held = cluster.vouched_until(Setup::group());
         self.held_until = held.unwrap_or_default();
         let until = held.map_or(0, |held| self.clock.when(held));
@@ -357,18 +363,18 @@ impl Machine {
     fn give(&mut self, now: u64, setup: &Setup, input: Input<'_>, turn: &mut Turn) {
         let local = self.clock.local(now);
         match &mut self.engine {
-            Some(Engine::Node(cluster)) => cluster.handle(local, input),
-            Some(Engine::Witness(witness)) => witness.handle(local, for_witness(input)),
+            Some(SimEngine::Node(cluster)) => cluster.handle(local, input),
+            Some(SimEngine::Witness(witness)) => witness.handle(local, for_witness(input)),
             None => return,
         }
         let mut frame = [0; FRAME_MAX];
         for _ in 0..OUTPUTS_MAX {
             match &mut self.engine {
-                Some(Engine::Node(cluster)) => match cluster.poll(&mut frame) {
+                Some(SimEngine::Node(cluster)) => match cluster.poll(&mut frame) {
                     Some(output) => self.carry_out(now, setup, output, &frame, turn),
                     None => return,
                 },
-                Some(Engine::Witness(witness)) => match witness.poll(&mut frame) {
+                Some(SimEngine::Witness(witness)) => match witness.poll(&mut frame) {
                     Some(witness::Output::Transmit { len, .. }) => {
                         turn.sent.push(frame_of(setup, &frame[..usize::from(len)], turn.tell));
                     }
@@ -397,9 +403,9 @@ impl Machine {
     ) {
         match output {
             Output::Remember => self.remember(now, turn),
-            Output::Stop { job, .. } => self.order(now, setup, job, Work::Stop),
-            Output::Probe { job, .. } => self.order(now, setup, job, Work::Probe),
-            Output::Start { job, .. } => self.order(now, setup, job, Work::Start),
+            Output::Stop { job, .. } => self.order(now, setup, job, ScriptJob::Stop),
+            Output::Probe { job, .. } => self.order(now, setup, job, ScriptJob::Probe),
+            Output::Start { job, .. } => self.order(now, setup, job, ScriptJob::Start),
             Output::Transmit { len, .. } => {
                 turn.sent.push(frame_of(setup, &frame[..usize::from(len)], turn.tell));
             }
@@ -430,7 +436,7 @@ impl Machine {
 
     fn remember(&mut self, now: u64, turn: &mut Turn) {
         let mut bytes = [0; MEMORY_MAX];
-        let Some(Engine::Node(cluster)) = &mut self.engine else { return };
+        let Some(SimEngine::Node(cluster)) = &mut self.engine else { return };
         if self.full {
             turn.tell(|| "cannot write its memory".to_owned());
             cluster.handle(self.clock.local(now), Input::NotRemembered);
@@ -440,19 +446,19 @@ impl Machine {
         self.memory = Some(bytes[..len].into());
     }
 
-    fn order(&mut self, now: u64, setup: &Setup, job: JobId, work: Work) {
+    fn order(&mut self, now: u64, setup: &Setup, job: JobId, work: ScriptJob) {
         let service = &mut self.service;
         let takes = match work {
-            Work::Probe => QUICK,
-            Work::Start => {
-                if service.runs == Runs::Nothing {
-                    service.runs = Runs::Some;
+            ScriptJob::Probe => QUICK,
+            ScriptJob::Start => {
+                if service.runs == RunState::Nothing {
+                    service.runs = RunState::Some;
                 }
                 QUICK
             }
-            Work::Stop => {
-                if service.runs != Runs::Nothing {
-                    service.runs = Runs::Some;
+            ScriptJob::Stop => {
+                if service.runs != RunState::Nothing {
+                    service.runs = RunState::Some;
                 }
                 setup.stop_takes
             }
@@ -480,7 +486,7 @@ impl Machine {
         let service = &self.service;
         let gated = setup.rule == Rule::Majority;
         let cut_off = gated && service.orphan && now >= service.open_until;
-        self.on && service.runs != Runs::Nothing && !cut_off
+        self.on && service.runs != RunState::Nothing && !cut_off
     }
 
     /// What the engine's clock shows.
@@ -496,7 +502,7 @@ impl Machine {
         (&self.memory, self.held_until, self.term).hash(hash);
         // Where its clock stands against the true time.
         self.on.then_some(self.booted).hash(hash);
-        let Service { runs, open_until, orphan, work } = &self.service;
+        let SimService { runs, open_until, orphan, work } = &self.service;
         (*runs as u8, open_until, orphan).hash(hash); // cast: a name
         // What is under way is what the core asked for last: its number says no more.
         work.map(|(work, _, at)| (work, at)).hash(hash);
@@ -511,8 +517,8 @@ impl Machine {
         }
         self.engine.is_some().hash(hash);
         match &self.engine {
-            Some(Engine::Node(cluster)) => cluster.identify(hash),
-            Some(Engine::Witness(witness)) => witness.identify(hash),
+            Some(SimEngine::Node(cluster)) => cluster.identify(hash),
+            Some(SimEngine::Witness(witness)) => witness.identify(hash),
             None => {}
         }
         self.identity = hasher.finish();

@@ -1,5 +1,5 @@
 //! The machines, the cables, true time; and every choice that chance has.
-use crate::machine::{Frame, Machine, Shot, Turn};
+use crate::machine::{Frame, Shot, SimMachine, Turn};
 use crate::setup::{Begin, Faults, INTERVAL, PROMPT, QUICK, SLOW, Setup};
 use latido_core::Rule;
 use latido_core::id::{GroupSet, NodeId};
@@ -80,7 +80,7 @@ struct Flight {
 #[derive(Clone)]
 pub(crate) struct World {
     pub(crate) now: u64,
-    pub(crate) machines: Vec<Arc<Machine>>,
+    pub(crate) machines: Vec<Arc<SimMachine>>,
     flights: Vec<Flight>,
     /// Sent just now; chance has not said yet what becomes of it.
     undecided: Vec<Flight>,
@@ -106,7 +106,7 @@ pub(crate) struct World {
 impl World {
     /// All machines off, nothing goes wrong.
     fn dark(setup: &Setup) -> World {
-        let machine = |node| Arc::new(Machine::off(setup, node));
+        let machine = |node| Arc::new(SimMachine::off(setup, node));
         World {
             now: 0,
             machines: (0..setup.machines()).map(machine).collect(),
@@ -500,7 +500,7 @@ impl World {
         &mut self,
         setup: &Setup,
         node: usize,
-        happen: impl FnOnce(&mut Machine, u64, &mut Turn),
+        happen: impl FnOnce(&mut SimMachine, u64, &mut Turn),
     ) {
         let mut turn = Turn { tell: self.story.is_some(), ..Turn::default() };
         let machine = Arc::make_mut(&mut self.machines[node]);

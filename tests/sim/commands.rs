@@ -2,8 +2,8 @@
 use crate::scene::*;
 use latido_core::Settings;
 use latido_core::io::{Command, Event, NodeState, Refusal};
-use latido_sim::machine::Fate;
-use latido_sim::{Fault, Files, Setup, World};
+use latido_sim::machine::ScriptBehaviour;
+use latido_sim::{ConfigSkew, Fault, Setup, World};
 
 #[test]
 fn standby_hands_over_and_takes_only_when_alone() {
@@ -93,7 +93,7 @@ fn refusals_change_nothing() {
     assert_eq!(ask(&mut world, 1, Command::Failback(set)), Err(Refusal::PreferredAway(first)));
     world.apply(Fault::PowerOn(0));
     run(&mut world, SECOND);
-    world.service(1, 0).stop = Fate::Fails;
+    world.service(1, 0).stop = ScriptBehaviour::Fails;
     assert_eq!(ask(&mut world, 1, Command::Failback(set)), Ok(()));
     run(&mut world, SECOND);
     assert_eq!(ask(&mut world, 0, Command::Takeover(set)), Err(Refusal::Blocked(first)));
@@ -156,7 +156,7 @@ fn the_operators_word_moves_a_group_between_different_configurations() {
 fn a_group_that_the_other_node_does_not_know_stays() {
     let mut world = pair(Setup { groups: 2, ..Setup::default() });
     assert_eq!((world.serving(0), world.serving(1)), (vec![0], vec![1]));
-    let files = Files { renamed: true, ..Files::default() };
+    let files = ConfigSkew { renamed: true, ..ConfigSkew::default() };
     let config = Setup { files, ..world.setup.clone() }.config(1);
     world.reconfigure(1, config);
     world.apply(Fault::Kill(1));

@@ -2,7 +2,7 @@
 use crate::scene::*;
 use latido_core::Rule;
 use latido_core::io::{Command, Event, StopReason};
-use latido_sim::machine::Fate;
+use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{Fault, Setup, World};
 
 const REST: u64 = 10 * SECOND;
@@ -140,7 +140,7 @@ fn a_failed_service_returns_at_once_where_nobody_else_can_run_it() {
     for dies in [true, false] {
         let mut world = pair(setup());
         if !dies {
-            world.apply(Fault::Starts(1, 0, Fate::Fails));
+            world.apply(Fault::Starts(1, 0, ScriptBehaviour::Fails));
         }
         world.apply(Fault::Breaks(0, 0, true));
         run(&mut world, 2 * SECOND);
@@ -224,7 +224,7 @@ fn a_start_that_failed_with_a_bad_condition_is_forgotten_when_that_is_good() {
     world.apply(Fault::PowerOff(1));
     world.apply(Fault::PowerOff(0));
     run(&mut world, SECOND);
-    world.service(0, 0).start = Fate::Fails;
+    world.service(0, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::Suits(0, 0, false));
     run(&mut world, 30 * SECOND);
@@ -232,7 +232,7 @@ fn a_start_that_failed_with_a_bad_condition_is_forgotten_when_that_is_good() {
     world.apply(Fault::PowerOn(1));
     run(&mut world, 30 * SECOND);
     assert_eq!(world.serving(0), [1], "{}", world.story());
-    world.service(0, 0).start = Fate::Works;
+    world.service(0, 0).start = ScriptBehaviour::Works;
     world.apply(Fault::Suits(0, 0, true));
     run(&mut world, 10 * SECOND);
     assert_eq!(world.serving(0), [0], "{}", world.story());
@@ -290,8 +290,8 @@ fn a_stop_that_outlasts_the_lease_ends_with_a_kill() {
 #[test]
 fn what_cannot_be_killed_is_the_watchdogs() {
     let mut world = three(Setup { watchdog: Some(SECOND), longer_stops: 50, ..setup() });
-    world.apply(Fault::Stops(0, 0, Fate::Hangs));
-    world.apply(Fault::Kills(0, 0, Fate::Hangs));
+    world.apply(Fault::Stops(0, 0, ScriptBehaviour::Hangs));
+    world.apply(Fault::Kills(0, 0, ScriptBehaviour::Hangs));
     isolate(&mut world);
     let lease = world.setup.lease();
     run(&mut world, 2 * lease);

@@ -1,7 +1,7 @@
 //! Power cuts, crashes, pauses, scripts that fail.
 use crate::scene::*;
 use latido_core::io::{Event, Phase, Reason, StopReason};
-use latido_sim::machine::{Fate, Runs};
+use latido_sim::machine::{RunState, ScriptBehaviour};
 use latido_sim::{Fault, Setup};
 
 #[test]
@@ -56,7 +56,7 @@ fn killed_twice_before_the_probe_has_ended_it_still_adopts() {
 fn what_is_found_in_part_is_completed_where_it_is() {
     let mut world = pair(Setup::default());
     let before = term(&world, 0);
-    for runs in [Runs::Some, Runs::Nothing] {
+    for runs in [RunState::Some, RunState::Nothing] {
         world.apply(Fault::Kill(0));
         run(&mut world, 20 * MS);
         world.service(0, 0).runs = runs;
@@ -79,7 +79,7 @@ fn an_engine_that_stays_away_is_taken_over_and_adopts_nothing() {
     world.apply(Fault::Revive(0));
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [1]);
-    assert_eq!(world.service(0, 0).runs, Runs::Nothing);
+    assert_eq!(world.service(0, 0).runs, RunState::Nothing);
     assert_eq!(told(&world, 0, SECOND, |event| matches!(event, Event::Adopted(..))), None);
 }
 
@@ -149,7 +149,7 @@ fn a_short_pause_is_nothing() {
 
 #[test]
 fn failed_start_goes_to_the_peer() {
-    for fate in [Fate::Fails, Fate::Hangs] {
+    for fate in [ScriptBehaviour::Fails, ScriptBehaviour::Hangs] {
         let mut world = pair(Setup::default());
         world.service(1, 0).start = fate;
         world.apply(Fault::PowerOff(0));
@@ -157,13 +157,13 @@ fn failed_start_goes_to_the_peer() {
         world.apply(Fault::PowerOn(0));
         run(&mut world, 2 * SECOND);
         assert_eq!(world.serving(0), [0], "{}", world.story());
-        assert_eq!(world.service(1, 0).runs, Runs::Nothing);
+        assert_eq!(world.service(1, 0).runs, RunState::Nothing);
         let failed = told(&world, 1, 0, |event| matches!(event, Event::StartFailed(_)));
         assert_eq!(failed.is_some(), told(&world, 1, SECOND, starting).is_some());
     }
     // The preferred node fails: the other has it, and there it stays.
     let mut world = latido_sim::World::new(Setup { failback: true, ..Setup::default() });
-    world.service(0, 0).start = Fate::Fails;
+    world.service(0, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));
     run(&mut world, 60 * SECOND);
@@ -174,8 +174,8 @@ fn failed_start_goes_to_the_peer() {
 #[test]
 fn a_group_that_nobody_can_start_is_told_and_tried_again_later() {
     let mut world = latido_sim::World::new(Setup::default());
-    world.service(0, 0).start = Fate::Fails;
-    world.service(1, 0).start = Fate::Hangs;
+    world.service(0, 0).start = ScriptBehaviour::Fails;
+    world.service(1, 0).start = ScriptBehaviour::Hangs;
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));
     run(&mut world, 60 * SECOND);
@@ -186,14 +186,14 @@ fn a_group_that_nobody_can_start_is_told_and_tried_again_later() {
         let nobody = |event: &Event| matches!(event, Event::NobodyAble(_));
         assert!(told(&world, node, 0, nobody).is_some());
     }
-    world.service(0, 0).start = Fate::Works;
+    world.service(0, 0).start = ScriptBehaviour::Works;
     run(&mut world, 20 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![0], 6));
 }
 
 #[test]
 fn the_last_node_that_is_left_tries_again() {
-    for initially in [Fate::Fails, Fate::Hangs] {
+    for initially in [ScriptBehaviour::Fails, ScriptBehaviour::Hangs] {
         let mut world = latido_sim::World::new(Setup { failback: true, ..Setup::default() });
         world.service(0, 0).start = initially;
         world.apply(Fault::PowerOn(0));
@@ -213,7 +213,7 @@ fn the_last_node_that_is_left_tries_again() {
         }
         assert_eq!(tries.len(), 9);
         // It is mended, and serves; then the other one returns, and nothing is interrupted.
-        world.service(0, 0).start = Fate::Works;
+        world.service(0, 0).start = ScriptBehaviour::Works;
         run(&mut world, 300 * SECOND);
         assert_eq!(world.serving(0), [0], "{}", world.story());
         assert!(!world.status(0).unwrap().groups[0].failed_here);
@@ -241,11 +241,11 @@ fn all_groups_are_taken_at_once_and_every_event_is_told() {
 #[test]
 fn who_failed_tries_again_where_the_other_one_is_there_and_cannot() {
     let mut world = pair(Setup::default());
-    world.service(1, 0).start = Fate::Fails;
+    world.service(1, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, SECOND);
     assert!(told(&world, 1, 0, |event| matches!(event, Event::StartFailed(_))).is_some());
-    world.service(1, 0).start = Fate::Works;
+    world.service(1, 0).start = ScriptBehaviour::Works;
     run(&mut world, 6 * SECOND);
     assert_eq!(world.serving(0), [1], "{}", world.story());
 }
@@ -253,12 +253,12 @@ fn who_failed_tries_again_where_the_other_one_is_there_and_cannot() {
 #[test]
 fn who_failed_once_takes_over_from_an_owner_that_cannot_serve_any_more() {
     let mut world = pair(Setup::default());
-    world.service(1, 0).start = Fate::Fails;
+    world.service(1, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, SECOND);
     assert!(told(&world, 1, 0, |event| matches!(event, Event::StartFailed(_))).is_some());
     world.apply(Fault::Able(0, 0, true));
-    world.service(1, 0).start = Fate::Works;
+    world.service(1, 0).start = ScriptBehaviour::Works;
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [0], "{}", world.story());
     // The owner's cable is out once more; the failure is half a minute old.
@@ -271,18 +271,18 @@ fn who_failed_once_takes_over_from_an_owner_that_cannot_serve_any_more() {
 #[test]
 fn failed_stop_blocks_or_releases() {
     let mut world = pair(Setup::default());
-    world.service(0, 0).stop = Fate::Hangs;
+    world.service(0, 0).stop = ScriptBehaviour::Hangs;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, 5 * SECOND);
     assert_eq!(world.status(0).unwrap().groups[0].local, Phase::Blocked);
     assert_eq!(told(&world, 1, 0, starting), None, "a blocked group is nobody else's");
-    world.service(0, 0).stop = Fate::Works;
+    world.service(0, 0).stop = ScriptBehaviour::Works;
     run(&mut world, 31 * SECOND);
     assert_eq!(world.serving(0), [1]);
 
     let mut world =
         pair(Setup { stop_failure: latido_core::StopFailure::Release, ..Setup::default() });
-    world.service(0, 0).stop = Fate::Fails;
+    world.service(0, 0).stop = ScriptBehaviour::Fails;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, SECOND);
     assert!(told(&world, 0, 0, |event| matches!(event, Event::StopFailed(_, true))).is_some());

@@ -2,8 +2,8 @@
 use crate::scene::{MS, SECOND, ask, cut, groups, node, pair, run, told};
 use latido_core::io::{Command, Event, Proof};
 use latido_core::{Rule, StopFailure};
-use latido_sim::machine::Fate;
-use latido_sim::{Device, Fault, Setup, World};
+use latido_sim::machine::ScriptBehaviour;
+use latido_sim::{Fault, Setup, SimFenceDevice, World};
 
 /// Two nodes whose devices leave the power off for 20 ms, much shorter than `dead`.
 fn fencing() -> World {
@@ -49,7 +49,7 @@ fn a_node_that_cannot_stop_a_group_is_shot_once_and_returns() {
     // before is no reason to shoot what has just started.
     let mut world = fencing();
     let since = world.now;
-    world.apply(Fault::Stops(0, 0, Fate::Fails));
+    world.apply(Fault::Stops(0, 0, ScriptBehaviour::Fails));
     world.apply(Fault::Command(0, Command::Standby));
     moved_in_peace(world, since);
 }
@@ -105,9 +105,12 @@ fn a_second_machine_of_the_name_makes_nobody_shoot() {
 #[test]
 fn a_device_that_lied_is_not_believed_until_it_has_switched_by_hand() {
     let mut world = fencing();
-    world.apply(Fault::Device(1, Device { strikes: false, lies: true, ..Device::GOOD }));
+    world.apply(Fault::Device(
+        1,
+        SimFenceDevice { strikes: false, lies: true, ..SimFenceDevice::GOOD },
+    ));
     // What was not switched off would shoot back.
-    world.apply(Fault::Device(0, Device { strikes: false, ..Device::GOOD }));
+    world.apply(Fault::Device(0, SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD }));
     let (at, shot) = (world.now, |event: &Event| *event == Event::Fencing(node(1)));
     let part = |world: &mut World, parted: bool| {
         for (from, to) in [(0, 1), (1, 0)] {
@@ -129,7 +132,7 @@ fn a_device_that_lied_is_not_believed_until_it_has_switched_by_hand() {
     run(&mut world, 10 * SECOND);
     assert_eq!(told(&world, 0, again, shot), None);
     // The operator has mended it, and shows that.
-    world.apply(Fault::Device(1, Device::GOOD));
+    world.apply(Fault::Device(1, SimFenceDevice::GOOD));
     assert_eq!(ask(&mut world, 0, Command::Fence(node(1))), Ok(()));
     run(&mut world, SECOND);
     assert!(told(&world, 0, again, proven).is_some(), "{}", world.story());
@@ -140,7 +143,10 @@ fn a_device_that_lied_is_not_believed_until_it_has_switched_by_hand() {
 fn what_was_proven_before_a_stop_proves_nothing_after_it() {
     let mut world = fencing();
     // Node 1 has a proof that node 0 is off, and is stopped itself.
-    world.apply(Fault::Device(0, Device { strikes: false, knows: false, ..Device::GOOD }));
+    world.apply(Fault::Device(
+        0,
+        SimFenceDevice { strikes: false, knows: false, ..SimFenceDevice::GOOD },
+    ));
     world.apply(Fault::PowerOff(0));
     run(&mut world, SECOND);
     world.apply(Fault::Word(1, 0));

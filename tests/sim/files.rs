@@ -1,21 +1,21 @@
 //! Two nodes that hear each other always serve, whatever their files disagree on.
 use crate::scene::{MS, SECOND, pair, run, told};
 use latido_core::io::Event;
-use latido_sim::{Fault, Files, Setup, World};
+use latido_sim::{ConfigSkew, Fault, Setup, World};
 
 /// Each kind of difference alone, and some together.
-fn kinds() -> Vec<Files> {
-    let same = Files::default();
+fn kinds() -> Vec<ConfigSkew> {
+    let same = ConfigSkew::default();
     vec![
-        Files { faster: 5, ..same },
-        Files { lacks: true, ..same },
-        Files { renamed: true, ..same },
-        Files { more: true, ..same },
-        Files { reversed: true, ..same },
-        Files { voters: true, ..same },
-        Files { renamed: true, more: true, ..same },
-        Files { renamed: true, reversed: true, voters: true, faster: 2, ..same },
-        Files { lacks: true, reversed: true, more: true, voters: true, ..same },
+        ConfigSkew { faster: 5, ..same },
+        ConfigSkew { lacks: true, ..same },
+        ConfigSkew { renamed: true, ..same },
+        ConfigSkew { more: true, ..same },
+        ConfigSkew { reversed: true, ..same },
+        ConfigSkew { voters: true, ..same },
+        ConfigSkew { renamed: true, more: true, ..same },
+        ConfigSkew { renamed: true, reversed: true, voters: true, faster: 2, ..same },
+        ConfigSkew { lacks: true, reversed: true, more: true, voters: true, ..same },
     ]
 }
 
@@ -64,7 +64,7 @@ fn the_one_that_is_left_serves_what_it_has() {
 #[test]
 fn files_change_one_after_the_other() {
     // A reload refuses another list of voters; and it stops what is taken out of the file before.
-    let reloads = |files: &Files| !files.lacks && !files.voters;
+    let reloads = |files: &ConfigSkew| !files.lacks && !files.voters;
     for files in kinds().into_iter().filter(reloads) {
         for first in [0, 1] {
             let mut world = pair(Setup { groups: 2, ..Setup::default() });

@@ -5,7 +5,7 @@ use latido_core::io::{Event, Input, LinkState, Output};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
 use latido_core::time::Instant;
 use latido_core::{Cluster, Identity, Rule};
-use latido_sim::network::Wire;
+use latido_sim::network::SimWire;
 use latido_sim::{Fault, Setup, World};
 
 fn link(index: usize) -> LinkId {
@@ -68,7 +68,7 @@ fn a_dropped_line_is_no_death_while_another_path_lives() {
 #[test]
 fn a_slower_link_is_up_again_by_the_second_copies_that_it_carries() {
     let mut world = pair(Setup { links: 2, ..Setup::default() });
-    world.apply(Fault::Quality(0, Wire { delay: 3_000, ..Wire::GOOD }));
+    world.apply(Fault::Quality(0, SimWire { delay: 3_000, ..SimWire::GOOD }));
     run(&mut world, SECOND);
     let at = world.now;
     world.apply(Fault::Lines(1, 0, false));

@@ -2,7 +2,7 @@
 use crate::scene::*;
 use latido_core::Rule;
 use latido_core::io::{Command, Event, Reason, StopReason};
-use latido_sim::machine::Runs;
+use latido_sim::machine::RunState;
 use latido_sim::{Fault, Setup, World};
 
 fn three() -> Setup {
@@ -61,7 +61,7 @@ fn an_isolated_owner_has_stopped_before_another_starts() {
         let released = when(&world, 0, at, |event| matches!(event, Event::Released(_)));
         assert!(told(&world, 0, at, stopping(StopReason::LeaseOver)).is_some());
         assert!(released < when(&world, 1, at, starting), "{}", world.story());
-        assert_eq!((world.serving(0), world.service(0, 0).runs), (vec![1], Runs::Nothing));
+        assert_eq!((world.serving(0), world.service(0, 0).runs), (vec![1], RunState::Nothing));
         // Alone it never takes it back; together again nothing moves.
         run(&mut world, 20 * lease);
         assert_eq!(told(&world, 0, at, starting), None);

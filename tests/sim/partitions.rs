@@ -2,7 +2,7 @@
 use crate::scene::*;
 use latido_core::io::{Event, LinkState, NodeState, StopReason};
 use latido_core::{Config, Settings};
-use latido_sim::machine::Runs;
+use latido_sim::machine::RunState;
 use latido_sim::{Fault, Setup, World};
 
 #[test]
@@ -226,7 +226,7 @@ fn a_partition_that_heals_leaves_the_higher_term_at_once() {
         assert_eq!((world.serving(0), world.moves), (vec![1], 2), "seed {seed}");
         assert!(world.announced(1) >= 1, "the winner announces its address again");
         assert_eq!(told(&world, 1, at, |event| matches!(event, Event::Stopping(..))), None);
-        assert_eq!(world.service(0, 0).runs, Runs::Nothing);
+        assert_eq!(world.service(0, 0).runs, RunState::Nothing);
     }
 }
 

@@ -2,8 +2,8 @@
 use crate::scene::*;
 use latido_core::io::{Command, Event, Phase, Proof};
 use latido_core::{Rule, StopFailure};
-use latido_sim::machine::{Fate, Runs};
-use latido_sim::{Device, Fault, Setup, World};
+use latido_sim::machine::{RunState, ScriptBehaviour};
+use latido_sim::{Fault, Setup, SimFenceDevice, World};
 
 fn fenced() -> Setup {
     Setup { rule: Rule::Fencing, fence_delay: 200 * MS, ..Setup::default() }
@@ -19,7 +19,7 @@ fn a_power_cut_is_taken_over_once_the_fence_is_confirmed() {
         let mut world = pair(Setup { seed, ..fenced() });
         run(&mut world, seed * 1_313);
         let at = world.now;
-        world.apply(Fault::Device(0, Device { dark: 3 * SECOND, ..Device::GOOD }));
+        world.apply(Fault::Device(0, SimFenceDevice { dark: 3 * SECOND, ..SimFenceDevice::GOOD }));
         world.apply(Fault::PowerOff(0));
         run(&mut world, 2 * SECOND);
         // The owner of the group would have shot first.
@@ -54,10 +54,11 @@ fn in_a_partition_the_owner_shoots_first_and_keeps_it() {
 fn a_confirmation_that_comes_after_the_machine_is_back_proves_nothing() {
     let mut world = pair(fenced());
     let at = world.now;
-    let late = Device { dark: 100 * MS, report_after: 300 * SECOND, ..Device::GOOD };
+    let late =
+        SimFenceDevice { dark: 100 * MS, report_after: 300 * SECOND, ..SimFenceDevice::GOOD };
     world.apply(Fault::Device(0, late));
     assert_eq!(ask(&mut world, 1, Command::Fence(node(0))), Ok(()));
-    world.apply(Fault::Device(0, Device::GOOD));
+    world.apply(Fault::Device(0, SimFenceDevice::GOOD));
     run(&mut world, 320 * SECOND);
     assert!(told(&world, 1, at, |event| matches!(event, Event::FenceLate(_))).is_some());
     assert_eq!(world.serving(0).len(), 1);
@@ -67,7 +68,7 @@ fn a_confirmation_that_comes_after_the_machine_is_back_proves_nothing() {
 fn without_a_proof_nobody_takes_over_until_the_operator_vouches() {
     let mut world = pair(fenced());
     let at = world.now;
-    world.apply(Fault::Device(0, Device { strikes: false, ..Device::GOOD }));
+    world.apply(Fault::Device(0, SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD }));
     world.apply(Fault::PowerOff(0));
     run(&mut world, 120 * SECOND);
     assert!(told(&world, 1, at, |event| matches!(event, Event::FenceFailed(_))).is_some());
@@ -91,7 +92,7 @@ fn a_goodbye_is_a_proof() {
 fn who_cannot_stop_is_fenced() {
     let mut world = pair(Setup { stop_failure: StopFailure::Fence, ..fenced() });
     let at = world.now;
-    world.service(0, 0).stop = Fate::Hangs;
+    world.service(0, 0).stop = ScriptBehaviour::Hangs;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, 2 * SECOND);
     assert!(told(&world, 1, at, proven).is_some(), "{}", world.story());
@@ -125,7 +126,7 @@ fn a_frozen_owner_is_reset_before_anybody_takes_over() {
         // Two at once would have ended the run.
         assert_eq!(world.serving(0), [1], "seed {seed}\n{}", world.story());
         assert!(when(&world, 1, at, starting) - at > SECOND);
-        assert_eq!(world.service(0, 0).runs, Runs::Nothing);
+        assert_eq!(world.service(0, 0).runs, RunState::Nothing);
         assert_eq!(world.faults.get("reset"), Some(&1), "seed {seed}");
     }
 }
@@ -147,7 +148,7 @@ fn a_killed_engine_that_comes_back_in_time_is_not_reset() {
 fn a_stop_that_hangs_ends_in_a_reset_within_the_lease() {
     let mut world = watched();
     let at = world.now;
-    world.service(0, 0).stop = Fate::Hangs;
+    world.service(0, 0).stop = ScriptBehaviour::Hangs;
     world.service(0, 0).limit = 60 * SECOND;
     for other in [1, 2] {
         cut(&mut world, 0, other, true);
@@ -167,7 +168,7 @@ fn nobody_starts_beside_a_node_that_is_heard_to_have_something_left() {
         let since = world.now;
         // It cannot stop, is cut off, and killed when its watchdog was petted for the last time:
         // the kernel pets it once more. Then it is heard again, and stops in vain.
-        world.apply(Fault::Stops(0, 0, Fate::Fails));
+        world.apply(Fault::Stops(0, 0, ScriptBehaviour::Fails));
         world.apply(Fault::Able(0, 0, false));
         run(&mut world, 100 * MS);
         let lease = world.setup.lease();

@@ -2,8 +2,8 @@
 use crate::scene::*;
 use latido_core::Rule;
 use latido_core::io::{Command, Event, Proof};
-use latido_sim::machine::Runs;
-use latido_sim::{Device, Fault, Setup, World};
+use latido_sim::machine::RunState;
+use latido_sim::{Fault, Setup, SimFenceDevice, World};
 
 /// Two nodes that can switch each other off, and a witness; node 0 owns group 0.
 fn started(seed: u64) -> World {
@@ -34,7 +34,7 @@ fn a_node_that_hangs_is_off_before_its_group_starts() {
         run(&mut world, seed * 1_313);
         let at = world.now;
         world.apply(Fault::Freeze(0));
-        let device = Device { off_after: 700 * MS, ..Device::GOOD };
+        let device = SimFenceDevice { off_after: 700 * MS, ..SimFenceDevice::GOOD };
         world.apply(Fault::Device(0, device));
         run(&mut world, 5 * SECOND);
         let [fenced, off] = [when(&world, 1, at, shot(0)), when(&world, 1, at, proven(0))];
@@ -51,11 +51,11 @@ fn a_node_that_hangs_is_off_before_its_group_starts() {
 fn without_a_proof_nothing_starts_beside_what_may_still_run() {
     let mut world = started(3);
     let at = world.now;
-    world.apply(Fault::Device(0, Device { strikes: false, ..Device::GOOD }));
+    world.apply(Fault::Device(0, SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD }));
     world.apply(Fault::Freeze(0));
     run(&mut world, 60 * SECOND);
     assert_eq!(told(&world, 1, at, starting), None, "{}", world.story());
-    assert_eq!(world.service(0, 0).runs, Runs::All);
+    assert_eq!(world.service(0, 0).runs, RunState::All);
     let again = |event: &Event| *event == Event::FenceFailed(node(0));
     assert!(world.events(1).iter().filter(|(_, event)| again(event)).count() > 5);
     // It wakes, and stops what it has no right to: that is as good.

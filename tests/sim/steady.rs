@@ -1,13 +1,13 @@
 //! Nothing happens when nothing should: loss, hours, the size of frames.
 use crate::scene::*;
-use latido_sim::network::Wire;
+use latido_sim::network::SimWire;
 use latido_sim::{Fault, Setup};
 
 fn lossy(seed: u64, span: u64) {
     let interval = 100 * MS;
     let (warn, dead) = (3 * interval, 10 * interval);
     let mut world = pair(Setup { seed, interval, warn, dead, groups: 2, ..Setup::default() });
-    let loss = Wire { loss: 200_000, jitter: 2 * MS, doubled: 10_000, ..Wire::GOOD };
+    let loss = SimWire { loss: 200_000, jitter: 2 * MS, doubled: 10_000, ..SimWire::GOOD };
     for link in 0..2 {
         world.apply(Fault::Quality(link, loss));
     }

@@ -3,8 +3,8 @@
 use crate::scene::{MS, SECOND, ask, cut, groups, node, run, told, when};
 use latido_core::io::{Command, Event, Refusal};
 use latido_core::{Rule, StopFailure};
-use latido_sim::machine::Fate;
-use latido_sim::{Device, Fault, Setup, World};
+use latido_sim::machine::ScriptBehaviour;
+use latido_sim::{Fault, Setup, SimFenceDevice, World};
 
 /// All machines on, and whoever votes may.
 fn started(setup: Setup) -> World {
@@ -33,7 +33,10 @@ fn majority(nodes: usize) -> Setup {
 /// No device switches anything.
 fn break_devices(world: &mut World) {
     for target in [0, 1] {
-        world.apply(Fault::Device(target, Device { strikes: false, ..Device::GOOD }));
+        world.apply(Fault::Device(
+            target,
+            SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD },
+        ));
     }
 }
 
@@ -106,12 +109,15 @@ fn who_was_stopped_in_order_is_not_shot_by_one_that_was_stopped_after_it() {
 #[test]
 fn a_node_that_was_said_to_be_off_is_not_shot_when_it_is_heard_again() {
     let mut world = started(fencing());
-    world.apply(Fault::Device(1, Device { strikes: false, lies: true, ..Device::GOOD }));
-    world.apply(Fault::Device(0, Device { strikes: false, ..Device::GOOD }));
+    world.apply(Fault::Device(
+        1,
+        SimFenceDevice { strikes: false, lies: true, ..SimFenceDevice::GOOD },
+    ));
+    world.apply(Fault::Device(0, SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD }));
     part(&mut world, 0, 1, true);
     run(&mut world, SECOND);
     // Mended like the links: what it switches off now is a healthy node.
-    world.apply(Fault::Device(1, Device::GOOD));
+    world.apply(Fault::Device(1, SimFenceDevice::GOOD));
     let since = world.now;
     part(&mut world, 0, 1, false);
     run(&mut world, 10 * SECOND);
@@ -122,7 +128,7 @@ fn a_node_that_was_said_to_be_off_is_not_shot_when_it_is_heard_again() {
 #[test]
 fn who_came_up_and_cannot_hear_the_owner_is_left_alone() {
     let mut world = started(Setup { fence_delay: 500 * MS, ..fencing() });
-    world.apply(Fault::Device(1, Device { dark: 2 * SECOND, ..Device::GOOD }));
+    world.apply(Fault::Device(1, SimFenceDevice { dark: 2 * SECOND, ..SimFenceDevice::GOOD }));
     let since = world.now;
     cut(&mut world, 0, 1, true);
     run(&mut world, 60 * SECOND);
@@ -233,7 +239,7 @@ fn a_group_is_not_given_to_a_node_without_a_majority() {
 #[test]
 fn a_group_is_not_given_away_while_a_third_node_blocks_it() {
     let mut world = started(majority(3));
-    world.apply(Fault::Stops(0, 0, Fate::Fails));
+    world.apply(Fault::Stops(0, 0, ScriptBehaviour::Fails));
     world.apply(Fault::Kill(0));
     run(&mut world, 5 * SECOND);
     assert_eq!(world.serving(0).len(), 1, "{}", world.story());
@@ -249,7 +255,7 @@ fn a_group_is_not_given_away_while_a_third_node_blocks_it() {
 #[test]
 fn who_cannot_start_a_group_does_not_get_it_again_while_another_serves() {
     let mut world = World::new(Setup { failback: true, ..Setup::default() });
-    world.service(0, 0).start = Fate::Fails;
+    world.service(0, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));
     run(&mut world, 60 * SECOND);
@@ -257,7 +263,7 @@ fn who_cannot_start_a_group_does_not_get_it_again_while_another_serves() {
     run(&mut world, 3600 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![1], moves), "{}", world.story());
     // If nobody else can, it tries.
-    world.service(0, 0).start = Fate::Works;
+    world.service(0, 0).start = ScriptBehaviour::Works;
     let since = world.now;
     world.apply(Fault::PowerOff(1));
     run(&mut world, 10 * SECOND);

@@ -1,8 +1,8 @@
 //! The laboratory itself: what the tests of the whole program stand on.
-use latido_lab::client::{Client, Probe, Question};
-use latido_lab::relay::Fate;
-use latido_lab::{CLIENT, CROSSOVER, Exit, LAN, Lab, Plan, Switch, wait};
-use latido_platform::netlink::{Address, Socket};
+use latido_lab::client::{ClientPlan, LabClient, Probe};
+use latido_lab::relay::Impairment;
+use latido_lab::{CLIENT, CROSSOVER, Exit, LAN, Lab, LabPlan, Switch, wait};
+use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use latido_platform::tap::{OFFLOAD_HEADER, Tap};
 use rustix::process::Signal;
 use std::net::{IpAddr, SocketAddr};
@@ -15,7 +15,7 @@ const PORT: u16 = 8080;
 const SOON: Duration = Duration::from_secs(10);
 
 fn pair(switch: Switch) -> Lab {
-    let lab = Lab::new(&Plan::pair(PROGRAM, ["pi", "laptop"]).with_switch(switch)).unwrap();
+    let lab = Lab::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]).with_switch(switch)).unwrap();
     for node in lab.nodes() {
         node.power_on().unwrap();
     }
@@ -39,9 +39,9 @@ fn target(address: IpAddr) -> SocketAddr {
 fn set_virtual(lab: &Lab, node: &str, present: bool) {
     lab.node(node)
         .inside(move || {
-            let mut netlink = Socket::open().unwrap();
+            let mut netlink = NetlinkSocket::open().unwrap();
             let index = netlink.link("eth0").unwrap().unwrap().index;
-            let address = Address::new(index, VIRTUAL, 24);
+            let address = IfAddress::new(index, VIRTUAL, 24);
             if present {
                 netlink.add_address(&address).unwrap();
             } else {
@@ -55,7 +55,7 @@ fn set_virtual(lab: &Lab, node: &str, present: bool) {
 fn announce(lab: &Lab, node: &str) {
     lab.node(node)
         .inside(|| {
-            let mac = Socket::open().unwrap().link("eth0").unwrap().unwrap().mac.unwrap();
+            let mac = NetlinkSocket::open().unwrap().link("eth0").unwrap().unwrap().mac.unwrap();
             let IpAddr::V4(address) = VIRTUAL else { unreachable!() };
             let mut frame = vec![0; OFFLOAD_HEADER];
             frame.extend([0xff; 6]);
@@ -73,11 +73,11 @@ fn announce(lab: &Lab, node: &str) {
 /// Whether an interface of a node has a carrier.
 fn carrier(lab: &Lab, node: &str, interface: &'static str) -> bool {
     lab.node(node)
-        .inside(move || Socket::open().unwrap().link(interface).unwrap().unwrap().carrier)
+        .inside(move || NetlinkSocket::open().unwrap().link(interface).unwrap().unwrap().carrier)
         .unwrap()
 }
 
-fn answered_by(client: &Client, name: &str) {
+fn answered_by(client: &LabClient, name: &str) {
     wait::until(SOON, format!("an answer of {name}"), || {
         client.last_answer().filter(|(server, _)| server == name)
     })
@@ -97,8 +97,8 @@ fn a_power_cut_shows_as_an_outage_of_the_time_it_took() {
     serve(&lab);
     set_virtual(&lab, "pi", true);
     for probe in [Probe::Http, Probe::Udp] {
-        let question = Question::every_millisecond(probe, target(VIRTUAL));
-        let client = Client::start(lab.client(CLIENT), question).unwrap();
+        let question = ClientPlan::every_millisecond(probe, target(VIRTUAL));
+        let client = LabClient::start(lab.client(CLIENT), question).unwrap();
         answered_by(&client, "pi");
         let begin = Instant::now();
         wait::until(SOON, "a history of answers", || {
@@ -184,8 +184,8 @@ fn a_split_separates_the_nodes_but_not_the_client() {
         serve(&lab);
         lab.split(LAN, true).unwrap();
         for node in [[10, 77, 0, 1], [10, 77, 0, 2]] {
-            let question = Question::every_millisecond(Probe::Http, target(node.into()));
-            let client = Client::start(lab.client(CLIENT), question).unwrap();
+            let question = ClientPlan::every_millisecond(Probe::Http, target(node.into()));
+            let client = LabClient::start(lab.client(CLIENT), question).unwrap();
             wait::until(SOON, "an answer in spite of the split", || client.last_answer()).unwrap();
         }
         let reached = |lab: &Lab| {
@@ -207,9 +207,9 @@ fn a_split_separates_the_nodes_but_not_the_client() {
 fn frozen_processes_stand_still_until_thawed() {
     let lab = pair(Switch::Bridge);
     serve(&lab);
-    let question = Question::every_millisecond(Probe::Udp, target(VIRTUAL));
+    let question = ClientPlan::every_millisecond(Probe::Udp, target(VIRTUAL));
     set_virtual(&lab, "pi", true);
-    let client = Client::start(lab.client(CLIENT), question).unwrap();
+    let client = LabClient::start(lab.client(CLIENT), question).unwrap();
     answered_by(&client, "pi");
     let frozen = lab.node("pi").freeze();
     let period = Duration::from_millis(300);
@@ -279,8 +279,8 @@ fn the_relay_loses_delays_and_records() {
     let own = IpAddr::from([10, 77, 0, 1]);
     let relay = lab.relay(LAN).unwrap();
     // UDP to the node's own address is not served; HTTP is, on every address.
-    let question = Question::every_millisecond(Probe::Http, target(own));
-    let client = Client::start(lab.client(CLIENT), question).unwrap();
+    let question = ClientPlan::every_millisecond(Probe::Http, target(own));
+    let client = LabClient::start(lab.client(CLIENT), question).unwrap();
     answered_by(&client, "pi");
     relay.record();
     let begin = Instant::now();
@@ -292,7 +292,7 @@ fn the_relay_loses_delays_and_records() {
     assert!(recorded.iter().any(|frame| frame.from == "pi"));
     assert!(recorded.iter().any(|frame| frame.from == CLIENT));
 
-    relay.set(CLIENT, "pi", Fate::LOST);
+    relay.set(CLIENT, "pi", Impairment::LOST);
     let begin = Instant::now() + Duration::from_millis(50);
     std::thread::sleep(Duration::from_millis(300));
     let end = settle();
@@ -305,9 +305,9 @@ fn the_relay_loses_delays_and_records() {
     })
     .unwrap();
 
-    relay.set_all(Fate { delay: Duration::from_millis(30), ..Fate::default() });
+    relay.set_all(Impairment { delay: Duration::from_millis(30), ..Impairment::default() });
     std::thread::sleep(Duration::from_millis(100));
-    let client = Client::start(lab.client(CLIENT), question).unwrap();
+    let client = LabClient::start(lab.client(CLIENT), question).unwrap();
     let begin = Instant::now();
     let (_, first) = wait::until(SOON, "a late answer", || client.last_answer()).unwrap();
     // Connecting and asking: four ways at least.
@@ -319,10 +319,10 @@ fn a_share_of_frames_is_lost_each_by_itself() {
     let lab = pair(Switch::Relay);
     serve(&lab);
     set_virtual(&lab, "pi", true);
-    let question = Question::every_millisecond(Probe::Udp, target(VIRTUAL));
-    let client = Client::start(lab.client(CLIENT), question).unwrap();
+    let question = ClientPlan::every_millisecond(Probe::Udp, target(VIRTUAL));
+    let client = LabClient::start(lab.client(CLIENT), question).unwrap();
     answered_by(&client, "pi");
-    lab.relay(LAN).unwrap().set(CLIENT, "pi", Fate::loss(0.2));
+    lab.relay(LAN).unwrap().set(CLIENT, "pi", Impairment::loss(0.2));
     let begin = Instant::now();
     std::thread::sleep(Duration::from_millis(1500));
     let end = settle();

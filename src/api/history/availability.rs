@@ -110,7 +110,7 @@ impl Availability {
 
 /// Who serves the group at a moment, as far as the records tell.
 #[derive(Clone, Debug, PartialEq)]
-enum Service {
+enum ServedBy {
     Unknown,
     /// This node does, or one whose records are not here.
     By(Option<String>),
@@ -126,9 +126,9 @@ enum Service {
 const CLOCKS: f64 = 10.0;
 
 /// Follows the records of one group.
-struct Story<'a> {
+struct OutageTracker<'a> {
     nodes: BTreeSet<&'a str>,
-    service: Service,
+    service: ServedBy,
     /// How long the last stop took, in seconds.
     stop: f64,
     outages: Vec<Outage>,
@@ -142,9 +142,9 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
     if timed().next().is_none() {
         return Availability::default();
     }
-    let mut story = Story {
+    let mut story = OutageTracker {
         nodes: records.iter().map(|record| record.node.as_str()).collect(),
-        service: Service::Unknown,
+        service: ServedBy::Unknown,
         stop: 0.0,
         outages: Vec::new(),
         moves: Vec::new(),
@@ -155,12 +155,12 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
         if about || record.event == "started" {
             story.take(record);
         }
-        if about && begun.is_none() && story.service != Service::Unknown {
+        if about && begun.is_none() && story.service != ServedBy::Unknown {
             // Whoever was taken over from had served it until then.
             begun = story.outages.first().map(|outage| outage.span.from).or(Some(record.time));
         }
     }
-    if let Service::Nobody { since, planned, cause } = story.service {
+    if let ServedBy::Nobody { since, planned, cause } = story.service {
         let span = Span { from: since, to: wanted.to };
         story.outages.push(Outage { span, lasts: true, planned, cause });
     }
@@ -173,7 +173,7 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
     Availability { known, outages: story.outages, moves }
 }
 
-impl Story<'_> {
+impl OutageTracker<'_> {
     fn take(&mut self, record: &Record) {
         let cause = record.cause.clone().unwrap_or_default();
         let lost = record.lost_ms.unwrap_or(0.0) / 1e3;
@@ -182,35 +182,35 @@ impl Story<'_> {
             "group-running" => self.runs(record, &cause, lost),
             "group-stopping" => {
                 let here = match &self.service {
-                    Service::By(Some(node)) => *node == record.node,
-                    Service::By(None) | Service::Unknown => true,
-                    Service::Nobody { .. } => false,
+                    ServedBy::By(Some(node)) => *node == record.node,
+                    ServedBy::By(None) | ServedBy::Unknown => true,
+                    ServedBy::Nobody { .. } => false,
                 };
                 if here {
                     let planned = is_planned(&cause);
-                    self.service = Service::Nobody { since: record.time, planned, cause };
+                    self.service = ServedBy::Nobody { since: record.time, planned, cause };
                 }
             }
             "group-stopped" => {
                 self.stop = record.took_ms.unwrap_or(0.0) / 1e3;
                 // Where the other node's records are missing, it has most likely taken the group.
                 let away = ["hand-over", "connected", "failing", "unsuited"].contains(&&*cause);
-                if let Service::Nobody { since, planned, cause } = self.service.clone()
+                if let ServedBy::Nobody { since, planned, cause } = self.service.clone()
                     && away
                     && self.nodes.len() == 1
                 {
                     self.end(Span { from: since, to: record.time }, planned, cause);
-                    self.service = Service::By(None);
+                    self.service = ServedBy::By(None);
                 }
             }
-            "group-nowhere" if !matches!(self.service, Service::Nobody { .. }) => {
+            "group-nowhere" if !matches!(self.service, ServedBy::Nobody { .. }) => {
                 let (since, cause) = (record.time, "nowhere".to_owned());
-                self.service = Service::Nobody { since, planned: false, cause };
+                self.service = ServedBy::Nobody { since, planned: false, cause };
             }
             // It was off, or its daemon was, and nobody has taken the group meanwhile.
-            "started" if self.service == Service::By(Some(record.node.clone())) => {
+            "started" if self.service == ServedBy::By(Some(record.node.clone())) => {
                 let (since, cause) = (record.time - lost, "power".to_owned());
-                self.service = Service::Nobody { since, planned: false, cause };
+                self.service = ServedBy::Nobody { since, planned: false, cause };
             }
             _ => {}
         }
@@ -223,7 +223,7 @@ impl Story<'_> {
                 let span = Span { from: record.time - lost, to: record.time };
                 self.end(span, false, "node-dead".to_owned());
             }
-            Service::Nobody { since, planned, cause } if why == "handed-over" => {
+            ServedBy::Nobody { since, planned, cause } if why == "handed-over" => {
                 // By two clocks that need not agree: how long each of the two nodes took.
                 let took = lost + self.stop;
                 if record.time - since < took + CLOCKS {
@@ -234,16 +234,16 @@ impl Story<'_> {
                     self.end(Span { from: since, to: record.time }, false, "nowhere".to_owned());
                 }
             }
-            Service::Nobody { since, planned, cause } => {
+            ServedBy::Nobody { since, planned, cause } => {
                 self.end(Span { from: since, to: record.time }, planned, cause);
             }
-            Service::By(known) if known != node && lost > 0.0 => {
+            ServedBy::By(known) if known != node && lost > 0.0 => {
                 let span = Span { from: record.time - lost, to: record.time };
                 self.end(span, why == "handed-over", why.to_owned());
             }
-            Service::By(_) | Service::Unknown => {}
+            ServedBy::By(_) | ServedBy::Unknown => {}
         }
-        self.service = Service::By(node);
+        self.service = ServedBy::By(node);
     }
 
     fn end(&mut self, span: Span, planned: bool, cause: String) {

@@ -31,19 +31,19 @@ const STACK: usize = 128 << 10;
 
 /// The history of this node while its daemon runs.
 #[derive(Clone)]
-pub struct Journal(Arc<Shared>);
+pub struct Journal(Arc<JournalShared>);
 
-struct Shared {
+struct JournalShared {
     place: PathBuf,
     node: String,
     boot: String,
-    table: Mutex<Table>,
+    table: Mutex<JournalState>,
     written: Condvar,
     bell: Wake,
 }
 
 #[derive(Default)]
-struct Table {
+struct JournalState {
     /// The number of the last record; 0: there is none.
     last: u64,
     /// Numbers that the next one leaves out.
@@ -79,16 +79,21 @@ impl Journal {
         let gap = if orderly { 0 } else { GAP };
         let last = last.into_iter().map(|(number, _)| number).max().unwrap_or(0);
         let boot = clock::boot().unwrap_or_default();
-        let shared = Shared {
+        let shared = JournalShared {
             place: place.to_owned(),
             node: node.to_owned(),
             boot: boot.chars().take(8).collect(),
-            table: Mutex::new(Table { last, gap, oldest: last + 1, ..Table::default() }),
+            table: Mutex::new(JournalState {
+                last,
+                gap,
+                oldest: last + 1,
+                ..JournalState::default()
+            }),
             written: Condvar::new(),
             bell: Wake::new()?,
         };
         let journal = Journal(Arc::new(shared));
-        let writer = Writer {
+        let writer = JournalWriter {
             rings: rings(place),
             journal: journal.clone(),
             clock: clock_changes(),
@@ -182,8 +187,8 @@ impl Journal {
     }
 }
 
-impl Shared {
-    fn lock(&self) -> MutexGuard<'_, Table> {
+impl JournalShared {
+    fn lock(&self) -> MutexGuard<'_, JournalState> {
         self.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -216,16 +221,16 @@ fn watch_clock(timer: &OwnedFd) -> Option<()> {
 }
 
 /// Is told what stands in the way of writing, and when nothing does any more.
-type Tell = Box<dyn Fn(Option<&str>) + Send>;
+type WriteErrorFn = Box<dyn Fn(Option<&str>) + Send>;
 
-struct Writer {
+struct JournalWriter {
     rings: [Ring; 2],
     journal: Journal,
     clock: Option<OwnedFd>,
-    tell: Tell,
+    tell: WriteErrorFn,
 }
 
-impl Writer {
+impl JournalWriter {
     fn run(mut self) {
         loop {
             let due = self.due();

@@ -62,11 +62,11 @@ fn is_before(a: &Record, b: &Record) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Term;
+    use super::super::RecordTerm;
     use super::*;
 
     fn of(node: &str, number: u64, time: f64, count: u32) -> Record {
-        let term = Some(Term { count, node: node.to_owned() });
+        let term = Some(RecordTerm { count, node: node.to_owned() });
         let (node, group) = (node.to_owned(), Some("web".to_owned()));
         Record { node, number, time, group, term, ..Record::default() }
     }

@@ -15,7 +15,7 @@ mod ring;
 pub use availability::{Availability, Day, Objective, Outage, Span, availability};
 pub use journal::{BATCH, Journal};
 pub use merge::{merge, settle_times};
-pub use record::{EVENTS, Record, Term};
+pub use record::{EVENTS, Record, RecordTerm};
 pub use ring::Ring;
 
 use std::path::{Path, PathBuf};

@@ -65,7 +65,7 @@ pub struct Record {
     pub link: Option<String>,
     /// The ownership of the group.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub term: Option<Term>,
+    pub term: Option<RecordTerm>,
     /// Why, in one word: docs/history.md.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
@@ -85,14 +85,14 @@ pub struct Record {
 /// Names one ownership of a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Term {
+pub struct RecordTerm {
     /// Its number.
     pub count: u32,
     /// Who claimed it.
     pub node: String,
 }
 
-impl fmt::Display for Term {
+impl fmt::Display for RecordTerm {
     /// `4/pi`
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}", self.count, self.node)

@@ -4,7 +4,7 @@
 //! the tail is extrapolated as a Pareto tail through its largest values (Hill's estimator), from
 //! several thresholds, of which the worst counts. A lighter tail than that (exponential, bounded)
 //! has fewer false alarms than told.
-use super::measured::{Histogram, Measured, Peer};
+use super::measured::{Measured, PeerStats, SpanHistogram};
 use latido_config::format_duration;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -27,7 +27,7 @@ const BEATS: u32 = 5;
 /// Timing, in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Now {
+pub struct CurrentTiming {
     /// Between two heartbeats.
     pub interval_us: u64,
     /// Silence after which a node is late.
@@ -43,13 +43,13 @@ pub struct Now {
 #[serde(default)]
 pub struct Advice {
     /// Which of the cases it is.
-    pub verdict: Verdict,
+    pub verdict: Confidence,
     /// The peer whose silences decide.
     pub peer: String,
     /// Accepted false alarms in a year.
     pub target_per_year: f64,
     /// What is recommended; `None`: there is too little data.
-    pub recommended: Option<Now>,
+    pub recommended: Option<CurrentTiming>,
     /// False alarms a year with that, all peers together.
     pub alarms_per_year: f64,
     /// Late heartbeats a year that are told of as warnings with that.
@@ -71,7 +71,7 @@ pub struct Advice {
 /// How much the data is good for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Verdict {
+pub enum Confidence {
     /// Fewer than [`TOO_FEW`] silences of a peer, or none at all.
     #[default]
     TooLittle,
@@ -97,14 +97,14 @@ pub enum Bound {
 }
 
 /// The silences of a peer as a tail of rates.
-struct Tail<'a> {
-    gaps: &'a Histogram,
+struct SilenceTail<'a> {
+    gaps: &'a SpanHistogram,
     /// For several thresholds (µs): how often a second they are exceeded, and the tail's index.
     fits: Vec<(f64, f64, f64)>,
 }
 
-impl Tail<'_> {
-    fn of(gaps: &Histogram) -> Tail<'_> {
+impl SilenceTail<'_> {
+    fn of(gaps: &SpanHistogram) -> SilenceTail<'_> {
         let mut fits = Vec::new();
         let (mut count, mut logs) = (0_u64, 0.0);
         let most = (gaps.count / TAIL_SHARE).max(TAIL_MIN);
@@ -122,7 +122,7 @@ impl Tail<'_> {
                 break;
             }
         }
-        Tail { gaps, fits }
+        SilenceTail { gaps, fits }
     }
 
     /// How often a second the silence reaches `dead` µs.
@@ -151,7 +151,7 @@ impl Tail<'_> {
 }
 
 /// The geometric middle of a bucket; of the last one, with the longest silence as its end.
-fn middle(gaps: &Histogram, place: usize) -> f64 {
+fn middle(gaps: &SpanHistogram, place: usize) -> f64 {
     let (from, to, _) = gaps.buckets[place];
     let last = place + 1 == gaps.buckets.len();
     let end = if last { gaps.longest_us.max(from) } else { to };
@@ -159,10 +159,10 @@ fn middle(gaps: &Histogram, place: usize) -> f64 {
 }
 
 /// Judges what was measured against the present times. `target`: false alarms in a year.
-pub fn advise(measured: &Measured, now: &Now, target: f64) -> Advice {
+pub fn advise(measured: &Measured, now: &CurrentTiming, target: f64) -> Advice {
     let target = target.max(1e-6);
     let heard = measured.peers.iter().filter(|peer| peer.gaps.count > 0);
-    let heard: Vec<&Peer> = heard.collect();
+    let heard: Vec<&PeerStats> = heard.collect();
     let least = heard.iter().map(|peer| peer.gaps.observed_s).fold(f64::INFINITY, f64::min);
     let mut advice = Advice {
         target_per_year: target,
@@ -170,7 +170,8 @@ pub fn advise(measured: &Measured, now: &Now, target: f64) -> Advice {
         needed_s: YEAR / (REACH * target),
         ..Advice::default()
     };
-    let tails: Vec<Tail<'_>> = heard.iter().map(|peer| Tail::of(&peer.gaps)).collect();
+    let tails: Vec<SilenceTail<'_>> =
+        heard.iter().map(|peer| SilenceTail::of(&peer.gaps)).collect();
     let yearly = |dead: f64| -> f64 {
         tails.iter().map(|tail| tail.rate(dead).max(tail.reach()) * YEAR).sum()
     };
@@ -194,8 +195,8 @@ pub fn advise(measured: &Measured, now: &Now, target: f64) -> Advice {
     // No event in a time: the rule of three.
     advice.proven_per_year = heard.iter().map(|peer| 3.0 / peer.gaps.observed_s * YEAR).sum();
     let enough = advice.alarms_per_year <= target * 1.000_001;
-    advice.verdict = if enough { Verdict::Enough } else { Verdict::Short };
-    advice.recommended = Some(Now {
+    advice.verdict = if enough { Confidence::Enough } else { Confidence::Short };
+    advice.recommended = Some(CurrentTiming {
         interval_us: now.interval_us,
         warn_us: warn as u64,
         dead_us: dead as u64,
@@ -205,7 +206,12 @@ pub fn advise(measured: &Measured, now: &Now, target: f64) -> Advice {
 }
 
 /// The shortest `dead` (µs) for a peer, and what has decided.
-fn dead_for(peer: &Peer, tail: &Tail<'_>, now: &Now, rate: f64) -> (f64, Bound) {
+fn dead_for(
+    peer: &PeerStats,
+    tail: &SilenceTail<'_>,
+    now: &CurrentTiming,
+    rate: f64,
+) -> (f64, Bound) {
     let longest = peer.gaps.longest_us as f64;
     let (mut low, mut high) = (now.interval_us as f64, 3.6e9);
     // The rate falls as `dead` grows: halving finds the place.
@@ -243,9 +249,9 @@ fn rounded_down(micros: f64) -> f64 {
 }
 
 /// The lines for `latido.toml`, or (`heartbeat`) for `ha.cf`.
-pub fn lines(times: &Now, heartbeat: bool) -> String {
+pub fn lines(times: &CurrentTiming, heartbeat: bool) -> String {
     let show = |us: u64| format_duration(Duration::from_micros(us));
-    let Now { interval_us, warn_us, dead_us, initial_dead_us } = *times;
+    let CurrentTiming { interval_us, warn_us, dead_us, initial_dead_us } = *times;
     let [interval, warn, dead, initial] =
         [interval_us, warn_us, dead_us, initial_dead_us].map(show);
     if heartbeat {

@@ -13,39 +13,39 @@ pub struct Measured {
     /// How many engines have counted.
     pub starts: u64,
     /// Every other node, and every witness.
-    pub peers: Vec<Peer>,
+    pub peers: Vec<PeerStats>,
 }
 
 /// One peer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Peer {
+pub struct PeerStats {
     /// Its name.
     pub name: String,
     /// Silences between two heartbeats over all links, as the failure detector saw them.
-    pub gaps: Histogram,
+    pub gaps: SpanHistogram,
     /// How old the echoes in them were.
-    pub echoes: Histogram,
+    pub echoes: SpanHistogram,
     /// Silences of 30 s or longer: in no histogram.
     pub outages: u32,
     /// Each link.
-    pub links: Vec<Link>,
+    pub links: Vec<LinkStats>,
 }
 
 /// One link to a peer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Link {
+pub struct LinkStats {
     /// Its name.
     pub name: String,
     /// Silences on it.
-    pub gaps: Histogram,
+    pub gaps: SpanHistogram,
 }
 
 /// How often spans of each length were seen.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Histogram {
+pub struct SpanHistogram {
     /// All spans together, in seconds.
     pub observed_s: f64,
     /// How many there are.
@@ -56,9 +56,9 @@ pub struct Histogram {
     pub buckets: Vec<(u64, u64, u64)>,
 }
 
-impl Histogram {
+impl SpanHistogram {
     /// From the core's type.
-    pub fn of(counts: &Counts) -> Histogram {
+    pub fn of(counts: &Counts) -> SpanHistogram {
         let buckets: Vec<_> = (0..BUCKETS)
             .filter(|bucket| counts.count(*bucket) > 0)
             .map(|bucket| {
@@ -66,7 +66,7 @@ impl Histogram {
                 (from.micros(), to.micros(), u64::from(counts.count(bucket)))
             })
             .collect();
-        Histogram {
+        SpanHistogram {
             observed_s: counts.sum() as f64 / 1e6,
             count: counts.total(),
             longest_us: counts.longest().micros(),

@@ -2,5 +2,5 @@
 pub mod advice;
 pub mod measured;
 
-pub use advice::{Advice, Bound, Now, TARGET, TOO_FEW, Verdict, advise, lines};
-pub use measured::{Histogram as MeasuredGaps, Link, Measured, Peer};
+pub use advice::{Advice, Bound, Confidence, CurrentTiming, TARGET, TOO_FEW, advise, lines};
+pub use measured::{LinkStats, Measured, PeerStats, SpanHistogram};

@@ -7,7 +7,7 @@ mod sample;
 mod slots;
 
 pub use file_time::FileTime;
-pub use sample::{Finding, Sample, hash_of};
+pub use sample::{Sample, SampleResult, hash_of};
 
 use latido_config::{FileSync, WhenUnsure};
 use latido_core::generation::Generation;
@@ -15,19 +15,19 @@ use latido_core::replica::{Integrity, Replica};
 use latido_platform::seal::random;
 use latido_platform::thread::lock;
 use serde::{Deserialize, Serialize};
-use slots::Slots;
+use slots::SlotFile;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 /// The id of the epoch that stands for everything that a release without records has written.
 const BEFORE_RECORDS: u32 = 1;
-/// A [`Log`] names at most so many paths.
+/// A [`ChangeLog`] names at most so many paths.
 const LOG_MAX: usize = 512;
 
 /// The record.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Record {
+pub struct ReplicaRecord {
     /// Without the damage that `live` knows of: a disk may only be mounted late.
     replica: Replica,
     /// The `paths` that it stands for.
@@ -37,17 +37,17 @@ pub struct Record {
     /// Nodes that have not compared since the files here could change unwatched.
     pub unseen_by: Vec<String>,
     /// What was seen to change here while those may lack it.
-    pub log: Log,
+    pub log: ChangeLog,
     /// This copy had writes that the owner lacks, and is being replaced.
     pub diverged: bool,
     /// What only holds until the daemon ends.
-    pub live: Live,
+    pub live: LiveState,
 }
 
 /// The part of a record that is not kept on disk.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Live {
+pub struct LiveState {
     /// Most of the files have gone.
     pub damaged: bool,
     /// The group runs here, and every change before this moment is in the generation.
@@ -61,7 +61,7 @@ pub struct Live {
 /// The paths that an owner has seen change. Any other difference to an older copy may be a loss.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Log {
+pub struct ChangeLog {
     /// It begins at this generation.
     pub since: Generation,
     /// Hashes of the paths. That of a directory stands for all below it.
@@ -72,10 +72,10 @@ pub struct Log {
     pub(crate) void: bool,
 }
 
-impl Log {
+impl ChangeLog {
     /// An empty one.
-    pub fn since(since: Generation) -> Log {
-        Log { since, ..Log::default() }
+    pub fn since(since: Generation) -> ChangeLog {
+        ChangeLog { since, ..ChangeLog::default() }
     }
 
     /// Something has changed at this path.
@@ -91,7 +91,7 @@ impl Log {
     }
 }
 
-impl Record {
+impl ReplicaRecord {
     /// What the core is told.
     pub fn replica(&self) -> Replica {
         match self.live.damaged && self.replica.integrity.is_whole() {
@@ -124,7 +124,7 @@ impl Record {
 
     /// What was seen to change explains no difference any more.
     pub fn forget_log(&mut self) {
-        self.log = Log { void: true, ..Log::since(self.replica.generation) };
+        self.log = ChangeLog { void: true, ..ChangeLog::since(self.replica.generation) };
     }
 
     /// Whether one of these directories was added to `paths` after this copy was made.
@@ -140,9 +140,9 @@ impl Record {
     }
 
     /// Without what only holds until the daemon ends.
-    fn durable(&self) -> Record {
+    fn durable(&self) -> ReplicaRecord {
         let kept = Replica { follows: false, sure: false, waits: false, ..self.replica };
-        Record { replica: kept, live: Live::default(), ..self.clone() }
+        ReplicaRecord { replica: kept, live: LiveState::default(), ..self.clone() }
     }
 }
 
@@ -162,10 +162,10 @@ pub fn before_records() -> Generation {
 pub struct RecordFile {
     sync: FileSync,
     place: PathBuf,
-    live: Slots,
-    disk: Slots,
+    live: SlotFile,
+    disk: SlotFile,
     /// The newest that this process knows, with its number.
-    known: Mutex<(u64, Record)>,
+    known: Mutex<(u64, ReplicaRecord)>,
     /// Held during a change, which may wait for the disk.
     changing: Mutex<()>,
 }
@@ -175,8 +175,8 @@ impl RecordFile {
     pub fn new(sync: &FileSync, place: &Path, runtime: &Path) -> RecordFile {
         let name = format!("generation-{}", sync.group.replace('/', "_"));
         RecordFile {
-            live: Slots::new(runtime.join(&name)),
-            disk: Slots::new(place.join(&name)),
+            live: SlotFile::new(runtime.join(&name)),
+            disk: SlotFile::new(place.join(&name)),
             sync: sync.clone(),
             place: place.to_owned(),
             known: Mutex::default(),
@@ -185,13 +185,13 @@ impl RecordFile {
     }
 
     /// Looks at the record as this process knows it. Waits for no disk.
-    pub fn with<T>(&self, look: impl FnOnce(&Record) -> T) -> T {
+    pub fn with<T>(&self, look: impl FnOnce(&ReplicaRecord) -> T) -> T {
         look(&lock(&self.known).1)
     }
 
     /// Takes over what another process has changed. Whether the daemon has a record yet.
     pub fn refresh(&self) -> bool {
-        let read = self.live.read::<Record>();
+        let read = self.live.read::<ReplicaRecord>();
         let mut known = lock(&self.known);
         if let Some(newer) = read.filter(|(number, _)| *number > known.0) {
             *known = newer;
@@ -202,12 +202,12 @@ impl RecordFile {
     /// Begins with what is on the disk, at the daemon's start. `others` have compared nothing
     /// since.
     pub fn load(&self, others: &[String]) {
-        let read = self.disk.read::<Record>().map(|(_, record)| record);
+        let read = self.disk.read::<ReplicaRecord>().map(|(_, record)| record);
         let mut record = read.unwrap_or_else(|| self.first());
         record.unseen_by = others.to_vec();
         // The paths of the last seconds before a power cut have not reached the disk.
         record.log.overflowed |= record.replica.last_owner && !record.log.void;
-        let number = self.live.read::<Record>().map_or(0, |(number, _)| number) + 1;
+        let number = self.live.read::<ReplicaRecord>().map_or(0, |(number, _)| number) + 1;
         // Without it each process goes on with what it knows.
         let _ = self.live.write(number, &record, false);
         *lock(&self.known) = (number, record);
@@ -224,15 +224,15 @@ impl RecordFile {
                 record.replica.integrity =
                     if has_files { Integrity::Foreign } else { Integrity::Empty };
             }
-            (_, Finding::Intact) if !record.lacks_any_of(&self.sync.paths) => {}
-            (_, Finding::Intact | Finding::Altered) => record.altered(),
-            (_, Finding::Emptied | Finding::Damaged) => record.live.damaged = true,
+            (_, SampleResult::Intact) if !record.lacks_any_of(&self.sync.paths) => {}
+            (_, SampleResult::Intact | SampleResult::Altered) => record.altered(),
+            (_, SampleResult::Emptied | SampleResult::Damaged) => record.live.damaged = true,
         });
     }
 
     /// Changes the record, and returns when the disk has it or has refused. Whether what the core
     /// is told has changed.
-    pub fn update(&self, change: impl FnOnce(&mut Record)) -> bool {
+    pub fn update(&self, change: impl FnOnce(&mut ReplicaRecord)) -> bool {
         let _alone = (lock(&self.changing), self.live.lock());
         self.refresh();
         let (number, before) = lock(&self.known).clone();
@@ -240,7 +240,7 @@ impl RecordFile {
         change(&mut record);
         record.replica.waits = self.sync.when_unsure == WhenUnsure::Wait;
         if record.durable() != before.durable() || before.live.unsaved.is_some() {
-            let next = self.disk.read::<Record>().map_or(0, |(number, _)| number) + 1;
+            let next = self.disk.read::<ReplicaRecord>().map_or(0, |(number, _)| number) + 1;
             let written = self.disk.write(next, &record.durable(), true);
             let path = self.disk.path().display();
             record.live.unsaved = written.err().map(|error| format!("{path}: {error}"));
@@ -255,11 +255,11 @@ impl RecordFile {
 
     /// The record of a node that has none. A release without records has left signs of whether it
     /// sent the files or received them.
-    fn first(&self) -> Record {
+    fn first(&self) -> ReplicaRecord {
         let group = format!("{}-", self.sync.group.replace('/', "_"));
         let mut had = std::fs::read_dir(self.place.join("had")).into_iter().flatten().flatten();
         let copied = had.any(|entry| entry.file_name().to_string_lossy().starts_with(&group));
-        let mut record = Record::default();
+        let mut record = ReplicaRecord::default();
         let has_files = || self.sync.paths.iter().any(|root| sample::has_entries(root));
         if copied && !self.disk.path().exists() && has_files() {
             let sent = !FileSync::copies(&self.place, &self.sync.group).exists();

@@ -27,13 +27,13 @@ const MANY: usize = 4;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Sample {
-    spread: Vec<Witness>,
-    latest: Vec<Witness>,
+    spread: Vec<SampledFile>,
+    latest: Vec<SampledFile>,
 }
 
 /// A file as it was.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Witness {
+struct SampledFile {
     path: PathBuf,
     size: u64,
     /// Seconds since 1970: a copy to another disk may lose the rest.
@@ -42,7 +42,7 @@ struct Witness {
 
 /// What has become of the files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Finding {
+pub enum SampleResult {
     /// The files of the sample are there.
     Intact,
     /// Some are missing, older or cut short.
@@ -65,18 +65,18 @@ pub(super) fn has_entries(root: &Path) -> bool {
     entries.any(|entry| entry.file_name() != "lost+found" && entry.file_name() != ".latido-sync")
 }
 
-impl Witness {
-    fn of(path: &Path, meta: &Metadata) -> Option<Witness> {
+impl SampledFile {
+    fn of(path: &Path, meta: &Metadata) -> Option<SampledFile> {
         let plain = |text: &str| text.len() <= PATH_MAX && !text.contains(char::is_control);
-        (meta.is_file() && path.to_str().is_some_and(plain)).then(|| Witness {
+        (meta.is_file() && path.to_str().is_some_and(plain)).then(|| SampledFile {
             path: path.to_owned(),
             size: meta.len(),
             modified: meta.mtime(),
         })
     }
 
-    fn now(&self) -> Option<Witness> {
-        Witness::of(&self.path, &fs::symlink_metadata(&self.path).ok()?)
+    fn now(&self) -> Option<SampledFile> {
+        SampledFile::of(&self.path, &fs::symlink_metadata(&self.path).ok()?)
     }
 }
 
@@ -84,7 +84,7 @@ impl Sample {
     /// Considers a file that is there.
     pub fn offer(&mut self, roots: &[PathBuf], path: &Path, meta: &Metadata) {
         let Some(root) = roots.iter().find(|root| path.starts_with(root)) else { return };
-        let Some(new) = Witness::of(path, meta) else { return };
+        let Some(new) = SampledFile::of(path, meta) else { return };
         self.add(roots, root, new);
     }
 
@@ -101,17 +101,17 @@ impl Sample {
     /// The same as [`offer`](Self::offer) for a file that has just been written.
     pub fn written(&mut self, roots: &[PathBuf], path: &Path, meta: &Metadata) {
         self.offer(roots, path, meta);
-        Witness::of(path, meta).into_iter().for_each(|new| self.add_latest(new));
+        SampledFile::of(path, meta).into_iter().for_each(|new| self.add_latest(new));
     }
 
-    fn add_latest(&mut self, new: Witness) {
+    fn add_latest(&mut self, new: SampledFile) {
         self.latest.retain(|old| old.path != new.path);
         self.latest.insert(0, new);
         self.latest.truncate(LATEST);
     }
 
     /// `spread` is sorted by hash.
-    fn add(&mut self, roots: &[PathBuf], root: &Path, new: Witness) {
+    fn add(&mut self, roots: &[PathBuf], root: &Path, new: SampledFile) {
         let (hash, share) = (hash_of(&new.path), (SPREAD.0 / roots.len()).max(SPREAD.1));
         let place = self.spread.partition_point(|old| hash_of(&old.path) < hash);
         let before = self.spread[..place].iter().filter(|old| old.path.starts_with(root));
@@ -150,19 +150,19 @@ impl Sample {
 
     /// Takes its files as they are now: whatever has happened to them was meant.
     pub fn renew(&mut self, roots: &[PathBuf]) {
-        let copied = |known: &&Witness| roots.iter().any(|root| known.path.starts_with(root));
+        let copied = |known: &&SampledFile| roots.iter().any(|root| known.path.starts_with(root));
         for list in [&mut self.spread, &mut self.latest] {
-            *list = list.iter().filter(copied).filter_map(Witness::now).collect();
+            *list = list.iter().filter(copied).filter_map(SampledFile::now).collect();
         }
     }
 
     /// Looks at its files. `written`: services may have changed them since it was taken.
-    pub fn verify(&self, roots: &[PathBuf], written: bool) -> Finding {
+    pub fn verify(&self, roots: &[PathBuf], written: bool) -> SampleResult {
         let of = |root: &PathBuf| {
-            let within = |known: &&Witness| known.path.starts_with(root);
-            let spread: Vec<&Witness> = self.spread.iter().filter(within).collect();
+            let within = |known: &&SampledFile| known.path.starts_with(root);
+            let spread: Vec<&SampledFile> = self.spread.iter().filter(within).collect();
             let missing = spread.iter().filter(|known| is_missing(&known.path)).count();
-            let differs = |known: &Witness| match known.now() {
+            let differs = |known: &SampledFile| match known.now() {
                 None => true,
                 Some(now) if written => {
                     now.modified < known.modified || now.size < known.size.min(1)
@@ -170,19 +170,19 @@ impl Sample {
                 Some(now) => now != *known,
             };
             if missing >= MANY && missing * 2 > spread.len() || missing > 0 && !root.is_dir() {
-                Finding::Damaged
+                SampleResult::Damaged
             } else if missing > 0 && !has_entries(root) {
-                Finding::Emptied
+                SampleResult::Emptied
             } else if self.all().filter(within).any(differs) {
-                Finding::Altered
+                SampleResult::Altered
             } else {
-                Finding::Intact
+                SampleResult::Intact
             }
         };
-        roots.iter().map(of).max().unwrap_or(Finding::Intact)
+        roots.iter().map(of).max().unwrap_or(SampleResult::Intact)
     }
 
-    fn all(&self) -> impl Iterator<Item = &Witness> {
+    fn all(&self) -> impl Iterator<Item = &SampledFile> {
         self.spread.iter().chain(&self.latest)
     }
 }

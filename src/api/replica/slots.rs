@@ -19,11 +19,11 @@ const SLOT: usize = 32 << 10;
 
 /// The file.
 #[derive(Debug)]
-pub(super) struct Slots(PathBuf);
+pub(super) struct SlotFile(PathBuf);
 
-impl Slots {
-    pub(super) fn new(path: PathBuf) -> Slots {
-        Slots(path)
+impl SlotFile {
+    pub(super) fn new(path: PathBuf) -> SlotFile {
+        SlotFile(path)
     }
 
     pub(super) fn path(&self) -> &Path {

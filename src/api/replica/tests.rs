@@ -35,7 +35,7 @@ impl Node {
     }
 
     fn replica(&self) -> Replica {
-        self.boot().with(Record::replica)
+        self.boot().with(ReplicaRecord::replica)
     }
 }
 
@@ -83,6 +83,6 @@ fn after_a_power_cut_the_log_of_an_owner_is_not_taken_for_complete() {
     let node = Node::new();
     assert!(node.boot().with(|record| record.log.overflowed));
     // But files that were changed by hand are still not explained by their times.
-    node.boot().update(Record::altered);
+    node.boot().update(ReplicaRecord::altered);
     assert!(node.boot().with(|record| record.log.void && !record.log.overflowed));
 }

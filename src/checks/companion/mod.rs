@@ -6,13 +6,13 @@
 //! When that connection ends it ends.
 //!
 //! Each question takes a thread for as long as it lasts, so that a slow one holds up no other.
-mod round;
+mod scheduler;
 
-pub use crate::{Answer, Trouble, ask};
+pub use crate::{CheckError, CheckResult, ask};
 
 use latido_api::{Client, ClientError};
-use round::Round;
 use rustix::process::{Signal, set_parent_process_death_signal};
+use scheduler::CheckLoop;
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 
@@ -26,7 +26,7 @@ pub fn run(user: Option<String>) -> u8 {
     // A companion that is stopped would outlive its engine.
     let _ = set_parent_process_death_signal(Some(Signal::KILL));
     let Ok(input) = std::io::stdin().as_fd().try_clone_to_owned() else { return 1 };
-    let mut round = Round::new(Client::inherited(UnixStream::from(input)), user);
+    let mut round = CheckLoop::new(Client::inherited(UnixStream::from(input)), user);
     if round.turn().is_err() {
         println!("this command is for Latido's own use: see `latido --help`");
         return 1;

@@ -1,6 +1,6 @@
 //! Whether DRBD is configured to ask Latido before it writes without its peer.
-use super::here::Found;
-use latido_config::{Config, Kind};
+use super::local_machine::HostFinding;
+use latido_config::{NodeConfig, ResourceSpec};
 use latido_platform::process::printed_by;
 use std::path::Path;
 use std::process::Command;
@@ -9,11 +9,11 @@ use std::time::Duration;
 const LIMIT: Duration = Duration::from_secs(5);
 
 /// A warning for each DRBD resource of this machine that lacks the handler.
-pub(super) fn look(config: &Config) -> Vec<Found> {
+pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let program = std::env::current_exe().unwrap_or_else(|_| "/usr/bin/latido".into());
     let resources = config.groups.iter().flat_map(|group| &group.resources);
     let found = resources.filter_map(|resource| {
-        let Kind::Drbd(name) = &resource.kind else { return None };
+        let ResourceSpec::Drbd(name) = &resource.kind else { return None };
         let mut command = Command::new("drbdadm");
         command.args(["dump", name]).env("DRBD_DONT_WARN_ON_VERSION_MISMATCH", "1");
         let why = flaw(&printed_by(command, LIMIT)?, &program)?;
@@ -26,7 +26,7 @@ pub(super) fn look(config: &Config) -> Vec<Found> {
              `drbdadm adjust {name}`: docs/drbd.md",
             program.display()
         );
-        Some(Found::warning(name, message, cure))
+        Some(HostFinding::warning(name, message, cure))
     });
     found.collect()
 }

@@ -1,10 +1,12 @@
 //! What `latido check` says about fencing.
-use latido_config::{Config, Device, DeviceKind, Method, Rule, StopFailure, format_duration};
+use latido_config::{
+    DeviceKind, FenceDevice, Method, NodeConfig, Rule, StopFailure, format_duration,
+};
 use std::fmt::Write as _;
 use std::time::Duration;
 
 /// The devices of each node in their order, and how long they may take.
-pub(super) fn summary(config: &Config) -> String {
+pub(super) fn summary(config: &NodeConfig) -> String {
     let (show, mut text) = (format_duration, String::new());
     for (index, node) in config.nodes.iter().enumerate() {
         let devices: Vec<String> =
@@ -31,7 +33,7 @@ pub(super) fn summary(config: &Config) -> String {
     text
 }
 
-fn describe(device: &Device, node: usize) -> String {
+fn describe(device: &FenceDevice, node: usize) -> String {
     let how = match (device.method, device.on) {
         (Method::Reset, _) => "reset",
         (Method::Off, true) => "off and on",
@@ -49,7 +51,7 @@ fn describe(device: &Device, node: usize) -> String {
 }
 
 /// What happens with a resource that cannot be stopped.
-pub(super) fn stop_failure(config: &Config) -> &'static str {
+pub(super) fn stop_failure(config: &NodeConfig) -> &'static str {
     match config.stop_failure {
         StopFailure::Release => {
             "          a resource that cannot be stopped is released all the same: it may run \
@@ -67,9 +69,9 @@ pub(super) fn stop_failure(config: &Config) -> &'static str {
 }
 
 /// For programs.
-pub(super) fn json(config: &Config) -> serde_json::Value {
+pub(super) fn json(config: &NodeConfig) -> serde_json::Value {
     let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
-    let device = |device: &Device| {
+    let device = |device: &FenceDevice| {
         serde_json::json!({
             "name": device.name(),
             "nodes": device.nodes.iter().filter_map(|node| config.nodes.get(*node))

@@ -1,12 +1,12 @@
 //! What `latido check` says about references and the probe.
-use latido_config::{Config, Rule, format_duration};
-use latido_platform::local;
+use latido_config::{NodeConfig, Rule, format_duration};
+use latido_platform::local_addresses;
 use std::fmt::Write as _;
 use std::net::IpAddr;
 use std::time::Duration;
 
 /// What is asked before a takeover, and what moves groups.
-pub(super) fn summary(config: &Config) -> String {
+pub(super) fn summary(config: &NodeConfig) -> String {
     let (show, mut text) = (format_duration, String::new());
     let references = &config.references;
     for index in 0..references.hosts.len() {
@@ -55,13 +55,13 @@ pub(super) fn summary(config: &Config) -> String {
 }
 
 /// Says so where a reference is a node, as this machine sees it.
-fn node(config: &Config, index: usize) -> String {
+fn node(config: &NodeConfig, index: usize) -> String {
     let hosts = config.references.hosts.get(index).into_iter().flatten();
     let hosts: Vec<IpAddr> = hosts.filter_map(|host| host.parse().ok()).collect();
     let is = |known: &[IpAddr]| hosts.iter().any(|host| known.contains(host));
-    let who = if is(&local::addresses().unwrap_or_default()) {
+    let who = if is(&local_addresses::addresses().unwrap_or_default()) {
         "this machine itself".to_owned()
-    } else if let Some(node) = config.nodes.iter().find(|node| is(&local::listed(node))) {
+    } else if let Some(node) = config.nodes.iter().find(|node| is(&local_addresses::listed(node))) {
         format!("node {node}, by /etc/hosts")
     } else {
         return String::new();
@@ -70,17 +70,17 @@ fn node(config: &Config, index: usize) -> String {
 }
 
 /// For how long nobody may have answered; the same as the core's `ask_window`.
-fn window(config: &Config) -> Duration {
+fn window(config: &NodeConfig) -> Duration {
     (config.timing.dead / 4).clamp(Duration::from_millis(5), Duration::from_secs(1))
 }
 
 /// By how much the probe delays a takeover from a node whose power was cut.
-fn later(config: &Config) -> Duration {
+fn later(config: &NodeConfig) -> Duration {
     (config.timing.warn + window(config)).saturating_sub(config.timing.dead)
 }
 
 /// For programs.
-pub(super) fn json(config: &Config) -> serde_json::Value {
+pub(super) fn json(config: &NodeConfig) -> serde_json::Value {
     let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
     let references = &config.references;
     serde_json::json!({

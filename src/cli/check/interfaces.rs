@@ -1,9 +1,9 @@
 //! What the network of this machine says of a configuration: interfaces that are not there, masks
 //! and addresses that do not fit.
-use super::here::Found;
-use latido_config::{Address, Config, Kind, Medium, suggest};
+use super::local_machine::HostFinding;
+use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec, suggest};
 use latido_engine::control::own_links::takes_all;
-use latido_platform::netlink::{self, Ipv4Setting, Link, Socket};
+use latido_platform::netlink::{self, Interface, Ipv4Setting, NetlinkSocket};
 use std::net::IpAddr;
 
 /// The index of `lo`.
@@ -11,9 +11,9 @@ const LOOPBACK: u32 = 1;
 
 /// What is known of this machine's network.
 #[derive(Debug, Default)]
-pub(super) struct Here {
-    pub(super) links: Vec<Link>,
-    pub(super) addresses: Vec<netlink::Address>,
+pub(super) struct LocalNetwork {
+    pub(super) links: Vec<Interface>,
+    pub(super) addresses: Vec<netlink::IfAddress>,
     /// Where what is meant for other networks goes.
     pub(super) gateways: Vec<IpAddr>,
     /// Other names of interfaces, which the kernel understands as well, with their index.
@@ -22,14 +22,14 @@ pub(super) struct Here {
     pub(super) answers_for_all: bool,
 }
 
-impl Here {
+impl LocalNetwork {
     /// This machine now; `None` if the kernel does not say.
-    pub(super) fn look(config: &Config) -> Option<Here> {
-        let mut socket = Socket::open().ok()?;
-        let mut here = Here {
+    pub(super) fn look(config: &NodeConfig) -> Option<LocalNetwork> {
+        let mut socket = NetlinkSocket::open().ok()?;
+        let mut here = LocalNetwork {
             links: socket.links().ok()?,
             addresses: socket.addresses().ok()?,
-            ..Here::default()
+            ..LocalNetwork::default()
         };
         for name in named(config) {
             if here.find(name).is_none()
@@ -48,12 +48,12 @@ impl Here {
         Some(here)
     }
 
-    pub(super) fn find(&self, name: &str) -> Option<&Link> {
+    pub(super) fn find(&self, name: &str) -> Option<&Interface> {
         let also = self.also.iter().find(|(other, _)| other == name).map(|(_, index)| *index);
         self.links.iter().find(|link| link.name == name || also == Some(link.index))
     }
 
-    pub(super) fn by_index(&self, index: u32) -> Option<&Link> {
+    pub(super) fn by_index(&self, index: u32) -> Option<&Interface> {
         self.links.iter().find(|link| link.index == index)
     }
 
@@ -63,7 +63,7 @@ impl Here {
     }
 
     /// The interface that an address goes on: the one that is named, else the one with its network.
-    pub(super) fn home(&self, wanted: &Address) -> Option<&Link> {
+    pub(super) fn home(&self, wanted: &AddressConfig) -> Option<&Interface> {
         match &wanted.interface {
             Some(name) => self.find(name),
             None => self.by_index(self.neighbour(wanted.address, None)?.index),
@@ -71,7 +71,7 @@ impl Here {
     }
 
     /// The bridge or bond that takes what arrives at an interface.
-    fn above(&self, link: &Link) -> Option<&Link> {
+    fn above(&self, link: &Interface) -> Option<&Interface> {
         self.by_index(link.master?).filter(|master| takes_all(master))
     }
 
@@ -83,7 +83,11 @@ impl Here {
 
     /// The machine's own address in whose network `address` is, on this interface or on any: the
     /// one of the smallest network.
-    pub(super) fn neighbour(&self, address: IpAddr, on: Option<u32>) -> Option<&netlink::Address> {
+    pub(super) fn neighbour(
+        &self,
+        address: IpAddr,
+        on: Option<u32>,
+    ) -> Option<&netlink::IfAddress> {
         self.addresses
             .iter()
             .filter(|own| on.is_none_or(|index| own.index == index))
@@ -109,17 +113,17 @@ fn same_network(one: IpAddr, other: IpAddr, prefix: u8) -> bool {
     differ.leading_zeros() >= u32::from(prefix)
 }
 
-fn addresses(config: &Config) -> impl Iterator<Item = &Address> {
+fn addresses(config: &NodeConfig) -> impl Iterator<Item = &AddressConfig> {
     config.groups.iter().flat_map(|group| &group.resources).filter_map(|resource| {
         match &resource.kind {
-            Kind::Address(address) => Some(address),
+            ResourceSpec::Address(address) => Some(address),
             _ => None,
         }
     })
 }
 
 /// Every interface that is named, once.
-fn named(config: &Config) -> Vec<&str> {
+fn named(config: &NodeConfig) -> Vec<&str> {
     let links = config.links.iter().filter_map(|link| link.medium.interface());
     let mut names: Vec<&str> = Vec::new();
     for name in links.chain(addresses(config).filter_map(|one| one.interface.as_deref())) {
@@ -131,8 +135,8 @@ fn named(config: &Config) -> Vec<&str> {
 }
 
 /// Everything that does not fit.
-pub(super) fn look(config: &Config, here: &Here) -> Vec<Found> {
-    let mut found: Vec<Found> =
+pub(super) fn look(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
+    let mut found: Vec<HostFinding> =
         named(config).into_iter().filter_map(|name| interface(name, config, here)).collect();
     found.extend(config.links.iter().filter_map(|link| own_peers(link, here)));
     found.extend(own_references(config, here));
@@ -144,10 +148,10 @@ pub(super) fn look(config: &Config, here: &Here) -> Vec<Found> {
 }
 
 /// An interface that is not there, is off, or hears nothing because another one takes it all.
-fn interface(name: &str, config: &Config, here: &Here) -> Option<Found> {
+fn interface(name: &str, config: &NodeConfig, here: &LocalNetwork) -> Option<HostFinding> {
     let Some(link) = here.find(name) else {
         let message = format!("there is no interface {name} on this machine");
-        return Some(Found::warning(name, message, meant(name, config, here)));
+        return Some(HostFinding::warning(name, message, meant(name, config, here)));
     };
     if let Some(master) = here.above(link) {
         let (kind, master) = (master.kind.as_deref().unwrap_or("bridge"), &master.name);
@@ -155,18 +159,22 @@ fn interface(name: &str, config: &Config, here: &Here) -> Option<Found> {
             "{name} is a port of the {kind} {master}, which takes what arrives: links and \
              addresses do not work on it"
         );
-        return Some(Found::warning(name, message, format!("write {master} instead of {name}")));
+        return Some(HostFinding::warning(
+            name,
+            message,
+            format!("write {master} instead of {name}"),
+        ));
     }
     (!link.up).then(|| {
         let cure =
             format!("ip link set {name} up; and see that it is on after a restart of the machine");
-        Found::warning(name, format!("the interface {name} is switched off"), cure)
+        HostFinding::warning(name, format!("the interface {name} is switched off"), cure)
     })
 }
 
 /// Which interface was probably meant: the one with the network of an address that is to be there,
 /// one with a similar name, or the only one that nobody has named.
-fn meant(name: &str, config: &Config, here: &Here) -> String {
+fn meant(name: &str, config: &NodeConfig, here: &LocalNetwork) -> String {
     let usable = here.usable();
     if usable.is_empty() {
         return "this machine has no network interface but lo: see `ip link`".to_owned();
@@ -192,7 +200,7 @@ fn meant(name: &str, config: &Config, here: &Here) -> String {
 }
 
 /// A link whose only peer is this machine: a `ucast` line that was copied with the file.
-fn own_peers(link: &latido_config::Link, here: &Here) -> Option<Found> {
+fn own_peers(link: &latido_config::Link, here: &LocalNetwork) -> Option<HostFinding> {
     let Medium::Unicast { peers, interface, .. } = &link.medium else { return None };
     let own = |peer: &String| {
         let peer: IpAddr = peer.parse().ok()?;
@@ -205,12 +213,12 @@ fn own_peers(link: &latido_config::Link, here: &Here) -> Option<Found> {
              heartbeat"
         );
         let cure = "add the other node's address; with both the same file serves both nodes";
-        Found::warning(first, message, cure)
+        HostFinding::warning(first, message, cure)
     })
 }
 
 /// References that are this machine: it reaches them whatever happens to its cable.
-fn own_references(config: &Config, here: &Here) -> Vec<Found> {
+fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
     // Of those that a link names it is said whichever node they are.
     let named = |host: &String| {
         config.links.iter().any(|link| match &link.medium {
@@ -229,12 +237,12 @@ fn own_references(config: &Config, here: &Here) -> Vec<Found> {
              cable out"
         );
         let cure = "name what both nodes should reach on the clients' side: a router, a switch";
-        Found::warning(host, message, cure)
+        HostFinding::warning(host, message, cure)
     };
     hosts.map(say).collect()
 }
 
-fn gateway(wanted: &Address, here: &Here) -> Option<Found> {
+fn gateway(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     let address = wanted.address;
     here.gateways.contains(&address).then(|| {
         let message = format!(
@@ -242,17 +250,17 @@ fn gateway(wanted: &Address, here: &Here) -> Option<Found> {
         );
         let cure = "choose an address that no machine has; or correct the gateway, if this cluster \
                     is to be the router";
-        Found::warning(&address.to_string(), message, cure)
+        HostFinding::warning(&address.to_string(), message, cure)
     })
 }
 
 /// Addresses on `lo` that clients reach through a load balancer (LVS direct routing): they stay.
-pub(super) fn on_loopback(config: &Config, here: &Here) -> Vec<String> {
-    let there = |one: &&Address| {
+pub(super) fn on_loopback(config: &NodeConfig, here: &LocalNetwork) -> Vec<String> {
+    let there = |one: &&AddressConfig| {
         one.interface.as_deref() != Some("lo")
             && here.addresses.iter().any(|own| own.address == one.address && own.index == LOOPBACK)
     };
-    let say = |one: &Address| {
+    let say = |one: &AddressConfig| {
         let exposed = if here.answers_for_all && one.address.is_ipv4() {
             "; but this machine may answer ARP for it: sysctl net.ipv4.conf.all.arp_ignore=1 and \
              arp_announce=2"
@@ -270,7 +278,7 @@ pub(super) fn on_loopback(config: &Config, here: &Here) -> Vec<String> {
 
 /// A prefix length other than that of the interface itself: with a shorter one the machine looks
 /// for strangers on its own wire, with a longer one it does not find its neighbours.
-fn mask(wanted: &Address, here: &Here) -> Option<Found> {
+fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     let (address, prefix) = (wanted.address, wanted.prefix?);
     // An address alone, without a network, is meant so.
     if prefix == bits(address) {
@@ -281,7 +289,7 @@ fn mask(wanted: &Address, here: &Here) -> Option<Found> {
         None => None,
     };
     let own = here.neighbour(address, on)?;
-    let fits = |other: &netlink::Address| {
+    let fits = |other: &netlink::IfAddress| {
         on.is_none_or(|index| other.index == index)
             && other.prefix == prefix
             && other.address != address
@@ -296,11 +304,15 @@ fn mask(wanted: &Address, here: &Here) -> Option<Found> {
          clients",
         own.address, own.prefix
     );
-    Some(Found::warning(&address.to_string(), message, format!("write {address}/{}", own.prefix)))
+    Some(HostFinding::warning(
+        &address.to_string(),
+        message,
+        format!("write {address}/{}", own.prefix),
+    ))
 }
 
 /// An address on one interface, whose network is that of another.
-fn elsewhere(wanted: &Address, here: &Here) -> Option<Found> {
+fn elsewhere(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     let address = wanted.address;
     let Some(name) = &wanted.interface else { return nowhere(address, here) };
     let link = here.find(name).filter(|link| !link.loopback)?;
@@ -313,13 +325,13 @@ fn elsewhere(wanted: &Address, here: &Here) -> Option<Found> {
         "{address} is to be on {name}, but its network is on {other}, which has {}/{}",
         own.address, own.prefix
     );
-    Some(Found::warning(&address.to_string(), message, format!("did you mean {other}?")))
+    Some(HostFinding::warning(&address.to_string(), message, format!("did you mean {other}?")))
 }
 
 /// An address on an interface that has others, in a network that this machine is not in.
-fn outside(wanted: &Address, link: &Link, here: &Here) -> Option<Found> {
+fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Option<HostFinding> {
     let address = wanted.address;
-    let lasts = |own: &&netlink::Address| {
+    let lasts = |own: &&netlink::IfAddress| {
         let link_local = matches!(own.address, IpAddr::V6(v6) if v6.is_unicast_link_local());
         own.is_the_machines() && own.address != address && !link_local
     };
@@ -336,11 +348,11 @@ fn outside(wanted: &Address, link: &Link, here: &Here) -> Option<Found> {
     );
     let cure =
         format!("correct the address; if a router leads to it, write {address}/{}", bits(address));
-    Some(Found::warning(&address.to_string(), message, cure))
+    Some(HostFinding::warning(&address.to_string(), message, cure))
 }
 
 /// An address without an interface, in a network that none has.
-fn nowhere(address: IpAddr, here: &Here) -> Option<Found> {
+fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<HostFinding> {
     let known = here.addresses.iter().any(|own| own.address == address)
         || here.neighbour(address, None).is_some();
     (!known).then(|| {
@@ -350,7 +362,7 @@ fn nowhere(address: IpAddr, here: &Here) -> Option<Found> {
             "correct the address, or name its interface; there are: {}",
             here.usable().join(", ")
         );
-        Found::warning(&address.to_string(), message, cure)
+        HostFinding::warning(&address.to_string(), message, cure)
     })
 }
 
@@ -360,8 +372,8 @@ mod tests {
     use latido_platform::netlink::{Flags, Lifetime, OperState, Scope};
 
     /// A machine with 10.0.0.1/24 on `eth0`.
-    fn here() -> Here {
-        let link = Link {
+    fn here() -> LocalNetwork {
+        let link = Interface {
             index: 2,
             name: "eth0".into(),
             mac: Some([2, 0, 0, 0, 0, 1]),
@@ -376,7 +388,7 @@ mod tests {
             parent: None,
             alias: None,
         };
-        let address = netlink::Address {
+        let address = netlink::IfAddress {
             index: 2,
             address: IpAddr::from([10, 0, 0, 1]),
             prefix: 24,
@@ -386,7 +398,7 @@ mod tests {
             flags: Flags::PERMANENT,
             lifetime: Lifetime::FOREVER,
         };
-        Here { links: vec![link], addresses: vec![address], ..Here::default() }
+        LocalNetwork { links: vec![link], addresses: vec![address], ..LocalNetwork::default() }
     }
 
     /// What is said of a configuration with this address and this reference.
@@ -401,7 +413,7 @@ mod tests {
         let name = format!("latido-here-{}-{reference}.toml", std::process::id());
         let file = std::env::temp_dir().join(name);
         std::fs::write(&file, text).expect("written");
-        let loaded = latido_config::load(&latido_config::Source::Latido(file.clone()));
+        let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
         std::fs::remove_file(file).expect("removed");
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let found = look(&config, &here()).into_iter();

@@ -1,13 +1,13 @@
 //! What stands in the way of telling people something: programs, passwords and certificates that
 //! are missing on this machine, and secrets that everybody can read.
-use super::here::Found;
-use latido_config::{Config, Login, Mail, Way};
+use super::local_machine::HostFinding;
+use latido_config::{Login, Mail, NodeConfig, NotifyMethod};
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 /// Warnings about the `[[notify]]` and `[[ddns]]` tables.
-pub(super) fn look(config: &Config) -> Vec<Found> {
+pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     for ddns in &config.desk.ddns {
         found.extend(secret_file(&ddns.login.password_file));
@@ -16,17 +16,17 @@ pub(super) fn look(config: &Config) -> Vec<Found> {
     }
     for notify in &config.desk.notify {
         let (login, secret, ca) = match &notify.way {
-            Way::Mail(mail) => {
+            NotifyMethod::Mail(mail) => {
                 found.extend(mail.server.is_none().then(sendmail).flatten());
                 (mail.login.as_ref(), None, mail.ca.as_ref())
             }
-            Way::Mqtt(mqtt) => (mqtt.login.as_ref(), None, mqtt.ca.as_ref()),
-            Way::Webhook(hook) => (None, hook.secret.as_ref(), hook.ca.as_ref()),
-            Way::Exec { command } => {
+            NotifyMethod::Mqtt(mqtt) => (mqtt.login.as_ref(), None, mqtt.ca.as_ref()),
+            NotifyMethod::Webhook(hook) => (None, hook.secret.as_ref(), hook.ca.as_ref()),
+            NotifyMethod::Exec { command } => {
                 found.extend(command.first().and_then(|program| runnable(program)));
                 continue;
             }
-            Way::Ping { .. } => continue,
+            NotifyMethod::Ping { .. } => continue,
         };
         let password = |login: &Login| secret_file(&login.password_file);
         found.extend(login.and_then(password));
@@ -36,35 +36,36 @@ pub(super) fn look(config: &Config) -> Vec<Found> {
     found
 }
 
-fn sendmail() -> Option<Found> {
+fn sendmail() -> Option<HostFinding> {
     let there = Mail::SENDMAIL.iter().any(|path| Path::new(path).exists());
     let message = "this machine has no `sendmail`: this mail cannot be sent";
     let cure = "install a mail server (such as nullmailer), or name one: `server = \"smtp.…\"`";
-    (!there).then(|| Found::warning("mail", message, cure))
+    (!there).then(|| HostFinding::warning("mail", message, cure))
 }
 
 /// The desk has no rights: what only root may run, it may not.
-fn runnable(program: &str) -> Option<Found> {
+fn runnable(program: &str) -> Option<HostFinding> {
     let mode = match std::fs::metadata(program) {
         Ok(metadata) if metadata.is_file() => metadata.mode(),
         _ => {
             let message = format!("there is no program {program} on this machine");
-            return Some(Found::warning(program, message, "install it, or correct its name"));
+            return Some(HostFinding::warning(program, message, "install it, or correct its name"));
         }
     };
     let message = format!("{program} cannot be run by the user without rights that tells people");
-    (mode & 0o001 == 0).then(|| Found::warning(program, message, format!("`chmod o+rx {program}`")))
+    (mode & 0o001 == 0)
+        .then(|| HostFinding::warning(program, message, format!("`chmod o+rx {program}`")))
 }
 
 /// A file that is not there.
-pub(super) fn missing(path: &Path, cure: &str) -> Option<Found> {
+pub(super) fn missing(path: &Path, cure: &str) -> Option<HostFinding> {
     let error = std::fs::metadata(path).err().filter(|why| why.kind() == ErrorKind::NotFound)?;
     let path = path.display().to_string();
-    Some(Found::warning(&path, format!("{path}: {error}"), cure))
+    Some(HostFinding::warning(&path, format!("{path}: {error}"), cure))
 }
 
 /// A secret that is not there, or is none.
-pub(super) fn secret_file(path: &Path) -> Option<Found> {
+pub(super) fn secret_file(path: &Path) -> Option<HostFinding> {
     if let Some(found) = missing(path, "write the secret there, and `chmod 600` it") {
         return Some(found);
     }
@@ -75,9 +76,13 @@ pub(super) fn secret_file(path: &Path) -> Option<Found> {
     if !metadata.is_file() || metadata.len() == 0 {
         let what = if metadata.is_file() { "is empty" } else { "is no file" };
         let message = format!("{path} {what}: it is to hold a secret");
-        return Some(Found::warning(&word, message, "write the secret into a file, and name that"));
+        return Some(HostFinding::warning(
+            &word,
+            message,
+            "write the secret into a file, and name that",
+        ));
     }
     let open = metadata.mode() & 0o007 != 0;
     let message = format!("everybody on this machine can read or change {path}: it holds a secret");
-    open.then(|| Found::warning(&word, message, format!("`chmod 600 {path}`")))
+    open.then(|| HostFinding::warning(&word, message, format!("`chmod 600 {path}`")))
 }

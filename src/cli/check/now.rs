@@ -1,7 +1,7 @@
 //! `latido check --now`: asks every check once, at the same time, from this process.
 use crate::cli::show;
-use latido_checks::companion::{Answer, Trouble, ask};
-use latido_config::{Check, Loaded, Source, format_duration};
+use latido_checks::companion::{CheckError, CheckResult, ask};
+use latido_config::{Check, ConfigSource, Loaded, format_duration};
 use latido_platform::thread;
 use latido_platform::user::User;
 use std::fmt::Write as _;
@@ -12,16 +12,16 @@ use std::time::{Duration, Instant};
 const STACK: usize = 256 << 10;
 
 /// A check, and what it was answered after which time.
-struct Asked {
+struct TimedCheck {
     /// The group and the resource.
     name: String,
     check: Check,
-    answer: Answer,
+    answer: CheckResult,
     took: Duration,
 }
 
 /// Asks, and prints the answers: exit code 1 if one is bad, or a configuration cannot be read.
-pub(super) fn run(read: &[(Source, Loaded)], json: bool) -> ExitCode {
+pub(super) fn run(read: &[(ConfigSource, Loaded)], json: bool) -> ExitCode {
     let mut checks = Vec::new();
     for (source, loaded) in read {
         let Some(config) = &loaded.config else {
@@ -43,7 +43,7 @@ pub(super) fn run(read: &[(Source, Loaded)], json: bool) -> ExitCode {
 }
 
 /// In the order of the configuration.
-fn ask_all(checks: Vec<(String, Check)>) -> Vec<Asked> {
+fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     // Programs that need no rights get none, as when the companion runs them.
     let is_root = rustix::process::geteuid().is_root();
     let user = if is_root { User::without_rights().ok() } else { None };
@@ -55,30 +55,30 @@ fn ask_all(checks: Vec<(String, Check)>) -> Vec<Asked> {
             let begun = Instant::now();
             let answer = ask(&asked_check, user.as_ref());
             let asked =
-                Asked { name: asked_name, check: asked_check, answer, took: begun.elapsed() };
+                TimedCheck { name: asked_name, check: asked_check, answer, took: begun.elapsed() };
             _ = to.send((place, asked));
         };
         if let Err(error) = thread::start("check", STACK, question) {
-            let answer = Err(Trouble::NotAsked(format!("no thread is to be had: {error}")));
-            _ = sender.send((place, Asked { name, check, answer, took: Duration::ZERO }));
+            let answer = Err(CheckError::NotAsked(format!("no thread is to be had: {error}")));
+            _ = sender.send((place, TimedCheck { name, check, answer, took: Duration::ZERO }));
         }
     }
     drop(sender);
-    let mut asked: Vec<(usize, Asked)> = answers.into_iter().collect();
+    let mut asked: Vec<(usize, TimedCheck)> = answers.into_iter().collect();
     asked.sort_by_key(|(place, _)| *place);
     asked.into_iter().map(|(_, asked)| asked).collect()
 }
 
-fn text(asked: &[Asked]) -> String {
+fn text(asked: &[TimedCheck]) -> String {
     if asked.is_empty() {
         return "no resource has a check: docs/checks.md shows some\n".to_owned();
     }
     let mut text = String::new();
-    for Asked { name, check, answer, took } in asked {
+    for TimedCheck { name, check, answer, took } in asked {
         let (word, said) = match answer {
             Ok(said) => ("well", said.as_str()),
-            Err(Trouble::Bad(why)) => ("BAD", why.as_str()),
-            Err(Trouble::NotAsked(why)) => ("NOT ASKED", why.as_str()),
+            Err(CheckError::Bad(why)) => ("BAD", why.as_str()),
+            Err(CheckError::NotAsked(why)) => ("NOT ASKED", why.as_str()),
         };
         let took = format_duration(Duration::from_millis(took.as_millis().max(1) as u64));
         let _ = writeln!(text, "{word:<9} {name}  {}  {took}  {said}", check.question.text());
@@ -86,18 +86,18 @@ fn text(asked: &[Asked]) -> String {
     text
 }
 
-fn in_json(asked: &[Asked]) -> String {
-    let one = |Asked { name, check, answer, took }: &Asked| {
+fn in_json(asked: &[TimedCheck]) -> String {
+    let one = |TimedCheck { name, check, answer, took }: &TimedCheck| {
         let state = match answer {
             Ok(_) => "well",
-            Err(Trouble::Bad(_)) => "bad",
-            Err(Trouble::NotAsked(_)) => "not-asked",
+            Err(CheckError::Bad(_)) => "bad",
+            Err(CheckError::NotAsked(_)) => "not-asked",
         };
         serde_json::json!({
             "resource": name,
             "check": check.question.text(),
             "state": state,
-            "answer": answer.as_ref().map_or_else(Trouble::text, String::as_str),
+            "answer": answer.as_ref().map_or_else(CheckError::text, String::as_str),
             "took_us": u64::try_from(took.as_micros()).unwrap_or(u64::MAX),
         })
     };

@@ -1,7 +1,7 @@
 //! What the OCF agents of this machine say of themselves, compared with what the configuration
 //! gives them: unknown and missing parameters, and time limits that are too short.
-use super::here::Found;
-use latido_config::{Config, Kind, Ocf, Resource, format_duration, suggest};
+use super::local_machine::HostFinding;
+use latido_config::{NodeConfig, Ocf, Resource, ResourceSpec, format_duration, suggest};
 use latido_node::resource;
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ const COMMON: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir", "trace_fi
 
 /// What an agent says of itself.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Description {
+struct AgentMetadata {
     /// The names of its parameters, and whether it needs each.
     params: Vec<(String, bool)>,
     /// Its actions, and how long each may take.
@@ -18,20 +18,20 @@ struct Description {
 }
 
 /// Warnings about the OCF agents of a configuration.
-pub(super) fn look(config: &Config) -> Vec<Found> {
+pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
-        if let Kind::Ocf(ocf) = &resource.kind
+        if let ResourceSpec::Ocf(ocf) = &resource.kind
             // That one is missing has been said.
             && let Some(text) = resource::described(ocf)
         {
-            found.extend(compare(resource, ocf, &Description::read(&text)));
+            found.extend(compare(resource, ocf, &AgentMetadata::read(&text)));
         }
     }
     found
 }
 
-fn compare(resource: &Resource, ocf: &Ocf, agent: &Description) -> Vec<Found> {
+fn compare(resource: &Resource, ocf: &Ocf, agent: &AgentMetadata) -> Vec<HostFinding> {
     let title = ocf.title();
     let mut found = Vec::new();
     let known = || agent.params.iter().map(|(name, _)| name.as_str());
@@ -44,24 +44,28 @@ fn compare(resource: &Resource, ocf: &Ocf, agent: &Description) -> Vec<Found> {
             Some(meant) => format!("did you mean `{meant}`?"),
             None => format!("it has {}", known().collect::<Vec<_>>().join(", ")),
         };
-        found.push(Found::warning(name, format!("{title} has no parameter `{name}`"), cure));
+        found.push(HostFinding::warning(name, format!("{title} has no parameter `{name}`"), cure));
     }
     for (name, _) in agent.params.iter().filter(|(_, needed)| *needed) {
         if !ocf.params.iter().any(|(given, value)| given == name && !value.is_empty()) {
             let message = format!("{title} needs the parameter `{name}`: it will not start");
-            found.push(Found::warning(&title, message, format!("add `{name} = \"…\"` to it")));
+            found.push(HostFinding::warning(
+                &title,
+                message,
+                format!("add `{name} = \"…\"` to it"),
+            ));
         }
     }
     if ocf.promotable && !agent.actions.is_empty() && agent.limit("promote").is_none() {
         let message = format!("{title} cannot be promoted: it runs on one node only");
-        found.push(Found::warning(&title, message, "remove `promotable = true`"));
+        found.push(HostFinding::warning(&title, message, "remove `promotable = true`"));
     }
     found.extend(short(resource, &title, agent));
     found
 }
 
 /// Time limits that are shorter than the agent's authors advise.
-fn short(resource: &Resource, title: &str, agent: &Description) -> Option<Found> {
+fn short(resource: &Resource, title: &str, agent: &AgentMetadata) -> Option<HostFinding> {
     let advised = |names: [&str; 2]| names.iter().filter_map(|name| agent.limit(name)?).max();
     let monitoring = &resource.monitoring;
     let monitored = monitoring.every.map(|_| monitoring.timeout);
@@ -78,15 +82,15 @@ fn short(resource: &Resource, title: &str, agent: &Description) -> Option<Found>
     (!longer.is_empty()).then(|| {
         let message = format!("{title} may need more time than it is given");
         let cure = format!("its authors advise `{}`", longer.join(", "));
-        Found::warning(title, message, cure)
+        HostFinding::warning(title, message, cure)
     })
 }
 
-impl Description {
+impl AgentMetadata {
     /// Reads `meta-data`. What else was printed, and what is not understood, counts for nothing.
-    fn read(text: &str) -> Description {
-        let mut all = Description::default();
-        for Tag { name, attributes } in tags(text) {
+    fn read(text: &str) -> AgentMetadata {
+        let mut all = AgentMetadata::default();
+        for XmlTag { name, attributes } in tags(text) {
             let value = |wanted: &str| {
                 attributes.iter().find(|(name, _)| *name == wanted).map(|(_, value)| *value)
             };
@@ -129,14 +133,14 @@ fn span(text: &str) -> Option<Duration> {
 }
 
 /// An opening tag of an XML text.
-struct Tag<'a> {
+struct XmlTag<'a> {
     name: &'a str,
     attributes: Vec<(&'a str, &'a str)>,
 }
 
 /// The opening tags of an XML text, in their order; texts, comments and all else are left out. The
 /// names and times that are looked for need no entities.
-fn tags(mut rest: &str) -> Vec<Tag<'_>> {
+fn tags(mut rest: &str) -> Vec<XmlTag<'_>> {
     let mut tags = Vec::new();
     while let Some(at) = rest.find('<') {
         rest = &rest[at + 1..];
@@ -149,7 +153,7 @@ fn tags(mut rest: &str) -> Vec<Tag<'_>> {
                 let (attributes, after) = attributes(after);
                 rest = after;
                 // Closing tags have none, declarations are nobody's.
-                tags.push(Tag { name, attributes });
+                tags.push(XmlTag { name, attributes });
                 continue;
             }
         };
@@ -212,8 +216,8 @@ mod tests {
             params: params.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect(),
             promotable,
         };
-        let resource = Resource::new(Kind::Ocf(ocf.clone()));
-        let found = compare(&resource, &ocf, &Description::read(TEXT));
+        let resource = Resource::new(ResourceSpec::Ocf(ocf.clone()));
+        let found = compare(&resource, &ocf, &AgentMetadata::read(TEXT));
         found.into_iter().map(|one| (one.message, one.cure)).collect()
     }
 
@@ -233,10 +237,10 @@ mod tests {
     #[test]
     fn half_a_description_is_no_reason_to_fail() {
         for end in (0..TEXT.len()).filter(|end| TEXT.is_char_boundary(*end)) {
-            let half = Description::read(&TEXT[..end]);
+            let half = AgentMetadata::read(&TEXT[..end]);
             assert!(half.params.len() <= 2 && half.actions.len() <= 3, "{half:?}");
             // Nor is one whose beginning is missing.
-            Description::read(&TEXT[end..]);
+            AgentMetadata::read(&TEXT[end..]);
         }
     }
 }

@@ -1,11 +1,11 @@
 //! Programs beside the daemon and hooks that cannot run on this machine.
-use super::here::Found;
-use latido_config::Config;
+use super::local_machine::HostFinding;
+use latido_config::NodeConfig;
 use latido_platform::user::User;
 use std::path::Path;
 
 /// What is missing, each with the word of the configuration that names it.
-pub(super) fn missing(config: &Config) -> Vec<Found> {
+pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     let named = config.programs.iter().filter_map(|program| program.command.first());
     let hook = config.hooks.iter().filter_map(|hooks| hooks.program.first());
@@ -13,7 +13,7 @@ pub(super) fn missing(config: &Config) -> Vec<Found> {
         // Of Heartbeat's files this was said with the line.
         if !config.source.is_heartbeat() && !Path::new(program).is_file() {
             let message = format!("there is no program {program} on this machine");
-            found.push(Found::warning(program, message, "install it, or correct its name"));
+            found.push(HostFinding::warning(program, message, "install it, or correct its name"));
         }
     }
     for program in &config.programs {
@@ -21,7 +21,7 @@ pub(super) fn missing(config: &Config) -> Vec<Found> {
         if let Some((user, Err(why))) = user {
             let path = program.command.first().map_or("", String::as_str);
             let cure = "make the user, or name another: it is not started without";
-            found.push(Found::warning(user, format!("{path}: {why}"), cure));
+            found.push(HostFinding::warning(user, format!("{path}: {why}"), cure));
         }
     }
     found

@@ -1,8 +1,8 @@
 //! What `latido check` says of a serial line: speed, frames, turns.
-use super::here::Found;
+use super::local_machine::HostFinding;
 use latido_config::lease::whole_ms;
 use latido_config::line::bytes_us;
-use latido_config::{Config, Flow, Line, Link, Medium, format_duration};
+use latido_config::{Flow, Link, Medium, NodeConfig, SerialLine, format_duration};
 use std::path::Path;
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ const PORTS: [&str; 5] = ["ttyS", "ttyUSB", "ttyACM", "ttyAMA", "ttymxc"];
 
 /// Serial lines whose port this machine does not have. An adapter may be plugged in later, so they
 /// are warnings, as missing interfaces are.
-pub(super) fn missing(config: &Config) -> Vec<Found> {
+pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
     let devices = config.links.iter().filter_map(|link| match &link.medium {
         Medium::Serial { device, .. } => Some(device),
         _ => None,
@@ -33,7 +33,7 @@ pub(super) fn missing(config: &Config) -> Vec<Found> {
                 .to_owned(),
             false => format!("plug it in, or name another one; there are: {}", there.join(", ")),
         };
-        Some(Found::warning(&shown, message, cure))
+        Some(HostFinding::warning(&shown, message, cure))
     };
     devices.filter_map(|device| say(device)).collect()
 }
@@ -58,7 +58,7 @@ fn ports() -> Vec<String> {
     there
 }
 
-pub(super) fn describe(config: &Config, link: &Link, baud: u32, line: &Line) -> String {
+pub(super) fn describe(config: &NodeConfig, link: &Link, baud: u32, line: &SerialLine) -> String {
     let show = |span: Duration| format_duration(whole_ms(span));
     let bytes = config.frame_on_line();
     let frame = Duration::from_micros(bytes_us(bytes, baud));

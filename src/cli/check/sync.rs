@@ -1,26 +1,26 @@
 //! What `latido check` says of the files that are the same on all nodes.
-use super::here::Found;
-use latido_config::{Config, FileSync};
+use super::local_machine::HostFinding;
+use latido_config::{FileSync, NodeConfig};
 use latido_sync::missing_programs;
 
 /// The programs that copy them and are not on this machine, and `paths` that are no directories.
-pub(super) fn look(config: &Config) -> Vec<Found> {
+pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let missing = if config.syncs.is_empty() { Vec::new() } else { missing_programs() };
     let found = |text: String| {
         let (what, cure) = text.split_once(": ").unwrap_or((&text, "install it"));
-        Found::warning("[[sync]]", format!("no files can be copied: {what}"), cure)
+        HostFinding::warning("[[sync]]", format!("no files can be copied: {what}"), cure)
     };
     let files = config.syncs.iter().flat_map(|sync| &sync.paths).filter(|path| path.is_file());
     let files = files.map(|path| {
         let path = path.display().to_string();
         let message = format!("no files can be copied: {path} is no directory");
-        Found::warning(&path, message, "name the directory in which it lies")
+        HostFinding::warning(&path, message, "name the directory in which it lies")
     });
     missing.into_iter().map(found).chain(files).collect()
 }
 
 /// A line for each group's files; nothing without any.
-pub(super) fn summary(config: &Config) -> String {
+pub(super) fn summary(config: &NodeConfig) -> String {
     let files = |sync: &FileSync| {
         let paths: Vec<String> = sync.paths.iter().map(|path| path.display().to_string()).collect();
         format!("{}: the owner's go to the other nodes: {}\n", sync.group, paths.join(", "))

@@ -1,11 +1,11 @@
 //! Takeovers that take long, with the resource that makes them so.
-use super::here::{Found, written};
+use super::local_machine::{HostFinding, written};
 use latido_config::lease::Silencer;
-use latido_config::{Config, Rule, format_duration};
+use latido_config::{NodeConfig, Rule, format_duration};
 use std::time::Duration;
 
 /// Takeovers that take longer than clients want to wait.
-pub(super) fn slow(config: &Config) -> Vec<Found> {
+pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
     /// From here on it is worth a word.
     const LONG: Duration = Duration::from_secs(10);
     let mut found = Vec::new();
@@ -32,7 +32,7 @@ pub(super) fn slow(config: &Config) -> Vec<Found> {
         let cure = format!(
             "say how long that really needs: `{{ {key} = \"{name}\", kill_timeout = \"2s\" }}`"
         );
-        found.push(Found::warning(&longest.name, message, cure));
+        found.push(HostFinding::warning(&longest.name, message, cure));
     }
     found
 }
@@ -53,7 +53,7 @@ mod tests {
                     resources = [{ service = \"ftp\" }]\n";
         let file = std::env::temp_dir().join(format!("latido-slow-{}.toml", std::process::id()));
         std::fs::write(&file, text).expect("written");
-        let loaded = latido_config::load(&latido_config::Source::Latido(file.clone()));
+        let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
         std::fs::remove_file(file).expect("removed");
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let cures: Vec<String> = slow(&config).into_iter().map(|one| one.cure).collect();

@@ -1,8 +1,8 @@
 //! What `latido check` says about leases, takeovers, and safety: the times, part by part.
 use super::plural;
 use latido_config::lease::{Account, Silencer};
-use latido_config::{Config, Group, Resource, Rule, format_duration};
-use latido_engine::control::safety::{Basis, Gate, Judgement};
+use latido_config::{GroupConfig, NodeConfig, Resource, Rule, format_duration};
+use latido_engine::control::safety::{Basis, GateCoverage, Judgement};
 use latido_platform::watchdog::expected;
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -41,10 +41,10 @@ impl Tried {
         }
     }
 
-    fn gate(&self) -> Gate {
+    fn gate(&self) -> GateCoverage {
         match self {
-            Tried::Missing(why) => Gate::Missing(why.clone()),
-            Tried::Not(_) | Tried::Works | Tried::Elsewhere => Gate::Everywhere,
+            Tried::Missing(why) => GateCoverage::Missing(why.clone()),
+            Tried::Not(_) | Tried::Works | Tried::Elsewhere => GateCoverage::Everywhere,
         }
     }
 
@@ -59,19 +59,19 @@ impl Tried {
 
 /// The configuration with the time that this machine's watchdog may take, as far as that is known
 /// without opening it.
-fn counted<'a>(config: &'a Config, tried: &Tried) -> Cow<'a, Config> {
+fn counted<'a>(config: &'a NodeConfig, tried: &Tried) -> Cow<'a, NodeConfig> {
     let watchdog = config.watchdog.as_ref().filter(|one| one.gpio.is_none());
     let (Some(watchdog), false) = (watchdog, *tried == Tried::Elsewhere) else {
         return Cow::Borrowed(config);
     };
     let bound = expected(&watchdog.device, watchdog.timeout);
     let mut counted = config.clone();
-    counted.watchdog = Some(latido_config::Watchdog { timeout: bound, ..watchdog.clone() });
+    counted.watchdog = Some(latido_config::WatchdogConfig { timeout: bound, ..watchdog.clone() });
     Cow::Owned(counted)
 }
 
 /// Each group's lease and worst takeover, part by part.
-pub(super) fn text(config: &Config, tried: &Tried) -> String {
+pub(super) fn text(config: &NodeConfig, tried: &Tried) -> String {
     let config = &*counted(config, tried);
     let mut text = String::new();
     let silencer = tried.silencer();
@@ -109,7 +109,7 @@ fn parts(account: &Account) -> String {
 }
 
 /// The times with the gate if there is none here, and the other way round, where that matters.
-fn other_way(config: &Config, group: &Group, silencer: Silencer) -> String {
+fn other_way(config: &NodeConfig, group: &GroupConfig, silencer: Silencer) -> String {
     let (other, how) = match silencer {
         Silencer::Gate => (Silencer::Lifetime, "on a node without the lease gate"),
         Silencer::Lifetime => (Silencer::Gate, "on a node with the lease gate"),
@@ -135,12 +135,12 @@ fn assumed(tried: &Tried) -> String {
 }
 
 /// What the rule is worth with this configuration, if everything works.
-pub(super) fn judge(config: &Config, tried: &Tried) -> Judgement {
+pub(super) fn judge(config: &NodeConfig, tried: &Tried) -> Judgement {
     Basis::of(config, tried.silencer()).as_configured(config, tried.gate())
 }
 
 /// The same for people.
-pub(super) fn verdict(config: &Config, tried: &Tried) -> String {
+pub(super) fn verdict(config: &NodeConfig, tried: &Tried) -> String {
     let judged = judge(config, tried);
     if judged.safe {
         return "safety    safe as configured, while all voters hear each other and every clock \
@@ -155,7 +155,7 @@ pub(super) fn verdict(config: &Config, tried: &Tried) -> String {
 }
 
 /// For programs: a group's lease, its worst takeover and the parts of both.
-pub(super) fn json(config: &Config, group: &Group, tried: &Tried) -> serde_json::Value {
+pub(super) fn json(config: &NodeConfig, group: &GroupConfig, tried: &Tried) -> serde_json::Value {
     let config = &*counted(config, tried);
     let silencer = tried.silencer();
     let times = |silencer| {
@@ -163,7 +163,7 @@ pub(super) fn json(config: &Config, group: &Group, tried: &Tried) -> serde_json:
         (lease, config.takeover(group, silencer))
     };
     let parts = |account: &Account| -> Vec<serde_json::Value> {
-        let part = |part: &latido_config::lease::Part| {
+        let part = |part: &latido_config::lease::TimePart| {
             serde_json::json!({
                 "name": part.name, "us": micros(part.span), "source": part.source,
             })
@@ -189,7 +189,7 @@ pub(super) fn json(config: &Config, group: &Group, tried: &Tried) -> serde_json:
 }
 
 /// For programs: what the rule is worth.
-pub(super) fn json_quorum(config: &Config, tried: &Tried) -> serde_json::Value {
+pub(super) fn json_quorum(config: &NodeConfig, tried: &Tried) -> serde_json::Value {
     let judged = judge(config, tried);
     serde_json::json!({
         "rule": latido_config::rule_name(config.rule),
@@ -201,14 +201,14 @@ pub(super) fn json_quorum(config: &Config, tried: &Tried) -> serde_json::Value {
 }
 
 /// The longest of all groups.
-pub(super) fn longest(config: &Config, tried: &Tried) -> Duration {
+pub(super) fn longest(config: &NodeConfig, tried: &Tried) -> Duration {
     let config = &*counted(config, tried);
     let takeover = |group| config.takeover(group, tried.silencer()).total;
     let longest = config.groups.iter().map(takeover).max();
     longest.unwrap_or(config.timing.dead + config.timing.interval)
 }
 
-fn has_address(config: &Config) -> bool {
+fn has_address(config: &NodeConfig) -> bool {
     config.groups.iter().flat_map(|group| &group.resources).any(Resource::is_address)
 }
 

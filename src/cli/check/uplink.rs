@@ -1,13 +1,13 @@
 //! What `latido check` says of the ways out to the Internet.
-use super::here::Found;
-use super::interfaces::Here;
-use latido_config::{Config, Uplink};
-use latido_platform::netlink::{Socket, TableRoute};
+use super::interfaces::LocalNetwork;
+use super::local_machine::HostFinding;
+use latido_config::{NodeConfig, Uplink};
+use latido_platform::netlink::{NetlinkSocket, TableRoute};
 use std::net::IpAddr;
 
 /// Where the ways of this node do not begin on this machine as it is now. `node`: its index.
-pub(super) fn look(config: &Config, node: usize, here: &Here) -> Vec<Found> {
-    let routes = Socket::open().ok().and_then(|mut socket| socket.routes(true).ok());
+pub(super) fn look(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Vec<HostFinding> {
+    let routes = NetlinkSocket::open().ok().and_then(|mut socket| socket.routes(true).ok());
     let routes = routes.unwrap_or_default();
     let name = config.nodes.get(node);
     let has =
@@ -15,13 +15,13 @@ pub(super) fn look(config: &Config, node: usize, here: &Here) -> Vec<Found> {
     config.uplinks.iter().filter(has).filter_map(|way| missing(way, here, &routes)).collect()
 }
 
-fn missing(way: &Uplink, here: &Here, routes: &[TableRoute]) -> Option<Found> {
+fn missing(way: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Option<HostFinding> {
     let interface = &way.interface;
     let word = format!("\"{interface}\"");
     let Some(link) = here.find(interface) else {
         let message = format!("way out {}: there is no interface {interface} here", way.name);
         let cure = "correct its name, or say `nodes`: the nodes that have this way";
-        return Some(Found::warning(&word, message, cure));
+        return Some(HostFinding::warning(&word, message, cure));
     };
     let leads = |route: &TableRoute, by: Option<IpAddr>| {
         let is_default = !route.is_ours() && route.to().1 == 0 && route.index() == Some(link.index);
@@ -34,7 +34,11 @@ fn missing(way: &Uplink, here: &Here, routes: &[TableRoute]) -> Option<Found> {
     let Some(router) = router else {
         let message =
             format!("way out {}: {interface} has no default route that tells its router", way.name);
-        return Some(Found::warning(&word, message, "add `gateway = \"…\"`: the router's address"));
+        return Some(HostFinding::warning(
+            &word,
+            message,
+            "add `gateway = \"…\"`: the router's address",
+        ));
     };
     let message = format!(
         "way out {}: {interface} has no address in the network of the router {router}",
@@ -42,11 +46,11 @@ fn missing(way: &Uplink, here: &Here, routes: &[TableRoute]) -> Option<Found> {
     );
     let cure = "correct `gateway` or `interface`, or give the interface such an address";
     let near = here.neighbour(router, Some(link.index)).is_some();
-    (!near).then(|| Found::warning(&format!("\"{router}\""), message, cure))
+    (!near).then(|| HostFinding::warning(&format!("\"{router}\""), message, cure))
 }
 
 /// A line for all of them, best first; nothing without any.
-pub(super) fn summary(config: &Config) -> String {
+pub(super) fn summary(config: &NodeConfig) -> String {
     let way = |way: &latido_config::Uplink| {
         let on = match way.nodes.is_empty() {
             true => String::new(),

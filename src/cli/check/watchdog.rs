@@ -1,10 +1,10 @@
 //! What `latido check` says about the watchdog.
-use latido_config::{Config, format_duration};
+use latido_config::{NodeConfig, format_duration};
 use latido_platform::watchdog::{holder, known};
 use std::path::Path;
 
 /// What is configured, and what is found. `elsewhere`: the configuration may be another machine's.
-pub(super) fn summary(config: &Config, elsewhere: bool) -> String {
+pub(super) fn summary(config: &NodeConfig, elsewhere: bool) -> String {
     let Some(watchdog) = &config.watchdog else { return String::new() };
     if let Some(pin) = &watchdog.gpio {
         return format!(

@@ -1,17 +1,17 @@
 //! The faults that `latido demo` can bring about.
 use clap::ValueEnum;
-use latido_lab::cable::End;
-use latido_lab::error::{Error, Result};
+use latido_lab::cable::CableEnd;
+use latido_lab::error::{LabError, LabResult};
 use latido_lab::node::Node;
-use latido_lab::pair::{Expect, Link, Pair, Step};
-use latido_lab::relay::Fate;
+use latido_lab::pair::{Expect, Pair, PairLink, StepResult};
+use latido_lab::relay::Impairment;
 use latido_lab::{CROSSOVER, LAN, Switch, wait};
 use rustix::process::Signal;
 use std::time::Duration;
 
 /// What can be done to the pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Fault {
+pub(super) enum DemoFault {
     /// The owner hands over on purpose, and takes back.
     Switchover,
     /// The owner loses its power, and returns.
@@ -40,11 +40,11 @@ pub(super) enum Fault {
     Steady,
 }
 
-impl Fault {
+impl DemoFault {
     /// The switch that it needs.
     pub(super) fn switch(self) -> Switch {
         match self {
-            Fault::OneWay | Fault::Loss => Switch::Relay,
+            DemoFault::OneWay | DemoFault::Loss => Switch::Relay,
             _ => Switch::Bridge,
         }
     }
@@ -52,73 +52,73 @@ impl Fault {
 
 /// What a fault needs to know.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Measure {
+pub(super) struct FaultParams {
     pub(super) dead: Duration,
     pub(super) seconds: Duration,
     /// Whether the group returns to the preferred node by itself.
     pub(super) failback: bool,
     /// The only path that carries heartbeats, if there is no other.
-    pub(super) only: Option<Link>,
+    pub(super) only: Option<PairLink>,
 }
 
 /// Tells what is about to happen, in a line for newcomers.
-pub(super) type Tell<'a> = &'a mut dyn FnMut(&str);
+pub(super) type AnnounceFn<'a> = &'a mut dyn FnMut(&str);
 
 /// Brings a fault about and lets it end. Each step measured is told to `report`.
 pub(super) fn run(
-    fault: Fault,
+    fault: DemoFault,
     pair: &Pair,
-    measure: Measure,
-    tell: Tell<'_>,
-    report: &mut dyn FnMut(Step),
-) -> Result<()> {
-    let owner = pair.owner().ok_or_else(|| Error::new("nobody owns the address"))?;
+    measure: FaultParams,
+    tell: AnnounceFn<'_>,
+    report: &mut dyn FnMut(StepResult),
+) -> LabResult<()> {
+    let owner = pair.owner().ok_or_else(|| LabError::new("nobody owns the address"))?;
     let peer = pair.peer_of(&owner);
-    let mut scene = Scene { pair, owner: pair.lab.node(&owner), peer, measure, tell, report };
+    let mut scene = Scenario { pair, owner: pair.lab.node(&owner), peer, measure, tell, report };
     match fault {
-        Fault::Switchover => scene.switchover(),
-        Fault::PowerCut => scene.power_cut(),
-        Fault::Stop => scene.stop(),
-        Fault::KillEngine => scene.kill_engine(),
-        Fault::KillAll => scene.kill_all(),
-        Fault::Freeze => scene.freeze(),
-        Fault::LanCable => scene.lan_cable(),
-        Fault::CrossoverCable => {
-            scene.quiet_cable(Link::Crossover, "crossover cable pulled", |pair, plugged| {
+        DemoFault::Switchover => scene.switchover(),
+        DemoFault::PowerCut => scene.power_cut(),
+        DemoFault::Stop => scene.stop(),
+        DemoFault::KillEngine => scene.kill_engine(),
+        DemoFault::KillAll => scene.kill_all(),
+        DemoFault::Freeze => scene.freeze(),
+        DemoFault::LanCable => scene.lan_cable(),
+        DemoFault::CrossoverCable => {
+            scene.quiet_cable(PairLink::Crossover, "crossover cable pulled", |pair, plugged| {
                 pair.lab.set_cables(CROSSOVER, plugged)
             })
         }
-        Fault::SerialCable => {
-            scene.quiet_cable(Link::Serial, "serial cable pulled", |pair, plugged| {
-                let none = || Error::new("this configuration has no serial cable");
+        DemoFault::SerialCable => {
+            scene.quiet_cable(PairLink::Serial, "serial cable pulled", |pair, plugged| {
+                let none = || LabError::new("this configuration has no serial cable");
                 pair.lab.cable(0).ok_or_else(none)?;
                 set_serial(pair, plugged);
                 Ok(())
             })
         }
-        Fault::OneWay => scene.one_way(),
-        Fault::Partition => scene.partition(),
-        Fault::Loss => scene.loss(),
-        Fault::Steady => scene.steady(),
+        DemoFault::OneWay => scene.one_way(),
+        DemoFault::Partition => scene.partition(),
+        DemoFault::Loss => scene.loss(),
+        DemoFault::Steady => scene.steady(),
     }
 }
 
-struct Scene<'a> {
+struct Scenario<'a> {
     pair: &'a Pair,
     owner: &'a Node,
     peer: String,
-    measure: Measure,
-    tell: Tell<'a>,
-    report: &'a mut dyn FnMut(Step),
+    measure: FaultParams,
+    tell: AnnounceFn<'a>,
+    report: &'a mut dyn FnMut(StepResult),
 }
 
-impl Scene<'_> {
+impl Scenario<'_> {
     fn step(
         &mut self,
         name: &str,
         expect: &Expect,
-        deed: impl FnOnce(&Pair) -> Result<()>,
-    ) -> Result<()> {
+        deed: impl FnOnce(&Pair) -> LabResult<()>,
+    ) -> LabResult<()> {
         let step = self.pair.step(name, expect, deed)?;
         (self.report)(step);
         Ok(())
@@ -137,7 +137,7 @@ impl Scene<'_> {
         Expect::Nothing((self.measure.dead * 3).max(Duration::from_secs(1)))
     }
 
-    fn switchover(&mut self) -> Result<()> {
+    fn switchover(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
         (self.tell)(&format!("{owner} hands the address over to {peer}, on purpose."));
         self.step("switchover", &self.to_peer(), |pair| pair.command(&owner, "standby").map(drop))?;
@@ -147,7 +147,7 @@ impl Scene<'_> {
         })
     }
 
-    fn power_cut(&mut self) -> Result<()> {
+    fn power_cut(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
         (self.tell)(&format!("Now the plug of {owner} is pulled: no farewell, just silence."));
         self.step("power cut", &self.to_peer(), |pair| {
@@ -157,12 +157,12 @@ impl Scene<'_> {
         self.give_back("return", |pair| pair.power_on(pair.peer_of(&peer).as_str()))
     }
 
-    fn stop(&mut self) -> Result<()> {
+    fn stop(&mut self) -> LabResult<()> {
         let owner = self.owner.name().to_owned();
         (self.tell)(&format!("The daemon of {owner} is told to end; it hands over first."));
         let node = self.owner;
         self.step("stop", &self.to_peer(), |_| {
-            let daemon = node.daemon().ok_or_else(|| Error::new("there is no daemon"))?;
+            let daemon = node.daemon().ok_or_else(|| LabError::new("there is no daemon"))?;
             node.signal(daemon.pid, Signal::TERM)
         })?;
         wait::until(Duration::from_secs(20), "the daemon to end", || {
@@ -172,23 +172,23 @@ impl Scene<'_> {
         self.give_back("start again", |pair| pair.start_daemon(node.name()).map(drop))
     }
 
-    fn kill_engine(&mut self) -> Result<()> {
+    fn kill_engine(&mut self) -> LabResult<()> {
         let node = self.owner;
         (self.tell)(&format!(
             "The engine of {} is killed; its supervisor starts it again.",
             node.name()
         ));
-        let engine = node.engine().ok_or_else(|| Error::new("there is no engine"))?.pid;
+        let engine = node.engine().ok_or_else(|| LabError::new("there is no engine"))?.pid;
         self.step("engine killed", &self.calm(), |_| node.signal(engine, Signal::KILL))?;
         let back = node.engine().is_some_and(|new| new.pid != engine);
-        if back { Ok(()) } else { Err(Error::new("the engine was not started again")) }
+        if back { Ok(()) } else { Err(LabError::new("the engine was not started again")) }
     }
 
-    fn kill_all(&mut self) -> Result<()> {
+    fn kill_all(&mut self) -> LabResult<()> {
         let node = self.owner;
         (self.tell)(&format!("Every process of the daemon of {} is killed.", node.name()));
         self.step("all killed", &self.to_peer(), |_| {
-            let daemon = node.daemon().ok_or_else(|| Error::new("there is no daemon"))?;
+            let daemon = node.daemon().ok_or_else(|| LabError::new("there is no daemon"))?;
             // Stopped first, so that none of them can start another.
             node.signal_family(daemon.pid, Signal::STOP);
             node.signal_family(daemon.pid, Signal::KILL);
@@ -198,10 +198,10 @@ impl Scene<'_> {
         self.give_back("start again", |pair| pair.start_daemon(node.name()).map(drop))
     }
 
-    fn freeze(&mut self) -> Result<()> {
+    fn freeze(&mut self) -> LabResult<()> {
         let node = self.owner;
         (self.tell)(&format!("The daemon of {} is stopped in mid-beat.", node.name()));
-        let daemon = node.daemon().ok_or_else(|| Error::new("there is no daemon"))?.pid;
+        let daemon = node.daemon().ok_or_else(|| LabError::new("there is no daemon"))?.pid;
         let frozen = std::time::Instant::now();
         self.step("frozen", &self.to_peer(), |_| {
             node.signal_family(daemon, Signal::STOP);
@@ -215,10 +215,10 @@ impl Scene<'_> {
         })
     }
 
-    fn lan_cable(&mut self) -> Result<()> {
+    fn lan_cable(&mut self) -> LabResult<()> {
         let node = self.owner;
         let heartbeats = match self.measure.only {
-            Some(Link::Lan) => "with it go the heartbeats",
+            Some(PairLink::Lan) => "with it go the heartbeats",
             _ => "heartbeats still pass",
         };
         (self.tell)(&format!("The LAN cable of {} is pulled; {heartbeats}.", node.name()));
@@ -229,10 +229,10 @@ impl Scene<'_> {
 
     fn quiet_cable(
         &mut self,
-        link: Link,
+        link: PairLink,
         name: &str,
-        set: impl Fn(&Pair, bool) -> Result<()>,
-    ) -> Result<()> {
+        set: impl Fn(&Pair, bool) -> LabResult<()>,
+    ) -> LabResult<()> {
         if self.measure.only == Some(link) {
             (self.tell)(&format!("{name}: it was the only path, so both live and hear nothing."));
             return self.cut(name, "plugged in", set);
@@ -243,9 +243,9 @@ impl Scene<'_> {
         self.step("plugged in", &self.calm(), |pair| set(pair, true))
     }
 
-    fn one_way(&mut self) -> Result<()> {
+    fn one_way(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
-        let alone = self.measure.only == Some(Link::Lan);
+        let alone = self.measure.only == Some(PairLink::Lan);
         // docs/rules.md: on the only path the deaf node takes over, and the other lets go.
         let (outcome, expect) = if alone {
             ("it takes over, and the other, who hears that, lets go", self.to_peer())
@@ -256,7 +256,7 @@ impl Scene<'_> {
             "On the LAN {peer} does not hear {owner} any more, but is heard: {outcome}."
         ));
         self.step("one way", &expect, |pair| {
-            pair.lab.relay(LAN)?.set(&owner, &peer, Fate::LOST);
+            pair.lab.relay(LAN)?.set(&owner, &peer, Impairment::LOST);
             Ok(())
         })?;
         (self.tell)("The LAN carries both ways again.");
@@ -270,7 +270,7 @@ impl Scene<'_> {
         self.step("both ways", &self.calm(), heal)
     }
 
-    fn partition(&mut self) -> Result<()> {
+    fn partition(&mut self) -> LabResult<()> {
         (self.tell)("Every path between the nodes is cut. Both live, and the client reaches both.");
         self.cut("split", "healed", set_paths)
     }
@@ -280,8 +280,8 @@ impl Scene<'_> {
         &mut self,
         name: &str,
         healed: &str,
-        set: impl Fn(&Pair, bool) -> Result<()>,
-    ) -> Result<()> {
+        set: impl Fn(&Pair, bool) -> LabResult<()>,
+    ) -> LabResult<()> {
         let period = self.measure.dead * 3;
         let address = self.pair.address();
         self.free_step(name, |pair| {
@@ -301,30 +301,38 @@ impl Scene<'_> {
     }
 
     /// A step of which it is not known who will own.
-    fn free_step(&mut self, name: &str, deed: impl FnOnce(&Pair) -> Result<()>) -> Result<()> {
+    fn free_step(
+        &mut self,
+        name: &str,
+        deed: impl FnOnce(&Pair) -> LabResult<()>,
+    ) -> LabResult<()> {
         self.step(name, &Expect::Nothing(Duration::ZERO), deed)
     }
 
-    fn loss(&mut self) -> Result<()> {
+    fn loss(&mut self) -> LabResult<()> {
         (self.tell)(&format!(
             "Every network loses 20 % of all frames, for {} s.",
             self.measure.seconds.as_secs()
         ));
         self.step("20 % loss", &Expect::Nothing(self.measure.seconds), |pair| {
             for network in pair.lab.networks() {
-                pair.lab.relay(network)?.set_all(Fate::loss(0.2));
+                pair.lab.relay(network)?.set_all(Impairment::loss(0.2));
             }
             Ok(())
         })
     }
 
-    fn steady(&mut self) -> Result<()> {
+    fn steady(&mut self) -> LabResult<()> {
         (self.tell)(&format!("Nothing happens for {} s.", self.measure.seconds.as_secs()));
         self.step("steady", &Expect::Nothing(self.measure.seconds), |_| Ok(()))
     }
 
     /// The owner of before may have the group again: by itself, or by command.
-    fn give_back(&mut self, name: &str, deed: impl FnOnce(&Pair) -> Result<()>) -> Result<()> {
+    fn give_back(
+        &mut self,
+        name: &str,
+        deed: impl FnOnce(&Pair) -> LabResult<()>,
+    ) -> LabResult<()> {
         if self.measure.failback {
             return self.step(name, &self.to_owner(), deed);
         }
@@ -343,7 +351,7 @@ impl Scene<'_> {
 }
 
 /// Cuts or joins everything between the nodes; the LAN so that the client reaches both.
-fn set_paths(pair: &Pair, joined: bool) -> Result<()> {
+fn set_paths(pair: &Pair, joined: bool) -> LabResult<()> {
     for network in pair.lab.networks() {
         pair.lab.split(network, !joined)?;
     }
@@ -353,7 +361,7 @@ fn set_paths(pair: &Pair, joined: bool) -> Result<()> {
 
 fn set_serial(pair: &Pair, joined: bool) {
     if let Some(cable) = pair.lab.cable(0) {
-        cable.set(End::First, joined);
-        cable.set(End::Second, joined);
+        cable.set(CableEnd::First, joined);
+        cable.set(CableEnd::Second, joined);
     }
 }

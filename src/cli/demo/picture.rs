@@ -1,11 +1,11 @@
 //! The two machines and the paths between them, drawn and in words.
-use latido_lab::pair::Link;
+use latido_lab::pair::PairLink;
 use std::fmt::Write as _;
 
 /// A path between the nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Path {
-    pub(super) link: Link,
+pub(super) struct DemoPath {
+    pub(super) link: PairLink,
     /// How people call it.
     pub(super) name: String,
     /// Whether heartbeats use it; the clients' LAN is there without them, too.
@@ -13,15 +13,15 @@ pub(super) struct Path {
 }
 
 /// The only path that carries heartbeats, if there is no other.
-pub(super) fn only(paths: &[Path]) -> Option<Link> {
+pub(super) fn only(paths: &[DemoPath]) -> Option<PairLink> {
     let mut carrying = paths.iter().filter(|path| path.heartbeats);
     let first = carrying.next()?;
     carrying.next().is_none().then_some(first.link)
 }
 
 /// The nodes, and below the first path, the LAN, all others.
-pub(super) fn draw(nodes: &[String; 2], paths: &[Path]) -> String {
-    let label = |path: &Path| {
+pub(super) fn draw(nodes: &[String; 2], paths: &[DemoPath]) -> String {
+    let label = |path: &DemoPath| {
         let clients = if path.heartbeats { "" } else { ", no heartbeats" };
         format!(" {}{clients} ", path.name)
     };
@@ -64,17 +64,17 @@ pub(super) fn draw(nodes: &[String; 2], paths: &[Path]) -> String {
 mod tests {
     use super::*;
 
-    fn path(link: Link, name: &str, heartbeats: bool) -> Path {
-        Path { link, name: name.into(), heartbeats }
+    fn path(link: PairLink, name: &str, heartbeats: bool) -> DemoPath {
+        DemoPath { link, name: name.into(), heartbeats }
     }
 
     #[test]
     fn every_path_ends_below_both_names() {
         let nodes = ["pi".to_owned(), "a-longer-name".to_owned()];
         let paths = [
-            path(Link::Lan, "LAN", true),
-            path(Link::Crossover, "crossover cable", true),
-            path(Link::Serial, "null-modem", true),
+            path(PairLink::Lan, "LAN", true),
+            path(PairLink::Crossover, "crossover cable", true),
+            path(PairLink::Serial, "null-modem", true),
         ];
         let text = draw(&nodes, &paths);
         let lines: Vec<&str> = text.lines().collect();
@@ -89,9 +89,9 @@ mod tests {
     #[test]
     fn a_lan_without_heartbeats_is_no_path_of_theirs() {
         let nodes = ["one".to_owned(), "two".to_owned()];
-        let paths = [path(Link::Lan, "LAN", false), path(Link::Serial, "null-modem", true)];
+        let paths = [path(PairLink::Lan, "LAN", false), path(PairLink::Serial, "null-modem", true)];
         let text = draw(&nodes, &paths);
         assert!(text.contains("LAN, no heartbeats") && text.contains("one path only"), "{text}");
-        assert_eq!(only(&paths), Some(Link::Serial));
+        assert_eq!(only(&paths), Some(PairLink::Serial));
     }
 }

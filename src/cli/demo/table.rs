@@ -1,6 +1,6 @@
 //! What the demo prints at the end.
-use super::{Args, Run};
-use latido_lab::pair::Step;
+use super::{DemoArgs, DemoRun};
+use latido_lab::pair::StepResult;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -28,7 +28,7 @@ impl Spread {
 }
 
 /// A measured quantity of a step.
-type Quantity = (&'static str, fn(&Step) -> Option<f64>);
+type Quantity = (&'static str, fn(&StepResult) -> Option<f64>);
 
 /// In milliseconds, except for the counts.
 const QUANTITIES: [Quantity; 7] = [
@@ -47,7 +47,7 @@ fn ms(duration: Duration) -> f64 {
 }
 
 /// What a step came to, in a sentence.
-pub(super) fn sentence(step: &Step) -> String {
+pub(super) fn sentence(step: &StepResult) -> String {
     let without = if step.held.both.is_zero() { "nobody" } else { "more than one node" };
     let owner = step.owners[1].as_deref().unwrap_or(without);
     let moved = match (&step.owners, step.moved_after) {
@@ -70,7 +70,7 @@ pub(super) fn sentence(step: &Step) -> String {
 }
 
 /// The names of all steps, in the order of their first appearance.
-fn names(runs: &[Run]) -> Vec<&str> {
+fn names(runs: &[DemoRun]) -> Vec<&str> {
     let mut names = Vec::new();
     for step in runs.iter().flat_map(|run| &run.steps) {
         if !names.contains(&step.name.as_str()) {
@@ -80,13 +80,13 @@ fn names(runs: &[Run]) -> Vec<&str> {
     names
 }
 
-fn spread(runs: &[Run], name: &str, value: fn(&Step) -> Option<f64>) -> Option<Spread> {
+fn spread(runs: &[DemoRun], name: &str, value: fn(&StepResult) -> Option<f64>) -> Option<Spread> {
     let steps = runs.iter().flat_map(|run| &run.steps).filter(|step| step.name == name);
     Spread::of(steps.filter_map(value).collect())
 }
 
 /// The table for people.
-pub(super) fn text(runs: &[Run]) -> String {
+pub(super) fn text(runs: &[DemoRun]) -> String {
     let mut text = String::from("\nWhat the client missed");
     if runs.len() > 1 {
         let _ = write!(text, " in {} runs: median (least to most)", runs.len());
@@ -97,7 +97,7 @@ pub(super) fn text(runs: &[Run]) -> String {
         "step", "longest silence, ms", "unanswered", "nobody owns, ms", "both own, ms"
     );
     for name in names(runs) {
-        let cell = |value: fn(&Step) -> Option<f64>| match spread(runs, name, value) {
+        let cell = |value: fn(&StepResult) -> Option<f64>| match spread(runs, name, value) {
             Some(one) if runs.len() > 1 => {
                 format!("{:.1} ({:.1}-{:.1})", one.median, one.min, one.max)
             }
@@ -145,14 +145,14 @@ fn shortened(order: &str) -> String {
     }
 }
 
-fn worst_pause(runs: &[Run]) -> Option<f64> {
+fn worst_pause(runs: &[DemoRun]) -> Option<f64> {
     let pauses = runs.iter().flat_map(|run| &run.steps).map(|step| ms(step.missed.own_pause));
     pauses.max_by(f64::total_cmp)
 }
 
 /// Everything, for programs.
-pub(super) fn json(args: &Args, runs: &[Run]) -> String {
-    let step = |step: &Step| {
+pub(super) fn json(args: &DemoArgs, runs: &[DemoRun]) -> String {
+    let step = |step: &StepResult| {
         let mut object = serde_json::Map::new();
         object.insert("name".into(), json!(step.name));
         object.insert("owners".into(), json!(step.owners));
@@ -164,7 +164,7 @@ pub(super) fn json(args: &Args, runs: &[Run]) -> String {
         object.insert("arrivals".into(), json!(step.held.arrivals));
         Value::Object(object)
     };
-    let run = |run: &Run| {
+    let run = |run: &DemoRun| {
         let usage: serde_json::Map<String, Value> = run
             .usage
             .iter()

@@ -16,7 +16,7 @@ const ANSWER_MAX: u64 = 4096;
 
 /// Arguments; those of Heartbeat's `drbd-peer-outdater`.
 #[derive(clap::Args, Clone, Debug, Default)]
-pub(in super::super) struct Args {
+pub(in super::super) struct FencePeerArgs {
     /// The DRBD resource [default: as DRBD names it in the environment].
     #[arg(short, long, value_name = "NAME")]
     resource: Option<String>,
@@ -29,7 +29,7 @@ pub(in super::super) struct Args {
 }
 
 /// The exit code for DRBD, and the reason.
-pub(in super::super) fn run(args: &Args, runtime: &Path) -> (u8, String) {
+pub(in super::super) fn run(args: &FencePeerArgs, runtime: &Path) -> (u8, String) {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     let resource = args.resource.clone().or_else(|| variable("DRBD_RESOURCE"));
     let Some(resource) = resource.filter(|name| name.split_whitespace().eq([name.as_str()])) else {
@@ -84,7 +84,7 @@ pub(in super::super) fn as_outdater(words: &[String], runtime: &Path) -> (u8, St
     #[command(name = "drbd-peer-outdater", no_binary_name = true)]
     struct Outdater {
         #[command(flatten)]
-        args: Args,
+        args: FencePeerArgs,
     }
     match <Outdater as clap::Parser>::try_parse_from(words) {
         Ok(outdater) => run(&outdater.args, runtime),

@@ -1,6 +1,6 @@
 //! Which rule of docs/protocol.md decided, and what followed from what was known.
-use super::story::{Known, Story};
-use super::times::Times;
+use super::timeline::{StateAtEvent, Timeline};
+use super::times::RecordClock;
 use latido_api::span;
 use latido_core::Rule;
 use latido_core::id::{GroupId, NodeId};
@@ -51,15 +51,19 @@ fn numbers(event: Event, rule: Rule) -> &'static [u8] {
 }
 
 /// `Rule 14: Who speaks is not dead`.
-pub(super) fn cited(known: &Known) -> Vec<String> {
+pub(super) fn cited(known: &StateAtEvent) -> Vec<String> {
     let name = |number: &u8| RULES.iter().find(|rule| rule.0 == *number);
     let numbers = numbers(known.event, known.settings.rule).iter();
     numbers.filter_map(name).map(|(number, name)| format!("Rule {number}: {name}")).collect()
 }
 
 /// What followed from what was known, in sentences.
-pub(super) fn because(story: &Story, known: &Known, times: Times<'_>) -> Vec<String> {
-    let Known { settings, event, .. } = known;
+pub(super) fn because(
+    story: &Timeline,
+    known: &StateAtEvent,
+    times: RecordClock<'_>,
+) -> Vec<String> {
+    let StateAtEvent { settings, event, .. } = known;
     match *event {
         Event::Claim(group, _, Reason::OwnerDead(node)) => {
             let mut text = match settings.rule {
@@ -101,10 +105,10 @@ pub(super) fn because(story: &Story, known: &Known, times: Times<'_>) -> Vec<Str
 
 /// Under `assume-dead`: the silence, and what could have spoken against it.
 fn presumed_dead(
-    story: &Story,
-    known: &Known,
+    story: &Timeline,
+    known: &StateAtEvent,
     (group, node): (GroupId, NodeId),
-    times: Times<'_>,
+    times: RecordClock<'_>,
 ) -> Vec<String> {
     let (settings, name) = (&known.settings, story.names.node(node));
     let Some(silence) = known.silence(node) else {
@@ -137,7 +141,12 @@ fn presumed_dead(
 }
 
 /// What the LAN was asked, and what it answered.
-fn asked(story: &Story, known: &Known, group: GroupId, times: Times<'_>) -> Option<String> {
+fn asked(
+    story: &Timeline,
+    known: &StateAtEvent,
+    group: GroupId,
+    times: RecordClock<'_>,
+) -> Option<String> {
     let asked = known.asked.filter(|asked| asked.groups.contains(group))?;
     let answer = match known.answered.filter(|at| *at >= asked.since) {
         Some(at) => format!("an answer came at {}", times.clock(at)),
@@ -148,7 +157,7 @@ fn asked(story: &Story, known: &Known, group: GroupId, times: Times<'_>) -> Opti
 }
 
 /// Under `fencing`: how it is certain.
-fn proven(story: &Story, known: &Known, node: NodeId) -> String {
+fn proven(story: &Timeline, known: &StateAtEvent, node: NodeId) -> String {
     let name = story.names.node(node);
     let how = match known.status.nodes[node.index()].proof {
         Some(Proof::Fence) => "its power was switched off",
@@ -160,7 +169,12 @@ fn proven(story: &Story, known: &Known, node: NodeId) -> String {
 }
 
 /// What it waited for after the claim.
-fn started(story: &Story, known: &Known, group: GroupId, times: Times<'_>) -> String {
+fn started(
+    story: &Timeline,
+    known: &StateAtEvent,
+    group: GroupId,
+    times: RecordClock<'_>,
+) -> String {
     let after = |wanted: fn(Event) -> Option<GroupId>| {
         let events = story.events.iter().filter(|(at, _)| *at >= known.at);
         let mut events = events.filter(|(_, event)| wanted(*event) == Some(group));

@@ -1,14 +1,14 @@
 //! What people see, and the same for programs.
 use super::rules;
-use super::story::{Heard, Known, Story};
-use super::times::Times;
+use super::timeline::{HeartbeatStats, StateAtEvent, Timeline};
+use super::times::RecordClock;
 use crate::cli::status::wrapped;
 use latido_api::span;
-use latido_api::words::Worded as _;
+use latido_api::states::Worded as _;
 use latido_core::id::{LinkId, NodeId};
 use latido_core::time::Instant;
 use latido_node::logging;
-use latido_recorder::{Difference, Record};
+use latido_recorder::{Dump, ReplayMismatch};
 use serde::Serialize;
 use std::fmt::Write as _;
 
@@ -16,16 +16,16 @@ use std::fmt::Write as _;
 const SHOWN: (usize, usize) = (12, 20);
 
 /// What is known of a record that cannot be replayed here.
-pub(super) fn known(record: &Record) -> String {
-    let times = Times::of(&record.head);
+pub(super) fn known(record: &Dump) -> String {
+    let times = RecordClock::of(&record.head);
     let reasons = record.head.reasons.iter();
     let lines = reasons.map(|reason| format!("{}  {}\n", times.full(reason.at), reason.text));
     lines.collect::<String>() + "it is not replayed: "
 }
 
 /// One screen.
-pub(super) fn screen(record: &Record, number: Option<u32>, story: &Story) -> String {
-    let (head, times) = (&record.head, Times::of(&record.head));
+pub(super) fn screen(record: &Dump, number: Option<u32>, story: &Timeline) -> String {
+    let (head, times) = (&record.head, RecordClock::of(&record.head));
     let mut text = String::new();
     if let Some(first) = head.reasons.get(story.about) {
         let number = number.map_or(String::new(), |number| format!(" (record {number})"));
@@ -61,7 +61,7 @@ pub(super) fn screen(record: &Record, number: Option<u32>, story: &Story) -> Str
 }
 
 /// Of whom this node had heard last, on which link, and when.
-fn last_heard(story: &Story, known: &Known, times: Times<'_>) -> String {
+fn last_heard(story: &Timeline, known: &StateAtEvent, times: RecordClock<'_>) -> String {
     let about = rules::whom(known.event);
     let nodes = NodeId::all().filter(|node| *node != known.settings.me);
     let nodes = nodes.filter(|node| about.is_none_or(|about| about == *node));
@@ -86,13 +86,16 @@ fn last_heard(story: &Story, known: &Known, times: Times<'_>) -> String {
     text
 }
 
-fn paths(known: &Known, node: NodeId) -> impl Iterator<Item = (LinkId, &Heard)> + Clone {
+fn paths(
+    known: &StateAtEvent,
+    node: NodeId,
+) -> impl Iterator<Item = (LinkId, &HeartbeatStats)> + Clone {
     let of = known.heard.iter().filter(move |((heard, _), _)| *heard == u8::from(node));
     of.filter_map(|((_, link), heard)| Some((LinkId::try_from(*link).ok()?, heard)))
 }
 
 /// Whether the replay came to the same decisions.
-pub(super) fn verdict(record: &Record, story: &Story) -> String {
+pub(super) fn verdict(record: &Dump, story: &Timeline) -> String {
     let done = &story.replayed;
     let span = span(record.span());
     match done.difference {
@@ -108,42 +111,42 @@ pub(super) fn verdict(record: &Record, story: &Story) -> String {
                  please report it with `latido explain --export FILE`",
                 done.inputs,
                 done.outputs,
-                parted(difference, Times::of(&record.head))
+                parted(difference, RecordClock::of(&record.head))
             ),
         ),
     }
 }
 
-fn parted(difference: Difference, times: Times<'_>) -> String {
+fn parted(difference: ReplayMismatch, times: RecordClock<'_>) -> String {
     match difference {
-        Difference::Said { at, recorded, replayed } => format!(
+        ReplayMismatch::Said { at, recorded, replayed } => format!(
             "the node said {recorded:?} at {}, and the replay says {replayed:?}",
             times.clock(at)
         ),
-        Difference::State { at } => {
+        ReplayMismatch::State { at } => {
             format!("the replay is in another state at {} than the node was", times.clock(at))
         }
     }
 }
 
 #[derive(Serialize)]
-struct Explained<'a> {
+struct Explanation<'a> {
     schema: u32,
     record: Option<u32>,
     node: &'a str,
     cluster: &'a str,
     version: &'a str,
     boot: &'a str,
-    reasons: Vec<Line>,
+    reasons: Vec<EventLine>,
     /// Who was heard last before the first of them.
     heard: Vec<HeardLine<'a>>,
     rules: Vec<String>,
-    events: Vec<Line>,
-    replay: Verdict,
+    events: Vec<EventLine>,
+    replay: ReplaySummary,
 }
 
 #[derive(Serialize)]
-struct Line {
+struct EventLine {
     /// µs since the machine's start.
     at_us: u64,
     /// µs since 1970, UTC.
@@ -163,7 +166,7 @@ struct HeardLine<'a> {
 }
 
 #[derive(Serialize)]
-struct Verdict {
+struct ReplaySummary {
     same: bool,
     inputs: u64,
     outputs: u64,
@@ -173,9 +176,9 @@ struct Verdict {
 }
 
 /// One line for programs.
-pub(super) fn json(record: &Record, number: Option<u32>, story: &Story) -> String {
+pub(super) fn json(record: &Dump, number: Option<u32>, story: &Timeline) -> String {
     let head = &record.head;
-    let line = |at: Instant, level: Option<&'static str>, text: String| Line {
+    let line = |at: Instant, level: Option<&'static str>, text: String| EventLine {
         at_us: at.micros(),
         wall_us: head.wall_at(at),
         level,
@@ -199,7 +202,7 @@ pub(super) fn json(record: &Record, number: Option<u32>, story: &Story) -> Strin
         }
     }
     let done = &story.replayed;
-    let explained = Explained {
+    let explained = Explanation {
         schema: 1,
         record: number,
         node: &head.node,
@@ -210,12 +213,12 @@ pub(super) fn json(record: &Record, number: Option<u32>, story: &Story) -> Strin
         heard,
         rules: story.known.as_ref().map(rules::cited).unwrap_or_default(),
         events: events.collect(),
-        replay: Verdict {
+        replay: ReplaySummary {
             same: done.difference.is_none(),
             inputs: done.inputs,
             outputs: done.outputs,
             span_us: record.span().micros(),
-            difference: done.difference.map(|difference| parted(difference, Times::of(head))),
+            difference: done.difference.map(|difference| parted(difference, RecordClock::of(head))),
         },
     };
     format!("{}\n", serde_json::to_string(&explained).unwrap_or_default())

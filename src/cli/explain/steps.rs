@@ -1,19 +1,20 @@
 //! Each thing that came in, and each decision, as a line. What goes on all the time is summed up.
-use super::story::{Heard, Paths, Story};
-use super::times::Times;
+use super::timeline::{HeardPaths, HeartbeatStats, Timeline};
+use super::times::RecordClock;
 use latido_api::{Names, span};
 use latido_core::id::{GroupId, GroupSet, LinkId, NodeId};
 use latido_core::io::{Command, Input, Output, Watchdog};
 use latido_core::time::Instant;
 use latido_node::logging;
-use latido_recorder::{Record, Step, Unreadable, What};
+use latido_recorder::{Dump, ReplayStep, StepKind, Unreadable};
 use std::fmt::Write as _;
 
 /// Shows all steps; what they come to.
-pub(super) fn show(record: &Record) -> Result<Story, Unreadable> {
-    let mut story = Story::begin(record);
-    let mut lines = Lines { times: Times::of(&record.head), text: String::new(), last: None };
-    let mut usual = Usual::default();
+pub(super) fn show(record: &Dump) -> Result<Timeline, Unreadable> {
+    let mut story = Timeline::begin(record);
+    let mut lines =
+        StepLines { times: RecordClock::of(&record.head), text: String::new(), last: None };
+    let mut usual = RoutineTraffic::default();
     let replayed = record.replay(|step, node| {
         if let Some((node, link)) = story.take(record, step, node) {
             let key = (node.into(), link.into());
@@ -23,8 +24,8 @@ pub(super) fn show(record: &Record) -> Result<Story, Unreadable> {
             lines.push(
                 step.at,
                 &match step.what {
-                    What::Told(input) => format!("<- {}", told(input, &story.names)),
-                    What::Said(output) => format!("-> {}", said(output, &story.names)),
+                    StepKind::Told(input) => format!("<- {}", told(input, &story.names)),
+                    StepKind::Said(output) => format!("-> {}", said(output, &story.names)),
                 },
             );
         }
@@ -37,13 +38,13 @@ pub(super) fn show(record: &Record) -> Result<Story, Unreadable> {
 }
 
 /// Lines with their times. The same one again only counts.
-struct Lines<'a> {
-    times: Times<'a>,
+struct StepLines<'a> {
+    times: RecordClock<'a>,
     text: String,
     last: Option<(Instant, String, u32)>,
 }
 
-impl Lines<'_> {
+impl StepLines<'_> {
     fn push(&mut self, at: Instant, line: &str) {
         if let Some((_, last, count)) = &mut self.last
             && last == line
@@ -64,23 +65,23 @@ impl Lines<'_> {
 
 /// What goes on all the time.
 #[derive(Default)]
-struct Usual {
-    heard: Paths,
-    sent: Heard,
+struct RoutineTraffic {
+    heard: HeardPaths,
+    sent: HeartbeatStats,
 }
 
-impl Usual {
-    fn takes(&mut self, step: &Step<'_>) -> bool {
+impl RoutineTraffic {
+    fn takes(&mut self, step: &ReplayStep<'_>) -> bool {
         match step.what {
-            What::Told(Input::Tick) | What::Said(Output::Watchdog(Watchdog::Pet)) => {}
-            What::Said(Output::Transmit { .. }) => self.sent.note(step.at),
+            StepKind::Told(Input::Tick) | StepKind::Said(Output::Watchdog(Watchdog::Pet)) => {}
+            StepKind::Said(Output::Transmit { .. }) => self.sent.note(step.at),
             _ => return false,
         }
         true
     }
 
     /// Sums up what went on until now.
-    fn end(&mut self, lines: &mut Lines<'_>, names: &Names) {
+    fn end(&mut self, lines: &mut StepLines<'_>, names: &Names) {
         let mut sums = Vec::new();
         for node in NodeId::all() {
             let paths = self.heard.iter().filter(|((heard, _), _)| *heard == u8::from(node));
@@ -98,12 +99,12 @@ impl Usual {
         }
         sums.sort();
         sums.iter().for_each(|(at, line)| lines.push(*at, line));
-        *self = Usual::default();
+        *self = RoutineTraffic::default();
     }
 }
 
 /// `heartbeats of pi on eth0, ttyUSB0, each 100 ms, the last at 03:12:04.120`.
-fn sum(arrow: &str, what: &str, heard: &Heard, times: Times<'_>) -> String {
+fn sum(arrow: &str, what: &str, heard: &HeartbeatStats, times: RecordClock<'_>) -> String {
     match heard.every() {
         None => format!("{arrow} heartbeat {what}"),
         Some(every) => {

@@ -1,16 +1,16 @@
 //! Clock times: a record counts from its machine's start.
 use latido_core::time::Instant;
 use latido_platform::calendar::Calendar;
-use latido_recorder::Head;
+use latido_recorder::DumpHeader;
 use std::time::{Duration, SystemTime};
 
 /// The wall clock of the machine that wrote a record.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Times<'a>(&'a Head);
+pub(super) struct RecordClock<'a>(&'a DumpHeader);
 
-impl Times<'_> {
-    pub(super) fn of(head: &Head) -> Times<'_> {
-        Times(head)
+impl RecordClock<'_> {
+    pub(super) fn of(head: &DumpHeader) -> RecordClock<'_> {
+        RecordClock(head)
     }
 
     fn local(self, at: Instant) -> Option<Calendar> {

@@ -1,8 +1,8 @@
 //! `cl_status`: one fact about the cluster, for scripts.
-use super::{Reply, is_local, is_mine, runtime_dir};
+use super::{CommandOutput, is_local, is_mine, runtime_dir};
 use latido_api::report::{GroupReport, NodeReport, Report};
 use latido_api::{Client, ClientError};
-use latido_config::{Config, Source};
+use latido_config::{ConfigSource, NodeConfig};
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_node::logging::{heartbeat_line, link_word};
 use std::time::{Duration, SystemTime};
@@ -42,15 +42,15 @@ const UNKNOWN: u8 = 13;
 
 /// The words behind the sub-command.
 #[derive(Default)]
-struct Words<'a> {
+struct ClStatusArgs<'a> {
     /// Letters: `m`, `v`, `n`, `p`.
     options: String,
     rest: Vec<&'a str>,
 }
 
-impl<'a> Words<'a> {
-    fn read(words: &'a [String]) -> Words<'a> {
-        let mut read = Words::default();
+impl<'a> ClStatusArgs<'a> {
+    fn read(words: &'a [String]) -> ClStatusArgs<'a> {
+        let mut read = ClStatusArgs::default();
         for word in words {
             match word.strip_prefix('-') {
                 Some(letters) if !letters.is_empty() => read.options.push_str(letters),
@@ -65,29 +65,29 @@ impl<'a> Words<'a> {
     }
 
     /// For scripts, or with `-m` for people.
-    fn say(&self, code: u8, bare: &str, sentence: &str) -> Reply {
-        Reply::out(code, format!("{}\n", if self.has('m') { sentence } else { bare }))
+    fn say(&self, code: u8, bare: &str, sentence: &str) -> CommandOutput {
+        CommandOutput::out(code, format!("{}\n", if self.has('m') { sentence } else { bare }))
     }
 }
 
-fn error(code: u8, text: &str) -> Reply {
-    Reply::err(code, heartbeat_line(SystemTime::now(), "cl_status", "ERROR", text))
+fn error(code: u8, text: &str) -> CommandOutput {
+    CommandOutput::err(code, heartbeat_line(SystemTime::now(), "cl_status", "ERROR", text))
 }
 
-pub(super) fn run(args: &[String]) -> Reply {
+pub(super) fn run(args: &[String]) -> CommandOutput {
     let Some(command) = args.first().filter(|word| *word != "-h") else {
-        return Reply::out(0, USAGE);
+        return CommandOutput::out(0, USAGE);
     };
     if !COMMANDS.contains(&command.as_str()) {
         return error(WRONG, &format!("{command}: invalid sub-command."));
     }
     let report = Client::connect(&runtime_dir()).and_then(|mut client| client.status());
     match (report, command.as_str()) {
-        (Ok(report), _) => answer(&report, command, &Words::read(&args[1..])),
+        (Ok(report), _) => answer(&report, command, &ClStatusArgs::read(&args[1..])),
         (Err(ClientError::NotRunning(_)), "hbstatus") => {
-            Reply::out(1, "Heartbeat is stopped on this machine.\n")
+            CommandOutput::out(1, "Heartbeat is stopped on this machine.\n")
         }
-        (Err(_), "hbstatus") => Reply::out(
+        (Err(_), "hbstatus") => CommandOutput::out(
             0,
             "Heartbeat is apparently running on this machine, but refuses my connection\n",
         ),
@@ -99,14 +99,14 @@ pub(super) fn run(args: &[String]) -> Reply {
     }
 }
 
-fn answer(report: &Report, command: &str, words: &Words<'_>) -> Reply {
+fn answer(report: &Report, command: &str, words: &ClStatusArgs<'_>) -> CommandOutput {
     match command {
         "hbstatus" if words.has('v') => {
             let version = env!("CARGO_PKG_VERSION");
             let head = format!("version:\t{version} (Latido)\nmanaged by:\t\"haresources\"\n");
-            Reply::out(0, head + &all_nodes(report))
+            CommandOutput::out(0, head + &all_nodes(report))
         }
-        "hbstatus" => Reply::out(0, "Heartbeat is running on this machine.\n"),
+        "hbstatus" => CommandOutput::out(0, "Heartbeat is running on this machine.\n"),
         "listnodes" => list(report, words),
         "rscstatus" => {
             let held = held(report);
@@ -115,13 +115,13 @@ fn answer(report: &Report, command: &str, words: &Words<'_>) -> Reply {
         "hbparameter" => parameter(report, words),
         _ => match words.rest.first() {
             Some(name) => about(&name.to_lowercase(), report, command, words),
-            None => Reply::err(WRONG, "Not enough parameters.\n"),
+            None => CommandOutput::err(WRONG, "Not enough parameters.\n"),
         },
     }
 }
 
 /// What Heartbeat knew of a node, or of a reference, which was one to it.
-struct Known {
+struct ClNode {
     name: String,
     ping: bool,
     state: &'static str,
@@ -129,8 +129,8 @@ struct Known {
     links: Vec<(String, bool)>,
 }
 
-impl Known {
-    fn node(node: &NodeReport, report: &Report) -> Known {
+impl ClNode {
+    fn node(node: &NodeReport, report: &Report) -> ClNode {
         let state = match node.state.known() {
             _ if node.me && report.ready => "active",
             _ if node.me => "up",
@@ -148,18 +148,18 @@ impl Known {
                 links.map(|one| (word(&one.name), one.state.known().is_some_and(up))).collect()
             }
         };
-        Known { name: node.name.clone(), ping: false, state, links }
+        ClNode { name: node.name.clone(), ping: false, state, links }
     }
 
-    fn all(report: &Report) -> Vec<Known> {
+    fn all(report: &Report) -> Vec<ClNode> {
         let references = report.references.iter().filter(|one| !one.node).map(|one| {
             // A group of them has one name there.
             let name = one.name.split(' ').next().unwrap_or_default().to_owned();
             let reached = one.reached == Some(true);
             let state = if reached { "ping" } else { "dead" };
-            Known { links: vec![(name.clone(), reached)], name, ping: true, state }
+            ClNode { links: vec![(name.clone(), reached)], name, ping: true, state }
         });
-        let nodes = report.nodes.iter().rev().map(|node| Known::node(node, report));
+        let nodes = report.nodes.iter().rev().map(|node| ClNode::node(node, report));
         references.chain(nodes).collect()
     }
 
@@ -177,33 +177,33 @@ impl Known {
 }
 
 fn all_nodes(report: &Report) -> String {
-    let node = |node: Known| {
+    let node = |node: ClNode| {
         let (name, state, kind) = (&node.name, node.state, node.kind());
         format!("\n{name}\t{state}\t(nodetype: {kind})\n{}", node.links(true))
     };
-    Known::all(report).into_iter().map(node).collect()
+    ClNode::all(report).into_iter().map(node).collect()
 }
 
-fn list(report: &Report, words: &Words<'_>) -> Reply {
+fn list(report: &Report, words: &ClStatusArgs<'_>) -> CommandOutput {
     if words.has('v') {
-        return Reply::out(0, all_nodes(report));
+        return CommandOutput::out(0, all_nodes(report));
     }
-    let wanted = |node: &Known| match node.ping {
+    let wanted = |node: &ClNode| match node.ping {
         true => !words.has('n'),
         false => !words.has('p'),
     };
-    let all = Known::all(report).into_iter().filter(wanted);
+    let all = ClNode::all(report).into_iter().filter(wanted);
     let head = if words.has('m') { "The nodes are as follow:\n" } else { "" };
-    Reply::out(0, format!("{head}{}", all.map(|node| node.name + "\n").collect::<String>()))
+    CommandOutput::out(0, format!("{head}{}", all.map(|node| node.name + "\n").collect::<String>()))
 }
 
-fn about(name: &str, report: &Report, command: &str, words: &Words<'_>) -> Reply {
-    let all = Known::all(report);
+fn about(name: &str, report: &Report, command: &str, words: &ClStatusArgs<'_>) -> CommandOutput {
+    let all = ClNode::all(report);
     let Some(node) = all.iter().find(|node| node.name == name) else {
         return match command {
             "listhblinks" => error(UNKNOWN, "Cannot start heartbeat link interface walk."),
             "hblinkstatus" => error(UNKNOWN, "Cannot get heartbeat link status"),
-            _ => Reply::err(WRONG, "Error. May be due to incorrect node name\n"),
+            _ => CommandOutput::err(WRONG, "Error. May be due to incorrect node name\n"),
         };
     };
     match command {
@@ -219,10 +219,10 @@ fn about(name: &str, report: &Report, command: &str, words: &Words<'_>) -> Reply
             words.say(0, "100", &format!("The weight of the cluster node {name} is 100"))
         }
         "nodesite" => words.say(0, "", &format!("The site of the cluster node {name} is ")),
-        "listhblinks" => Reply::out(0, node.links(words.has('v'))),
+        "listhblinks" => CommandOutput::out(0, node.links(words.has('v'))),
         "hblinkstatus" => {
             let Some(wanted) = words.rest.get(1) else {
-                return Reply::err(WRONG, "No enough parameter.\n");
+                return CommandOutput::err(WRONG, "No enough parameter.\n");
             };
             let Some((link, up)) = node.links.iter().find(|(link, _)| link == wanted) else {
                 return error(UNKNOWN, "Cannot get heartbeat link status");
@@ -232,8 +232,8 @@ fn about(name: &str, report: &Report, command: &str, words: &Words<'_>) -> Reply
             words.say(u8::from(!up), state, &sentence)
         }
         // Nobody signs on here as ipfail and others did there: what they did is built in.
-        _ if words.rest.len() < 2 => Reply::err(WRONG, "No enough parameter.\n"),
-        _ => Reply::out(1, "offline\n"),
+        _ if words.rest.len() < 2 => CommandOutput::err(WRONG, "No enough parameter.\n"),
+        _ => CommandOutput::out(1, "offline\n"),
     }
 }
 
@@ -261,15 +261,15 @@ fn held(report: &Report) -> &'static str {
     }
 }
 
-fn parameter(report: &Report, words: &Words<'_>) -> Reply {
+fn parameter(report: &Report, words: &ClStatusArgs<'_>) -> CommandOutput {
     let Some(name) = words.rest.first().filter(|_| words.has('p')) else {
         return error(WRONG, "parameter name required");
     };
     let file = &report.config.source;
     let written = report.config.heartbeat.then(|| in_ha_cf(file, name)).flatten();
     let source = match report.config.heartbeat {
-        true => Source::Heartbeat(file.into()),
-        false => Source::Latido(file.into()),
+        true => ConfigSource::Heartbeat(file.into()),
+        false => ConfigSource::Latido(file.into()),
     };
     let loaded = || latido_config::load_without_keys(&source).config;
     match written.or_else(|| in_force(&loaded()?, name)) {
@@ -297,7 +297,7 @@ fn in_ha_cf(dir: &str, name: &str) -> Option<String> {
 }
 
 /// What holds where nothing is written, by Heartbeat's names.
-fn in_force(config: &Config, name: &str) -> Option<String> {
+fn in_force(config: &NodeConfig, name: &str) -> Option<String> {
     let path = |path: &Option<std::path::PathBuf>| Some(path.as_ref()?.display().to_string());
     let timing = &config.timing;
     match name {
@@ -366,7 +366,7 @@ mod tests {
 
     fn ask(report: &Report, line: &str) -> (String, String, u8) {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
-        let reply = answer(report, &words[0], &Words::read(&words[1..]));
+        let reply = answer(report, &words[0], &ClStatusArgs::read(&words[1..]));
         (reply.out, reply.err, reply.code)
     }
 

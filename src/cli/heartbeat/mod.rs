@@ -3,8 +3,8 @@
 //!
 //! The daemon is the one whose runtime directory `LATIDO_RUNTIME_DIR` names, else the usual one.
 mod cl_status;
-mod moving;
 mod send_arp;
+mod standby_takeover;
 
 use latido_api::report::{GroupReport, Report};
 use std::ffi::OsString;
@@ -14,7 +14,7 @@ use std::process::ExitCode;
 
 /// What a command has to say, and its exit code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Reply {
+struct CommandOutput {
     /// For standard output, with its line ends.
     out: String,
     /// For standard error, with its line ends.
@@ -22,13 +22,13 @@ struct Reply {
     code: u8,
 }
 
-impl Reply {
-    fn out(code: u8, text: impl Into<String>) -> Reply {
-        Reply { out: text.into(), err: String::new(), code }
+impl CommandOutput {
+    fn out(code: u8, text: impl Into<String>) -> CommandOutput {
+        CommandOutput { out: text.into(), err: String::new(), code }
     }
 
-    fn err(code: u8, text: impl Into<String>) -> Reply {
-        Reply { out: String::new(), err: text.into(), code }
+    fn err(code: u8, text: impl Into<String>) -> CommandOutput {
+        CommandOutput { out: String::new(), err: text.into(), code }
     }
 }
 
@@ -38,13 +38,13 @@ pub(super) fn command() -> Option<ExitCode> {
     let called = args.next()?;
     let args: Vec<String> = args.collect();
     let reply = match Path::new(&called).file_name()?.to_str()? {
-        "hb_standby" => moving::standby(&called, &args),
-        "hb_takeover" => moving::takeover(&called, &args),
+        "hb_standby" => standby_takeover::standby(&called, &args),
+        "hb_takeover" => standby_takeover::takeover(&called, &args),
         "cl_status" => cl_status::run(&args),
         "send_arp" => send_arp::run(&args),
         "drbd-peer-outdater" => {
             let (code, why) = super::drbd::fence_peer::as_outdater(&args, &runtime_dir());
-            Reply::err(code, format!("{}\n", why.trim_end()))
+            CommandOutput::err(code, format!("{}\n", why.trim_end()))
         }
         _ => return None,
     };

@@ -1,5 +1,5 @@
 //! `send_arp`: announces an address, as scripts of old do after they have added one.
-use super::Reply;
+use super::CommandOutput;
 use latido_platform::{netlink, packet};
 use rustix::process::{Pid, Signal, kill_process};
 use std::net::IpAddr;
@@ -15,7 +15,7 @@ src_hw_addr: 12 hexadecimal digits, or `auto` for the device's own. The last two
 ";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Request {
+struct SendArpArgs {
     interval: Duration,
     count: u32,
     pidfile: Option<String>,
@@ -25,8 +25,8 @@ struct Request {
     mac: Option<[u8; 6]>,
 }
 
-impl Request {
-    fn read(args: &[String]) -> Option<Request> {
+impl SendArpArgs {
+    fn read(args: &[String]) -> Option<SendArpArgs> {
         let mut args = args.iter();
         let (mut interval, mut count, mut pidfile) = (1000, 1, None);
         let mut rest = Vec::new();
@@ -55,7 +55,7 @@ impl Request {
         let [device, address, mac, _, _] = rest[..] else { return None };
         let mac = if mac == "auto" { None } else { Some(hardware(mac)?) };
         let (interval, address) = (Duration::from_millis(interval), address.parse().ok()?);
-        Some(Request { interval, count, pidfile, device: device.to_owned(), address, mac })
+        Some(SendArpArgs { interval, count, pidfile, device: device.to_owned(), address, mac })
     }
 }
 
@@ -72,13 +72,13 @@ fn hardware(text: &str) -> Option<[u8; 6]> {
     Some(mac)
 }
 
-pub(super) fn run(args: &[String]) -> Reply {
-    let Some(request) = Request::read(args) else { return Reply::err(1, USAGE) };
+pub(super) fn run(args: &[String]) -> CommandOutput {
+    let Some(request) = SendArpArgs::read(args) else { return CommandOutput::err(1, USAGE) };
     let pidfile = request.pidfile.as_deref().map(Path::new);
     if let Some(file) = pidfile {
         end_other(file);
         if let Err(error) = std::fs::write(file, format!("{}\n", std::process::id())) {
-            return Reply::err(1, format!("send_arp: {}: {error}\n", file.display()));
+            return CommandOutput::err(1, format!("send_arp: {}: {error}\n", file.display()));
         }
     }
     let sent = send(&request);
@@ -86,16 +86,16 @@ pub(super) fn run(args: &[String]) -> Reply {
         let _ = std::fs::remove_file(file);
     }
     match sent {
-        Ok(()) => Reply::default(),
-        Err(error) => Reply::err(1, format!("send_arp: {}: {error}\n", request.device)),
+        Ok(()) => CommandOutput::default(),
+        Err(error) => CommandOutput::err(1, format!("send_arp: {}: {error}\n", request.device)),
     }
 }
 
-fn send(request: &Request) -> std::io::Result<()> {
-    let mut kernel = netlink::Socket::open()?;
+fn send(request: &SendArpArgs) -> std::io::Result<()> {
+    let mut kernel = netlink::NetlinkSocket::open()?;
     let link = kernel.link(&request.device)?.ok_or(std::io::ErrorKind::NotFound)?;
     let mac = request.mac.or(link.mac).ok_or(std::io::ErrorKind::Unsupported)?;
-    let socket = packet::Socket::sender()?;
+    let socket = packet::PacketSocket::sender()?;
     for number in 0..request.count {
         if number > 0 {
             std::thread::sleep(request.interval);
@@ -126,7 +126,7 @@ mod tests {
     fn the_call_of_ipaddr2_is_understood() {
         let read = |line: &str| {
             let args: Vec<String> = line.split(' ').map(str::to_owned).collect();
-            Request::read(&args)
+            SendArpArgs::read(&args)
         };
         let line = "-i 200 -r 5 -p /run/pid eth0 10.9.0.100 auto not_used not_used";
         let request = read(line).expect("valid");

@@ -1,6 +1,6 @@
 //! `latido events`: what has happened, with causes and durations.
-use super::super::command::{Trouble, conclude};
-use super::{Found, Whose, now};
+use super::super::command::{CommandError, conclude};
+use super::{HistoryArgs, LoadedHistory, now};
 use latido_api::history::Record;
 use latido_api::{Order, span};
 use latido_config::parse_duration;
@@ -27,7 +27,7 @@ Exit codes: 0 shown, 1 failed";
 /// Arguments of `latido events`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(in crate::cli) struct Args {
+pub(in crate::cli) struct EventsArgs {
     /// Only what has happened within this time: 2h, 30m, 7d.
     #[arg(long, value_name = "TIME", value_parser = long_time)]
     since: Option<Duration>,
@@ -41,7 +41,7 @@ pub(in crate::cli) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    whose: Whose,
+    whose: HistoryArgs,
 }
 
 /// As everywhere, and in days.
@@ -52,7 +52,7 @@ fn long_time(text: &str) -> Result<Duration, String> {
     }
 }
 
-pub(in crate::cli) fn run(args: &Args) -> ExitCode {
+pub(in crate::cli) fn run(args: &EventsArgs) -> ExitCode {
     match show(args) {
         Ok(true) => ExitCode::from(super::super::DONE),
         Ok(false) => ExitCode::from(super::super::FAILED),
@@ -60,8 +60,8 @@ pub(in crate::cli) fn run(args: &Args) -> ExitCode {
     }
 }
 
-fn show(args: &Args) -> Result<bool, Trouble> {
-    let Found { records, mut last, client, .. } = args.whose.read()?;
+fn show(args: &EventsArgs) -> Result<bool, CommandError> {
+    let LoadedHistory { records, mut last, client, .. } = args.whose.read()?;
     let wanted = |record: &&Record| {
         args.group.is_none() || record.group == args.group || record.event == "started"
     };
@@ -80,7 +80,7 @@ fn show(args: &Args) -> Result<bool, Trouble> {
         return Ok(!args.follow || client.is_some());
     }
     let Some(mut client) = client else {
-        return Err(Trouble::Failed("no daemon runs here: there is nothing to follow".into()));
+        return Err(CommandError::Failed("no daemon runs here: there is nothing to follow".into()));
     };
     let mut news = client.events(last, true)?;
     loop {

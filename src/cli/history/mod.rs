@@ -1,16 +1,16 @@
 //! `latido events` and `latido report`: what has happened, and what it has cost.
 pub(super) mod events;
-mod paper;
+mod render;
 pub(super) mod report;
 
-use super::command::Trouble;
+use super::command::CommandError;
 use latido_api::Client;
 use latido_api::history::{self, Record};
 use std::path::{Path, PathBuf};
 
 /// Whose history is meant.
 #[derive(clap::Args, Clone, Debug)]
-pub(super) struct Whose {
+pub(super) struct HistoryArgs {
     /// Runtime directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     runtime_dir: PathBuf,
@@ -20,7 +20,7 @@ pub(super) struct Whose {
 }
 
 /// What was found.
-pub(super) struct Found {
+pub(super) struct LoadedHistory {
     /// Of all nodes whose records are here, oldest first.
     pub(super) records: Vec<Record>,
     /// The number of the last one of this node.
@@ -31,9 +31,9 @@ pub(super) struct Found {
     pub(super) client: Option<Client>,
 }
 
-impl Whose {
+impl HistoryArgs {
     /// Everything that is kept here, and what the running daemon has not written yet.
-    pub(super) fn read(&self) -> Result<Found, Trouble> {
+    pub(super) fn read(&self) -> Result<LoadedHistory, CommandError> {
         let mut client = match Client::connect(&self.runtime_dir) {
             Ok(client) => Some(client),
             Err(latido_api::ClientError::NotRunning(_)) => None,
@@ -45,7 +45,7 @@ impl Whose {
             None => history::places(&self.state_dir),
         };
         if places.is_empty() {
-            return Err(Trouble::Failed(format!(
+            return Err(CommandError::Failed(format!(
                 "no daemon runs here, and there is no history in {}: name its --state-dir",
                 self.state_dir.display()
             )));
@@ -63,7 +63,7 @@ impl Whose {
         history::settle_times(&mut own);
         let others = places.iter().flat_map(|place: &PathBuf| history::others(Path::new(place)));
         let records = history::merge(std::iter::once(own).chain(others));
-        Ok(Found { records, last, places, client })
+        Ok(LoadedHistory { records, last, places, client })
     }
 }
 

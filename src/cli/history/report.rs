@@ -1,6 +1,6 @@
 //! `latido report`: how much of a month each group was served, and each watched service well.
-use super::super::command::{Trouble, conclude};
-use super::{Whose, now, paper};
+use super::super::command::{CommandError, conclude};
+use super::{HistoryArgs, now, render};
 use latido_api::Order;
 use latido_api::history::{Availability, Objective, Record, Span, availability};
 use latido_platform::calendar;
@@ -24,7 +24,7 @@ Exit codes: 0 shown, 1 failed";
 /// Arguments of `latido report`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(in crate::cli) struct Args {
+pub(in crate::cli) struct ReportArgs {
     /// Which month.
     #[arg(long, value_name = "YEAR-MONTH", value_parser = month, conflicts_with = "days")]
     month: Option<(i32, u32)>,
@@ -41,11 +41,11 @@ pub(in crate::cli) struct Args {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    whose: Whose,
+    whose: HistoryArgs,
 }
 
 /// One group in a report, or one watched service.
-pub(super) struct Served {
+pub(super) struct ReportRow {
     pub(super) group: String,
     pub(super) found: Availability,
     pub(super) objective: Option<Objective>,
@@ -60,7 +60,7 @@ fn month(text: &str) -> Result<(i32, u32), String> {
     month.filter(valid).ok_or_else(|| "write it as 2026-12".to_owned())
 }
 
-pub(in crate::cli) fn run(args: &Args) -> ExitCode {
+pub(in crate::cli) fn run(args: &ReportArgs) -> ExitCode {
     match write(args) {
         Ok(text) if super::super::show(&text) => ExitCode::from(super::super::DONE),
         Ok(_) => ExitCode::from(super::super::FAILED),
@@ -68,7 +68,7 @@ pub(in crate::cli) fn run(args: &Args) -> ExitCode {
     }
 }
 
-fn write(args: &Args) -> Result<String, Trouble> {
+fn write(args: &ReportArgs) -> Result<String, CommandError> {
     let mut found = args.whose.read()?;
     let status = found.client.as_mut().map(latido_api::Client::status).transpose()?;
     let (title, span) = wanted(args, now());
@@ -83,34 +83,34 @@ fn write(args: &Args) -> Result<String, Trouble> {
     }
     let groups = objectives.into_iter().map(|(group, objective)| {
         let found = availability(&found.records, &group, span);
-        Served { group, found, objective }
+        ReportRow { group, found, objective }
     });
-    let groups: Vec<Served> = groups.filter(|one| one.found.ratio().is_some()).collect();
-    let services: Vec<Served> = found.places.iter().flat_map(|it| services(it, span)).collect();
+    let groups: Vec<ReportRow> = groups.filter(|one| one.found.ratio().is_some()).collect();
+    let services: Vec<ReportRow> = found.places.iter().flat_map(|it| services(it, span)).collect();
     Ok(match (args.html, args.csv, args.json) {
-        (.., true) => paper::json(&title, span, &groups, &services),
-        (false, false, _) => paper::text(&title, span, &groups) + &paper::table(&services),
+        (.., true) => render::json(&title, span, &groups, &services),
+        (false, false, _) => render::text(&title, span, &groups) + &render::table(&services),
         (html, ..) => {
-            let all: Vec<Served> = groups.into_iter().chain(services).collect();
-            if html { paper::html(&title, &all) } else { paper::csv(&all) }
+            let all: Vec<ReportRow> = groups.into_iter().chain(services).collect();
+            if html { render::html(&title, &all) } else { render::csv(&all) }
         }
     })
 }
 
 /// The watched services of the node whose history is kept here.
 #[cfg(feature = "monitor")]
-fn services(history: &Path, span: Span) -> Vec<Served> {
+fn services(history: &Path, span: Span) -> Vec<ReportRow> {
     let all = latido_mon::downtimes(&latido_api::watched::place(history), span);
-    all.into_iter().map(|(group, found)| Served { group, found, objective: None }).collect()
+    all.into_iter().map(|(group, found)| ReportRow { group, found, objective: None }).collect()
 }
 
 #[cfg(not(feature = "monitor"))]
-fn services(_history: &Path, _span: Span) -> Vec<Served> {
+fn services(_history: &Path, _span: Span) -> Vec<ReportRow> {
     Vec::new()
 }
 
 /// The title of a report, and its time.
-fn wanted(args: &Args, now: f64) -> (String, Span) {
+fn wanted(args: &ReportArgs, now: f64) -> (String, Span) {
     if let Some(days) = args.days {
         let from = now - f64::from(days) * DAY;
         return (format!("The last {days} days"), Span { from, to: now });

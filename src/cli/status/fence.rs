@@ -2,7 +2,7 @@
 use super::wrapped;
 use latido_api::report::Report;
 use latido_api::span;
-use latido_api::words::SelfTest;
+use latido_api::states::SelfTest;
 use latido_core::time::Duration;
 
 /// A line for each device, and one for the latest fence of each node.

@@ -1,11 +1,13 @@
 //! `latido sync kept`: conflict copies, and how to get them back.
-use super::Cluster;
+use super::SyncContext;
 use super::resolve::step_line;
-use crate::cli::command::{Trouble, conclude_as};
+use crate::cli::command::{CommandError, conclude_as};
 use crate::cli::history::events::moment;
 use crate::cli::show;
 use latido_api::ClientError;
-use latido_sync::{KeptFile, Step, each_kept, last_kept, remove_kept, restore_kept, review_kept};
+use latido_sync::{
+    ConflictCopy, RestoreStep, each_kept, last_kept, remove_kept, restore_kept, review_kept,
+};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -29,7 +31,7 @@ Exit codes: 0 done, 1 refused or failed";
 /// Arguments of `latido sync kept`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct SyncKeptArgs {
     /// Print an object on a line for each file.
     #[arg(long, conflicts_with_all = ["restore", "remove", "remove_all"])]
     json: bool,
@@ -53,11 +55,11 @@ pub(super) struct Args {
     state_dir: PathBuf,
 }
 
-pub(super) fn run(args: &Args, runtime_dir: &Path) -> ExitCode {
+pub(super) fn run(args: &SyncKeptArgs, runtime_dir: &Path) -> ExitCode {
     const WORD: &str = "sync kept";
     if let Err(error) = std::fs::read_dir(&args.state_dir) {
         let why = format!("{} cannot be read: {error}", args.state_dir.display());
-        return conclude_as(WORD, Err(Trouble::Failed(format!("{why}; ask as root"))));
+        return conclude_as(WORD, Err(CommandError::Failed(format!("{why}; ask as root"))));
     }
     if let Some(path) = &args.restore {
         return conclude_as(WORD, restore(args, path, runtime_dir));
@@ -70,7 +72,7 @@ pub(super) fn run(args: &Args, runtime_dir: &Path) -> ExitCode {
     }
     let mut sum = (0u64, 0u64);
     let mut batch = String::new();
-    let mut each = |file: KeptFile| {
+    let mut each = |file: ConflictCopy| {
         sum = (sum.0 + 1, sum.1 + file.bytes);
         show(&if args.json { object(&file) } else { lines(&file, &mut batch) });
     };
@@ -89,41 +91,52 @@ pub(super) fn run(args: &Args, runtime_dir: &Path) -> ExitCode {
     ExitCode::from(crate::cli::DONE)
 }
 
-fn each_of_all(runtime_dir: &Path, each: &mut dyn FnMut(KeptFile)) -> Result<(), Trouble> {
-    let cluster = Cluster::ask(runtime_dir)?;
+fn each_of_all(runtime_dir: &Path, each: &mut dyn FnMut(ConflictCopy)) -> Result<(), CommandError> {
+    let cluster = SyncContext::ask(runtime_dir)?;
     for files in cluster.files(None)? {
         let nodes = files.nodes();
         for node in &nodes {
-            files.conflicts(node).map_err(Trouble::Failed)?.saved.into_iter().for_each(&mut *each);
+            files
+                .conflicts(node)
+                .map_err(CommandError::Failed)?
+                .saved
+                .into_iter()
+                .for_each(&mut *each);
         }
         if let Some(node) = files.group.prefer.iter().find(|node| !nodes.contains(&node.as_str())) {
-            return Err(Trouble::Failed(format!("{node} is not heard: its copies are not listed")));
+            return Err(CommandError::Failed(format!(
+                "{node} is not heard: its copies are not listed"
+            )));
         }
     }
     Ok(())
 }
 
-fn acknowledge(args: &Args, runtime_dir: &Path) -> Result<String, Trouble> {
+fn acknowledge(args: &SyncKeptArgs, runtime_dir: &Path) -> Result<String, CommandError> {
     if !args.all_nodes {
-        let failed = |error| Trouble::Failed(format!("{}: {error}", args.state_dir.display()));
+        let failed = |error| CommandError::Failed(format!("{}: {error}", args.state_dir.display()));
         return Ok(format!(
             "{} acknowledged",
             count(review_kept(&args.state_dir).map_err(failed)?)
         ));
     }
-    let cluster = Cluster::ask(runtime_dir)?;
+    let cluster = SyncContext::ask(runtime_dir)?;
     for files in cluster.files(None)? {
-        files.nodes().iter().try_for_each(|node| files.review(node)).map_err(Trouble::Failed)?;
+        files
+            .nodes()
+            .iter()
+            .try_for_each(|node| files.review(node))
+            .map_err(CommandError::Failed)?;
     }
     Ok("acknowledged on all nodes that are heard".to_owned())
 }
 
-fn object(file: &KeptFile) -> String {
+fn object(file: &ConflictCopy) -> String {
     serde_json::to_string(file).unwrap_or_default() + "\n"
 }
 
 /// A file, after a line for those that were saved with it.
-fn lines(file: &KeptFile, batch: &mut String) -> String {
+fn lines(file: &ConflictCopy, batch: &mut String) -> String {
     let mut text = String::new();
     let node = file.node.as_ref().map_or(String::new(), |node| format!(" on {node}"));
     let seen = if file.reviewed { " (acknowledged)" } else { "" };
@@ -154,16 +167,16 @@ pub(super) fn size(bytes: u64) -> String {
     }
 }
 
-fn none(path: &Path) -> Trouble {
+fn none(path: &Path) -> CommandError {
     let what = format!("there is no conflict copy of {}", plain(path));
-    Trouble::Failed(format!("{what}: see `latido sync kept --all-nodes`"))
+    CommandError::Failed(format!("{what}: see `latido sync kept --all-nodes`"))
 }
 
-fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Trouble> {
+fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<String, CommandError> {
     let path = &std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-    let cluster = match Cluster::ask(runtime_dir) {
+    let cluster = match SyncContext::ask(runtime_dir) {
         Ok(cluster) => Some(cluster),
-        Err(Trouble::Client(ClientError::NotRunning(_))) => None,
+        Err(CommandError::Client(ClientError::NotRunning(_))) => None,
         Err(trouble) => return Err(trouble),
     };
     let all = cluster.as_ref().and_then(|cluster| cluster.files(None).ok()).unwrap_or_default();
@@ -172,7 +185,7 @@ fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Troub
     for files in all.iter().filter(|files| files.group.owner.is_some()) {
         let mut sources = Vec::new();
         for node in files.nodes() {
-            let mut saved = files.conflicts(node).map_err(Trouble::Failed)?.saved;
+            let mut saved = files.conflicts(node).map_err(CommandError::Failed)?.saved;
             saved.retain(|file| file.path.starts_with(path) || file.place.starts_with(path));
             let newest = saved.iter().map(|file| (!file.reviewed, file.at as u64)).max();
             sources.extend(newest.map(|newest| (newest, node)));
@@ -181,19 +194,19 @@ fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Troub
         sources.sort_unstable();
         let Some((_, node)) = sources.pop() else { continue };
         let mut step = |step, path: &Path| {
-            if step != Step::Restore {
+            if step != RestoreStep::Restore {
                 return blocked.push(plain(path));
             }
             restored += 1;
             show(&step_line(step, path, node));
         };
-        files.restore_below(node, path, &mut step).map_err(Trouble::Failed)?;
+        files.restore_below(node, path, &mut step).map_err(CommandError::Failed)?;
         for (_, other) in sources {
             show(&format!("{other} has other copies there: see `latido sync kept --all-nodes`\n"));
         }
     }
     if let Some(first) = blocked.first() {
-        return Err(Trouble::Failed(format!(
+        return Err(CommandError::Failed(format!(
             "{} not restored, such as {first}: a file or a link is in the place of a directory, or \
              the reverse. Move it away on the owner, then run the command again",
             count(blocked.len() as u64)
@@ -205,7 +218,7 @@ fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Troub
             |group: &str| all.iter().any(|it| it.group.name == group && it.group.owner.is_some());
         files.retain(|file| !owned(&file.group));
         restore_kept(&files).map_err(|(path, error)| {
-            Trouble::Failed(format!(
+            CommandError::Failed(format!(
                 "{} is not restored: {error}; look what is there",
                 plain(&path)
             ))
@@ -218,10 +231,10 @@ fn restore(args: &Args, path: &Path, runtime_dir: &Path) -> Result<String, Troub
     }
 }
 
-fn remove(args: &Args) -> Result<String, Trouble> {
+fn remove(args: &SyncKeptArgs) -> Result<String, CommandError> {
     let path = args.remove.as_deref();
     let (files, bytes) = remove_kept(&args.state_dir, path)
-        .map_err(|error| Trouble::Failed(format!("not everything is removed: {error}")))?;
+        .map_err(|error| CommandError::Failed(format!("not everything is removed: {error}")))?;
     match path {
         Some(path) if files == 0 => Err(none(path)),
         _ => Ok(format!("{} removed, {}", count(files), size(bytes))),

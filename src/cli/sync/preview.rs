@@ -1,21 +1,21 @@
 //! What `latido sync setup` shows before the first copy: whose files replace whose.
-use super::Cluster;
+use super::SyncContext;
 use super::kept::{count, size};
-use crate::cli::command::Trouble;
+use crate::cli::command::CommandError;
 use crate::cli::show;
 use latido_api::CopyReport;
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
-use latido_sync::Files;
+use latido_sync::GroupFiles;
 use std::io::IsTerminal;
 
 /// Shows what the first copy will do. Whether it replaces files on some node.
-pub(super) fn show_plan(cluster: &Cluster) -> bool {
+pub(super) fn show_plan(cluster: &SyncContext) -> bool {
     let all = cluster.files(None).unwrap_or_default();
     all.iter().map(plan).fold(false, |any, replaces| any | replaces)
 }
 
-fn plan(files: &Files<'_>) -> bool {
+fn plan(files: &GroupFiles<'_>) -> bool {
     let (name, me) = (&files.group.name, &files.report.node);
     let Some(owner) = &files.group.owner else {
         show(&format!("{name} runs nowhere: its files will come from the node that starts it\n"));
@@ -56,7 +56,7 @@ pub(super) fn is_terminal() -> bool {
 }
 
 /// Asks a person at a terminal. A script goes on: nothing is lost by it.
-pub(super) fn confirm() -> Result<(), Trouble> {
+pub(super) fn confirm() -> Result<(), CommandError> {
     if !is_terminal() {
         return Ok(());
     }
@@ -65,6 +65,6 @@ pub(super) fn confirm() -> Result<(), Trouble> {
     let _ = std::io::stdin().read_line(&mut answer);
     match answer.trim().to_lowercase().as_str() {
         "y" | "yes" | "s" | "si" | "sí" => Ok(()),
-        _ => Err(Trouble::Failed("not confirmed: nothing was changed".to_owned())),
+        _ => Err(CommandError::Failed("not confirmed: nothing was changed".to_owned())),
     }
 }

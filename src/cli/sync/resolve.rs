@@ -1,11 +1,11 @@
 //! `latido sync resolve`: a person decides whose files count.
-use super::Cluster;
+use super::SyncContext;
 use super::kept::{count, plain};
 use super::preview::{confirm, is_terminal};
-use crate::cli::command::Trouble;
+use crate::cli::command::CommandError;
 use crate::cli::show;
 use latido_core::replica::Integrity;
-use latido_sync::{Conflicts, Files, Step};
+use latido_sync::{Conflicts, GroupFiles, RestoreStep};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -33,7 +33,7 @@ const NAMES: usize = 10;
 /// Arguments of `latido sync resolve`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct SyncResolveArgs {
     /// The files of this group; needed if several groups have files.
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
@@ -51,8 +51,8 @@ pub(super) struct Args {
     yes: bool,
 }
 
-pub(super) fn run(args: &Args, runtime: &Path) -> Result<String, Trouble> {
-    let cluster = Cluster::ask(runtime)?;
+pub(super) fn run(args: &SyncResolveArgs, runtime: &Path) -> Result<String, CommandError> {
+    let cluster = SyncContext::ask(runtime)?;
     let all = cluster.files(args.group.as_deref())?;
     if args.keep.is_none() && !args.merge {
         let mut open = false;
@@ -63,15 +63,15 @@ pub(super) fn run(args: &Args, runtime: &Path) -> Result<String, Trouble> {
     }
     let [files] = &all[..] else {
         let names: Vec<&str> = all.iter().map(|files| files.group.name.as_str()).collect();
-        return Err(Trouble::Failed(format!("add --group with one of: {}", names.join(", "))));
+        return Err(CommandError::Failed(format!("add --group with one of: {}", names.join(", "))));
     };
-    let decide = |dry| -> Result<(String, bool), Trouble> {
-        let mut run = Run { files, nodes: conflicts(files)?, dry, steps: BTreeMap::new() };
+    let decide = |dry| -> Result<(String, bool), CommandError> {
+        let mut run = Resolution { files, nodes: conflicts(files)?, dry, steps: BTreeMap::new() };
         let done = match &args.keep {
             Some(node) => run.keep(&node.to_ascii_lowercase()),
             None => run.merge(),
         };
-        Ok((done.map_err(Trouble::Failed)?, !run.steps.is_empty()))
+        Ok((done.map_err(CommandError::Failed)?, !run.steps.is_empty()))
     };
     if !args.dry_run && !args.yes && is_terminal() && decide(true)?.1 {
         confirm()?;
@@ -79,18 +79,18 @@ pub(super) fn run(args: &Args, runtime: &Path) -> Result<String, Trouble> {
     Ok(decide(args.dry_run)?.0)
 }
 
-fn conflicts(files: &Files<'_>) -> Result<Vec<Conflicts>, Trouble> {
+fn conflicts(files: &GroupFiles<'_>) -> Result<Vec<Conflicts>, CommandError> {
     let nodes = files.nodes();
     let mut away = files.group.copies.iter().filter(|copy| !nodes.contains(&copy.node.as_str()));
     let is_sure = files.group.owner.is_some() && !is_doubted(files);
     if let Some(copy) = away.find(|copy| copy.conflicts).filter(|_| is_sure) {
         let node = &copy.node;
-        return Err(Trouble::Failed(format!(
+        return Err(CommandError::Failed(format!(
             "{node} has the conflict copies, and is not heard: start it"
         )));
     }
     let all = nodes.into_iter().map(|node| files.conflicts(node));
-    all.collect::<Result<_, _>>().map_err(Trouble::Failed)
+    all.collect::<Result<_, _>>().map_err(CommandError::Failed)
 }
 
 fn list<'a>(paths: impl Iterator<Item = &'a Path>, all: usize) {
@@ -101,14 +101,14 @@ fn list<'a>(paths: impl Iterator<Item = &'a Path>, all: usize) {
 }
 
 /// Whether the files that are served, or would be here, need a person's word.
-fn is_doubted(files: &Files<'_>) -> bool {
+fn is_doubted(files: &GroupFiles<'_>) -> bool {
     let own = files.group.copy_on(files.group.owner.as_ref().unwrap_or(&files.report.node));
     let is_harmed = |state| matches!(state, Some(Integrity::Damaged | Integrity::Altered));
     own.is_some_and(|own| own.barred || !own.sure || is_harmed(own.state.known()))
 }
 
 /// What `--keep` of this node would do, in a few words.
-fn effect(files: &Files<'_>, node: &Conflicts) -> String {
+fn effect(files: &GroupFiles<'_>, node: &Conflicts) -> String {
     let (name, is_owner) = (&node.node, files.group.owner.as_ref() == Some(&node.node));
     let state = files.group.copy_on(name).map_or("", |copy| copy.state.as_str());
     match files.must_choose(node) {
@@ -122,7 +122,7 @@ fn effect(files: &Files<'_>, node: &Conflicts) -> String {
 }
 
 /// Shows what needs a decision. Whether anything does.
-fn describe(files: &Files<'_>, nodes: &[Conflicts]) -> bool {
+fn describe(files: &GroupFiles<'_>, nodes: &[Conflicts]) -> bool {
     let (name, owner) = (&files.group.name, files.group.owner.as_deref());
     let has_lost = |node: &&Conflicts| node.unreviewed() > 0 || node.held > 0;
     if !is_doubted(files) && !nodes.iter().any(|node| has_lost(&node)) {
@@ -162,15 +162,15 @@ fn describe(files: &Files<'_>, nodes: &[Conflicts]) -> bool {
 }
 
 /// One decision that is being carried out.
-struct Run<'a> {
-    files: &'a Files<'a>,
+struct Resolution<'a> {
+    files: &'a GroupFiles<'a>,
     nodes: Vec<Conflicts>,
     dry: bool,
     /// How often each step was taken.
-    steps: BTreeMap<Step, u64>,
+    steps: BTreeMap<RestoreStep, u64>,
 }
 
-impl Run<'_> {
+impl Resolution<'_> {
     fn keep(&mut self, node: &str) -> Result<String, String> {
         let (files, name) = (self.files, &self.files.group.name);
         let Some(kept) = self.nodes.iter().find(|known| known.node == node).cloned() else {
@@ -248,9 +248,10 @@ impl Run<'_> {
 
     fn conclude(&self, done: &str) -> Result<String, String> {
         let of = |step| self.steps.get(&step).copied().unwrap_or(0);
-        let mut sum = format!("{} restored, {} deleted", of(Step::Restore), of(Step::Delete));
-        if of(Step::Both) > 0 {
-            let both = of(Step::Both);
+        let mut sum =
+            format!("{} restored, {} deleted", of(RestoreStep::Restore), of(RestoreStep::Delete));
+        if of(RestoreStep::Both) > 0 {
+            let both = of(RestoreStep::Both);
             sum += &format!(", {both} changed on both sides (`latido sync kept --all-nodes`)");
         }
         if self.dry {
@@ -262,12 +263,14 @@ impl Run<'_> {
 }
 
 /// What is done with a file, of which `from` has another version.
-pub(super) fn step_line(step: Step, path: &Path, from: &str) -> String {
+pub(super) fn step_line(step: RestoreStep, path: &Path, from: &str) -> String {
     let path = plain(path);
     match step {
-        Step::Restore => format!("restore  {path}  (from {from})\n"),
-        Step::Delete => format!("delete   {path}  (not on {from})\n"),
-        Step::Both => format!("keep     {path}  (changed on both sides)\n"),
-        Step::Unsaved => format!("keep     {path}  ({from} had no room to save its version)\n"),
+        RestoreStep::Restore => format!("restore  {path}  (from {from})\n"),
+        RestoreStep::Delete => format!("delete   {path}  (not on {from})\n"),
+        RestoreStep::Both => format!("keep     {path}  (changed on both sides)\n"),
+        RestoreStep::Unsaved => {
+            format!("keep     {path}  ({from} had no room to save its version)\n")
+        }
     }
 }

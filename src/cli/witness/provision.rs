@@ -2,7 +2,7 @@
 use latido_config::{Medium, WitnessConfig, name_hash, tag_of};
 use latido_core::provision::{BoardAnswer, BoardRequest, Identity, Known, Settings};
 use latido_core::wire::NameHash;
-use latido_node::link::Cable;
+use latido_node::link::BoardCable;
 use std::fmt::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -25,7 +25,7 @@ Exit codes: 0 done, 1 refused or nobody there, 2 usage";
 /// Give a witness board its name and its keys.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER)]
-pub(super) struct Args {
+pub(super) struct ProvisionArgs {
     /// The board's serial device [baud: 115200].
     #[arg(value_name = "DEV[:BAUD]", value_parser = super::serial)]
     device: Medium,
@@ -51,7 +51,7 @@ pub(super) struct IdentifyArgs {
 /// A board's flash is written within milliseconds.
 const WRITTEN: Duration = Duration::from_secs(2);
 
-pub(super) fn run(args: &Args) -> ExitCode {
+pub(super) fn run(args: &ProvisionArgs) -> ExitCode {
     let clusters = std::slice::from_ref(&args.cluster);
     let media = std::slice::from_ref(&args.device);
     let (config, diagnostics) = WitnessConfig::load(None, Some(&args.name), clusters, media);
@@ -76,9 +76,9 @@ fn finish(result: Result<String, String>) -> ExitCode {
     }
 }
 
-fn open(medium: &Medium) -> Result<Cable, String> {
+fn open(medium: &Medium) -> Result<BoardCable, String> {
     let Medium::Serial { device, baud, .. } = medium else { return Err("no serial device".into()) };
-    Cable::open(device, *baud)
+    BoardCable::open(device, *baud)
 }
 
 fn provision(config: &WitnessConfig, device: &Medium, erase: bool) -> Result<String, String> {

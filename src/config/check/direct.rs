@@ -1,7 +1,7 @@
 //! Whether a link that is called a cable from machine to machine can be one.
 use super::super::diagnostic::{At, Diagnostics};
 use super::super::raw::Raw;
-use super::super::{Kind, Link, Medium};
+use super::super::{Link, Medium, ResourceSpec};
 use std::net::IpAddr;
 
 const CURE: &str = "remove `direct = true`: it is for a cable without a switch";
@@ -26,7 +26,7 @@ pub(super) fn check(link: &Link, at: At, raw: &Raw, report: &mut Diagnostics) {
     }
     let interface = link.medium.interface();
     let served = raw.groups.iter().flat_map(|group| &group.resources).find_map(|resource| {
-        let Kind::Address(address) = &resource.kind else { return None };
+        let ResourceSpec::Address(address) = &resource.kind else { return None };
         (address.interface.is_some() && address.interface.as_deref() == interface)
             .then_some(address.address)
     });

@@ -1,7 +1,7 @@
 //! The order of a group's resources: disks come before what uses them.
 use super::super::diagnostic::Diagnostics;
 use super::super::raw::{RawGroup, RawResource};
-use super::super::{Kind, Source};
+use super::super::{ConfigSource, ResourceSpec};
 use super::DISKS;
 
 /// Scripts and agents that need no disk, and bring none.
@@ -20,7 +20,7 @@ const HELPERS: [&str; 10] = [
 
 /// What a resource has to do with disks.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Role {
+enum DiskRole {
     /// It makes a disk usable: DRBD, a volume group, an array.
     Device,
     /// It mounts one.
@@ -30,32 +30,34 @@ enum Role {
     Other,
 }
 
-fn role(kind: &Kind) -> Role {
+fn role(kind: &ResourceSpec) -> DiskRole {
     let of = |name: &str| match name {
-        "Filesystem" => Role::Mount,
-        disk if DISKS.contains(&disk) => Role::Device,
-        helper if HELPERS.contains(&helper) => Role::Other,
-        _ => Role::User,
+        "Filesystem" => DiskRole::Mount,
+        disk if DISKS.contains(&disk) => DiskRole::Device,
+        helper if HELPERS.contains(&helper) => DiskRole::Other,
+        _ => DiskRole::User,
     };
     match kind {
-        Kind::Mount(_) => Role::Mount,
-        Kind::Drbd(_) => Role::Device,
-        Kind::Service { name, .. } => of(name),
-        Kind::Script { script, .. } => {
+        ResourceSpec::Mount(_) => DiskRole::Mount,
+        ResourceSpec::Drbd(_) => DiskRole::Device,
+        ResourceSpec::Service { name, .. } => of(name),
+        ResourceSpec::Script { script, .. } => {
             of(&script.file_name().unwrap_or_default().to_string_lossy())
         }
-        Kind::Ocf(ocf) => of(&ocf.agent),
-        Kind::Run(_) => Role::User,
-        Kind::Address(_) | Kind::Route(_) | Kind::Source(_) => Role::Other,
+        ResourceSpec::Ocf(ocf) => of(&ocf.agent),
+        ResourceSpec::Run(_) => DiskRole::User,
+        ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => {
+            DiskRole::Other
+        }
     }
 }
 
 /// Connections can only come from an address that is there already.
 fn check_sources(resources: &[RawResource], report: &mut Diagnostics) {
     for (place, resource) in resources.iter().enumerate() {
-        let Kind::Source(source) = resource.kind else { continue };
+        let ResourceSpec::Source(source) = resource.kind else { continue };
         let is_it = |one: &RawResource| match &one.kind {
-            Kind::Address(address) => address.address == source,
+            ResourceSpec::Address(address) => address.address == source,
             _ => false,
         };
         if !resources[..place].iter().any(is_it) {
@@ -68,12 +70,12 @@ fn check_sources(resources: &[RawResource], report: &mut Diagnostics) {
 
 /// Warns of an order that cannot work, with the line as it should be. What stands in the file is
 /// what is done.
-pub(super) fn check(group: &RawGroup, source: &Source, report: &mut Diagnostics) {
+pub(super) fn check(group: &RawGroup, source: &ConfigSource, report: &mut Diagnostics) {
     let resources = &group.resources;
     check_sources(resources, report);
-    let roles: Vec<Role> = resources.iter().map(|one| role(&one.kind)).collect();
-    let is_disk = |index: &usize| matches!(roles[*index], Role::Device | Role::Mount);
-    let user = roles.iter().position(|role| *role == Role::User).unwrap_or(roles.len());
+    let roles: Vec<DiskRole> = resources.iter().map(|one| role(&one.kind)).collect();
+    let is_disk = |index: &usize| matches!(roles[*index], DiskRole::Device | DiskRole::Mount);
+    let user = roles.iter().position(|role| *role == DiskRole::User).unwrap_or(roles.len());
     let (mut order, rest): (Vec<usize>, Vec<usize>) =
         (0..roles.len()).partition(|index| *index < user || is_disk(index));
     let late = &order[user..];
@@ -98,7 +100,7 @@ pub(super) fn check(group: &RawGroup, source: &Source, report: &mut Diagnostics)
     let at = resources[*at].at;
     if early.is_some() {
         let mut disks: Vec<usize> = order.iter().copied().filter(is_disk).collect();
-        disks.sort_by_key(|index| roles[*index] == Role::Mount);
+        disks.sort_by_key(|index| roles[*index] == DiskRole::Mount);
         let mut disks = disks.into_iter();
         for place in order.iter_mut().filter(|index| is_disk(index)) {
             *place = disks.next().unwrap_or(*place);
@@ -107,11 +109,11 @@ pub(super) fn check(group: &RawGroup, source: &Source, report: &mut Diagnostics)
     let written: Vec<&str> =
         order.iter().chain(&rest).map(|index| resources[*index].written.trim()).collect();
     let meant = match (source, group.prefer.first()) {
-        (Source::Latido(_), _) if written.iter().any(|one| !one.starts_with('{')) => {
+        (ConfigSource::Latido(_), _) if written.iter().any(|one| !one.starts_with('{')) => {
             let names = order.iter().chain(&rest).map(|index| resources[*index].name());
             names.collect::<Vec<_>>().join(", then ")
         }
-        (Source::Latido(_), _) => format!("`resources = [{}]`", written.join(", ")),
+        (ConfigSource::Latido(_), _) => format!("`resources = [{}]`", written.join(", ")),
         (_, Some(node)) => format!("`{} {}`", node.value, written.join(" ")),
         (_, None) => return,
     };
@@ -119,13 +121,15 @@ pub(super) fn check(group: &RawGroup, source: &Source, report: &mut Diagnostics)
 }
 
 /// A mount of a DRBD device before all that could make one usable, and what comes too late.
-fn mounted_too_early(resources: &[RawResource], roles: &[Role]) -> Option<(usize, usize)> {
-    let device = roles.iter().position(|role| *role == Role::Device)?;
+fn mounted_too_early(resources: &[RawResource], roles: &[DiskRole]) -> Option<(usize, usize)> {
+    let device = roles.iter().position(|role| *role == DiskRole::Device)?;
     let of_drbd = |one: &RawResource| match &one.kind {
-        Kind::Mount(mount) => mount.device.starts_with("/dev/drbd"),
-        Kind::Script { args, .. } => args.first().is_some_and(|it| it.starts_with("/dev/drbd")),
+        ResourceSpec::Mount(mount) => mount.device.starts_with("/dev/drbd"),
+        ResourceSpec::Script { args, .. } => {
+            args.first().is_some_and(|it| it.starts_with("/dev/drbd"))
+        }
         _ => false,
     };
-    let mount = roles.iter().position(|role| *role == Role::Mount)?;
+    let mount = roles.iter().position(|role| *role == DiskRole::Mount)?;
     (mount < device && of_drbd(&resources[mount])).then_some((mount, device))
 }

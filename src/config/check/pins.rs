@@ -4,14 +4,14 @@ use super::super::diagnostic::{At, Diagnostics};
 use super::super::raw::Raw;
 
 /// A role as people know it, and the fence device that it belongs to.
-type Role = (String, Option<usize>);
+type PinRole = (String, Option<usize>);
 
-struct Pins<'a> {
-    taken: Vec<(String, Role)>,
+struct PinUsage<'a> {
+    taken: Vec<(String, PinRole)>,
     report: &'a mut Diagnostics,
 }
 
-impl Pins<'_> {
+impl PinUsage<'_> {
     fn take(&mut self, at: At, role: &str, device: Option<usize>, pin: Option<&String>) {
         let Some(pin) = pin else { return };
         let bare = pin.trim_start_matches('!');
@@ -30,7 +30,7 @@ impl Pins<'_> {
 
 /// Complains of every pin that is to be two things.
 pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
-    let mut pins = Pins { taken: Vec::new(), report };
+    let mut pins = PinUsage { taken: Vec::new(), report };
     for (number, device) in raw.fencing.devices.iter().enumerate() {
         if let DeviceKind::Gpio(relay) = &device.device.kind {
             pins.take(device.at, "a fence relay", Some(number), Some(&relay.pin));

@@ -3,14 +3,14 @@
 //! What interfaces and devices are called is each node's own, and so are links that only one of
 //! them has. A port, a group or a speed is not: two sockets on different ports never hear each
 //! other.
-use super::super::{Config, Link, Medium, format_duration};
+use super::super::{Link, Medium, NodeConfig, format_duration};
 use super::Disagreement;
 use std::mem::discriminant;
 use std::time::Duration;
 
 /// Two links that are meant to be the ends of one path and cannot be.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Deaf {
+pub struct LinkMismatch {
     /// What is wrong, and what to do about it.
     pub difference: Disagreement,
     /// No other link connects the two nodes.
@@ -20,7 +20,7 @@ pub struct Deaf {
 }
 
 /// The links over which the nodes with these two configurations never hear each other.
-pub fn deaf_links(a: &Config, b: &Config) -> Vec<Deaf> {
+pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
     let mut theirs: Vec<&Link> = b.links.iter().collect();
     let (mut unheard, mut pairs, mut connected) = (Vec::new(), Vec::new(), false);
     // Where there are witnesses, the one peer that both name may be one of them.
@@ -51,7 +51,7 @@ pub fn deaf_links(a: &Config, b: &Config) -> Vec<Deaf> {
     }
     // A switch may take a tag off or put it on, so a tag on one side alone can be right.
     connected |= pairs.iter().any(|(one, other)| tag_alone(&one.medium, &other.medium));
-    let mut found: Vec<Deaf> =
+    let mut found: Vec<LinkMismatch> =
         pairs.into_iter().map(|(ours, other)| deaf((a, ours), (b, other), !connected)).collect();
     if found.is_empty() && !connected {
         found.push(nothing_in_common(a, b));
@@ -114,7 +114,11 @@ fn tag_alone(a: &Medium, b: &Medium) -> bool {
     }
 }
 
-fn deaf((a, ours): (&Config, &Link), (b, other): (&Config, &Link), alone: bool) -> Deaf {
+fn deaf(
+    (a, ours): (&NodeConfig, &Link),
+    (b, other): (&NodeConfig, &Link),
+    alone: bool,
+) -> LinkMismatch {
     let (here, there) = (a.source.path().display(), b.source.path().display());
     let name = match ours.name == other.name {
         true => ours.name.clone(),
@@ -133,7 +137,7 @@ fn deaf((a, ours): (&Config, &Link), (b, other): (&Config, &Link), alone: bool) 
              itself, so the other one never hears it{rest}"
         );
         let cure = "name the addresses of both nodes in both files: a node skips its own".into();
-        return Deaf { difference: Disagreement { what, cure }, alone, word: peer };
+        return LinkMismatch { difference: Disagreement { what, cure }, alone, word: peer };
     }
     let what = format!(
         "link {name}: `{}` in {here}, but `{}` in {there}. The nodes never hear each other on \
@@ -144,11 +148,11 @@ fn deaf((a, ours): (&Config, &Link), (b, other): (&Config, &Link), alone: bool) 
     let heartbeat = a.source.is_heartbeat() && b.source.is_heartbeat();
     let cure = cure(&ours.medium, &other.medium, heartbeat).to_owned();
     let word = word(&ours.medium, &other.medium);
-    Deaf { difference: Disagreement { what, cure }, alone, word }
+    LinkMismatch { difference: Disagreement { what, cure }, alone, word }
 }
 
-fn nothing_in_common(a: &Config, b: &Config) -> Deaf {
-    let names = |config: &Config| {
+fn nothing_in_common(a: &NodeConfig, b: &NodeConfig) -> LinkMismatch {
+    let names = |config: &NodeConfig| {
         let names: Vec<&str> = config.links.iter().map(|link| link.name.as_str()).collect();
         names.join(", ")
     };
@@ -160,7 +164,7 @@ fn nothing_in_common(a: &Config, b: &Config) -> Deaf {
         b.source.path().display()
     );
     let cure = "both nodes need a link of the same kind on the same cable or network".to_owned();
-    Deaf { difference: Disagreement { what, cure }, alone: true, word: String::new() }
+    LinkMismatch { difference: Disagreement { what, cure }, alone: true, word: String::new() }
 }
 
 fn cure(a: &Medium, b: &Medium, heartbeat: bool) -> &'static str {

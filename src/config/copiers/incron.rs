@@ -1,7 +1,7 @@
 //! incrontab(5): a path, what must happen there, and a command.
 use super::super::suggest::did_you_mean;
-use super::rsync::{self, Target};
-use super::{At, Diagnostics, Source, full_path, say_deletes, say_moved};
+use super::rsync::{self, RsyncTarget};
+use super::{At, CopiedDir, Diagnostics, full_path, say_deletes, say_moved};
 use std::path::Path;
 
 /// What can happen to a file, and what else stands there.
@@ -31,7 +31,7 @@ const EVENTS: [&str; 22] = [
 ];
 
 /// Reads the text of an incrontab that is registered as `file`.
-pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Source> {
+pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<CopiedDir> {
     let mut sources = Vec::new();
     let mut offset = 0;
     for line in text.split_inclusive('\n') {
@@ -113,7 +113,7 @@ fn say_events(events: &str, at: At, report: &mut Diagnostics) {
 }
 
 /// What a line copies to another machine, if it does.
-fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> Vec<Source> {
+fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> Vec<CopiedDir> {
     let program = command[0].rsplit('/').next().unwrap_or_default();
     if !["rsync", "scp"].contains(&program) {
         let message = format!("only {} itself knows what it does", command[0]);
@@ -132,7 +132,7 @@ fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> 
     let target = read.places.pop().unwrap_or_default().replace("$@", &watched);
     let to = rsync::target(target.strip_suffix("$#").unwrap_or(&target));
     rsync::say_elsewhere(&to, at, report);
-    if to == Target::Here {
+    if to == RsyncTarget::Here {
         return Vec::new();
     }
     if read.places.is_empty() {
@@ -150,14 +150,14 @@ fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> 
             true => String::new(),
             false => format!("/{}", path.file_name().unwrap_or_default().to_string_lossy()),
         };
-        if let Target::Machine(there) = to {
+        if let RsyncTarget::Machine(there) = to {
             say_moved(&path, &format!("{}{above}", there.trim_end_matches('/')), at, report);
         }
         let within = |pattern: &String| {
             let rest = pattern.strip_prefix(&above).filter(|rest| rest.starts_with('/'));
             rest.unwrap_or(pattern).to_owned()
         };
-        Source { path, exclude: read.exclude.iter().map(within).collect(), at }
+        CopiedDir { path, exclude: read.exclude.iter().map(within).collect(), at }
     };
     let sources = read.places.iter().map(source).collect();
     if !read.deletes {

@@ -1,7 +1,7 @@
 //! lsyncd's configuration: <https://lsyncd.github.io/lsyncd/manual/config/file/>
-use super::lua::{self, Call, Field, Value};
-use super::rsync::{self, Target};
-use super::{At, Diagnostics, Source, full_path, say_deletes, say_moved};
+use super::lua::{self, LuaCall, LuaField, LuaValue};
+use super::rsync::{self, RsyncTarget};
+use super::{At, CopiedDir, Diagnostics, full_path, say_deletes, say_moved};
 use std::path::Path;
 
 /// How lsyncd copies by itself.
@@ -10,28 +10,28 @@ const WAYS: [&str; 3] = ["default.rsync", "default.rsyncssh", "default.direct"];
 const MISSED: [&str; 3] = ["filter", "crontab", "action"];
 
 /// Reads the text of such a file, which is registered as `file`.
-pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Source> {
+pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<CopiedDir> {
     let calls = lua::calls(text, file, &["settings", "sync"], report);
     let syncs = calls.iter().filter(|call| call.name == "sync");
     syncs.filter_map(|call| copied(call, report)).collect()
 }
 
-fn field<'a>(fields: &'a [Field], key: &str) -> Option<&'a Field> {
+fn field<'a>(fields: &'a [LuaField], key: &str) -> Option<&'a LuaField> {
     fields.iter().find(|field| field.key.as_deref() == Some(key))
 }
 
-fn text<'a>(fields: &'a [Field], key: &str) -> Option<&'a str> {
+fn text<'a>(fields: &'a [LuaField], key: &str) -> Option<&'a str> {
     match &field(fields, key)?.value {
-        Value::Text(text) => Some(text),
+        LuaValue::Text(text) => Some(text),
         _ => None,
     }
 }
 
 /// A text, or a list of them, that says what is left out.
-fn texts(field: &Field, report: &mut Diagnostics) -> Vec<String> {
+fn texts(field: &LuaField, report: &mut Diagnostics) -> Vec<String> {
     match &field.value {
-        Value::Text(text) => vec![text.clone()],
-        Value::Table(fields) => fields.iter().flat_map(|field| texts(field, report)).collect(),
+        LuaValue::Text(text) => vec![text.clone()],
+        LuaValue::Table(fields) => fields.iter().flat_map(|field| texts(field, report)).collect(),
         _ => {
             let message = "what is left out here only the program knows";
             report.warning(field.at, message, "write it into `exclude` by hand");
@@ -40,19 +40,19 @@ fn texts(field: &Field, report: &mut Diagnostics) -> Vec<String> {
     }
 }
 
-fn copied(call: &Call, report: &mut Diagnostics) -> Option<Source> {
-    let Call { fields, at, .. } = call;
+fn copied(call: &LuaCall, report: &mut Diagnostics) -> Option<CopiedDir> {
+    let LuaCall { fields, at, .. } = call;
     let at = *at;
     let way = fields.iter().find(|field| field.key.is_none()).map(|field| &field.value);
     match way {
-        Some(Value::Name(name)) if !WAYS.contains(&name.as_str()) => {
+        Some(LuaValue::Name(name)) if !WAYS.contains(&name.as_str()) => {
             let message = format!("`{name}` is a program of this file's own");
             let cure = "if it copies the files as they are, write the [[sync]] by hand; if it does \
                         more, leave that to lsyncd";
             report.warning(at, message, cure);
             return None;
         }
-        Some(Value::Name(_)) | None => {}
+        Some(LuaValue::Name(_)) | None => {}
         Some(_) => {
             report.warning(at, "how this is copied only the program knows", BY_HAND);
             return None;
@@ -62,7 +62,7 @@ fn copied(call: &Call, report: &mut Diagnostics) -> Option<Source> {
         report.error(at, "this `sync` has no source", "add `source = \"/var/www\"`");
         return None;
     };
-    let Value::Text(written) = &source.value else {
+    let LuaValue::Text(written) = &source.value else {
         report.warning(source.at, "which directory this is only the program knows", BY_HAND);
         return None;
     };
@@ -80,12 +80,12 @@ fn copied(call: &Call, report: &mut Diagnostics) -> Option<Source> {
         report.warning(field.at, message, "`exclude` names what is left out, and no more");
     }
     // `delete = "startup"` is one of several ways to delete.
-    if field(fields, "delete").is_some_and(|field| field.value == Value::Bool(false)) {
+    if field(fields, "delete").is_some_and(|field| field.value == LuaValue::Bool(false)) {
         say_deletes(at, report);
     }
     let mut exclude =
         field(fields, "exclude").map(|field| texts(field, report)).unwrap_or_default();
-    if let Some(Field { value: Value::Table(own), .. }) = field(fields, "rsync") {
+    if let Some(LuaField { value: LuaValue::Table(own), .. }) = field(fields, "rsync") {
         let extra = field(own, "_extra").map(|field| texts(field, report)).unwrap_or_default();
         exclude.extend(rsync::read(&extra, at, report).exclude);
     }
@@ -93,16 +93,16 @@ fn copied(call: &Call, report: &mut Diagnostics) -> Option<Source> {
         let message = "what is left out stands in another file";
         report.warning(file.at, message, "write the patterns of that file into `exclude`");
     }
-    Some(Source { path, exclude, at })
+    Some(CopiedDir { path, exclude, at })
 }
 
 const BY_HAND: &str = "write the [[sync]] by hand: `paths = [\"/var/www\"]`";
 
 /// Whether files go to another machine; what is not as Latido has it is said.
-fn goes_out(fields: &[Field], path: &Path, at: At, report: &mut Diagnostics) -> bool {
-    let direct = Value::Name("default.direct".into());
+fn goes_out(fields: &[LuaField], path: &Path, at: At, report: &mut Diagnostics) -> bool {
+    let direct = LuaValue::Name("default.direct".into());
     if fields.iter().any(|field| field.key.is_none() && field.value == direct) {
-        rsync::say_elsewhere(&Target::Here, at, report);
+        rsync::say_elsewhere(&RsyncTarget::Here, at, report);
         return false;
     }
     if let Some(there) = text(fields, "targetdir") {
@@ -113,8 +113,8 @@ fn goes_out(fields: &[Field], path: &Path, at: At, report: &mut Diagnostics) -> 
     let Some(target) = text(fields, "target") else { return true };
     let to = rsync::target(target);
     rsync::say_elsewhere(&to, at, report);
-    if let Target::Machine(there) = to {
+    if let RsyncTarget::Machine(there) = to {
         say_moved(path, there, at, report);
     }
-    to != Target::Here
+    to != RsyncTarget::Here
 }

@@ -10,34 +10,34 @@ const LIST_MAX: usize = 256;
 
 /// A value.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Value {
+pub(super) enum LuaValue {
     Text(String),
     Bool(bool),
     /// `default.rsync`
     Name(String),
-    Table(Vec<Field>),
+    Table(Vec<LuaField>),
     /// A number, or what only a program knows.
     Other,
 }
 
 /// What stands in a table: `key = value`, or a value alone.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Field {
+pub(super) struct LuaField {
     pub(super) key: Option<String>,
-    pub(super) value: Value,
+    pub(super) value: LuaValue,
     pub(super) at: At,
 }
 
 /// `name { … }` or `name(…)`.
 #[derive(Debug)]
-pub(super) struct Call {
+pub(super) struct LuaCall {
     pub(super) name: String,
-    pub(super) fields: Vec<Field>,
+    pub(super) fields: Vec<LuaField>,
     pub(super) at: At,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-enum Token {
+enum LuaToken {
     Name(String),
     Text(String),
     Number,
@@ -51,16 +51,16 @@ pub(super) fn calls(
     file: usize,
     functions: &[&str],
     report: &mut Diagnostics,
-) -> Vec<Call> {
+) -> Vec<LuaCall> {
     let tokens = tokens(text, file, report);
     let mut reader =
-        Reader { tokens: &tokens, next: 0, names: BTreeMap::new(), end: At::file(file) };
+        LuaParser { tokens: &tokens, next: 0, names: BTreeMap::new(), end: At::file(file) };
     let (mut calls, mut program) = (Vec::new(), None);
     while let Some(token) = reader.peek().cloned() {
         let at = reader.at();
-        let Token::Name(name) = &token else {
+        let LuaToken::Name(name) = &token else {
             reader.next += 1;
-            if token != Token::Sign(';') {
+            if token != LuaToken::Sign(';') {
                 program.get_or_insert(at);
             }
             continue;
@@ -72,13 +72,13 @@ pub(super) fn calls(
         if functions.contains(&name.as_str()) {
             reader.take('=');
             if let Some(fields) = reader.arguments() {
-                calls.push(Call { name: name.clone(), fields, at });
+                calls.push(LuaCall { name: name.clone(), fields, at });
                 continue;
             }
         } else if reader.take('=') {
             match reader.value(0) {
-                Value::Table(fields) if !is_list(&fields) => {}
-                value @ (Value::Text(_) | Value::Table(_)) => {
+                LuaValue::Table(fields) if !is_list(&fields) => {}
+                value @ (LuaValue::Text(_) | LuaValue::Table(_)) => {
                     reader.names.insert(name.clone(), value);
                 }
                 _ => {}
@@ -95,22 +95,23 @@ pub(super) fn calls(
     calls
 }
 
-struct Reader<'a> {
-    tokens: &'a [(Token, At)],
+struct LuaParser<'a> {
+    tokens: &'a [(LuaToken, At)],
     next: usize,
     /// Texts, and lists of them, that have a name.
-    names: BTreeMap<String, Value>,
+    names: BTreeMap<String, LuaValue>,
     end: At,
 }
 
 /// Whether it holds texts alone: lists that hold lists by their names could grow without end.
-fn is_list(fields: &[Field]) -> bool {
-    let is_text = |field: &Field| field.key.is_none() && matches!(field.value, Value::Text(_));
+fn is_list(fields: &[LuaField]) -> bool {
+    let is_text =
+        |field: &LuaField| field.key.is_none() && matches!(field.value, LuaValue::Text(_));
     fields.len() <= LIST_MAX && fields.iter().all(is_text)
 }
 
-impl Reader<'_> {
-    fn peek(&self) -> Option<&Token> {
+impl LuaParser<'_> {
+    fn peek(&self) -> Option<&LuaToken> {
         self.tokens.get(self.next).map(|(token, _)| token)
     }
 
@@ -119,13 +120,13 @@ impl Reader<'_> {
     }
 
     fn take(&mut self, sign: char) -> bool {
-        let found = self.peek() == Some(&Token::Sign(sign));
+        let found = self.peek() == Some(&LuaToken::Sign(sign));
         self.next += usize::from(found);
         found
     }
 
     /// `{ … }`, or `(…)`: tables in it count as what stands in them.
-    fn arguments(&mut self) -> Option<Vec<Field>> {
+    fn arguments(&mut self) -> Option<Vec<LuaField>> {
         if self.take('{') {
             return Some(self.fields('}', 0));
         }
@@ -135,14 +136,14 @@ impl Reader<'_> {
         let mut fields = Vec::new();
         for field in self.fields(')', 0) {
             match field.value {
-                Value::Table(inner) if field.key.is_none() => fields.extend(inner),
+                LuaValue::Table(inner) if field.key.is_none() => fields.extend(inner),
                 _ => fields.push(field),
             }
         }
         Some(fields)
     }
 
-    fn fields(&mut self, end: char, depth: usize) -> Vec<Field> {
+    fn fields(&mut self, end: char, depth: usize) -> Vec<LuaField> {
         let mut fields = Vec::new();
         while self.peek().is_some() && !self.take(end) {
             if self.take(',') || self.take(';') {
@@ -151,7 +152,7 @@ impl Reader<'_> {
             let (at, from) = (self.at(), self.next);
             let key = self.key();
             let value = self.value(depth);
-            fields.push(Field { key, value, at });
+            fields.push(LuaField { key, value, at });
             // Whatever it was, it is behind us.
             self.next = self.next.max(from + 1);
         }
@@ -162,11 +163,13 @@ impl Reader<'_> {
     fn key(&mut self) -> Option<String> {
         let rest = &self.tokens[self.next..];
         let sign = |place: usize, sign: char| {
-            rest.get(place).is_some_and(|(token, _)| *token == Token::Sign(sign))
+            rest.get(place).is_some_and(|(token, _)| *token == LuaToken::Sign(sign))
         };
         let (name, length) = match rest {
-            [(Token::Name(name), _), ..] if sign(1, '=') && !sign(2, '=') => (name, 2),
-            [(Token::Sign('['), _), (Token::Text(name), _), ..] if sign(2, ']') && sign(3, '=') => {
+            [(LuaToken::Name(name), _), ..] if sign(1, '=') && !sign(2, '=') => (name, 2),
+            [(LuaToken::Sign('['), _), (LuaToken::Text(name), _), ..]
+                if sign(2, ']') && sign(3, '=') =>
+            {
                 (name, 4)
             }
             _ => return None,
@@ -175,20 +178,20 @@ impl Reader<'_> {
         Some(name.clone())
     }
 
-    fn value(&mut self, depth: usize) -> Value {
+    fn value(&mut self, depth: usize) -> LuaValue {
         if depth < DEPTH && self.take('{') {
             let fields = self.fields('}', depth + 1);
-            return if self.is_over() { Value::Table(fields) } else { self.computed() };
+            return if self.is_over() { LuaValue::Table(fields) } else { self.computed() };
         }
         let mut text = String::new();
         loop {
             match self.peek().cloned() {
-                Some(Token::Text(part)) => text.push_str(&part),
-                Some(Token::Name(name)) => match (name.as_str(), self.names.get(&name)) {
-                    (_, Some(Value::Text(part))) => text.push_str(part),
+                Some(LuaToken::Text(part)) => text.push_str(&part),
+                Some(LuaToken::Name(name)) => match (name.as_str(), self.names.get(&name)) {
+                    (_, Some(LuaValue::Text(part))) => text.push_str(part),
                     ("true" | "false", _) if text.is_empty() => {
                         self.next += 1;
-                        let value = Value::Bool(name == "true");
+                        let value = LuaValue::Bool(name == "true");
                         return if self.is_over() { value } else { self.computed() };
                     }
                     ("function", _) => return self.computed(),
@@ -199,7 +202,7 @@ impl Reader<'_> {
             }
             self.next += 1;
             if self.is_over() {
-                return Value::Text(text);
+                return LuaValue::Text(text);
             }
             // Two texts are joined.
             if !(self.take('.') && self.take('.')) {
@@ -209,38 +212,40 @@ impl Reader<'_> {
     }
 
     /// `default.rsync`
-    fn name(&mut self, mut name: String) -> Value {
+    fn name(&mut self, mut name: String) -> LuaValue {
         self.next += 1;
-        while let [(Token::Sign('.'), _), (Token::Name(part), _), ..] = &self.tokens[self.next..] {
+        while let [(LuaToken::Sign('.'), _), (LuaToken::Name(part), _), ..] =
+            &self.tokens[self.next..]
+        {
             name.push_str(&format!(".{part}"));
             self.next += 2;
         }
         if !self.is_over() {
             return self.computed();
         }
-        self.names.get(&name).cloned().unwrap_or(Value::Name(name))
+        self.names.get(&name).cloned().unwrap_or(LuaValue::Name(name))
     }
 
     /// Whether a value ends here. Outside of tables the next statement begins with a name.
     fn is_over(&self) -> bool {
         let ends = |sign: &char| [',', ';', '}', ')'].contains(sign);
         match self.peek() {
-            None | Some(Token::Name(_)) => true,
-            Some(Token::Sign(sign)) => ends(sign),
+            None | Some(LuaToken::Name(_)) => true,
+            Some(LuaToken::Sign(sign)) => ends(sign),
             Some(_) => false,
         }
     }
 
     /// Passes over what only a program knows, up to the end of the value.
-    fn computed(&mut self) -> Value {
+    fn computed(&mut self) -> LuaValue {
         let mut depth = 0usize;
         while let Some(token) = self.peek() {
             match token {
-                Token::Sign('{' | '(' | '[') => depth += 1,
-                Token::Sign('}' | ')' | ']') if depth == 0 => break,
-                Token::Sign('}' | ')' | ']') => depth -= 1,
-                Token::Sign(',' | ';') if depth == 0 => break,
-                Token::Name(name) => match name.as_str() {
+                LuaToken::Sign('{' | '(' | '[') => depth += 1,
+                LuaToken::Sign('}' | ')' | ']') if depth == 0 => break,
+                LuaToken::Sign('}' | ')' | ']') => depth -= 1,
+                LuaToken::Sign(',' | ';') if depth == 0 => break,
+                LuaToken::Name(name) => match name.as_str() {
                     "function" | "if" | "do" | "repeat" => depth += 1,
                     "end" | "until" if depth == 0 => break,
                     "end" | "until" => depth -= 1,
@@ -252,11 +257,11 @@ impl Reader<'_> {
             }
             self.next += 1;
         }
-        Value::Other
+        LuaValue::Other
     }
 }
 
-fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(Token, At)> {
+fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(LuaToken, At)> {
     let mut tokens = Vec::new();
     let mut from = 0;
     while let Some(first) = text[from..].chars().next() {
@@ -268,7 +273,7 @@ fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(Token, At)>
             long.map_or_else(|| rest.find('\n').unwrap_or(rest.len()), |(_, length)| length + 2)
         } else if let Some((inner, length)) = long {
             let inner = inner.strip_prefix('\n').unwrap_or(inner);
-            tokens.push((Token::Text(inner.to_owned()), at(length)));
+            tokens.push((LuaToken::Text(inner.to_owned()), at(length)));
             length
         } else if first.is_whitespace() {
             first.len_utf8()
@@ -278,17 +283,18 @@ fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(Token, At)>
                 let cure = format!("end it with {first}");
                 report.error(at(length), "this text does not end in its line", cure);
             }
-            tokens.push((Token::Text(inner), at(length)));
+            tokens.push((LuaToken::Text(inner), at(length)));
             length
         } else if first.is_alphanumeric() || first == '_' {
             let is_number = first.is_numeric();
             let part = |c: char| !(c.is_alphanumeric() || c == '_' || is_number && c == '.');
             let length = rest.find(part).unwrap_or(rest.len());
-            let token = if is_number { Token::Number } else { Token::Name(rest[..length].into()) };
+            let token =
+                if is_number { LuaToken::Number } else { LuaToken::Name(rest[..length].into()) };
             tokens.push((token, at(length)));
             length
         } else {
-            tokens.push((Token::Sign(first), at(first.len_utf8())));
+            tokens.push((LuaToken::Sign(first), at(first.len_utf8())));
             first.len_utf8()
         };
         from += length;

@@ -41,7 +41,7 @@ impl Copied {
 }
 
 /// A directory that is copied.
-struct Source {
+struct CopiedDir {
     path: PathBuf,
     exclude: Vec<String>,
     at: At,
@@ -71,8 +71,8 @@ pub fn read_copier(copier: Copier, path: &Path) -> Copied {
 }
 
 /// One table for all directories: a group has no more. So all leave out the same.
-fn gather(sources: Vec<Source>, report: &mut Diagnostics) -> Vec<FileSync> {
-    let mut kept: Vec<Source> = Vec::new();
+fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
+    let mut kept: Vec<CopiedDir> = Vec::new();
     for source in sources {
         let shown = source.path.display();
         if let Some(own) = own_place(&source.path) {
@@ -92,7 +92,7 @@ fn gather(sources: Vec<Source>, report: &mut Diagnostics) -> Vec<FileSync> {
         }
     }
     let mut all: Option<FileSync> = None;
-    for Source { path, mut exclude, at } in kept {
+    for CopiedDir { path, mut exclude, at } in kept {
         exclude.retain(|pattern| !pattern.is_empty() && !pattern.contains('\0'));
         let Some(sync) = &mut all else {
             all = Some(FileSync { exclude, ..FileSync::of(path) });
@@ -112,7 +112,7 @@ fn gather(sources: Vec<Source>, report: &mut Diagnostics) -> Vec<FileSync> {
 }
 
 /// Says that a directory goes along with one above it, if that changes what is left out of it.
-fn say_within(inner: &Source, outer: &Source, report: &mut Diagnostics) {
+fn say_within(inner: &CopiedDir, outer: &CopiedDir, report: &mut Diagnostics) {
     if inner.exclude != outer.exclude {
         let (path, above) = (inner.path.display(), outer.path.display());
         let message = format!("{path} goes along with {above}, which leaves out something else");

@@ -45,7 +45,7 @@ const MISSED: [&str; 9] = [
 
 /// What a command copies.
 #[derive(Debug, Default)]
-pub(super) struct Command {
+pub(super) struct RsyncCommand {
     /// All words that are no options: what is copied, and last where to.
     pub(super) places: Vec<String>,
     /// Patterns of what is left out.
@@ -57,7 +57,7 @@ pub(super) struct Command {
 
 /// Where files go.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Target<'a> {
+pub(super) enum RsyncTarget<'a> {
     /// A path on another machine.
     Machine(&'a str),
     /// What another machine's rsyncd.conf calls so.
@@ -67,9 +67,9 @@ pub(super) enum Target<'a> {
 }
 
 /// Reads a program's name, if it is scp's, and its arguments. What has no counterpart is said.
-pub(super) fn read(words: &[String], at: At, report: &mut Diagnostics) -> Command {
+pub(super) fn read(words: &[String], at: At, report: &mut Diagnostics) -> RsyncCommand {
     let is_scp = words.first().is_some_and(|program| program.ends_with("scp"));
-    let mut command = Command::default();
+    let mut command = RsyncCommand::default();
     let mut words = words.iter().skip(usize::from(is_scp)).map(String::as_str);
     while let Some(word) = words.next() {
         let (name, value) = word.split_once('=').map_or((word, None), |(a, b)| (a, Some(b)));
@@ -125,33 +125,33 @@ fn alternatives(word: &str) -> Vec<String> {
 }
 
 /// Where a target is: `user@host:/path`, `host::module`, `rsync://host/module`, `/path`.
-pub(super) fn target(text: &str) -> Target<'_> {
+pub(super) fn target(text: &str) -> RsyncTarget<'_> {
     if let Some(rest) = text.strip_prefix("rsync://") {
-        return Target::Module(rest.split_once('/').map_or("", |(_, module)| module));
+        return RsyncTarget::Module(rest.split_once('/').map_or("", |(_, module)| module));
     }
     // A colon after a slash is part of a name.
     match text.split_once(':').filter(|(host, _)| !host.contains('/') && !host.is_empty()) {
         Some((_, path)) => match path.strip_prefix(':') {
-            Some(module) => Target::Module(module),
-            None => Target::Machine(path),
+            Some(module) => RsyncTarget::Module(module),
+            None => RsyncTarget::Machine(path),
         },
-        None => Target::Here,
+        None => RsyncTarget::Here,
     }
 }
 
 /// Says that files go to a place that Latido has no say in, or that cannot be known.
-pub(super) fn say_elsewhere(target: &Target<'_>, at: At, report: &mut Diagnostics) {
+pub(super) fn say_elsewhere(target: &RsyncTarget<'_>, at: At, report: &mut Diagnostics) {
     match target {
-        Target::Here => {
+        RsyncTarget::Here => {
             let cure = "leave that to the program that does it: Latido copies to the other nodes";
             report.warning(at, "this copies within this machine", cure);
         }
-        Target::Module(module) => {
+        RsyncTarget::Module(module) => {
             let message = format!("only the other machine's rsyncd.conf says where {module} is");
             let cure =
                 "Latido has the same files at the same path on all nodes: look whether it is";
             report.warning(at, message, cure);
         }
-        Target::Machine(_) => {}
+        RsyncTarget::Machine(_) => {}
     }
 }

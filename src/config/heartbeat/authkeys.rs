@@ -4,7 +4,7 @@
 use super::super::diagnostic::{At, Diagnostics};
 use super::super::keys::{derive, unauthenticated};
 use super::super::suggest::did_you_mean;
-use super::super::{Keys, characters, files};
+use super::super::{ClusterKeys, characters, files};
 use std::borrow::Cow;
 use std::path::Path;
 
@@ -17,19 +17,19 @@ const SHOWN_MAX: usize = 6;
 /// Shown instead of a secret.
 const STARS: &str = "********";
 
-enum Method {
+enum AuthMethod {
     Crc,
     Secret(Vec<u8>),
 }
 
-struct Key {
+struct AuthKey {
     id: u8,
     at: At,
-    method: Method,
+    method: AuthMethod,
 }
 
 /// Reads `authkeys`; `None` if there is no usable key, which is then reported.
-pub(crate) fn read(path: &Path, cluster: &str, report: &mut Diagnostics) -> Option<Keys> {
+pub(crate) fn read(path: &Path, cluster: &str, report: &mut Diagnostics) -> Option<ClusterKeys> {
     let content = match files::read(path) {
         Ok(content) => content,
         Err(message) => {
@@ -45,7 +45,7 @@ pub(crate) fn read(path: &Path, cluster: &str, report: &mut Diagnostics) -> Opti
     let before = report.errors();
     let (active, keys) = parse(&bytes, file, report);
     let faulty = report.errors() > before;
-    let secrets = keys.iter().any(|key| matches!(key.method, Method::Secret(_)));
+    let secrets = keys.iter().any(|key| matches!(key.method, AuthMethod::Secret(_)));
     // Without a secret there is nothing to protect from being read.
     if content.mode & if secrets { 0o066 } else { 0o022 } != 0 {
         let message = format!("{} (mode {:04o})", files::NOT_PRIVATE, content.mode);
@@ -121,11 +121,11 @@ fn words(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
     })
 }
 
-type Parsed = (Option<(u8, At)>, Vec<Key>);
+type ParsedKeys = (Option<(u8, At)>, Vec<AuthKey>);
 
-fn parse(bytes: &[u8], file: usize, report: &mut Diagnostics) -> Parsed {
+fn parse(bytes: &[u8], file: usize, report: &mut Diagnostics) -> ParsedKeys {
     let mut active = None;
-    let mut keys: Vec<Key> = Vec::new();
+    let mut keys: Vec<AuthKey> = Vec::new();
     let mut offset = 0;
     for line in blank_out(bytes).split_inclusive('\n').zip(bytes.split_inclusive(|b| *b == b'\n')) {
         let (shown, line) = line;
@@ -170,7 +170,12 @@ fn read_auth(words: &[String], at: At, active: &mut Option<(u8, At)>, report: &m
     }
 }
 
-fn read_key(texts: &[String], words: &[&[u8]], at: At, report: &mut Diagnostics) -> Option<Key> {
+fn read_key(
+    texts: &[String],
+    words: &[&[u8]],
+    at: At,
+    report: &mut Diagnostics,
+) -> Option<AuthKey> {
     const FORM: &str = "a key line is a number from 0 to 15, sha1, md5 or crc, and the secret: \
                         `1 sha1 SECRET`";
     let id = match texts[0].parse::<u8>() {
@@ -189,7 +194,7 @@ fn read_key(texts: &[String], words: &[&[u8]], at: At, report: &mut Diagnostics)
         check_secret(id, secret, words.len() > 3, at, report);
     }
     match (method.as_str(), secret) {
-        ("crc", None) => Some(Key { id, at, method: Method::Crc }),
+        ("crc", None) => Some(AuthKey { id, at, method: AuthMethod::Crc }),
         ("crc", Some(_)) => {
             let message =
                 format!("key {id}: crc uses no secret, so that this one would protect nothing");
@@ -197,7 +202,7 @@ fn read_key(texts: &[String], words: &[&[u8]], at: At, report: &mut Diagnostics)
             None
         }
         ("sha1" | "md5", Some(secret)) => {
-            Some(Key { id, at, method: Method::Secret(secret.to_vec()) })
+            Some(AuthKey { id, at, method: AuthMethod::Secret(secret.to_vec()) })
         }
         ("sha1" | "md5", None) => {
             report.error(at, format!("key {id}: {method} needs a secret"), FORM);
@@ -242,11 +247,11 @@ fn check_secret(id: u8, secret: &[u8], more: bool, at: At, report: &mut Diagnost
 /// Which key sends, and which are accepted.
 fn choose(
     active: Option<(u8, At)>,
-    keys: Vec<Key>,
+    keys: Vec<AuthKey>,
     file: At,
     cluster: &str,
     report: &mut Diagnostics,
-) -> Option<Keys> {
+) -> Option<ClusterKeys> {
     let Some((active, auth)) = active else {
         report.error(file, "no line says which key sends", "start the file with `auth 1`");
         return None;
@@ -256,7 +261,7 @@ fn choose(
         report.error(auth, message, format!("add `{active} sha1 SECRET`"));
         return None;
     };
-    if matches!(sending.method, Method::Crc) {
+    if matches!(sending.method, AuthMethod::Crc) {
         let message = "unauthenticated: crc is a checksum; anybody who can send to these links can \
                        take the cluster over";
         let cure = format!("write `{active} sha1 SECRET` instead, on both nodes");
@@ -266,13 +271,13 @@ fn choose(
     let mut accepted = Vec::new();
     for key in keys {
         match key.method {
-            Method::Secret(secret) => accepted.push((key.id, derive(&secret, cluster))),
-            Method::Crc => {
+            AuthMethod::Secret(secret) => accepted.push((key.id, derive(&secret, cluster))),
+            AuthMethod::Crc => {
                 let message =
                     format!("key {} (crc) is not accepted: it would let anybody in", key.id);
                 report.warning(key.at, message, "remove the line");
             }
         }
     }
-    Some(Keys { authenticated: true, active, keys: accepted })
+    Some(ClusterKeys { authenticated: true, active, keys: accepted })
 }

@@ -3,7 +3,7 @@
 use super::super::Program;
 use super::super::diagnostic::Diagnostics;
 use super::super::suggest::suggest;
-use super::Word;
+use super::ConfigWord;
 use super::hacf::{boolean, last};
 use std::path::Path;
 
@@ -86,17 +86,17 @@ const WITHOUT_MEANING: [(&str, &str); 24] = [
 ];
 
 /// The directive that a word is, whatever letters it has; what is wrong with them is reported.
-pub(super) fn spelt<'a>(name: Word<'a>, report: &mut Diagnostics) -> Word<'a> {
+pub(super) fn spelt<'a>(name: ConfigWord<'a>, report: &mut Diagnostics) -> ConfigWord<'a> {
     let known = |text: &str| HONOURED.iter().find(|known| known.eq_ignore_ascii_case(text));
     let Some(meant) = known(name.text).filter(|meant| **meant != name.text) else { return name };
     let message = format!("there is no directive `{}`", name.text);
     let cure = format!("directives are written in small letters: `{meant}`");
     report.error(name.at, message, cure);
-    Word { text: meant, at: name.at }
+    ConfigWord { text: meant, at: name.at }
 }
 
 /// A directive that does nothing here, or does not exist.
-pub(super) fn other(name: Word, words: &[Word], report: &mut Diagnostics) {
+pub(super) fn other(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     match name.text {
         "crm" | "pacemaker" => pacemaker(name, words, report),
         "autojoin" => autojoin(name, words, report),
@@ -121,7 +121,11 @@ const CLIENTS: [(&str, &str); 8] = [
 ];
 
 /// `respawn` and `failfast`: a program that runs as long as the daemon does.
-pub(super) fn program(name: Word, words: &[Word], report: &mut Diagnostics) -> Option<Program> {
+pub(super) fn program(
+    name: ConfigWord,
+    words: &[ConfigWord],
+    report: &mut Diagnostics,
+) -> Option<Program> {
     let (Some(user), Some(program)) = (words.first(), words.get(1)) else {
         let message = format!("{} has a user and a program", name.text);
         report.error(name.at, message, format!("`{} hacluster /path/to/program`", name.text));
@@ -161,7 +165,7 @@ pub(super) fn program(name: Word, words: &[Word], report: &mut Diagnostics) -> O
 /// `env NAME=value`: scripts find it as `HA_NAME`. The last one of a name counts.
 pub(super) fn environment(
     known: &mut Vec<(String, String)>,
-    words: &[Word],
+    words: &[ConfigWord],
     report: &mut Diagnostics,
 ) {
     for word in words {
@@ -193,7 +197,7 @@ fn is_variable(name: &str) -> bool {
     !name.is_empty() && name.chars().all(usual)
 }
 
-fn pacemaker(name: Word, words: &[Word], report: &mut Diagnostics) {
+fn pacemaker(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let Some(word) = last(name, words, report) else { return };
     if !matches!(word.text.to_ascii_lowercase().as_str(), "off" | "no" | "n" | "0" | "false") {
         let message = format!("`{} {}`: this is a Pacemaker cluster", name.text, word.text);
@@ -202,7 +206,7 @@ fn pacemaker(name: Word, words: &[Word], report: &mut Diagnostics) {
     }
 }
 
-fn autojoin(name: Word, words: &[Word], report: &mut Diagnostics) {
+fn autojoin(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let Some(word) = last(name, words, report) else { return };
     if word.text != "none" {
         let message = format!("`autojoin {}`: nodes do not join on their own", word.text);
@@ -210,7 +214,7 @@ fn autojoin(name: Word, words: &[Word], report: &mut Diagnostics) {
     }
 }
 
-fn without_meaning(name: Word, words: &[Word], report: &mut Diagnostics) {
+fn without_meaning(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     if let Some((_, why)) = WITHOUT_MEANING.iter().find(|(known, _)| *known == name.text) {
         let value = words.first();
         match (name.text, value) {

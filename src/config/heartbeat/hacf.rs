@@ -2,8 +2,8 @@
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::suggest::did_you_mean;
 use super::super::{Failback, Log, Medium, Program, values};
-use super::references::References;
-use super::{Word, directives, media, stonith};
+use super::references::HaCfReferences;
+use super::{ConfigWord, directives, media, stonith};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -24,9 +24,9 @@ pub(in super::super) struct HaCf {
     pub(super) media: Vec<Located<Medium>>,
     /// There are media that could not be read, which has been reported.
     pub(super) media_unread: bool,
-    pub(super) references: References,
+    pub(super) references: HaCfReferences,
     pub(super) failback: Option<Failback>,
-    pub(super) stonith: Vec<stonith::Line>,
+    pub(super) stonith: Vec<stonith::StonithLine>,
     pub(super) watchdog: Option<Located<PathBuf>>,
     pub(super) programs: Vec<Program>,
     /// What scripts are told besides: names, with their `HA_`, and values.
@@ -49,7 +49,7 @@ impl Default for HaCf {
             baud: 19_200,
             media: Vec::new(),
             media_unread: false,
-            references: References::default(),
+            references: HaCfReferences::default(),
             failback: None,
             stonith: Vec::new(),
             watchdog: None,
@@ -98,14 +98,15 @@ pub(super) fn parse(text: &str, file: usize, report: &mut Diagnostics) -> HaCf {
 }
 
 /// Words between blanks, and between commas if `commas`.
-fn split(text: &str, at: At, commas: bool) -> Vec<Word<'_>> {
+fn split(text: &str, at: At, commas: bool) -> Vec<ConfigWord<'_>> {
     let blank = |c: char| matches!(c, ' ' | '\t' | '\n' | '\r' | '\x0c') || (commas && c == ',');
     let mut words = Vec::new();
     let mut start = None;
     for (index, c) in text.char_indices().chain([(text.len(), ' ')]) {
         match (blank(c), start) {
             (true, Some(from)) => {
-                words.push(Word { text: &text[from..index], at: at.part(from, index - from) });
+                words
+                    .push(ConfigWord { text: &text[from..index], at: at.part(from, index - from) });
                 start = None;
             }
             (false, None) => start = Some(index),
@@ -116,19 +117,19 @@ fn split(text: &str, at: At, commas: bool) -> Vec<Word<'_>> {
 }
 
 /// A word without the quotes that other files have around it.
-fn bare<'a>(word: Word<'a>, report: &mut Diagnostics) -> Word<'a> {
+fn bare<'a>(word: ConfigWord<'a>, report: &mut Diagnostics) -> ConfigWord<'a> {
     let inside = word.text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
     let Some(text) = inside.filter(|text| !text.is_empty()) else { return word };
     report.warning(word.at, "quotes mean nothing in ha.cf", format!("write `{text}`"));
-    Word { text, at: word.at }
+    ConfigWord { text, at: word.at }
 }
 
 /// The value that counts; Heartbeat took the last of several.
 pub(super) fn last<'a>(
-    name: Word,
-    values: &[Word<'a>],
+    name: ConfigWord,
+    values: &[ConfigWord<'a>],
     report: &mut Diagnostics,
-) -> Option<Word<'a>> {
+) -> Option<ConfigWord<'a>> {
     let last = values.last()?;
     if values.len() > 1 {
         let message = format!("{} has one value; the last one counts, `{}`", name.text, last.text);
@@ -138,7 +139,7 @@ pub(super) fn last<'a>(
 }
 
 impl HaCf {
-    fn directive(&mut self, name: Word, words: &[Word], report: &mut Diagnostics) {
+    fn directive(&mut self, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
         let known = directives::HONOURED.contains(&name.text);
         if known && words.is_empty() {
             let message = format!("{} has no value and no effect", name.text);
@@ -202,7 +203,7 @@ impl HaCf {
         }
     }
 
-    fn time(&mut self, name: Word, words: &[Word], report: &mut Diagnostics) {
+    fn time(&mut self, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
         let value = time(name, words, report);
         self.times_readable &= value.is_some();
         match name.text {
@@ -213,7 +214,7 @@ impl HaCf {
         }
     }
 
-    fn nodes(&mut self, words: &[Word], report: &mut Diagnostics) {
+    fn nodes(&mut self, words: &[ConfigWord], report: &mut Diagnostics) {
         for word in words {
             let name = word.text.to_ascii_lowercase();
             if let Err(cure) = values::node_name(&name) {
@@ -226,7 +227,7 @@ impl HaCf {
         }
     }
 
-    fn udpport(&mut self, name: Word, words: &[Word], report: &mut Diagnostics) {
+    fn udpport(&mut self, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
         let Some(word) = last(name, words, report) else { return };
         match word.text.parse::<u16>() {
             Ok(port) if port > 0 => self.port = port,
@@ -243,7 +244,7 @@ impl HaCf {
         }
     }
 
-    fn baud(&mut self, name: Word, words: &[Word], report: &mut Diagnostics) {
+    fn baud(&mut self, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
         let Some(word) = last(name, words, report) else { return };
         match word.text.parse::<u32>() {
             Ok(baud) if (50..=4_000_000).contains(&baud) => self.baud = baud,
@@ -259,7 +260,7 @@ impl HaCf {
         }
     }
 
-    fn auto_failback(&mut self, name: Word, words: &[Word], report: &mut Diagnostics) {
+    fn auto_failback(&mut self, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
         let Some(word) = last(name, words, report) else { return };
         if word.text.eq_ignore_ascii_case("legacy") {
             let message = "auto_failback legacy is a protocol of old";
@@ -271,7 +272,7 @@ impl HaCf {
     }
 
     /// Obsolete: Heartbeat ignores its value; it means `off` after an auto_failback line.
-    fn nice_failback(&mut self, name: Word, report: &mut Diagnostics) {
+    fn nice_failback(&mut self, name: ConfigWord, report: &mut Diagnostics) {
         let (failback, word) = match self.failback {
             Some(_) => (Failback::Manual, "off"),
             None => (Failback::Auto, "legacy"),
@@ -282,7 +283,7 @@ impl HaCf {
         report.warning(name.at, message, "write `auto_failback on` or `auto_failback off` instead");
     }
 
-    fn logging(&mut self, name: Word, words: &[Word], report: &mut Diagnostics) {
+    fn logging(&mut self, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
         let Some(word) = last(name, words, report) else { return };
         match name.text {
             "logfacility" => self.log.syslog = facility(word, report),
@@ -313,7 +314,7 @@ impl HaCf {
 
 /// Heartbeat does not start with an unknown facility, but other tools that read the same file did
 /// not mind: the cluster matters more than a log, so that it is a warning.
-fn facility(word: Word, report: &mut Diagnostics) -> Option<String> {
+fn facility(word: ConfigWord, report: &mut Diagnostics) -> Option<String> {
     let name = word.text.to_ascii_lowercase();
     if name == "none" {
         return None;
@@ -338,8 +339,8 @@ fn set<T>(slot: &mut Option<T>, value: Option<T>) {
 }
 
 pub(super) fn time(
-    name: Word,
-    words: &[Word],
+    name: ConfigWord,
+    words: &[ConfigWord],
     report: &mut Diagnostics,
 ) -> Option<Located<Duration>> {
     if let [number, unit] = words
@@ -364,7 +365,11 @@ pub(super) fn time(
     }
 }
 
-pub(super) fn boolean(name: Word, word: Word, report: &mut Diagnostics) -> Option<bool> {
+pub(super) fn boolean(
+    name: ConfigWord,
+    word: ConfigWord,
+    report: &mut Diagnostics,
+) -> Option<bool> {
     match word.text.to_ascii_lowercase().as_str() {
         "true" | "on" | "yes" | "y" | "1" => Some(true),
         "false" | "off" | "no" | "n" | "0" => Some(false),

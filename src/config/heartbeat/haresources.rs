@@ -2,10 +2,10 @@
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::raw::{RawGroup, RawResource};
 use super::super::suggest::{did_you_mean, suggest};
-use super::super::{Address, Failback, Kind, Monitoring, values};
-use super::Word;
+use super::super::{AddressConfig, Failback, Monitoring, ResourceSpec, values};
+use super::ConfigWord;
 use super::hacf::HaCf;
-use super::kinds::{self, Scripts};
+use super::script_replacements::{self, Scripts};
 use super::spelling::{self, misspelt};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
@@ -63,9 +63,9 @@ pub(super) fn parse(
 ) -> Vec<RawGroup> {
     let mut groups = Vec::new();
     let mut above = None;
-    for Line { words, indented } in logical_lines(text, file, report) {
-        let words: Vec<Word> =
-            words.iter().map(|word| Word { text: &word.value, at: word.at }).collect();
+    for ResourceLine { words, indented } in logical_lines(text, file, report) {
+        let words: Vec<ConfigWord> =
+            words.iter().map(|word| ConfigWord { text: &word.value, at: word.at }).collect();
         // A name with an address after it is meant for a node, wherever it stands.
         let indented = indented && above.is_some() && !words.iter().any(is_address);
         if is_rest(&words, indented, hacf, scripts) {
@@ -78,20 +78,20 @@ pub(super) fn parse(
     groups
 }
 
-fn is_address(word: &Word) -> bool {
+fn is_address(word: &ConfigWord) -> bool {
     let (agent, _) = word.text.split_once("::").unwrap_or_default();
     ADDRESS_AGENTS.contains(&agent) || looks_like_address(word.text)
 }
 
 /// What stands in one line, or in several that are joined.
-struct Line {
+struct ResourceLine {
     words: Vec<Located<String>>,
     /// Blanks come before it.
     indented: bool,
 }
 
 /// Whether a line is the rest of the one above it: it begins with a resource.
-fn is_rest(words: &[Word], indented: bool, hacf: &HaCf, scripts: &Scripts) -> bool {
+fn is_rest(words: &[ConfigWord], indented: bool, hacf: &HaCf, scripts: &Scripts) -> bool {
     let Some(first) = words.first() else { return false };
     let text = first.text;
     let name = text.to_ascii_lowercase();
@@ -107,7 +107,7 @@ fn is_rest(words: &[Word], indented: bool, hacf: &HaCf, scripts: &Scripts) -> bo
 }
 
 fn say_rest(
-    words: &[Word],
+    words: &[ConfigWord],
     above: Option<usize>,
     hacf: &HaCf,
     scripts: &Scripts,
@@ -130,7 +130,7 @@ fn say_rest(
 }
 
 /// The words of each line; lines that end in `\` are joined first, without a blank between them.
-fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Line> {
+fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<ResourceLine> {
     let mut lines = Vec::new();
     let mut words: Vec<Located<String>> = Vec::new();
     let mut indented = false;
@@ -180,18 +180,18 @@ fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Line>
         if !continued {
             glued = false;
             if !words.is_empty() {
-                lines.push(Line { words: std::mem::take(&mut words), indented });
+                lines.push(ResourceLine { words: std::mem::take(&mut words), indented });
             }
         }
     }
     if !words.is_empty() {
-        lines.push(Line { words, indented });
+        lines.push(ResourceLine { words, indented });
     }
     lines
 }
 
 fn read_group(
-    words: &[Word],
+    words: &[ConfigWord],
     hacf: &HaCf,
     scripts: &Scripts,
     report: &mut Diagnostics,
@@ -212,7 +212,7 @@ fn read_group(
     let resources = read_resources(words, node.text, scripts, report);
     let first = &words[0];
     let key = match resources.first().map(|resource| &resource.kind) {
-        Some(Kind::Address(address)) => address.address.to_string(),
+        Some(ResourceSpec::Address(address)) => address.address.to_string(),
         _ => first.text.to_string(),
     };
     let others = hacf.nodes.iter().filter(|other| other.value != name);
@@ -233,12 +233,12 @@ fn read_group(
 }
 
 fn read_resources(
-    mut words: &[Word],
+    mut words: &[ConfigWord],
     node: &str,
     scripts: &Scripts,
     report: &mut Diagnostics,
 ) -> Vec<RawResource> {
-    let read = |word: &Word, report: &mut Diagnostics| {
+    let read = |word: &ConfigWord, report: &mut Diagnostics| {
         let mut resource = RawResource {
             at: word.at,
             written: word.text.to_owned(),
@@ -249,7 +249,7 @@ fn read_resources(
             checks: Vec::new(),
             replaces: None,
         };
-        kinds::replace(&mut resource, scripts, report);
+        script_replacements::replace(&mut resource, scripts, report);
         Some(resource)
     };
     let mut resources = Vec::new();
@@ -272,16 +272,16 @@ fn read_resources(
             resources.extend(literally);
         }
     }
-    kinds::name_superfluous(&resources, report);
+    script_replacements::name_superfluous(&resources, report);
     resources
 }
 
 fn read_resource(
-    word: Word,
+    word: ConfigWord,
     node: &str,
     scripts: &Scripts,
     report: &mut Diagnostics,
-) -> Option<Kind> {
+) -> Option<ResourceSpec> {
     if word.text.len() > WORD_MAX || word.text.contains(char::is_control) {
         report.error(
             word.at,
@@ -291,7 +291,7 @@ fn read_resource(
         return None;
     }
     if looks_like_address(word.text) {
-        return read_address(word, 0, node, report).map(Kind::Address);
+        return read_address(word, 0, node, report).map(ResourceSpec::Address);
     }
     let (agent, rest) = match word.text.split_once("::") {
         Some((agent, rest)) => (agent, Some(rest)),
@@ -303,7 +303,7 @@ fn read_resource(
             report.error(word.at, message, format!("`{agent}::192.168.0.20/24/eth0`"));
             return None;
         }
-        return read_address(word, agent.len() + 2, node, report).map(Kind::Address);
+        return read_address(word, agent.len() + 2, node, report).map(ResourceSpec::Address);
     }
     let odd = agent.is_empty() || agent.starts_with('-');
     if odd || (agent.contains('/') && !agent.starts_with('/')) {
@@ -326,12 +326,12 @@ fn read_resource(
             report.error(word.at, "a service without a name", "write its name before `.service`");
             return None;
         }
-        return Some(Kind::Service { name: name.to_string(), script_dirs });
+        return Some(ResourceSpec::Service { name: name.to_string(), script_dirs });
     }
     // Empty arguments vanish, as they did with Heartbeat.
     let args = rest.unwrap_or("").split("::").filter(|arg| !arg.is_empty());
     let args = args.map(str::to_string).collect();
-    Some(Kind::Script { script: PathBuf::from(agent), args, script_dirs })
+    Some(ResourceSpec::Script { script: PathBuf::from(agent), args, script_dirs })
 }
 
 /// Heartbeat's shorthand, and what looks like an attempt at it; IPv6 too, which it did not have.
@@ -343,7 +343,12 @@ pub(super) fn looks_like_address(text: &str) -> bool {
 }
 
 /// `address[/bits[/(interface[:label]|broadcast)[/broadcast]]]`, from byte `skip` of the word on.
-fn read_address(word: Word, skip: usize, node: &str, report: &mut Diagnostics) -> Option<Address> {
+fn read_address(
+    word: ConfigWord,
+    skip: usize,
+    node: &str,
+    report: &mut Diagnostics,
+) -> Option<AddressConfig> {
     let spec = &word.text[skip..];
     let part_at = |part: &str, offset: usize| word.at.part(skip + offset, part.len());
     let mut parts = Vec::new();
@@ -362,7 +367,7 @@ fn read_address(word: Word, skip: usize, node: &str, report: &mut Diagnostics) -
         report.error(at, format!("`{text}` is no address"), cure);
         return None;
     };
-    let mut found = Address::new(address);
+    let mut found = AddressConfig::new(address);
     if let Some((bits, at)) = parts.get(1).filter(|part| !part.0.is_empty()) {
         match values::prefix(bits, address) {
             Ok(bits) => found.prefix = Some(bits),
@@ -409,7 +414,7 @@ fn read_address(word: Word, skip: usize, node: &str, report: &mut Diagnostics) -
 }
 
 /// If a service was glued to the address by a `/`: the line as it was meant.
-fn glued(parts: &[(&str, At)], from: usize, word: Word, node: &str) -> Option<String> {
+fn glued(parts: &[(&str, At)], from: usize, word: ConfigWord, node: &str) -> Option<String> {
     let services: Vec<&str> = parts.get(from..)?.iter().map(|part| part.0).collect();
     if services.iter().any(|name| !name.starts_with(|c: char| c.is_ascii_alphabetic())) {
         return None;
@@ -439,7 +444,7 @@ fn is_service(name: &str, scripts: &Scripts) -> bool {
 
 /// Says what is known of a script that is not in the directories; `None` if it cannot be meant.
 fn check_agent(
-    word: Word,
+    word: ConfigWord,
     agent: &str,
     has_args: bool,
     node: &str,

@@ -1,13 +1,18 @@
 //! Media lines of `ha.cf`: each interface or device becomes a link.
 use super::super::diagnostic::{Diagnostics, Located};
-use super::super::{Line, Medium, values};
-use super::Word;
+use super::super::{Medium, SerialLine, values};
+use super::ConfigWord;
 use super::hacf::HaCf;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 
 /// Reads a media line.
-pub(super) fn read(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Diagnostics) {
+pub(super) fn read(
+    hacf: &mut HaCf,
+    name: ConfigWord,
+    words: &[ConfigWord],
+    report: &mut Diagnostics,
+) {
     match name.text {
         "serial" => serial(hacf, words, report),
         "ucast" | "ucast6" => ucast(hacf, name, words, report),
@@ -17,7 +22,13 @@ pub(super) fn read(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Dia
 }
 
 /// Adds a link; one that is there already is named and left out, as it would only be sent twice.
-fn add(hacf: &mut HaCf, medium: Medium, name: Word, word: Word, report: &mut Diagnostics) {
+fn add(
+    hacf: &mut HaCf,
+    medium: Medium,
+    name: ConfigWord,
+    word: ConfigWord,
+    report: &mut Diagnostics,
+) {
     let same = |link: &&Located<Medium>| match (&link.value, &medium) {
         (Medium::Serial { device, .. }, Medium::Serial { device: other, .. }) => device == other,
         (known, new) => known == new,
@@ -40,7 +51,7 @@ fn add(hacf: &mut HaCf, medium: Medium, name: Word, word: Word, report: &mut Dia
 }
 
 /// Whether `word` is an interface name; reports it if not.
-fn is_interface(word: Word, report: &mut Diagnostics) -> bool {
+fn is_interface(word: ConfigWord, report: &mut Diagnostics) -> bool {
     let checked = values::interface(word.text);
     if let Err(cure) = &checked {
         report.error(word.at, format!("`{}` is no interface", word.text), cure.as_str());
@@ -48,7 +59,7 @@ fn is_interface(word: Word, report: &mut Diagnostics) -> bool {
     checked.is_ok()
 }
 
-fn bcast(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Diagnostics) {
+fn bcast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     for word in words {
         if is_interface(*word, report) {
             let medium = Medium::Broadcast { interface: word.text.to_string(), port: hacf.port };
@@ -57,10 +68,10 @@ fn bcast(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Diagnostics) 
     }
 }
 
-fn serial(hacf: &mut HaCf, words: &[Word], report: &mut Diagnostics) {
+fn serial(hacf: &mut HaCf, words: &[ConfigWord], report: &mut Diagnostics) {
     for word in words {
         if word.text.starts_with('/') {
-            let (device, line) = (PathBuf::from(word.text), Line::default());
+            let (device, line) = (PathBuf::from(word.text), SerialLine::default());
             let medium = Medium::Serial { device, baud: hacf.baud, line };
             add(hacf, medium, *word, *word, report);
         } else {
@@ -71,7 +82,7 @@ fn serial(hacf: &mut HaCf, words: &[Word], report: &mut Diagnostics) {
 }
 
 /// All lines of one interface and port are one link with several peers.
-fn ucast(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Diagnostics) {
+fn ucast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let [interface, peer] = words else {
         let message = format!("{} has an interface and one peer", name.text);
         report.error(
@@ -124,7 +135,7 @@ fn ucast(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Diagnostics) 
     }
 }
 
-fn mcast(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Diagnostics) {
+fn mcast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let [interface, group, port, ttl, repeat] = words else {
         let message = format!("{} has five values: interface, group, port, ttl, loop", name.text);
         let cure = if name.text == "mcast" {

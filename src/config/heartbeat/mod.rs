@@ -7,12 +7,12 @@ pub(super) mod authkeys;
 mod directives;
 mod hacf;
 mod haresources;
-mod homemade;
-mod kinds;
 mod media;
 mod references;
+mod script_replacements;
 mod spelling;
 mod stonith;
+mod uplink_scripts;
 
 use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics, Located};
@@ -20,21 +20,25 @@ use super::fence::{RawFencing, default_stop_failure};
 use super::keys::unauthenticated;
 use super::raw::{Raw, RawTiming};
 use super::watchdog::RawWatchdog;
-use super::{KeyRing, Panel, Rule, Source, Watchdog, files};
+use super::{ConfigSource, KeyRing, Panel, Rule, WatchdogConfig, files};
 use std::time::Duration;
 
 pub(super) use hacf::HaCf;
-use kinds::Scripts;
+use script_replacements::Scripts;
 
 /// A word of a file and its place.
 #[derive(Clone, Copy, Debug)]
-struct Word<'a> {
+struct ConfigWord<'a> {
     text: &'a str,
     at: At,
 }
 
 /// Reads a directory such as `/etc/ha.d`; `None` if nothing could be made of it.
-pub(super) fn read(source: &Source, ring: KeyRing<'_>, report: &mut Diagnostics) -> Option<Raw> {
+pub(super) fn read(
+    source: &ConfigSource,
+    ring: KeyRing<'_>,
+    report: &mut Diagnostics,
+) -> Option<Raw> {
     let dir = source.path();
     let cure = "name the directory with --ha-dir; it holds ha.cf, haresources and authkeys";
     let (file, text) = files::text(report, &dir.join("ha.cf"), Syntax::Words, cure)?;
@@ -60,7 +64,7 @@ pub(super) fn read(source: &Source, ring: KeyRing<'_>, report: &mut Diagnostics)
     let unread = report.errors() > errors;
     let references = hacf.references.finish(timing.interval.value, timing.dead.value, report);
     let interface = hacf.media.iter().find_map(|link| link.value.interface());
-    homemade::name(&groups, &references.hosts, interface, report);
+    uplink_scripts::name(&groups, &references.hosts, interface, report);
     // The devices decide the rule: with one, a silent node is switched off before its groups are
     // taken over; without one, its silence is enough.
     let rule = if devices.is_empty() { Rule::AssumeDead } else { Rule::Fencing };
@@ -81,10 +85,10 @@ pub(super) fn read(source: &Source, ring: KeyRing<'_>, report: &mut Diagnostics)
         panel: Panel::default(),
         health: None,
         hooks: None,
-        desk: super::Desk::default(),
+        desk: super::WebConfig::default(),
         syncs: Vec::new(),
         uplinks: Vec::new(),
-        monitor: super::monitor::Plan::default(),
+        monitor: super::monitor::MonPlan::default(),
         programs: hacf.programs,
         environment: hacf.environment,
         keys,
@@ -104,7 +108,8 @@ fn watchdog(hacf: &HaCf, dead: Duration) -> Option<RawWatchdog> {
     let device = hacf.watchdog.as_ref()?;
     let seconds = (dead + Duration::from_millis(10)).as_millis().div_ceil(1000);
     let timeout = Duration::from_secs(u64::try_from(seconds).unwrap_or(u64::MAX));
-    let watchdog = Watchdog { device: device.value.clone(), timeout, ..Watchdog::default() };
+    let watchdog =
+        WatchdogConfig { device: device.value.clone(), timeout, ..WatchdogConfig::default() };
     Some(RawWatchdog { at: device.at, watchdog })
 }
 

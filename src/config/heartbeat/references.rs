@@ -6,22 +6,27 @@
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::references::{RawReferences, Settle};
 use super::super::values;
-use super::Word;
+use super::ConfigWord;
 use super::hacf::time;
 use std::time::Duration;
 
 /// What `ha.cf` says about references.
 #[derive(Default)]
-pub(super) struct References {
+pub(super) struct HaCfReferences {
     lists: Vec<Vec<Located<String>>>,
     at: Option<At>,
     dead: Option<Located<Duration>>,
     ipfail: Option<At>,
 }
 
-impl References {
+impl HaCfReferences {
     /// One of the lines that name references.
-    pub(super) fn read(&mut self, name: Word, words: &[Word], report: &mut Diagnostics) {
+    pub(super) fn read(
+        &mut self,
+        name: ConfigWord,
+        words: &[ConfigWord],
+        report: &mut Diagnostics,
+    ) {
         let group = name.text == "ping_group";
         // The first word of a ping_group is its name.
         let words = if group { words.get(1..).unwrap_or(&[]) } else { words };
@@ -56,12 +61,17 @@ impl References {
     }
 
     /// `deadping`.
-    pub(super) fn read_dead(&mut self, name: Word, words: &[Word], report: &mut Diagnostics) {
+    pub(super) fn read_dead(
+        &mut self,
+        name: ConfigWord,
+        words: &[ConfigWord],
+        report: &mut Diagnostics,
+    ) {
         self.dead = time(name, words, report).or(self.dead.take());
     }
 
     /// `respawn` of ipfail; false: it is another program.
-    pub(super) fn read_ipfail(&mut self, words: &[Word]) -> bool {
+    pub(super) fn read_ipfail(&mut self, words: &[ConfigWord]) -> bool {
         let program = words.get(1).filter(|word| word.text.starts_with('/'));
         let found = program.filter(|word| word.text.rsplit('/').next() == Some("ipfail"));
         self.ipfail = found.map(|word| word.at).or(self.ipfail);

@@ -1,6 +1,6 @@
 //! Resources as people write them who know another program, or think that blanks do not matter.
 use super::super::values;
-use super::Word;
+use super::ConfigWord;
 use super::haresources::{ADDRESS_AGENTS, AGENTS, looks_like_address};
 use std::net::Ipv4Addr;
 
@@ -13,7 +13,7 @@ pub(super) struct Misspelt {
 }
 
 /// What is wrong with the first of these words, together with those after it.
-pub(super) fn misspelt(words: &[Word]) -> Option<Misspelt> {
+pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
     let first = words.first()?.text;
     let say = |words: usize, message: String, meant: &str| {
         Some(Misspelt { words, message, cure: format!("write `{meant}`") })
@@ -66,7 +66,7 @@ pub(super) fn misspelt(words: &[Word]) -> Option<Misspelt> {
     }
     if first == "Filesystem" && words.get(1).is_some_and(|next| next.text.starts_with("/dev/")) {
         let types = ["ext2", "ext3", "ext4", "xfs", "btrfs", "reiserfs", "jfs", "ocfs2", "gfs2"];
-        let own = |word: &&Word| word.text.starts_with('/') || types.contains(&word.text);
+        let own = |word: &&ConfigWord| word.text.starts_with('/') || types.contains(&word.text);
         let count = 1 + words[1..].iter().take(3).take_while(own).count();
         let whole: Vec<&str> = words[..count].iter().map(|word| word.text).collect();
         let message = "two colons separate Filesystem from what it gets, and no blanks".into();
@@ -87,7 +87,7 @@ fn apart(word: &str) -> Option<String> {
 }
 
 /// `10.0.0.1 24 eth0`, `10.0.0.1/24 eth0`: how many words it takes, and as it was meant.
-fn in_words(words: &[Word]) -> Option<(usize, String)> {
+fn in_words(words: &[ConfigWord]) -> Option<(usize, String)> {
     let (address, rest) = words.split_first()?;
     let mut meant = address.text.to_owned();
     let mut rest = rest.iter().map(|word| word.text).peekable();
@@ -115,9 +115,9 @@ fn is_card(name: &str) -> bool {
 }
 
 /// How many words an address was written in: `10.0.0.1 / 24`, `10.0.0.1 /24`, `10.0.0.1/ 24`.
-fn parts(words: &[Word]) -> usize {
+fn parts(words: &[ConfigWord]) -> usize {
     let digit = |text: &str| text.starts_with(|c: char| c.is_ascii_digit());
-    let goes_on = |pair: &&[Word]| {
+    let goes_on = |pair: &&[ConfigWord]| {
         let (one, next) = (pair[0].text, pair[1].text);
         let mask = next == "/" || next.strip_prefix('/').is_some_and(digit);
         // An empty part at the end is nothing to complain about.

@@ -1,12 +1,12 @@
 //! `stonith` and `stonith_host`: the device that each node shoots with.
 use super::super::diagnostic::{At, Diagnostics, Located};
-use super::super::fence::{self, Device, DeviceKind, Method, Parameters, RawDevice};
-use super::Word;
+use super::super::fence::{self, DeviceKind, FenceDevice, Method, Parameters, RawDevice};
+use super::ConfigWord;
 use super::hacf::HaCf;
 use std::path::PathBuf;
 
 /// One of these lines.
-pub(super) struct Line {
+pub(super) struct StonithLine {
     at: At,
     /// The node that may use it, lower-case; `None`: all.
     from: Option<String>,
@@ -14,14 +14,19 @@ pub(super) struct Line {
     parameters: Parameters,
 }
 
-impl Line {
+impl StonithLine {
     fn serves(&self, node: &str) -> bool {
         self.from.as_deref().is_none_or(|from| from == node)
     }
 }
 
 /// Reads a line.
-pub(super) fn read(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Diagnostics) {
+pub(super) fn read(
+    hacf: &mut HaCf,
+    name: ConfigWord,
+    words: &[ConfigWord],
+    report: &mut Diagnostics,
+) {
     let host = name.text == "stonith_host";
     let (from, rest) = match (host, words) {
         (true, [from, rest @ ..]) => (Some(from.text.to_ascii_lowercase()), rest),
@@ -56,7 +61,12 @@ pub(super) fn read(hacf: &mut HaCf, name: Word, words: &[Word], report: &mut Dia
         Parameters::File(PathBuf::from(file.text))
     };
     let from = from.filter(|from| from != "*");
-    hacf.stonith.push(Line { at: name.at, from, plugin: plugin.text.to_owned(), parameters });
+    hacf.stonith.push(StonithLine {
+        at: name.at,
+        from,
+        plugin: plugin.text.to_owned(),
+        parameters,
+    });
 }
 
 /// The devices of the nodes: as in Heartbeat the last line that a node may use is its device.
@@ -91,7 +101,7 @@ pub(super) fn devices(hacf: &HaCf, report: &mut Diagnostics) -> Vec<RawDevice> {
         devices.push(RawDevice {
             at: line.at,
             nodes: nodes.map(|(_, node)| Located::new(node.value.clone(), line.at)).collect(),
-            device: Device {
+            device: FenceDevice {
                 nodes: Vec::new(),
                 kind: DeviceKind::Stonith {
                     plugin: line.plugin.clone(),

@@ -1,7 +1,7 @@
 //! `reannounce`, `announce_check` and `neighbours`, of a group or of one of its addresses.
 use super::super::announcing::{Announcing, NEIGHBOURS_MAX};
 use super::super::diagnostic::{At, Diagnostics, Located};
-use super::table::Table;
+use super::table::TomlTable;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 use toml::de::DeValue;
@@ -11,16 +11,16 @@ const EVERY_MAX: Duration = Duration::from_secs(86_400);
 
 /// What is written of it.
 #[derive(Clone, Default)]
-pub(super) struct Announced {
+pub(super) struct RawAnnouncing {
     every: Option<Duration>,
     check: Option<Located<bool>>,
     neighbours: Option<Located<Vec<Ipv4Addr>>>,
 }
 
-impl Announced {
-    pub(super) fn read(table: &Table, report: &mut Diagnostics) -> Announced {
+impl RawAnnouncing {
+    pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> RawAnnouncing {
         let check = table.boolean("announce_check", report);
-        Announced {
+        RawAnnouncing {
             every: read_every(table, report),
             check: check.map(|check| Located::new(check, table.at("announce_check"))),
             neighbours: read_neighbours(table, report),
@@ -28,9 +28,9 @@ impl Announced {
     }
 
     /// What is not written here holds as written there.
-    pub(super) fn or(self, other: &Announced) -> Announced {
+    pub(super) fn or(self, other: &RawAnnouncing) -> RawAnnouncing {
         let other = other.clone();
-        Announced {
+        RawAnnouncing {
             every: self.every.or(other.every),
             check: self.check.or(other.check),
             neighbours: self.neighbours.or(other.neighbours),
@@ -64,7 +64,7 @@ impl Announced {
     }
 }
 
-fn read_every(table: &Table, report: &mut Diagnostics) -> Option<Duration> {
+fn read_every(table: &TomlTable, report: &mut Diagnostics) -> Option<Duration> {
     let value = table.value("reannounce")?;
     match value.value {
         DeValue::Boolean(false) => return Some(Duration::ZERO),
@@ -78,7 +78,7 @@ fn read_every(table: &Table, report: &mut Diagnostics) -> Option<Duration> {
     Some(every.value)
 }
 
-fn read_neighbours(table: &Table, report: &mut Diagnostics) -> Option<Located<Vec<Ipv4Addr>>> {
+fn read_neighbours(table: &TomlTable, report: &mut Diagnostics) -> Option<Located<Vec<Ipv4Addr>>> {
     let texts = table.strings("neighbours", report)?;
     if let Some(extra) = texts.get(NEIGHBOURS_MAX) {
         let message = format!("{} neighbours: at most {NEIGHBOURS_MAX}", texts.len());

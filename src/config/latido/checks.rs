@@ -2,7 +2,7 @@
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::monitor::EACH_HOST;
 use super::super::{Check, Protocol, Question, values};
-use super::table::Table;
+use super::table::TomlTable;
 use std::time::Duration;
 use toml::de::DeValue;
 
@@ -17,7 +17,7 @@ const KINDS: [(&str, &[&str]); 5] = [
 const TIMES: [&str; 4] = ["every", "timeout", "rise", "fall"];
 
 /// The checks of a resource.
-pub(super) fn read(table: &Table, report: &mut Diagnostics) -> Vec<Check> {
+pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Vec<Check> {
     let Some(value) = table.value("check") else { return Vec::new() };
     let tables = match value.value {
         DeValue::Table(_) => table.table("check", "a check", report).into_iter().collect(),
@@ -33,11 +33,11 @@ pub(super) fn read(table: &Table, report: &mut Diagnostics) -> Vec<Check> {
 }
 
 /// The check of a watched service, in which `{host}` stands for each of its hosts.
-pub(super) fn of_watch(table: &Table, report: &mut Diagnostics) -> Option<Check> {
+pub(super) fn of_watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Check> {
     read_one(&table.table("check", "a check", report)?, true, report)
 }
 
-fn read_one(table: &Table, of_watch: bool, report: &mut Diagnostics) -> Option<Check> {
+fn read_one(table: &TomlTable, of_watch: bool, report: &mut Diagnostics) -> Option<Check> {
     let services = Protocol::ALL.map(Protocol::word);
     let kinds: Vec<&str> = KINDS.iter().map(|(key, _)| *key).chain(services).collect();
     // Those of http and https are the same.
@@ -78,7 +78,7 @@ fn read_one(table: &Table, of_watch: bool, report: &mut Diagnostics) -> Option<C
 }
 
 fn question(
-    table: &Table,
+    table: &TomlTable,
     kind: &str,
     of_watch: bool,
     report: &mut Diagnostics,

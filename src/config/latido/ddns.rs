@@ -1,17 +1,17 @@
 //! `[[ddns]]`.
 use super::super::ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};
-use super::super::desk::Login;
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::suggest::did_you_mean;
-use super::desk::{enclosed, group_names, path, word};
-use super::table::{Table, keys_of};
+use super::super::web::Login;
+use super::table::{TomlTable, keys_of};
+use super::web::{enclosed, group_names, path, word};
 use std::time::Duration;
 
 /// More names than these are a mistake.
 const NAMES_MAX: usize = 32;
 
 /// Reads all of them.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Vec<Ddns> {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<Ddns> {
     let tables = document.tables("ddns", "[[ddns]]", report);
     let all: Vec<Ddns> =
         tables.iter().filter_map(|table| read_one(table, document, report)).collect();
@@ -23,7 +23,7 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Vec<Ddns> {
     all
 }
 
-fn read_one(table: &Table, document: &Table, report: &mut Diagnostics) -> Option<Ddns> {
+fn read_one(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> Option<Ddns> {
     table.only(keys_of("[[ddns]]"), report);
     let words = DdnsProvider::ALL.map(|(word, ..)| word);
     let Some(written) = word(table, "provider", &words, report) else {
@@ -69,7 +69,7 @@ fn read_one(table: &Table, document: &Table, report: &mut Diagnostics) -> Option
     })
 }
 
-fn names(table: &Table, report: &mut Diagnostics) -> Vec<String> {
+fn names(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
     let sample = "such as `names = [\"office.example.org\"]`";
     let written = table.strings("names", report).unwrap_or_default();
     if written.is_empty() && (!table.has("names") || table.strings("names", report).is_some()) {
@@ -97,7 +97,7 @@ fn is_name(name: &str) -> bool {
     name.len() <= 253 && name.contains('.') && name.split('.').all(part)
 }
 
-fn server(table: &Table, provider: DdnsProvider, report: &mut Diagnostics) -> Option<String> {
+fn server(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) -> Option<String> {
     let is_web = provider != DdnsProvider::NameServer;
     let Some(written) = table.string("server", report) else {
         let usual = provider.usual_server();
@@ -135,7 +135,7 @@ fn is_web_address(text: &str) -> bool {
     rest.is_some_and(|rest| !rest.is_empty() && !rest.starts_with('/') && !rest.contains(odd))
 }
 
-fn login(table: &Table, provider: DdnsProvider, report: &mut Diagnostics) -> Option<Login> {
+fn login(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) -> Option<Login> {
     let (user, password_file) =
         (table.string("user", report), path(table, "password_file", report));
     let word = provider.word();
@@ -163,7 +163,7 @@ fn login(table: &Table, provider: DdnsProvider, report: &mut Diagnostics) -> Opt
 }
 
 /// The group whose owner tells it: the first one, if none is written.
-fn group(table: &Table, document: &Table, report: &mut Diagnostics) -> Option<String> {
+fn group(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> Option<String> {
     let names = group_names(document);
     let Some(written) = table.string("group", report) else {
         let first = names.first().filter(|_| !table.has("group")).cloned();
@@ -181,7 +181,7 @@ fn group(table: &Table, document: &Table, report: &mut Diagnostics) -> Option<St
     Some(written.value)
 }
 
-fn ask(table: &Table, report: &mut Diagnostics) -> Vec<String> {
+fn ask(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
     let Some(written) = table.strings("ask", report) else {
         return Ddns::ASK.map(str::to_owned).to_vec();
     };

@@ -1,12 +1,12 @@
 //! `[[fence]]` and `[self_fence]`.
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::fence::{
-    self, Device, DeviceKind, Method, Options, Parameters, RawDevice, Relay, SelfFence,
+    self, DeviceKind, DeviceOptions, FenceDevice, Method, Parameters, RawDevice, Relay, SelfFence,
 };
 use super::super::files;
 use super::super::suggest::did_you_mean;
 use super::panel;
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -26,12 +26,12 @@ const HOW: &str = "start it with `command = [\"/path\"]`, `agent = \"fence_ipmil
                    `witness = \"pico\"`";
 
 /// Reads all devices.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Vec<RawDevice> {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawDevice> {
     let tables = document.tables("fence", "[[fence]]", report);
     tables.iter().filter_map(|table| read_device(table, report)).collect()
 }
 
-fn read_device(table: &Table, report: &mut Diagnostics) -> Option<RawDevice> {
+fn read_device(table: &TomlTable, report: &mut Diagnostics) -> Option<RawDevice> {
     table.only(keys_of("[[fence]]"), report);
     let nodes = read_nodes(table, report);
     let kinds: Vec<&str> = KINDS.into_iter().filter(|key| table.has(key)).collect();
@@ -73,11 +73,12 @@ fn read_device(table: &Table, report: &mut Diagnostics) -> Option<RawDevice> {
         report.error(table.at("on"), message, "remove it");
     }
     let on = on.unwrap_or(true);
-    let device = Device { nodes: Vec::new(), kind: kind?, method, timeout, tries, test_every, on };
+    let device =
+        FenceDevice { nodes: Vec::new(), kind: kind?, method, timeout, tries, test_every, on };
     Some(RawDevice { at: table.at, nodes, device })
 }
 
-fn read_nodes(table: &Table, report: &mut Diagnostics) -> Vec<Located<String>> {
+fn read_nodes(table: &TomlTable, report: &mut Diagnostics) -> Vec<Located<String>> {
     let lower = |node: Located<String>| Located::new(node.value.to_ascii_lowercase(), node.at);
     let cure = "add `node = \"b\"`, or `nodes = [\"a\", \"b\"]`";
     let nodes: Vec<_> = match (table.has("node"), table.has("nodes")) {
@@ -97,7 +98,7 @@ fn read_nodes(table: &Table, report: &mut Diagnostics) -> Vec<Located<String>> {
     nodes
 }
 
-fn read_method(table: &Table, report: &mut Diagnostics) -> Method {
+fn read_method(table: &TomlTable, report: &mut Diagnostics) -> Method {
     let Some(text) = table.string("method", report) else { return Method::Off };
     match text.value.as_str() {
         "off" => Method::Off,
@@ -113,7 +114,7 @@ fn read_method(table: &Table, report: &mut Diagnostics) -> Method {
 }
 
 fn limit(
-    table: &Table,
+    table: &TomlTable,
     key: &'static str,
     most: Duration,
     default: Duration,
@@ -128,18 +129,18 @@ fn limit(
 }
 
 /// Reports the keys that mean nothing for this kind of device.
-fn refuse(table: &Table, keys: &[&'static str], kind: &str, report: &mut Diagnostics) {
+fn refuse(table: &TomlTable, keys: &[&'static str], kind: &str, report: &mut Diagnostics) {
     for key in keys.iter().filter(|key| table.has(key)) {
         report.error(table.at(key), format!("`{key}` means nothing for {kind}"), "remove it");
     }
 }
 
-fn read_command_device(table: &Table, report: &mut Diagnostics) -> Option<DeviceKind> {
+fn read_command_device(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind> {
     refuse(table, &["options", "params", "params_file"], "a command: write arguments", report);
     read_command(table, report).map(DeviceKind::Command)
 }
 
-fn read_relay(table: &Table, report: &mut Diagnostics) -> Option<DeviceKind> {
+fn read_relay(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind> {
     refuse(table, &["options", "params", "params_file", "method"], "a relay", report);
     let pin = panel::pin(table, "gpio", report)?;
     let sense = panel::pin(table, "sense", report);
@@ -154,13 +155,13 @@ fn read_relay(table: &Table, report: &mut Diagnostics) -> Option<DeviceKind> {
     Some(DeviceKind::Gpio(Relay { pin, pulse, sense, settle }))
 }
 
-fn read_witness(table: &Table, report: &mut Diagnostics) -> Option<DeviceKind> {
+fn read_witness(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind> {
     let kind = "a witness's relay: it gives the power back by itself";
     refuse(table, &["options", "params", "params_file", "method", "on"], kind, report);
     Some(DeviceKind::Witness(table.string("witness", report)?.value.to_ascii_lowercase()))
 }
 
-fn read_command(table: &Table, report: &mut Diagnostics) -> Option<Vec<String>> {
+fn read_command(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<String>> {
     let words = table.strings("command", report)?;
     let Some(program) = words.first() else {
         report.error(table.at("command"), "an empty command", "name a program with its full path");
@@ -173,7 +174,7 @@ fn read_command(table: &Table, report: &mut Diagnostics) -> Option<Vec<String>> 
     Some(words.into_iter().map(|word| word.value).collect())
 }
 
-fn read_agent(table: &Table, report: &mut Diagnostics) -> Option<DeviceKind> {
+fn read_agent(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind> {
     refuse(table, &["params", "params_file"], "an agent: write `options`", report);
     let agent = table.string("agent", report)?;
     let bare = !agent.value.contains('/');
@@ -195,7 +196,7 @@ fn read_agent(table: &Table, report: &mut Diagnostics) -> Option<DeviceKind> {
     Some(DeviceKind::Agent { agent: agent.value, options })
 }
 
-fn read_stonith(table: &Table, report: &mut Diagnostics) -> Option<DeviceKind> {
+fn read_stonith(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind> {
     let plugin = table.string("stonith", report)?;
     let odd = |c: char| c.is_whitespace() || c.is_control();
     if plugin.value.is_empty() || plugin.value.starts_with('-') || plugin.value.contains(odd) {
@@ -233,8 +234,10 @@ fn read_stonith(table: &Table, report: &mut Diagnostics) -> Option<DeviceKind> {
 }
 
 /// The table `options`: names and values of any simple type.
-fn read_options(table: &Table, report: &mut Diagnostics) -> Options {
-    let Some(table) = table.table("options", "options", report) else { return Options::default() };
+fn read_options(table: &TomlTable, report: &mut Diagnostics) -> DeviceOptions {
+    let Some(table) = table.table("options", "options", report) else {
+        return DeviceOptions::default();
+    };
     let mut options = Vec::new();
     for (key, value) in table.table.iter() {
         let name = key.get_ref().to_string();
@@ -267,7 +270,7 @@ fn read_options(table: &Table, report: &mut Diagnostics) -> Options {
         let message = format!("more than {OPTIONS_MAX} options, or {OPTION_BYTES_MAX} bytes");
         report.error(table.at, message, "remove some");
     }
-    Options(options)
+    DeviceOptions(options)
 }
 
 /// Whether an option of this name holds a secret.
@@ -279,7 +282,7 @@ fn is_secret(name: &str) -> bool {
 
 /// Warns if others may read a file with passwords in it.
 pub(super) fn check_private(path: &Path, devices: &[RawDevice], at: At, report: &mut Diagnostics) {
-    let secret = |options: &Options| options.0.iter().any(|(name, _)| is_secret(name));
+    let secret = |options: &DeviceOptions| options.0.iter().any(|(name, _)| is_secret(name));
     let holds = devices.iter().any(|device| match &device.device.kind {
         DeviceKind::Command(_) | DeviceKind::Gpio(_) | DeviceKind::Witness(_) => false,
         DeviceKind::Agent { options, .. } => secret(options),
@@ -295,7 +298,7 @@ pub(super) fn check_private(path: &Path, devices: &[RawDevice], at: At, report: 
 }
 
 /// Reads `[self_fence]`.
-pub(super) fn read_own(document: &Table, report: &mut Diagnostics) -> Option<SelfFence> {
+pub(super) fn read_own(document: &TomlTable, report: &mut Diagnostics) -> Option<SelfFence> {
     let table = document.table("self_fence", "[self_fence]", report)?;
     table.only(keys_of("[self_fence]"), report);
     if !table.has("command") {

@@ -2,10 +2,10 @@
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::raw::{RawGroup, RawResource};
 use super::super::suggest::did_you_mean;
-use super::super::{Address, Failback, Kind, Monitoring, announcing, values};
-use super::announcing::Announced;
-use super::table::{Table, keys_of};
-use super::{checks, kinds, monitoring};
+use super::super::{AddressConfig, Failback, Monitoring, ResourceSpec, announcing, values};
+use super::announcing::RawAnnouncing;
+use super::table::{TomlTable, keys_of};
+use super::{checks, monitoring, resource_kinds};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -46,7 +46,7 @@ fn common() -> Vec<&'static str> {
 }
 
 /// Reads all groups.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Vec<RawGroup> {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGroup> {
     let nodes = document.table("cluster", "[cluster]", &mut Diagnostics::default());
     // What is wrong with it was said.
     let cluster = nodes.and_then(|table| table.string("name", &mut Diagnostics::default()));
@@ -81,8 +81,8 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Vec<RawGroup> 
         let lower = |node: Located<String>| Located::new(node.value.to_ascii_lowercase(), node.at);
         let failback = read_failback(&table, report);
         let group = name.as_ref().map_or("", |name| &name.value);
-        let announced = Announced::read(&table, report);
-        let usual = Usual { cluster: &cluster, group, announced, monitoring: &monitoring };
+        let announced = RawAnnouncing::read(&table, report);
+        let usual = GroupDefaults { cluster: &cluster, group, announced, monitoring: &monitoring };
         let resources = table
             .tables("resources", "a resource", report)
             .into_iter()
@@ -101,7 +101,7 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Vec<RawGroup> 
 }
 
 /// `"99.9%"`: the part of the time in which the group is to be served.
-fn objective(table: &Table, report: &mut Diagnostics) -> Option<f64> {
+fn objective(table: &TomlTable, report: &mut Diagnostics) -> Option<f64> {
     let written = table.string("objective", report)?;
     let percent = written.value.trim().trim_end_matches('%').trim().replace(',', ".");
     match percent.parse::<f64>() {
@@ -114,7 +114,7 @@ fn objective(table: &Table, report: &mut Diagnostics) -> Option<f64> {
     }
 }
 
-fn read_failback(table: &Table, report: &mut Diagnostics) -> Failback {
+fn read_failback(table: &TomlTable, report: &mut Diagnostics) -> Failback {
     let Some(text) = table.string("failback", report) else { return Failback::Auto };
     match text.value.as_str() {
         "auto" => Failback::Auto,
@@ -133,16 +133,16 @@ fn read_failback(table: &Table, report: &mut Diagnostics) -> Failback {
 }
 
 /// What holds for all resources of a group.
-struct Usual<'a> {
+struct GroupDefaults<'a> {
     cluster: &'a str,
     group: &'a str,
-    announced: Announced,
+    announced: RawAnnouncing,
     monitoring: &'a Monitoring,
 }
 
 fn read_resource(
-    table: &Table,
-    usual: &Usual<'_>,
+    table: &TomlTable,
+    usual: &GroupDefaults<'_>,
     report: &mut Diagnostics,
 ) -> Option<RawResource> {
     let found: Vec<_> = KINDS.iter().filter(|(key, ..)| table.has(key)).collect();
@@ -159,12 +159,12 @@ fn read_resource(
         [("address", ..)] => read_address(table, usual, report),
         [("service", ..)] => read_service(table, report),
         [("script", ..)] => read_script(table, report),
-        [("run", ..)] => kinds::run(table, report),
-        [("mount", ..)] => kinds::mount(table, report),
-        [("drbd", ..)] => kinds::drbd(table, report),
-        [("route", ..)] => kinds::route(table, report),
-        [("source", ..)] => kinds::source(table, report),
-        [("ocf", ..)] => kinds::ocf(table, &common, report),
+        [("run", ..)] => resource_kinds::run(table, report),
+        [("mount", ..)] => resource_kinds::mount(table, report),
+        [("drbd", ..)] => resource_kinds::drbd(table, report),
+        [("route", ..)] => resource_kinds::route(table, report),
+        [("source", ..)] => resource_kinds::source(table, report),
+        [("ocf", ..)] => resource_kinds::ocf(table, &common, report),
         [] => {
             let cure = "start it with `address = \"192.168.0.20/24\"`, `service = \"vsftpd\"` or \
                         `script = \"/path\"`";
@@ -199,7 +199,7 @@ fn read_resource(
 }
 
 /// Reports the keys that mean nothing for a kind of resource that has only `keys`.
-fn refuse(table: &Table, keys: &[&str], kind: &str, report: &mut Diagnostics) {
+fn refuse(table: &TomlTable, keys: &[&str], kind: &str, report: &mut Diagnostics) {
     let others = KINDS.iter().flat_map(|(_, _, keys)| *keys);
     for key in others.filter(|key| table.has(key) && !keys.contains(key)) {
         let message = format!("`{key}` means nothing for {kind}");
@@ -207,7 +207,11 @@ fn refuse(table: &Table, keys: &[&str], kind: &str, report: &mut Diagnostics) {
     }
 }
 
-fn read_address(table: &Table, usual: &Usual<'_>, report: &mut Diagnostics) -> Option<Kind> {
+fn read_address(
+    table: &TomlTable,
+    usual: &GroupDefaults<'_>,
+    report: &mut Diagnostics,
+) -> Option<ResourceSpec> {
     let text = table.string("address", report)?;
     // Blanks at its ends and around its `/` mean nothing.
     let (address, bits) = match text.value.split_once('/') {
@@ -257,7 +261,7 @@ fn read_address(table: &Table, usual: &Usual<'_>, report: &mut Diagnostics) -> O
         parsed
     });
     let interface = interface.map(|name| name.value);
-    let announced = Announced::read(table, report);
+    let announced = RawAnnouncing::read(table, report);
     announced.check_family(address, report);
     let mut announcing = announced.or(&usual.announced).announcing();
     if address.is_ipv6() {
@@ -268,7 +272,7 @@ fn read_address(table: &Table, usual: &Usual<'_>, report: &mut Diagnostics) -> O
         .boolean("virtual_mac", report)
         .filter(|wanted| *wanted)
         .map(|_| announcing::virtual_mac(usual.cluster, usual.group, address));
-    Some(Kind::Address(Address {
+    Some(ResourceSpec::Address(AddressConfig {
         address,
         prefix,
         interface,
@@ -280,7 +284,7 @@ fn read_address(table: &Table, usual: &Usual<'_>, report: &mut Diagnostics) -> O
     }))
 }
 
-fn read_service(table: &Table, report: &mut Diagnostics) -> Option<Kind> {
+fn read_service(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let text = table.string("service", report)?;
     let name = text.value.strip_suffix(".service").unwrap_or(&text.value).to_string();
     let odd = |c: char| c == '/' || c.is_whitespace() || c.is_control();
@@ -296,7 +300,7 @@ fn read_service(table: &Table, report: &mut Diagnostics) -> Option<Kind> {
         let message = format!("`{name}` is an address, not a service");
         report.stops_group(text.at, message, format!("write `{{ address = \"{name}\" }}`"));
     }
-    Some(Kind::Service { name, script_dirs: read_dirs(table, report) })
+    Some(ResourceSpec::Service { name, script_dirs: read_dirs(table, report) })
 }
 
 /// The service of a command that starts it.
@@ -309,7 +313,7 @@ fn service_meant(text: &str) -> Option<&str> {
     (!name.contains('/') && !name.starts_with('-')).then_some(name)
 }
 
-fn read_script(table: &Table, report: &mut Diagnostics) -> Option<Kind> {
+fn read_script(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let text = table.string("script", report)?;
     let script_dirs = read_dirs(table, report);
     let bare = !text.value.is_empty() && !text.value.contains('/') && !script_dirs.is_empty();
@@ -319,10 +323,10 @@ fn read_script(table: &Table, report: &mut Diagnostics) -> Option<Kind> {
     }
     let args = table.strings("args", report).unwrap_or_default();
     let args = args.into_iter().map(|arg| arg.value).collect();
-    Some(Kind::Script { script: PathBuf::from(text.value), args, script_dirs })
+    Some(ResourceSpec::Script { script: PathBuf::from(text.value), args, script_dirs })
 }
 
-fn read_dirs(table: &Table, report: &mut Diagnostics) -> Vec<PathBuf> {
+fn read_dirs(table: &TomlTable, report: &mut Diagnostics) -> Vec<PathBuf> {
     let dirs = table.strings("script_dirs", report).unwrap_or_default();
     for dir in dirs.iter().filter(|dir| !dir.value.starts_with('/')) {
         report.error(dir.at, format!("`{}` is not a full path", dir.value), "start it with `/`");

@@ -1,7 +1,7 @@
 //! `[health]`.
-use super::super::Health;
+use super::super::HealthLimits;
 use super::super::diagnostic::Diagnostics;
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 use std::time::Duration;
 use toml::de::DeValue;
 
@@ -9,10 +9,10 @@ use toml::de::DeValue;
 const SHORTEST: Duration = Duration::from_secs(1);
 
 /// Reads `[health]`.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Option<Health> {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<HealthLimits> {
     let table = document.table("health", "[health]", report)?;
     table.only(keys_of("[health]"), report);
-    let mut health = Health::default();
+    let mut health = HealthLimits::default();
     health.temperature = number(&table, "temperature", 30..=150, health.temperature, report);
     health.usual_temperature = table.value("temperature").is_none();
     health.disk_errors = number(&table, "disk_errors", 1..=1_000_000, health.disk_errors, report);
@@ -37,7 +37,7 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Option<Health>
 
 /// A number, or false for none at all.
 fn number<'a>(
-    table: &Table<'a>,
+    table: &TomlTable<'a>,
     key: &'a str,
     range: std::ops::RangeInclusive<u32>,
     default: Option<u32>,

@@ -3,12 +3,12 @@ use super::super::Hooks;
 use super::super::diagnostic::Diagnostics;
 use super::super::hooks::EVENTS;
 use super::super::suggest::did_you_mean;
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 use std::time::Duration;
 use toml::de::DeValue;
 
 /// Reads `[hooks]`.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Option<Hooks> {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Hooks> {
     let table = document.table("hooks", "[hooks]", report)?;
     table.only(keys_of("[hooks]"), report);
     let program = match table.value("program").map(|value| value.value) {

@@ -5,7 +5,7 @@ use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::suggest::did_you_mean;
 use super::super::{Mac, Medium, Wire, values};
 use super::panel;
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -28,7 +28,7 @@ pub(super) struct Links {
 }
 
 /// Reads all links.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Links {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Links {
     let mut links = Links::default();
     for table in document.tables("link", "[[link]]", report) {
         table.only(keys_of("[[link]]"), report);
@@ -66,7 +66,7 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Links {
 }
 
 /// A heartbeat wire: no medium, for it carries no frames.
-fn read_wire(table: &Table, report: &mut Diagnostics) -> Option<Located<Wire>> {
+fn read_wire(table: &TomlTable, report: &mut Diagnostics) -> Option<Located<Wire>> {
     let others = ["udp", "ethernet", "serial", "interface", "port", "group", "ttl", "peers"];
     refuse(table, &others, "gpio", report);
     refuse(table, &["vlan", "ethertype", "direct"], "gpio", report);
@@ -81,7 +81,7 @@ fn read_wire(table: &Table, report: &mut Diagnostics) -> Option<Located<Wire>> {
 }
 
 /// Reports the keys that mean nothing for this kind of link.
-fn refuse(table: &Table, keys: &[&'static str], kind: &str, report: &mut Diagnostics) {
+fn refuse(table: &TomlTable, keys: &[&'static str], kind: &str, report: &mut Diagnostics) {
     for key in keys.iter().filter(|key| table.has(key)) {
         report.error(
             table.at(key),
@@ -91,7 +91,7 @@ fn refuse(table: &Table, keys: &[&'static str], kind: &str, report: &mut Diagnos
     }
 }
 
-fn read_serial(table: &Table, report: &mut Diagnostics) -> Option<Medium> {
+fn read_serial(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> {
     const OTHERS: [&str; 7] = ["interface", "port", "group", "ttl", "peers", "vlan", "ethertype"];
     refuse(table, &OTHERS, "serial", report);
     if table.has("direct") {
@@ -110,7 +110,7 @@ fn read_serial(table: &Table, report: &mut Diagnostics) -> Option<Medium> {
     Some(Medium::Serial { device: PathBuf::from(device.value), baud, line })
 }
 
-fn read_udp(table: &Table, report: &mut Diagnostics) -> Option<Medium> {
+fn read_udp(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> {
     refuse(table, &["vlan", "ethertype"], "udp", report);
     refuse(table, &SERIAL_ONLY, "udp", report);
     let kind = table.string("udp", report)?;
@@ -152,7 +152,7 @@ fn read_udp(table: &Table, report: &mut Diagnostics) -> Option<Medium> {
     }
 }
 
-fn read_ethernet(table: &Table, report: &mut Diagnostics) -> Option<Medium> {
+fn read_ethernet(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> {
     refuse(table, &["interface", "port", "group", "ttl"], "raw Ethernet", report);
     refuse(table, &SERIAL_ONLY, "raw Ethernet", report);
     let interface = table.string("ethernet", report)?;
@@ -190,7 +190,7 @@ fn owner_of(ethertype: u16) -> Option<&'static str> {
 }
 
 /// No peers: everybody.
-fn read_macs(table: &Table, report: &mut Diagnostics) -> Vec<Mac> {
+fn read_macs(table: &TomlTable, report: &mut Diagnostics) -> Vec<Mac> {
     let mut macs = Vec::new();
     let written = table.strings("peers", report);
     if written.as_ref().is_some_and(Vec::is_empty) {
@@ -215,7 +215,7 @@ fn read_macs(table: &Table, report: &mut Diagnostics) -> Vec<Mac> {
     macs
 }
 
-fn read_group(table: &Table, report: &mut Diagnostics) -> Option<IpAddr> {
+fn read_group(table: &TomlTable, report: &mut Diagnostics) -> Option<IpAddr> {
     const CURE: &str = "such as \"239.255.6.94\" (224.0.0.0/4) or \"ff02::6:94\" (ff00::/8)";
     let Some(text) = table.string("group", report) else {
         if !table.has("group") {
@@ -232,7 +232,7 @@ fn read_group(table: &Table, report: &mut Diagnostics) -> Option<IpAddr> {
     }
 }
 
-fn read_peers(table: &Table, report: &mut Diagnostics) -> Vec<String> {
+fn read_peers(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
     let peers = table.strings("peers", report).unwrap_or_default();
     if peers.is_empty() {
         let cure = "add `peers = [\"192.168.0.21\", \"192.168.0.22\"]`: addresses of all nodes; \

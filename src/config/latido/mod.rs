@@ -2,23 +2,23 @@
 mod announcing;
 mod checks;
 mod ddns;
-mod desk;
 mod fence;
 mod group;
 mod health;
 mod hooks;
-mod kinds;
 mod link;
 mod monitor;
 mod monitoring;
 mod panel;
 mod programs;
 mod references;
+mod resource_kinds;
 mod sync;
 mod syntax;
 mod table;
 mod uplink;
 mod watchdog;
+mod web;
 pub(super) mod witness;
 
 use super::characters::Syntax;
@@ -26,13 +26,13 @@ use super::diagnostic::{At, Diagnostics, Located};
 use super::fence::{RawFencing, default_stop_failure};
 use super::raw::{Raw, RawTiming};
 use super::suggest::did_you_mean;
-use super::{KeyRing, Keys, Log, Rule, Source, StopFailure, files, keys, values};
+use super::{ClusterKeys, ConfigSource, KeyRing, Log, Rule, StopFailure, files, keys, values};
 pub use link::{ETHERTYPE, PORT};
 pub use monitor::plan_of;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 pub(super) use sync::own_place;
-use table::{TOP, Table, keys_of};
+use table::{TOP, TomlTable, keys_of};
 use toml::de::{DeTable, DeValue};
 
 /// Longest cluster name, in bytes; long enough for the one made of eight node names.
@@ -43,7 +43,7 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
     let cure = "write one as docs/configuration.md shows, or name it with --config";
     let (file, text) = files::text(report, path, Syntax::Toml, cure)?;
     let document = syntax::parse(&text, file, report)?;
-    let document = Table::document(document.get_ref(), file);
+    let document = TomlTable::document(document.get_ref(), file);
     document.only(&TOP, report);
     let (cluster, nodes) = read_cluster(&document, report);
     let witnesses = read_witnesses(&document, report);
@@ -58,7 +58,7 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
     let syncs = sync::read(&document, &mut groups, &timing.failback_delay, report);
     let uplinks = uplink::read(&document, &nodes, &mut groups, report);
     Some(Raw {
-        source: Source::Latido(path.to_path_buf()),
+        source: ConfigSource::Latido(path.to_path_buf()),
         whole: At::file(file),
         cluster,
         nodes,
@@ -77,7 +77,7 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
         hooks: hooks::read(&document, report),
         programs: programs::read(&document, report),
         environment: programs::environment(&document, report),
-        desk: desk::read(&document, report),
+        desk: web::read(&document, report),
         syncs,
         uplinks,
         monitor: monitor::read(&document, report),
@@ -102,7 +102,7 @@ pub fn link_of(text: &str) -> Result<super::Link, String> {
     if let Some(fault) = faults.first() {
         return Err(fault.message().to_owned());
     }
-    let links = link::read(&Table::document(document.get_ref(), file), &mut report);
+    let links = link::read(&TomlTable::document(document.get_ref(), file), &mut report);
     let found = report.finish();
     if let Some(error) = found.iter().find(|found| found.severity == super::Severity::Error) {
         return Err(format!("{}; {}", error.message, error.cure));
@@ -112,7 +112,7 @@ pub fn link_of(text: &str) -> Result<super::Link, String> {
     Ok(super::Link { direct: !links.direct.is_empty(), ..first })
 }
 
-fn read_cluster(document: &Table, report: &mut Diagnostics) -> (String, Vec<Located<String>>) {
+fn read_cluster(document: &TomlTable, report: &mut Diagnostics) -> (String, Vec<Located<String>>) {
     let Some(table) = document.table("cluster", "[cluster]", report) else {
         if !document.has("cluster") {
             let cure =
@@ -153,7 +153,7 @@ fn read_cluster(document: &Table, report: &mut Diagnostics) -> (String, Vec<Loca
     (name.map(|name| name.value).unwrap_or_default(), nodes)
 }
 
-fn read_witnesses(document: &Table, report: &mut Diagnostics) -> Vec<Located<String>> {
+fn read_witnesses(document: &TomlTable, report: &mut Diagnostics) -> Vec<Located<String>> {
     let mut witnesses = Vec::new();
     for table in document.tables("witness", "[[witness]]", report) {
         table.only(keys_of("[[witness]]"), report);
@@ -171,7 +171,7 @@ fn read_witnesses(document: &Table, report: &mut Diagnostics) -> Vec<Located<Str
     witnesses
 }
 
-fn read_timing(document: &Table, report: &mut Diagnostics) -> RawTiming {
+fn read_timing(document: &TomlTable, report: &mut Diagnostics) -> RawTiming {
     let table = document.table("timing", "[timing]", report);
     if let Some(table) = &table {
         table.only(keys_of("[timing]"), report);
@@ -195,7 +195,7 @@ const MEANING: &str = "\"assume-dead\" for two nodes: a silent peer counts as de
                        path cut both nodes will own every group; \"fencing\" for two nodes that \
                        can switch each other off; or \"majority\" for three to eight";
 
-fn read_quorum(document: &Table, report: &mut Diagnostics) -> (Rule, StopFailure, RawFencing) {
+fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFailure, RawFencing) {
     let mut fencing = RawFencing::none(document.at);
     let errors = report.errors();
     fencing.devices = fence::read(document, report);
@@ -218,14 +218,14 @@ fn read_quorum(document: &Table, report: &mut Diagnostics) -> (Rule, StopFailure
     (rule, read_stop_failure(&table, rule, own, report), fencing)
 }
 
-fn read_takeover_max(document: &Table, report: &mut Diagnostics) -> Option<Located<Duration>> {
+fn read_takeover_max(document: &TomlTable, report: &mut Diagnostics) -> Option<Located<Duration>> {
     // That it is missing, or no table, was said.
     let is_table = matches!(document.value("quorum")?.value, DeValue::Table(_));
     let table = is_table.then(|| document.table("quorum", "[quorum]", report))??;
     table.duration("takeover_max", report)
 }
 
-fn read_rule(table: &Table, report: &mut Diagnostics) -> Rule {
+fn read_rule(table: &TomlTable, report: &mut Diagnostics) -> Rule {
     match table.string("rule", report) {
         Some(rule) => match rule.value.as_str() {
             "assume-dead" => {}
@@ -245,7 +245,7 @@ fn read_rule(table: &Table, report: &mut Diagnostics) -> Rule {
 /// Reads `stop_failure`; if it is not written, it follows from the rule. `own`: this machine can
 /// reset itself.
 fn read_stop_failure(
-    table: &Table,
+    table: &TomlTable,
     rule: Rule,
     own: bool,
     report: &mut Diagnostics,
@@ -277,11 +277,11 @@ fn read_stop_failure(
 }
 
 fn read_keys(
-    document: &Table,
+    document: &TomlTable,
     path: &Path,
     ring: KeyRing<'_>,
     report: &mut Diagnostics,
-) -> Option<Keys> {
+) -> Option<ClusterKeys> {
     const CURE: &str = "make a key with `latido keygen`, and add `[keys]` with \
                         `file = \"/etc/latido/keys\"`";
     let Some(table) = document.table("keys", "[keys]", report) else {
@@ -317,7 +317,7 @@ fn read_keys(
     }
 }
 
-fn read_log(document: &Table, report: &mut Diagnostics) -> Log {
+fn read_log(document: &TomlTable, report: &mut Diagnostics) -> Log {
     let Some(table) = document.table("log", "[log]", report) else { return Log::default() };
     table.only(keys_of("[log]"), report);
     let mut file = |key: &'static str| {
@@ -352,7 +352,7 @@ fn read_log(document: &Table, report: &mut Diagnostics) -> Log {
 }
 
 /// Default 1, the lowest real-time priority: it suffices to come before all ordinary processes.
-fn read_realtime(document: &Table, report: &mut Diagnostics) -> Option<u8> {
+fn read_realtime(document: &TomlTable, report: &mut Diagnostics) -> Option<u8> {
     let Some(value) = document.value("realtime") else { return Some(1) };
     match value.value {
         DeValue::Boolean(false) => None,

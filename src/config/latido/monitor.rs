@@ -1,11 +1,12 @@
 //! `[monitor]` and `[[watch]]`: everybody's services, by mon's keywords.
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::monitor::keywords::{
-    self, GLOBAL, INHERITED, Keywords, Kind, OWN_GLOBAL, OWN_SERVICE, PERIOD, SERVICE, TAG, is_tag,
+    self, GLOBAL, INHERITED, Keywords, OWN_GLOBAL, OWN_SERVICE, PERIOD, SERVICE, TAG, ValueKind,
+    is_tag,
 };
-use super::super::monitor::{Plan, Service, Settings, Watch, is_variable};
+use super::super::monitor::{MonPlan, MonSettings, Service, Watch, is_variable};
 use super::checks;
-use super::table::Table;
+use super::table::TomlTable;
 use std::path::Path;
 use toml::de::{DeTable, DeValue};
 
@@ -14,11 +15,11 @@ const OF_SERVICE: [Keywords; 3] = [SERVICE, INHERITED, OWN_SERVICE];
 const SERVICE_PARTS: [&str; 5] = ["name", "check", "environment", "notify", "period"];
 
 /// Reads all of it.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Plan {
-    let mut plan = Plan::default();
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> MonPlan {
+    let mut plan = MonPlan::default();
     if let Some(table) = document.table("monitor", "[monitor]", report) {
         plan.settings = settings(&table, &[GLOBAL, OWN_GLOBAL], &["alias", "view"], report);
-        super::desk::path(&table, "mon_cf", report);
+        super::web::path(&table, "mon_cf", report);
         plan.aliases = lists(&table.tables("alias", "[[monitor.alias]]", report), "lines", report);
         plan.views = lists(&table.tables("view", "[[monitor.view]]", report), "watches", report);
     }
@@ -32,20 +33,20 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Plan {
     plan
 }
 
-/// The plan that [`Plan::tables`] has written.
+/// The plan that [`MonPlan::tables`] has written.
 ///
 /// # Errors
 /// The first thing that is wrong with the text.
-pub fn plan_of(text: &str) -> Result<Plan, String> {
+pub fn plan_of(text: &str) -> Result<MonPlan, String> {
     let mut report = Diagnostics::default();
     let file = report.file(Path::new("the watches"), text);
     let document = DeTable::parse(text).map_err(|fault| fault.message().to_owned())?;
-    let plan = read(&Table::document(document.get_ref(), file), &mut report);
+    let plan = read(&TomlTable::document(document.get_ref(), file), &mut report);
     let error = report.finish().into_iter().find(|found| found.is_error());
     error.map_or(Ok(plan), |error| Err(error.to_string()))
 }
 
-fn watch(table: &Table, report: &mut Diagnostics) -> Option<Watch> {
+fn watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Watch> {
     let name = name(table, report)?;
     let hosts = table.has("hosts").then(|| texts(table, "hosts", report));
     for host in hosts.iter().flatten() {
@@ -59,7 +60,7 @@ fn watch(table: &Table, report: &mut Diagnostics) -> Option<Watch> {
     let mut watch = Watch { name, hosts, services: Vec::new() };
     if ["check", "monitor", "traptimeout"].iter().any(|key| table.has(key)) {
         // A watch with one service needs no table for it; both have the same name.
-        watch.services.extend(service(table, &Settings::default(), &["hosts"], report));
+        watch.services.extend(service(table, &MonSettings::default(), &["hosts"], report));
         return Some(watch);
     }
     let shared = settings(table, &OF_SERVICE, &["name", "hosts", "service"], report);
@@ -75,8 +76,8 @@ fn watch(table: &Table, report: &mut Diagnostics) -> Option<Watch> {
 
 /// `shared`: what its watch says for all its services. `others`: keys that are not the service's.
 fn service(
-    table: &Table,
-    shared: &Settings,
+    table: &TomlTable,
+    shared: &MonSettings,
     others: &[&str],
     report: &mut Diagnostics,
 ) -> Option<Service> {
@@ -114,7 +115,7 @@ fn service(
     Some(service)
 }
 
-fn name(table: &Table, report: &mut Diagnostics) -> Option<String> {
+fn name(table: &TomlTable, report: &mut Diagnostics) -> Option<String> {
     if !table.has("name") {
         report.error(table.at, "this has no name", "add `name = \"…\"`");
     }
@@ -127,11 +128,11 @@ fn name(table: &Table, report: &mut Diagnostics) -> Option<String> {
 
 /// Tables with a name and a list of texts.
 fn lists(
-    tables: &[Table],
+    tables: &[TomlTable],
     key: &'static str,
     report: &mut Diagnostics,
 ) -> Vec<(String, Vec<String>)> {
-    let one = |table: &Table| {
+    let one = |table: &TomlTable| {
         table.only(&["name", key], report);
         let items = texts(table, key, report).into_iter().map(|item| item.value).collect();
         Some((name(table, report)?, items))
@@ -140,7 +141,7 @@ fn lists(
 }
 
 /// One text, or a list of them.
-fn texts(table: &Table, key: &'static str, report: &mut Diagnostics) -> Vec<Located<String>> {
+fn texts(table: &TomlTable, key: &'static str, report: &mut Diagnostics) -> Vec<Located<String>> {
     match table.value(key).map(|value| value.value) {
         Some(DeValue::String(_)) => table.string(key, report).into_iter().collect(),
         _ => table.strings(key, report).unwrap_or_default(),
@@ -149,25 +150,25 @@ fn texts(table: &Table, key: &'static str, report: &mut Diagnostics) -> Vec<Loca
 
 /// The keywords of a table, which may have `others` besides.
 fn settings(
-    table: &Table,
+    table: &TomlTable,
     known: &[Keywords],
     others: &[&str],
     report: &mut Diagnostics,
-) -> Settings {
+) -> MonSettings {
     table.only(&[&keywords::names(known), others].concat(), report);
-    let mut settings = Settings::default();
+    let mut settings = MonSettings::default();
     for &(key, kind) in known.iter().flat_map(|keywords| *keywords) {
         let Some(value) = table.value(key) else { continue };
         let values = match value.value {
-            DeValue::Boolean(yes) if kind == Kind::Flag => vec![yes.to_string()],
+            DeValue::Boolean(yes) if kind == ValueKind::Flag => vec![yes.to_string()],
             DeValue::Integer(number) => vec![number.to_string()],
             _ => texts(table, key, report).into_iter().map(|text| text.value).collect(),
         };
         // Hosts and directories are lists, which mon writes on one line.
         let values = match (kind, key) {
-            (Kind::Alerts, _) => values,
+            (ValueKind::Alerts, _) => values,
             (_, "mondir" | "alertdir") => vec![values.join(":")],
-            (Kind::Command, _) if values.len() > 1 => {
+            (ValueKind::Command, _) if values.len() > 1 => {
                 let cure = "write it as mon does: \"tcp.monitor -p 631\"";
                 report.error(table.at(key), format!("`{key}` is one text"), cure);
                 Vec::new()

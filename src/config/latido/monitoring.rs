@@ -3,7 +3,7 @@
 use super::super::diagnostic::Diagnostics;
 use super::super::suggest::did_you_mean;
 use super::super::{Monitoring, Stray};
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 use std::time::Duration;
 use toml::de::DeValue;
 
@@ -23,7 +23,7 @@ const DAY: Duration = Duration::from_secs(86_400);
 const SHORTEST: Duration = Duration::from_millis(100);
 
 /// What holds for every resource that says nothing else.
-pub(super) fn usual(document: &Table, report: &mut Diagnostics) -> Monitoring {
+pub(super) fn usual(document: &TomlTable, report: &mut Diagnostics) -> Monitoring {
     let Some(table) = document.table("resources", "[resources]", report) else {
         return Monitoring::default();
     };
@@ -32,7 +32,7 @@ pub(super) fn usual(document: &Table, report: &mut Diagnostics) -> Monitoring {
 }
 
 /// The keys of `table`; what it does not have is as in `usual`.
-pub(super) fn read(table: &Table, usual: &Monitoring, report: &mut Diagnostics) -> Monitoring {
+pub(super) fn read(table: &TomlTable, usual: &Monitoring, report: &mut Diagnostics) -> Monitoring {
     let mut monitoring = usual.clone();
     if let Some(value) = table.value("monitor") {
         monitoring.every = match value.value {
@@ -68,7 +68,7 @@ pub(super) fn read(table: &Table, usual: &Monitoring, report: &mut Diagnostics) 
 }
 
 fn span<'a>(
-    table: &Table<'a>,
+    table: &TomlTable<'a>,
     key: &'a str,
     shortest: Duration,
     report: &mut Diagnostics,

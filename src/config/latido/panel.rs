@@ -1,10 +1,10 @@
 //! `[panel]`, and how a pin is written.
 use super::super::Panel;
 use super::super::diagnostic::Diagnostics;
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 
 /// Reads `[panel]`.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Panel {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Panel {
     let Some(table) = document.table("panel", "[panel]", report) else { return Panel::default() };
     table.only(keys_of("[panel]"), report);
     let mut read = |key| pin(&table, key, report);
@@ -17,7 +17,11 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Panel {
 }
 
 /// Reads a pin; whether it is there, the machine says.
-pub(super) fn pin<'a>(table: &Table<'a>, key: &'a str, report: &mut Diagnostics) -> Option<String> {
+pub(super) fn pin<'a>(
+    table: &TomlTable<'a>,
+    key: &'a str,
+    report: &mut Diagnostics,
+) -> Option<String> {
     let text = table.string(key, report)?;
     let rest = text.value.strip_prefix('!').unwrap_or(&text.value);
     let (chip, line) = rest.rsplit_once(':').unwrap_or(("gpiochip0", rest));

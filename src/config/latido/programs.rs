@@ -1,11 +1,11 @@
 //! `[[program]]` and `[environment]`.
 use super::super::Program;
 use super::super::diagnostic::Diagnostics;
-use super::kinds;
-use super::table::{Table, keys_of};
+use super::resource_kinds;
+use super::table::{TomlTable, keys_of};
 
 /// Reads `[[program]]`.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Vec<Program> {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<Program> {
     let mut programs = Vec::new();
     for table in document.tables("program", "[[program]]", report) {
         table.only(keys_of("[[program]]"), report);
@@ -25,6 +25,6 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Vec<Program> {
 }
 
 /// Reads `[environment]`.
-pub(super) fn environment(document: &Table, report: &mut Diagnostics) -> Vec<(String, String)> {
-    kinds::texts(document, "environment", report)
+pub(super) fn environment(document: &TomlTable, report: &mut Diagnostics) -> Vec<(String, String)> {
+    resource_kinds::texts(document, "environment", report)
 }

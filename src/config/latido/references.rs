@@ -3,11 +3,11 @@ use super::super::Rule;
 use super::super::compare::rule_name;
 use super::super::diagnostic::Diagnostics;
 use super::super::references::{RawReferences, Settle, probe_by_default};
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 use toml::de::DeValue;
 
 /// Reads the references.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> RawReferences {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> RawReferences {
     let Some(table) = document.table("references", "[references]", report) else {
         return RawReferences::default();
     };
@@ -21,7 +21,7 @@ pub(super) fn read(document: &Table, report: &mut Diagnostics) -> RawReferences 
     }
 }
 
-fn read_settle(table: &Table, report: &mut Diagnostics) -> Settle {
+fn read_settle(table: &TomlTable, report: &mut Diagnostics) -> Settle {
     match table.value("settle").map(|value| (value.value, value)) {
         None => Settle::Usual,
         Some((DeValue::Boolean(false), _)) => Settle::Never,
@@ -35,7 +35,7 @@ fn read_settle(table: &Table, report: &mut Diagnostics) -> Settle {
 }
 
 /// Whether addresses are probed before they are taken over.
-pub(super) fn read_probe(document: &Table, rule: Rule, report: &mut Diagnostics) -> bool {
+pub(super) fn read_probe(document: &TomlTable, rule: Rule, report: &mut Diagnostics) -> bool {
     // What is wrong with the table itself has been reported with its rule.
     let table = document.table("quorum", "[quorum]", &mut Diagnostics::default());
     let written =

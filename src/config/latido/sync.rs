@@ -2,9 +2,9 @@
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::raw::RawGroup;
 use super::super::suggest::did_you_mean;
-use super::super::{Failback, FileSync, Kind, WhenUnsure};
-use super::desk::word;
-use super::table::{Table, keys_of};
+use super::super::{Failback, FileSync, ResourceSpec, WhenUnsure};
+use super::table::{TomlTable, keys_of};
+use super::web::word;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
@@ -32,7 +32,7 @@ pub(in super::super) fn own_place(path: &Path) -> Option<&'static str> {
 
 /// Reads all of them. Each of their groups needs the condition that tells how its files are.
 pub(super) fn read(
-    document: &Table,
+    document: &TomlTable,
     groups: &mut [RawGroup],
     failback_delay: &Located<Duration>,
     report: &mut Diagnostics,
@@ -100,7 +100,7 @@ pub(super) fn read(
 /// disk below the mount point, and be hidden at a takeover.
 fn check_mounts(paths: &[PathBuf], groups: &[RawGroup], report: &mut Diagnostics) {
     for resource in groups.iter().flat_map(|group| &group.resources) {
-        let Kind::Mount(mount) = &resource.kind else { continue };
+        let ResourceSpec::Mount(mount) = &resource.kind else { continue };
         let mounted = &mount.directory;
         let overlaps = |path: &&PathBuf| path.starts_with(mounted) || mounted.starts_with(path);
         if let Some(path) = paths.iter().find(overlaps) {
@@ -122,7 +122,7 @@ fn show(span: Duration) -> String {
 
 /// The place of the group that a table names; the only one, if it names none.
 pub(super) fn group_of(
-    table: &Table,
+    table: &TomlTable,
     groups: &[RawGroup],
     title: &str,
     report: &mut Diagnostics,
@@ -147,7 +147,7 @@ pub(super) fn group_of(
     found
 }
 
-fn read_paths(table: &Table, taken: &[PathBuf], report: &mut Diagnostics) -> Vec<PathBuf> {
+fn read_paths(table: &TomlTable, taken: &[PathBuf], report: &mut Diagnostics) -> Vec<PathBuf> {
     const SAMPLE: &str = "such as `paths = [\"/var/www\"]`";
     let written = table.strings("paths", report).unwrap_or_default();
     if written.is_empty() && (!table.has("paths") || table.strings("paths", report).is_some()) {

@@ -219,7 +219,7 @@ pub(super) fn keys_of(table: &str) -> &'static [&'static str] {
 
 /// A table of the document.
 #[derive(Clone, Copy)]
-pub(super) struct Table<'a> {
+pub(super) struct TomlTable<'a> {
     pub(super) table: &'a DeTable<'a>,
     /// How people call it: `[timing]`.
     pub(super) name: &'static str,
@@ -228,7 +228,7 @@ pub(super) struct Table<'a> {
 }
 
 /// A value of a table.
-pub(super) struct Value<'a> {
+pub(super) struct TomlValue<'a> {
     pub(super) value: &'a DeValue<'a>,
     pub(super) at: At,
     key: &'a str,
@@ -238,10 +238,10 @@ fn at_of<T>(file: usize, spanned: &Spanned<T>) -> At {
     At::span(file, spanned.span().start, spanned.span().end)
 }
 
-impl<'a> Table<'a> {
+impl<'a> TomlTable<'a> {
     /// The document itself.
     pub(super) fn document(table: &'a DeTable<'a>, file: usize) -> Self {
-        Table { table, name: "the file", at: At::file(file), file }
+        TomlTable { table, name: "the file", at: At::file(file), file }
     }
 
     /// Reports every key that is not in `known`.
@@ -266,9 +266,9 @@ impl<'a> Table<'a> {
     }
 
     /// A value of any type.
-    pub(super) fn value(&self, key: &'a str) -> Option<Value<'a>> {
+    pub(super) fn value(&self, key: &'a str) -> Option<TomlValue<'a>> {
         let value = self.table.get(key)?;
-        Some(Value { value: value.get_ref(), at: at_of(self.file, value), key })
+        Some(TomlValue { value: value.get_ref(), at: at_of(self.file, value), key })
     }
 
     /// The place of a value, or else of the table.
@@ -358,7 +358,7 @@ impl<'a> Table<'a> {
                     texts.push(Located::new(text.to_string(), at));
                 }
                 other => {
-                    Value { value: other, at, key }.wrong::<()>("a list of texts", report);
+                    TomlValue { value: other, at, key }.wrong::<()>("a list of texts", report);
                 }
             }
         }
@@ -387,7 +387,7 @@ impl<'a> Table<'a> {
                     lists.extend(self.text(key, item, report).map(|text| vec![text]));
                 }
                 other => {
-                    Value { value: other, at, key }.wrong::<()>(WANTED, report);
+                    TomlValue { value: other, at, key }.wrong::<()>(WANTED, report);
                 }
             }
         }
@@ -405,7 +405,7 @@ impl<'a> Table<'a> {
             DeValue::String(text) if !text.contains('\0') => {
                 Some(Located::new(text.to_string(), at))
             }
-            other => Value { value: other, at, key }.wrong("a text", report),
+            other => TomlValue { value: other, at, key }.wrong("a text", report),
         }
     }
 
@@ -415,10 +415,10 @@ impl<'a> Table<'a> {
         key: &'a str,
         name: &'static str,
         report: &mut Diagnostics,
-    ) -> Option<Table<'a>> {
+    ) -> Option<TomlTable<'a>> {
         let value = self.value(key)?;
         match value.value {
-            DeValue::Table(table) => Some(Table { table, name, at: value.at, file: self.file }),
+            DeValue::Table(table) => Some(TomlTable { table, name, at: value.at, file: self.file }),
             _ => value.wrong(&format!("a table: {name}"), report),
         }
     }
@@ -429,7 +429,7 @@ impl<'a> Table<'a> {
         key: &'a str,
         name: &'static str,
         report: &mut Diagnostics,
-    ) -> Vec<Table<'a>> {
+    ) -> Vec<TomlTable<'a>> {
         let Some(value) = self.value(key) else { return Vec::new() };
         let wanted = if name.starts_with('[') {
             format!("a list of tables: write {name} with two brackets on each side")
@@ -444,9 +444,11 @@ impl<'a> Table<'a> {
         for item in items.iter() {
             let at = at_of(self.file, item);
             match item.get_ref() {
-                DeValue::Table(table) => tables.push(Table { table, name, at, file: self.file }),
+                DeValue::Table(table) => {
+                    tables.push(TomlTable { table, name, at, file: self.file })
+                }
                 other => {
-                    Value { value: other, at, key }.wrong::<()>(&wanted, report);
+                    TomlValue { value: other, at, key }.wrong::<()>(&wanted, report);
                 }
             }
         }
@@ -454,7 +456,7 @@ impl<'a> Table<'a> {
     }
 }
 
-impl Value<'_> {
+impl TomlValue<'_> {
     /// Reports a value of the wrong type.
     pub(super) fn wrong<T>(&self, wanted: &str, report: &mut Diagnostics) -> Option<T> {
         let message = format!("`{}` is {}", self.key, type_name(self.value));

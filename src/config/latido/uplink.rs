@@ -2,9 +2,9 @@
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::raw::{RawGroup, RawResource};
 use super::super::suggest::did_you_mean;
-use super::super::{Address, Kind, Monitoring, UPLINK_CONDITION, Uplink, values};
+use super::super::{AddressConfig, Monitoring, ResourceSpec, UPLINK_CONDITION, Uplink, values};
 use super::sync::group_of;
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ const UPLINKS_MAX: usize = 8;
 
 /// Reads all of them. An address that belongs to one becomes a resource of its group.
 pub(super) fn read(
-    document: &Table,
+    document: &TomlTable,
     nodes: &[Located<String>],
     groups: &mut [RawGroup],
     report: &mut Diagnostics,
@@ -66,7 +66,11 @@ fn meet(one: &Uplink, other: &Uplink) -> bool {
     all || one.nodes.iter().any(|node| other.nodes.contains(node))
 }
 
-fn read_one(table: &Table, groups: &mut [RawGroup], report: &mut Diagnostics) -> Option<Uplink> {
+fn read_one(
+    table: &TomlTable,
+    groups: &mut [RawGroup],
+    report: &mut Diagnostics,
+) -> Option<Uplink> {
     for (key, sample) in [("name", "name = \"fibre\""), ("interface", "interface = \"eth0\"")] {
         if !table.has(key) {
             report.error(table.at, format!("this way out has no {key}"), format!("add `{sample}`"));
@@ -146,7 +150,7 @@ fn read_one(table: &Table, groups: &mut [RawGroup], report: &mut Diagnostics) ->
     Some(uplink)
 }
 
-fn read_times(table: &Table, uplink: &mut Uplink, report: &mut Diagnostics) {
+fn read_times(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) {
     let (tenth, hour, day) =
         (Duration::from_millis(100), Duration::from_secs(3600), Duration::from_secs(86_400));
     for (key, place, least, most) in [
@@ -194,25 +198,25 @@ fn read_address(text: &Located<String>, report: &mut Diagnostics) -> Option<(Ipv
 }
 
 /// Whoever owns the group has the address, and belongs where a way out is.
-fn join(group: &mut RawGroup, (address, bits): (Ipv4Addr, u8), interface: &str, table: &Table) {
+fn join(group: &mut RawGroup, (address, bits): (Ipv4Addr, u8), interface: &str, table: &TomlTable) {
     if !group.needs.iter().any(|known| known.value == UPLINK_CONDITION) {
         group.needs.push(Located::new(UPLINK_CONDITION.to_owned(), table.at));
     }
     let known = group.resources.iter_mut().find_map(|resource| match &mut resource.kind {
-        Kind::Address(known) if known.address == address => Some(known),
+        ResourceSpec::Address(known) if known.address == address => Some(known),
         _ => None,
     });
     if let Some(known) = known {
         known.spare = true;
         return;
     }
-    let mut own = Address::new(address.into());
+    let mut own = AddressConfig::new(address.into());
     (own.prefix, own.interface) = (Some(bits), Some(interface.to_owned()));
     own.spare = true;
     let resource = RawResource {
         at: table.at("address"),
         written: format!("{address}/{bits}"),
-        kind: Kind::Address(own),
+        kind: ResourceSpec::Address(own),
         start_timeout: None,
         stop_timeout: None,
         monitoring: Monitoring::default(),

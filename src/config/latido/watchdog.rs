@@ -1,14 +1,14 @@
 //! `[watchdog]`.
 use super::super::diagnostic::Diagnostics;
-use super::super::watchdog::{RawWatchdog, Watchdog};
+use super::super::watchdog::{RawWatchdog, WatchdogConfig};
 use super::panel;
-use super::table::{Table, keys_of};
+use super::table::{TomlTable, keys_of};
 
 /// Reads `[watchdog]`.
-pub(super) fn read(document: &Table, report: &mut Diagnostics) -> Option<RawWatchdog> {
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<RawWatchdog> {
     let table = document.table("watchdog", "[watchdog]", report)?;
     table.only(keys_of("[watchdog]"), report);
-    let mut watchdog = Watchdog::default();
+    let mut watchdog = WatchdogConfig::default();
     if let Some(device) = table.string("device", report) {
         if !device.value.starts_with('/') {
             let message = format!("`{}` is not a full path", device.value);

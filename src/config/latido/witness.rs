@@ -3,19 +3,19 @@
 use super::super::characters::Syntax;
 use super::super::diagnostic::Diagnostics;
 use super::super::{Medium, files};
-use super::table::Table;
+use super::table::TomlTable;
 use super::{link, syntax};
 use std::path::{Path, PathBuf};
 
 /// The name, the clusters with their key files, and the links.
-type Found = (Option<String>, Vec<(String, PathBuf)>, Vec<Medium>);
+type RawWitness = (Option<String>, Vec<(String, PathBuf)>, Vec<Medium>);
 
 /// Reads it; `None` if nothing could be made of it, which is then reported.
-pub(in super::super) fn read(path: &Path, report: &mut Diagnostics) -> Option<Found> {
+pub(in super::super) fn read(path: &Path, report: &mut Diagnostics) -> Option<RawWitness> {
     let cure = "docs/witness.md shows how to write it";
     let (file, text) = files::text(report, path, Syntax::Toml, cure)?;
     let document = syntax::parse(&text, file, report)?;
-    let document = Table::document(document.get_ref(), file);
+    let document = TomlTable::document(document.get_ref(), file);
     document.only(&["name", "cluster", "link"], report);
     let name = document.string("name", report).map(|name| name.value);
     let mut clusters = Vec::new();

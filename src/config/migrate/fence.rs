@@ -1,13 +1,13 @@
 //! Fencing as `latido.toml` writes it.
 use super::super::fence::{TAKES, TEST_EVERY};
 use super::super::{
-    Config, Device, DeviceKind, Method, Options, Parameters, SelfFence, TIMEOUT, TRIES,
-    format_duration,
+    DeviceKind, DeviceOptions, FenceDevice, Method, NodeConfig, Parameters, SelfFence, TIMEOUT,
+    TRIES, format_duration,
 };
 use super::{quote, quote_path};
 
 /// The tables `[[fence]]` and `[self_fence]`.
-pub(super) fn write(text: &mut String, config: &Config) {
+pub(super) fn write(text: &mut String, config: &NodeConfig) {
     config.fencing.devices.iter().for_each(|device| write_device(text, config, device));
     if let Some(SelfFence { command, takes }) = &config.fencing.own {
         text.push_str(&format!("\n[self_fence]\ncommand = {}\n", list(command)));
@@ -22,7 +22,7 @@ fn list(words: &[String]) -> String {
     format!("[{}]", words.join(", "))
 }
 
-fn write_device(text: &mut String, config: &Config, device: &Device) {
+fn write_device(text: &mut String, config: &NodeConfig, device: &FenceDevice) {
     let nodes: Vec<String> =
         device.nodes.iter().filter_map(|node| config.nodes.get(*node)).cloned().collect();
     text.push_str(&format!("\n[[fence]]\nnodes = {}\n", list(&nodes)));
@@ -75,7 +75,7 @@ fn write_device(text: &mut String, config: &Config, device: &Device) {
     }
 }
 
-fn write_options(text: &mut String, options: &Options) {
+fn write_options(text: &mut String, options: &DeviceOptions) {
     if options.0.is_empty() {
         return;
     }

@@ -1,7 +1,7 @@
 //! mon's `auth.cf`: who may give which command, and whose traps are taken.
 use super::super::diagnostic::{At, Diagnostic, Diagnostics};
 use super::super::files;
-use super::Plan;
+use super::MonPlan;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
@@ -25,7 +25,7 @@ impl std::fmt::Debug for Auth {
 
 impl Auth {
     /// The rules that belong to a plan; `None`: there are none, and no port is opened.
-    pub fn of(plan: &Plan) -> (Option<Auth>, Vec<Diagnostic>) {
+    pub fn of(plan: &MonPlan) -> (Option<Auth>, Vec<Diagnostic>) {
         let Some(path) = plan.auth_file() else { return (None, Vec::new()) };
         let mut report = Diagnostics::default();
         let mut auth = Auth::default();
@@ -99,7 +99,7 @@ fn secret_text(path: &Path, report: &mut Diagnostics) -> Option<(usize, String)>
     }
 }
 
-impl Plan {
+impl MonPlan {
     /// Where `auth.cf` is: where it is said to be, or where mon looks for it, or beside `mon.cf`.
     pub(super) fn auth_file(&self) -> Option<PathBuf> {
         let usual = self.path("authfile");

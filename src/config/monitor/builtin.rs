@@ -6,7 +6,7 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Builtin {
     /// What it asks.
-    pub monitor: Monitor,
+    pub monitor: MonitorKind,
     /// At which port.
     pub port: u16,
     /// How long one host may take.
@@ -17,7 +17,7 @@ pub struct Builtin {
 
 /// What a monitor asks.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Monitor {
+pub enum MonitorKind {
     /// For an echo by ICMP.
     Ping {
         /// It fails only if no host answers.
@@ -90,14 +90,14 @@ const TYPES: [(&str, u16); 10] = [
 ];
 
 /// The options of a command line.
-struct Options {
+struct MonitorOptions {
     found: Vec<(String, String)>,
     arguments: Vec<String>,
 }
 
-impl Options {
+impl MonitorOptions {
     /// `known`: their names between blanks; one that takes a value ends with `:`.
-    fn read(words: &[String], known: &str) -> Result<Options, String> {
+    fn read(words: &[String], known: &str) -> Result<MonitorOptions, String> {
         let (mut found, mut rest) = (Vec::new(), words.iter().peekable());
         let has = |name: &str| known.split(' ').any(|one| one == name);
         while let Some(word) = rest.next_if(|word| word.starts_with('-')) {
@@ -113,7 +113,7 @@ impl Options {
             });
         }
         let found = found.into_iter().map(|(name, value)| (name.into(), value.into())).collect();
-        Ok(Options { found, arguments: rest.cloned().collect() })
+        Ok(MonitorOptions { found, arguments: rest.cloned().collect() })
     }
 
     fn all(&self, name: &str) -> Vec<String> {
@@ -154,10 +154,12 @@ impl Builtin {
             "ps" | "disk" | "freespace" => "",
             _ => return None,
         };
-        Some(Options::read(arguments, known).and_then(|options| Builtin::with(name, options)))
+        Some(
+            MonitorOptions::read(arguments, known).and_then(|options| Builtin::with(name, options)),
+        )
     }
 
-    fn with(name: &str, options: Options) -> Result<Builtin, String> {
+    fn with(name: &str, options: MonitorOptions) -> Result<Builtin, String> {
         let path = options.text("u").unwrap_or_else(|| "/".to_owned());
         let mut seconds = options.number("t")?;
         if let Some(pattern) = options.text("m").or(options.text("l")).filter(|it| needs_perl(it)) {
@@ -168,34 +170,36 @@ impl Builtin {
                 let tries = options.number("r")?.unwrap_or(3.0) + 1.0;
                 let each = seconds.take().unwrap_or(2000.0) / 1e3;
                 let slowest = options.number("s")?.map(|ms| Duration::from_secs_f64(ms / 1e3));
-                (Monitor::Ping { any: options.text("a").is_some(), slowest }, 0, tries * each)
+                (MonitorKind::Ping { any: options.text("a").is_some(), slowest }, 0, tries * each)
             }
-            "ping" => (Monitor::Ping { any: false, slowest: None }, 0, 10.0),
+            "ping" => (MonitorKind::Ping { any: false, slowest: None }, 0, 10.0),
             "http" => {
                 let agent = options.text("a").unwrap_or_else(|| "mon.d/http.monitor".to_owned());
-                (Monitor::Http { path, agent, pattern: options.text("m") }, 80, 30.0)
+                (MonitorKind::Http { path, agent, pattern: options.text("m") }, 80, 30.0)
             }
-            "https" => (Monitor::Https(path), 443, 30.0),
+            "https" => (MonitorKind::Https(path), 443, 30.0),
             "telnet" => {
                 let prompt = options.text("l").unwrap_or_else(|| "/ogin:/i".to_owned());
-                (Monitor::Telnet(prompt), 23, 10.0)
+                (MonitorKind::Telnet(prompt), 23, 10.0)
             }
-            "dns" => (Monitor::Dns(dns(&options)?), 53, options.number("timeout")?.unwrap_or(10.0)),
+            "dns" => {
+                (MonitorKind::Dns(dns(&options)?), 53, options.number("timeout")?.unwrap_or(10.0))
+            }
             "up_rtt" => {
                 let slowest = options.number("T")?.map(Duration::from_secs_f64);
                 let datagrams = options.number("U")?.unwrap_or(0.0) as u64;
-                (Monitor::Echo { datagrams, slowest }, 7, 10.0)
+                (MonitorKind::Echo { datagrams, slowest }, 7, 10.0)
             }
             "process" if !options.arguments.iter().any(|word| is_process(word)) => {
-                (Monitor::Snmp(options.text("c").unwrap_or_else(|| "public".into())), 161, 10.0)
+                (MonitorKind::Snmp(options.text("c").unwrap_or_else(|| "public".into())), 161, 10.0)
             }
-            "process" | "ps" => (Monitor::Processes, 0, 10.0),
-            "disk" | "freespace" => (Monitor::Room { mounted: name == "freespace" }, 0, 10.0),
+            "process" | "ps" => (MonitorKind::Processes, 0, 10.0),
+            "disk" | "freespace" => (MonitorKind::Room { mounted: name == "freespace" }, 0, 10.0),
             _ => {
                 let protocol = Protocol::ALL.into_iter().find(|known| known.word() == name);
                 let protocol = protocol.unwrap_or(Protocol::Tcp);
                 let seconds = if protocol == Protocol::Tcp { 10.0 } else { 30.0 };
-                (Monitor::Greeting(protocol), protocol.port().unwrap_or(23), seconds)
+                (MonitorKind::Greeting(protocol), protocol.port().unwrap_or(23), seconds)
             }
         };
         let port = match options.text("p") {
@@ -220,7 +224,7 @@ fn is_process(word: &str) -> bool {
     word.rsplit_once(':').is_some_and(|(_, counts)| counts.contains('-'))
 }
 
-fn dns(options: &Options) -> Result<Dns, String> {
+fn dns(options: &MonitorOptions) -> Result<Dns, String> {
     let mut queries = Vec::new();
     for query in options.all("query") {
         let mut parts = query.splitn(3, ':');

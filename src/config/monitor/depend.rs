@@ -33,7 +33,7 @@ pub(super) fn evaluate(
     is_well: &mut dyn FnMut((&str, &str)) -> bool,
 ) -> Result<bool, String> {
     let tokens = tokens(expression);
-    let mut reader = Reader { rest: &tokens, is_well };
+    let mut reader = DependParser { rest: &tokens, is_well };
     let value = reader.level(0, 0).filter(|_| reader.rest.is_empty());
     value.ok_or_else(|| SAMPLE.to_owned())
 }
@@ -56,12 +56,12 @@ fn tokens(text: &str) -> Vec<&str> {
     tokens
 }
 
-struct Reader<'a> {
+struct DependParser<'a> {
     rest: &'a [&'a str],
     is_well: &'a mut dyn FnMut((&str, &str)) -> bool,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> DependParser<'a> {
     fn take(&mut self) -> Option<&'a str> {
         let (first, rest) = self.rest.split_first()?;
         self.rest = rest;

@@ -1,12 +1,12 @@
 //! mon's keywords and Latido's own: where each may stand, and what its value must look like.
 use super::super::check::{CONDITION_NAME, is_condition};
 use super::super::diagnostic::{At, Diagnostics};
-use super::{Moment, Settings, depend, period};
+use super::{Moment, MonSettings, depend, period};
 use std::ops::RangeInclusive;
 
 /// What a value is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in super::super) enum Kind {
+pub(in super::super) enum ValueKind {
     Text,
     Count,
     Port,
@@ -26,12 +26,12 @@ pub(in super::super) enum Kind {
     /// It means nothing here, for this reason.
     Answered(&'static str),
 }
-use Kind::{Alerts, Answered, Command, Count, Depend, Flag, OneOf, Port, Text, Time};
+use ValueKind::{Alerts, Answered, Command, Count, Depend, Flag, OneOf, Port, Text, Time};
 
 /// Keywords with their kinds.
-pub(in super::super) type Keywords = &'static [(&'static str, Kind)];
+pub(in super::super) type Keywords = &'static [(&'static str, ValueKind)];
 
-const IN_THE_LOG: Kind = Answered("Latido's own log has what mon wrote there");
+const IN_THE_LOG: ValueKind = Answered("Latido's own log has what mon wrote there");
 /// mon's global variables.
 pub(in super::super) const GLOBAL: Keywords = &[
     ("alertdir", Text),
@@ -58,7 +58,7 @@ pub(in super::super) const GLOBAL: Keywords = &[
     ("dtlogfile", Text),
     ("dep_recur_limit", Count),
     ("startupalerts_on_reset", Flag),
-    ("exclude_period", Kind::Period),
+    ("exclude_period", ValueKind::Period),
     ("pidfile", Answered("Latido starts and ends the process that watches")),
     ("monerrfile", IN_THE_LOG),
     ("syslog_facility", IN_THE_LOG),
@@ -88,7 +88,7 @@ pub(in super::super) const SERVICE: Keywords = &[
     ("monitor", Command),
     ("allow_empty_group", Flag),
     ("exclude_hosts", Text),
-    ("exclude_period", Kind::Period),
+    ("exclude_period", ValueKind::Period),
     ("traptimeout", Time),
     ("trapduration", Time),
     ("redistribute", Command),
@@ -98,7 +98,8 @@ pub(in super::super) const SERVICE: Keywords = &[
     ("hostdepend", Depend),
 ];
 /// What it has besides. In `mon.cf` they are variables, which mon passes over: `LATIDO_ON=all`.
-pub(in super::super) const OWN_SERVICE: Keywords = &[("on", Text), ("condition", Kind::Condition)];
+pub(in super::super) const OWN_SERVICE: Keywords =
+    &[("on", Text), ("condition", ValueKind::Condition)];
 /// What a period has.
 pub(in super::super) const PERIOD: Keywords = &[
     ("alert", Alerts),
@@ -106,11 +107,11 @@ pub(in super::super) const PERIOD: Keywords = &[
     ("startupalert", Alerts),
     ("ackalert", Alerts),
     ("disablealert", Alerts),
-    ("alertevery", Kind::AlertEvery),
-    ("alertafter", Kind::AlertAfter),
+    ("alertevery", ValueKind::AlertEvery),
+    ("alertafter", ValueKind::AlertAfter),
     ("upalertafter", Time),
     ("numalerts", Count),
-    ("alertexitrange", Kind::Exits),
+    ("alertexitrange", ValueKind::Exits),
     ("no_comp_alerts", Flag),
     ("alerts_dont_count", Flag),
 ];
@@ -145,7 +146,7 @@ pub enum AlertAfter {
 }
 
 /// The keyword of this name.
-pub(in super::super) fn find(tables: &[Keywords], word: &str) -> Option<(&'static str, Kind)> {
+pub(in super::super) fn find(tables: &[Keywords], word: &str) -> Option<(&'static str, ValueKind)> {
     tables.iter().flat_map(|table| *table).find(|(known, _)| *known == word).copied()
 }
 
@@ -159,11 +160,11 @@ pub(in super::super) fn is_tag(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c))
 }
 
-impl Settings {
+impl MonSettings {
     /// Notes a value, or reports what is wrong with it. Whether it was noted.
     pub(in super::super) fn set(
         &mut self,
-        (keyword, kind): (&'static str, Kind),
+        (keyword, kind): (&'static str, ValueKind),
         value: &str,
         at: At,
         report: &mut Diagnostics,
@@ -189,7 +190,7 @@ impl Settings {
 }
 
 /// The error is the cure.
-pub(in super::super) fn judge(kind: Kind, value: &str) -> Result<(), String> {
+pub(in super::super) fn judge(kind: ValueKind, value: &str) -> Result<(), String> {
     let is_command = |line: &str| words(line).is_some_and(|words| !words.is_empty());
     let (valid, cure) = match kind {
         _ if value.contains(|c: char| c.is_control() && c != '\t') => (false, "write one line"),
@@ -198,21 +199,21 @@ pub(in super::super) fn judge(kind: Kind, value: &str) -> Result<(), String> {
         Port => (value.parse::<u16>().is_ok_and(|port| port > 0), "from 1 to 65535"),
         Time => (seconds(value).is_some(), "write a number and its unit: 30s, 5m, 1.5h or 1d"),
         Flag => (flag(value).is_some(), "write yes or no"),
-        Kind::Period => return period::evaluate(value, &Moment::default()).map(drop),
+        ValueKind::Period => return period::evaluate(value, &Moment::default()).map(drop),
         Depend => return depend::evaluate(value, &mut |_| true).map(drop),
-        Kind::Condition => (is_condition(value), CONDITION_NAME),
+        ValueKind::Condition => (is_condition(value), CONDITION_NAME),
         Command => (is_command(value), "name a program, and close every quote"),
         Alerts => {
             let command = alert(value).1;
             let cure = "such as `mail.alert root` or `exit=2-3 mail.alert root`; close every quote";
             (is_command(command) && !command.starts_with("exit="), cure)
         }
-        Kind::Exits => (range(value).is_some(), "an exit code, or a range of them: 2 or 2-5"),
-        Kind::AlertEvery => {
+        ValueKind::Exits => (range(value).is_some(), "an exit code, or a range of them: 2 or 2-5"),
+        ValueKind::AlertEvery => {
             let cure = "a time such as 1h; behind it observe_detail, ignore_summary or strict";
             (alert_every(value).is_some(), cure)
         }
-        Kind::AlertAfter => {
+        ValueKind::AlertAfter => {
             let cure = "failures in a row (3), a time (10m), or failures within a time (3 30m)";
             (alert_after(value).is_some(), cure)
         }

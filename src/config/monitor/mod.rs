@@ -1,7 +1,7 @@
 //! Everybody's services, and who is alerted when they fail: `[monitor]` and `[[watch]]` of
 //! `latido.toml`, and mon's `mon.cf` and `auth.cf`.
 //!
-//! Both kinds of files use mon's keywords (`keywords.rs`), and both become a [`Plan`]. It keeps
+//! Both kinds of files use mon's keywords (`keywords.rs`), and both become a [`MonPlan`]. It keeps
 //! each value as it was written, so that it can be written again, and shown to mon's clients.
 mod auth_cf;
 mod builtin;
@@ -13,7 +13,7 @@ mod programs;
 mod write;
 
 pub use auth_cf::Auth;
-pub use builtin::{Builtin, Dns, Monitor};
+pub use builtin::{Builtin, Dns, MonitorKind};
 pub use depend::{depends_on, holds};
 pub use keywords::{AlertAfter, Sameness, words};
 pub(super) use mon_cf::is_variable;
@@ -35,9 +35,9 @@ pub const EACH_HOST: &str = "{host}";
 
 /// Keywords with their values, in the order in which they were written. Each value is valid.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Settings(Vec<(&'static str, String)>);
+pub struct MonSettings(Vec<(&'static str, String)>);
 
-impl Settings {
+impl MonSettings {
     /// The value of a keyword.
     pub fn text(&self, keyword: &str) -> Option<&str> {
         self.all(keyword).next()
@@ -65,7 +65,7 @@ impl Settings {
     }
 
     /// Takes over what `others` say and these do not.
-    pub(super) fn inherit(&mut self, others: &Settings) {
+    pub(super) fn inherit(&mut self, others: &MonSettings) {
         let missing = others.0.iter().filter(|(keyword, _)| self.text(keyword).is_none());
         let missing: Vec<_> = missing.cloned().collect();
         self.0.extend(missing);
@@ -80,9 +80,9 @@ impl Settings {
 
 /// What is watched.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Plan {
+pub struct MonPlan {
     /// `[monitor]`, and mon's global variables.
-    pub settings: Settings,
+    pub settings: MonSettings,
     /// Hosts and their services.
     pub watches: Vec<Watch>,
     /// Cross views: a name, and the lines of mon's `alias`.
@@ -108,7 +108,7 @@ pub struct Service {
     /// Its name.
     pub name: String,
     /// How it is asked, and when.
-    pub settings: Settings,
+    pub settings: MonSettings,
     /// What is asked, if no monitor is named.
     pub check: Option<Check>,
     /// For monitors and alerts: each as `NAME=value`.
@@ -125,7 +125,7 @@ pub struct Period {
     /// Its times: [`is_in_period`].
     pub when: String,
     /// Its alerts, and how often they are sent.
-    pub settings: Settings,
+    pub settings: MonSettings,
 }
 
 /// Which node asks a service.
@@ -150,7 +150,7 @@ pub enum Dependency {
     Hosts,
 }
 
-impl Plan {
+impl MonPlan {
     /// Whether there is anything to do.
     pub fn is_wanted(&self) -> bool {
         !self.watches.is_empty() || self.settings.text("mon_cf").is_some()

@@ -5,8 +5,10 @@ use super::super::characters::Syntax;
 use super::super::diagnostic::{At, Diagnostic, Diagnostics, Severity};
 use super::super::files;
 use super::super::suggest::did_you_mean;
-use super::keywords::{self, GLOBAL, INHERITED, Kind, OWN_SERVICE, PERIOD, SERVICE, TAG, is_tag};
-use super::{Period, Plan, Service, Settings, Watch, depend};
+use super::keywords::{
+    self, GLOBAL, INHERITED, OWN_SERVICE, PERIOD, SERVICE, TAG, ValueKind, is_tag,
+};
+use super::{MonPlan, MonSettings, Period, Service, Watch, depend};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -15,8 +17,8 @@ use std::process::{Command, Stdio};
 const LARGEST: u64 = 4 << 20;
 
 /// Reads a `mon.cf` by itself.
-pub fn read_mon_cf(path: &Path) -> (Plan, Vec<Diagnostic>) {
-    let mut plan = Plan::default();
+pub fn read_mon_cf(path: &Path) -> (MonPlan, Vec<Diagnostic>) {
+    let mut plan = MonPlan::default();
     let whole = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     plan.settings.0.push(("mon_cf", whole.to_string_lossy().into_owned()));
     complete_plan(&plan, path, None)
@@ -25,15 +27,16 @@ pub fn read_mon_cf(path: &Path) -> (Plan, Vec<Diagnostic>) {
 /// The plan of the file `source`, with what its `mon_cf` adds; and all that is to be said of it on
 /// this machine, which has these groups. What `[monitor]` says counts more than `mon.cf`.
 pub fn complete_plan(
-    own: &Plan,
+    own: &MonPlan,
     source: &Path,
     groups: Option<&[String]>,
-) -> (Plan, Vec<Diagnostic>) {
-    let mut reader = Reader { plan: own.clone(), own: own.watches.len(), ..Reader::default() };
+) -> (MonPlan, Vec<Diagnostic>) {
+    let mut reader =
+        MonCfParser { plan: own.clone(), own: own.watches.len(), ..MonCfParser::default() };
     if let Some(path) = own.settings.text("mon_cf") {
         reader.read(Path::new(path));
     }
-    let Reader { mut plan, globals, mut report, places, .. } = reader;
+    let MonCfParser { mut plan, globals, mut report, places, .. } = reader;
     plan.settings.inherit(&globals);
     let mut elsewhere = Vec::new();
     let mut said = Vec::new();
@@ -57,10 +60,10 @@ pub fn complete_plan(
     (plan, found)
 }
 
-impl Plan {
+impl MonPlan {
     /// The same plan without the `mon.cf` that it was read from: for `latido.toml`.
     #[must_use]
-    pub fn standing_alone(&self) -> Plan {
+    pub fn standing_alone(&self) -> MonPlan {
         let mut plan = self.clone();
         plan.settings.0.retain(|(keyword, _)| !["mon_cf", "authfile"].contains(keyword));
         let file = self.auth_file().map(|path| path.to_string_lossy().into_owned());
@@ -86,13 +89,13 @@ enum Block {
 }
 
 #[derive(Default)]
-struct Reader {
-    plan: Plan,
+struct MonCfParser {
+    plan: MonPlan,
     /// So many watches are those of `latido.toml`.
     own: usize,
-    globals: Settings,
+    globals: MonSettings,
     /// Global variables that are settings of the services below them.
-    inherited: Settings,
+    inherited: MonSettings,
     block: Block,
     /// Where each value stands, by watch, service and value.
     places: BTreeMap<String, At>,
@@ -103,7 +106,7 @@ struct Reader {
     report: Diagnostics,
 }
 
-impl Reader {
+impl MonCfParser {
     fn read(&mut self, path: &Path) {
         let users = ["user", "alert_user"].map(|keyword| self.plan.settings.text(keyword));
         let text = match text_of(path, users.iter().any(|it| matches!(it, Some("root" | "0")))) {
@@ -248,7 +251,7 @@ impl Reader {
     }
 
     fn service(&mut self, watch: usize, name: &str, at: At) {
-        let name = self.without_comment(Kind::Count, name, at);
+        let name = self.without_comment(ValueKind::Count, name, at);
         let services = &mut self.plan.watches[watch].services;
         self.block = Block::Watch(watch, false);
         if !is_tag(name) {
@@ -279,7 +282,7 @@ impl Reader {
 
     fn setting(&mut self, number: usize, (word, value): (&str, &str), at: At) {
         let keyword = keywords::find(&[SERVICE, INHERITED, PERIOD], word);
-        let kind = keyword.map_or(Kind::Period, |(_, kind)| kind);
+        let kind = keyword.map_or(ValueKind::Period, |(_, kind)| kind);
         let value = self.without_comment(kind, value, at);
         let Watch { name: watch, services, .. } = &mut self.plan.watches[number];
         let Some(service) = services.last_mut() else { return };
@@ -315,8 +318,8 @@ impl Reader {
     }
 
     /// mon takes a comment behind a value for a part of it, and so refuses most of them.
-    fn without_comment<'a>(&mut self, kind: Kind, value: &'a str, at: At) -> &'a str {
-        let is_free = matches!(kind, Kind::Text | Kind::Command | Kind::Alerts);
+    fn without_comment<'a>(&mut self, kind: ValueKind, value: &'a str, at: At) -> &'a str {
+        let is_free = matches!(kind, ValueKind::Text | ValueKind::Command | ValueKind::Alerts);
         let Some((value, _)) = value.split_once('#').filter(|_| !is_free) else { return value };
         let message = "mon knows no comment behind a value; here it is one";
         self.report.warning(at, message, "write it on a line of its own");
@@ -360,7 +363,7 @@ impl Service {
         at: At,
         report: &mut Diagnostics,
     ) {
-        if let Err(cure) = keywords::judge(Kind::Period, when) {
+        if let Err(cure) = keywords::judge(ValueKind::Period, when) {
             report.error(at, format!("`{when}` is no period"), cure);
             when = "";
         }

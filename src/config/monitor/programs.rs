@@ -1,7 +1,7 @@
 //! Who does the work of a monitor or an alert on this machine: a program, or Latido itself. And
 //! what else can be said of a plan only when all of it is known.
 use super::keywords::words;
-use super::{AlertAfter, Builtin, On, Plan, Service, depends_on};
+use super::{AlertAfter, Builtin, MonPlan, On, Service, depends_on};
 use std::path::{Path, PathBuf};
 
 /// Who asks a service.
@@ -30,7 +30,7 @@ pub enum AlertBy {
 }
 
 /// Something that will not work as it is written.
-pub(super) struct Doubt<'a> {
+pub(super) struct MonWarning<'a> {
     pub(super) watch: &'a str,
     pub(super) service: &'a str,
     /// The value that it is about.
@@ -39,7 +39,7 @@ pub(super) struct Doubt<'a> {
     pub(super) cure: String,
 }
 
-impl Plan {
+impl MonPlan {
     /// The directories of `mondir` or `alertdir`.
     fn directories(&self, keyword: &str) -> Vec<PathBuf> {
         let usual = match keyword {
@@ -112,12 +112,12 @@ impl Plan {
     }
 
     /// What will not work on this machine, which has these groups.
-    pub(super) fn doubts(&self, groups: Option<&[String]>) -> Vec<Doubt<'_>> {
+    pub(super) fn doubts(&self, groups: Option<&[String]>) -> Vec<MonWarning<'_>> {
         let mut all = Vec::new();
         for (watch, service) in self.services() {
             let mut doubt = |value, message, cure: &str| {
                 let (watch, service, cure) = (&*watch.name, &*service.name, cure.to_owned());
-                all.push(Doubt { watch, service, value, message, cure });
+                all.push(MonWarning { watch, service, value, message, cure });
             };
             self.doubt_programs(service, &mut doubt);
             for keyword in ["depend", "alertdepend", "monitordepend", "hostdepend"] {

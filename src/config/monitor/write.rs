@@ -1,9 +1,9 @@
 //! A plan as `latido.toml` has it.
 use super::super::migrate::quote;
-use super::keywords::{self, GLOBAL, INHERITED, Kind, OWN_GLOBAL, PERIOD, SERVICE};
-use super::{Plan, Service, Settings};
+use super::keywords::{self, GLOBAL, INHERITED, OWN_GLOBAL, PERIOD, SERVICE, ValueKind};
+use super::{MonPlan, MonSettings, Service};
 
-impl Plan {
+impl MonPlan {
     /// `[monitor]` and each `[[watch]]`. Read again, they are this plan.
     pub fn tables(&self) -> String {
         let mut text = String::new();
@@ -52,15 +52,15 @@ impl Service {
     }
 }
 
-impl Settings {
+impl MonSettings {
     fn lines(&self) -> String {
         let mut text = String::new();
         for same in self.0.chunk_by(|one, other| one.0 == other.0) {
             let (keyword, value) = &same[0];
             let known = keywords::find(&[GLOBAL, OWN_GLOBAL, INHERITED, SERVICE, PERIOD], keyword);
             let value = match known.map(|(_, kind)| kind) {
-                Some(Kind::Flag | Kind::Count | Kind::Port) => value.clone(),
-                Some(Kind::Alerts) => {
+                Some(ValueKind::Flag | ValueKind::Count | ValueKind::Port) => value.clone(),
+                Some(ValueKind::Alerts) => {
                     list(&same.iter().map(|(_, line)| line.clone()).collect::<Vec<_>>())
                 }
                 _ => quote(value),

@@ -123,7 +123,7 @@ impl Pair {
         let mut pair = Pair::new();
         pair.step(0, Step::Ask(DISK, node(1), WRITTEN));
         pair.run(50);
-        assert_eq!(pair.exchange(0).reply, Reply::None);
+        assert_eq!(pair.exchange(0).reply, DiskReply::None);
         pair.boot(1, true);
         pair.run(50);
         assert_eq!(pair.exchange(1).theirs, WRITTEN);
@@ -134,12 +134,16 @@ impl Pair {
 #[test]
 fn a_request_waits_for_its_peer_is_answered_and_withdrawn() {
     let mut pair = Pair::apart();
-    assert_eq!(pair.exchange(0).reply, Reply::Given(Answer::Pending));
+    assert_eq!(pair.exchange(0).reply, DiskReply::Given(Answer::Pending));
     pair.step(1, Step::Answer(DISK, node(0), 40, Answer::Outdated));
     assert_eq!(pair.exchange(1).answer, Answer::Pending, "that was to another request");
     pair.step(1, Step::Answer(DISK, node(0), 41, Answer::Outdated));
     pair.run(1);
-    assert_eq!(pair.exchange(0).reply, Reply::Given(Answer::Outdated), "before the next heartbeat");
+    assert_eq!(
+        pair.exchange(0).reply,
+        DiskReply::Given(Answer::Outdated),
+        "before the next heartbeat"
+    );
     pair.give(0, Input::Command { id: 1, command: Command::Standby });
     pair.run(300);
     assert_eq!(pair.phase(0), Phase::Running, "the group is not given to old data");
@@ -183,9 +187,9 @@ fn a_peer_that_does_not_know_the_section_is_seen_to_ignore_it() {
     pair.boot(1, false);
     pair.run(50);
     pair.step(0, Step::Ask(DISK, node(1), WRITTEN));
-    assert_eq!(pair.exchange(0).reply, Reply::None);
+    assert_eq!(pair.exchange(0).reply, DiskReply::None);
     pair.run(50);
-    assert_eq!(pair.exchange(0).reply, Reply::Ignored);
+    assert_eq!(pair.exchange(0).reply, DiskReply::Ignored);
 }
 
 #[cfg(feature = "_record")]

@@ -1,6 +1,6 @@
 //! What the exhaustive search compares witnesses by; no part of the real thing.
 use super::Witness;
-use super::table::{Candidate, Grant, Group, Table, Voter};
+use super::table::{Table, Voter, VoterCandidate, WitnessGrant, WitnessGroup};
 use core::hash::{Hash, Hasher};
 
 impl<const CLUSTERS: usize> Witness<CLUSTERS> {
@@ -51,15 +51,15 @@ impl Table {
             (left, told, due, replaced).hash(hasher);
         }
         for candidate in candidates {
-            let Candidate { node, address, incarnation, sequence, at, due } = candidate;
+            let VoterCandidate { node, address, incarnation, sequence, at, due } = candidate;
             (node, address, incarnation, sequence, at, due).hash(hasher);
         }
         for group in groups {
-            let Group { name, term, grant, rival, listed } = group;
+            let WitnessGroup { name, term, grant, rival, listed } = group;
             (name, term, listed).hash(hasher);
             for grant in [grant, rival] {
-                let fields = |grant: &Grant| {
-                    let Grant { node, incarnation, sequence, until, owns } = *grant;
+                let fields = |grant: &WitnessGrant| {
+                    let WitnessGrant { node, incarnation, sequence, until, owns } = *grant;
                     (node, incarnation, sequence, until, owns)
                 };
                 grant.as_ref().map(fields).hash(hasher);

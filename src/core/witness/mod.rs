@@ -60,7 +60,7 @@ use chacha20poly1305::XChaCha20Poly1305;
 use health::Health;
 use heapless::{Deque, Vec};
 use power::{RELAYS, Relays, SwitchAnswer, SwitchRequest};
-use table::{Address, Due, Group, Judge, Table, Taken, Voter};
+use table::{Address, Due, FrameContext, FrameVerdict, Table, Voter, WitnessGroup};
 
 /// Keys that one cluster may accept at once, as far as a witness goes.
 pub const KEYS_MAX: usize = 8;
@@ -458,7 +458,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
             }
             return;
         };
-        let judge = Judge {
+        let judge = FrameContext {
             now: self.now,
             started: self.started,
             incarnation: self.incarnation,
@@ -467,7 +467,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         let held = table.is_bound_to(self.now, &header);
         let taken = table.take(&judge, &header, &body, me, &mut self.notes);
         // A board with relays serves one cluster: its nodes alone may ask.
-        if taken == Taken::Fresh && CLUSTERS == 1 {
+        if taken == FrameVerdict::Fresh && CLUSTERS == 1 {
             // Bound before the frame came: what was long under way moves no relay.
             let holds = held && table.is_bound_to(self.now, &header);
             let request =
@@ -475,12 +475,12 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
             self.relays.hear(self.now, self.started, &header, request, holds);
         }
         let count = match taken {
-            Taken::Fresh => &mut self.counters.fresh,
-            Taken::Doubled => &mut self.counters.doubled,
-            Taken::Unproven => &mut self.counters.unproven,
-            Taken::Replaced => &mut self.counters.replaced,
-            Taken::Full => &mut self.counters.refused,
-            Taken::FromTheFuture | Taken::Missed => {
+            FrameVerdict::Fresh => &mut self.counters.fresh,
+            FrameVerdict::Doubled => &mut self.counters.doubled,
+            FrameVerdict::Unproven => &mut self.counters.unproven,
+            FrameVerdict::Replaced => &mut self.counters.replaced,
+            FrameVerdict::Full => &mut self.counters.refused,
+            FrameVerdict::FromTheFuture | FrameVerdict::Missed => {
                 self.cloned = true;
                 &mut self.counters.own
             }
@@ -594,7 +594,7 @@ impl Table {
         Some(())
     }
 
-    fn grant_part(&self, group: &Group, voters: u32, now: Instant) -> GrantPart {
+    fn grant_part(&self, group: &WitnessGroup, voters: u32, now: Instant) -> GrantPart {
         let Some(grant) = group.binding(now) else { return GrantPart::None };
         let mut listed = self.voters.iter().filter(|voter| voter.address.voters == voters);
         let Some(voter) = listed.find(|voter| voter.node == grant.node) else {

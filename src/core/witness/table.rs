@@ -25,8 +25,8 @@ pub(super) struct Table {
     pub(super) tag: u32,
     pub(super) ciphers: Ciphers,
     pub(super) voters: Vec<Voter, VOTERS_MAX>,
-    pub(super) candidates: Vec<Candidate, CANDIDATES_MAX>,
-    pub(super) groups: Vec<Group, GROUPS_MAX>,
+    pub(super) candidates: Vec<VoterCandidate, CANDIDATES_MAX>,
+    pub(super) groups: Vec<WitnessGroup, GROUPS_MAX>,
     /// The longest lease that was claimed, or told of.
     pub(super) longest: Duration,
     /// When a frame that proved nothing was answered last.
@@ -77,7 +77,7 @@ pub(super) struct Voter {
 
 /// An incarnation that has not proven that it hears us.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Candidate {
+pub(super) struct VoterCandidate {
     pub(super) node: NodeId,
     pub(super) address: Address,
     pub(super) incarnation: Incarnation,
@@ -88,14 +88,14 @@ pub(super) struct Candidate {
 
 /// One group.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Group {
+pub(super) struct WitnessGroup {
     pub(super) name: NameHash,
     /// The highest ownership known.
     pub(super) term: Term,
     /// Our vote.
-    pub(super) grant: Option<Grant>,
+    pub(super) grant: Option<WitnessGrant>,
     /// Who else claims it.
-    pub(super) rival: Option<Grant>,
+    pub(super) rival: Option<WitnessGrant>,
     /// When a node listed it last.
     pub(super) listed: Instant,
 }
@@ -103,7 +103,7 @@ pub(super) struct Group {
 /// To whom the vote is bound, or would be: a claim that stands while the vote is bound elsewhere or
 /// nothing may be granted.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Grant {
+pub(super) struct WitnessGrant {
     pub(super) node: NodeId,
     pub(super) incarnation: Incarnation,
     /// The claim frame that set the expiry.
@@ -115,7 +115,7 @@ pub(super) struct Grant {
 
 /// What came of an authentic frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Taken {
+pub(super) enum FrameVerdict {
     Fresh,
     /// A second copy, or overtaken by a newer one.
     Doubled,
@@ -132,7 +132,7 @@ pub(super) enum Taken {
 
 /// What is needed of the witness to judge a frame.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Judge {
+pub(super) struct FrameContext {
     pub(super) now: Instant,
     pub(super) started: Instant,
     pub(super) incarnation: Incarnation,
@@ -141,30 +141,30 @@ pub(super) struct Judge {
 
 /// An echo of ours in a frame.
 #[derive(Clone, Copy, Debug)]
-struct Echo {
+struct WitnessEcho {
     sequence: u64,
     age: Duration,
 }
 
-impl Group {
+impl WitnessGroup {
     /// The grant, if it still binds at `now`.
-    pub(super) fn binding(&self, now: Instant) -> Option<Grant> {
+    pub(super) fn binding(&self, now: Instant) -> Option<WitnessGrant> {
         self.grant.filter(|grant| now < grant.until)
     }
 
-    fn standing(&self, now: Instant) -> Option<Grant> {
+    fn standing(&self, now: Instant) -> Option<WitnessGrant> {
         self.rival.filter(|rival| now < rival.until)
     }
 
     /// The claim that stands gets the vote.
-    fn pass(&mut self, now: Instant) -> Option<Grant> {
+    fn pass(&mut self, now: Instant) -> Option<WitnessGrant> {
         self.grant = self.standing(now);
         self.rival = None;
         self.grant
     }
 }
 
-impl Grant {
+impl WitnessGrant {
     fn holds(&self, node: NodeId, incarnation: Incarnation) -> bool {
         self.node == node && self.incarnation == incarnation
     }
@@ -186,12 +186,12 @@ impl Table {
     /// Judges an authentic frame and takes from it what may be taken.
     pub(super) fn take(
         &mut self,
-        judge: &Judge,
+        judge: &FrameContext,
         header: &Header,
         body: &Reader<'_>,
         me: NodeId,
         notes: &mut Notes,
-    ) -> Taken {
+    ) -> FrameVerdict {
         let address = Address { voters: body.voters, me, key: header.key };
         let same =
             |voter: &Voter| voter.node == header.node && voter.address.voters == address.voters;
@@ -199,15 +199,17 @@ impl Table {
         let voter = place.and_then(|place| self.voters.get_mut(place));
         let replaced = |voter: &Voter| voter.replaced.contains(&Some(header.incarnation));
         if voter.as_deref().is_some_and(replaced) {
-            return Taken::Replaced;
+            return FrameVerdict::Replaced;
         }
         let ours =
             |heard: &crate::wire::Heard| heard.node == me && heard.incarnation == judge.incarnation;
         let echo = body.heard.iter().find(ours);
-        let echo =
-            echo.map(|echo| Echo { sequence: echo.sequence, age: Duration::from_micros(echo.age) });
+        let echo = echo.map(|echo| WitnessEcho {
+            sequence: echo.sequence,
+            age: Duration::from_micros(echo.age),
+        });
         if echo.is_some_and(|echo| echo.sequence > judge.sent) {
-            return Taken::FromTheFuture;
+            return FrameVerdict::FromTheFuture;
         }
         let limit = bound(body, self.longest);
         let old = |sequence: u64| judge.now.since(Instant::from_micros(sequence));
@@ -226,7 +228,7 @@ impl Table {
             voter.accept(judge, header, body, address, echo.sequence);
             self.replaced(judge.now, header, body, before, notes);
             self.vote(judge, header, body, notes);
-            return Taken::Fresh;
+            return FrameVerdict::Fresh;
         }
         // The age was measured by the node's clock, which may differ from ours by 2 %.
         let timely = echo.filter(|echo| {
@@ -234,7 +236,7 @@ impl Table {
             judge.now.since(sent) <= limit + echo.age.ratio(2, 98)
         });
         if header.sequence <= voter.sequence && !on(Mutation::NewestOnly) {
-            return Taken::Doubled;
+            return FrameVerdict::Doubled;
         }
         let Some(echo) = fresh.or(timely) else {
             let other = body.heard.iter().find(|heard| heard.node == me);
@@ -244,28 +246,28 @@ impl Table {
             });
             // Not again and again.
             if gone && judge.now.since(judge.started) > PATIENCE.times(2) {
-                return Taken::Missed;
+                return FrameVerdict::Missed;
             }
             if voter.due == Due::Nothing {
                 voter.due = Due::Later;
             }
-            return Taken::Unproven;
+            return FrameVerdict::Unproven;
         };
         voter.accept(judge, header, body, address, echo.sequence);
         self.vote(judge, header, body, notes);
-        Taken::Fresh
+        FrameVerdict::Fresh
     }
 
     /// A node's first incarnation, if there is room: of the silent ones the longest silent goes.
     fn admit(
         &mut self,
-        judge: &Judge,
+        judge: &FrameContext,
         header: &Header,
         body: &Reader<'_>,
         address: Address,
-        echo: Echo,
+        echo: WitnessEcho,
         notes: &mut Notes,
-    ) -> Taken {
+    ) -> FrameVerdict {
         let kept = PATIENCE.max(self.longest);
         let mut voter = Voter {
             node: header.node,
@@ -284,18 +286,23 @@ impl Table {
             let silent = self.voters.iter_mut().min_by_key(|voter| voter.heard_at);
             let Some(silent) = silent.filter(|old| judge.now.since(old.heard_at) > kept) else {
                 notes.push(Note::new(self.tag, Event::Full(header.node)));
-                return Taken::Full;
+                return FrameVerdict::Full;
             };
             *silent = voter;
         }
         self.forget_candidates(header.node, address.voters);
         self.vote(judge, header, body, notes);
-        Taken::Fresh
+        FrameVerdict::Fresh
     }
 
     /// Remembers an unproven incarnation, so that our frames answer it and it can prove itself.
-    fn consider(&mut self, judge: &Judge, header: &Header, address: Address) -> Taken {
-        let new = Candidate {
+    fn consider(
+        &mut self,
+        judge: &FrameContext,
+        header: &Header,
+        address: Address,
+    ) -> FrameVerdict {
+        let new = VoterCandidate {
             node: header.node,
             address,
             incarnation: header.incarnation,
@@ -303,21 +310,21 @@ impl Table {
             at: judge.now,
             due: true,
         };
-        let same = |known: &&mut Candidate| {
+        let same = |known: &&mut VoterCandidate| {
             known.incarnation == new.incarnation && known.address.voters == address.voters
         };
         if let Some(known) = self.candidates.iter_mut().find(same) {
             if new.sequence > known.sequence {
                 *known = new;
             }
-            return Taken::Unproven;
+            return FrameVerdict::Unproven;
         }
         if self.candidates.push(new).is_err()
             && let Some(oldest) = self.candidates.iter_mut().min_by_key(|known| known.at)
         {
             *oldest = new;
         }
-        Taken::Unproven
+        FrameVerdict::Unproven
     }
 
     fn forget_candidates(&mut self, node: NodeId, voters: u32) {
@@ -350,7 +357,13 @@ impl Table {
     }
 
     /// Grants, renews or frees the vote by the newest frame of a node.
-    fn vote(&mut self, judge: &Judge, header: &Header, body: &Reader<'_>, notes: &mut Notes) {
+    fn vote(
+        &mut self,
+        judge: &FrameContext,
+        header: &Header,
+        body: &Reader<'_>,
+        notes: &mut Notes,
+    ) {
         self.longest = self.longest.max(Duration::from_millis(u64::from(body.longest)));
         for part in body.groups.iter() {
             if let Some(claim) = part.claim {
@@ -378,7 +391,7 @@ impl Table {
     }
 
     /// A node has stopped everything, whatever of it its list of groups still names.
-    fn farewell(&mut self, judge: &Judge, header: &Header, notes: &mut Notes) {
+    fn farewell(&mut self, judge: &FrameContext, header: &Header, notes: &mut Notes) {
         let blind = judge.now < self.blind_until(judge.started);
         for place in 0..self.groups.len() {
             let Some(group) = self.groups.get_mut(place) else { continue };
@@ -395,7 +408,7 @@ impl Table {
     }
 
     /// Tells of a new grant, and has its holder told at once.
-    fn told(&mut self, granted: Option<Grant>, group: NameHash, notes: &mut Notes) {
+    fn told(&mut self, granted: Option<WitnessGrant>, group: NameHash, notes: &mut Notes) {
         let Some(grant) = granted else { return };
         let holder = |voter: &&mut Voter| grant.holds(voter.node, voter.incarnation);
         if let Some(voter) = self.voters.iter_mut().find(holder) {
@@ -406,7 +419,7 @@ impl Table {
 
     /// Whether our vote for any group is bound to the sender of a frame.
     pub(super) fn is_bound_to(&self, now: Instant, header: &Header) -> bool {
-        let to = |grant: Grant| grant.holds(header.node, header.incarnation);
+        let to = |grant: WitnessGrant| grant.holds(header.node, header.incarnation);
         self.groups.iter().any(|group| group.binding(now).is_some_and(to))
     }
 
@@ -416,12 +429,14 @@ impl Table {
         if let Some(place) = self.groups.iter().position(|group| group.name == name) {
             return Some(place);
         }
-        let new = Group { name, term: Term::default(), grant: None, rival: None, listed: now };
+        let new =
+            WitnessGroup { name, term: Term::default(), grant: None, rival: None, listed: now };
         if self.groups.push(new).is_ok() {
             return self.groups.len().checked_sub(1);
         }
         let kept = PATIENCE.max(self.longest);
-        let unused = |group: &Group| group.binding(now).is_none() && now.since(group.listed) > kept;
+        let unused =
+            |group: &WitnessGroup| group.binding(now).is_none() && now.since(group.listed) > kept;
         let place = self.groups.iter().position(unused)?;
         *self.groups.get_mut(place)? = new;
         Some(place)
@@ -519,7 +534,7 @@ impl Table {
     }
 }
 
-impl Group {
+impl WitnessGroup {
     /// Grants or renews what the newest frame of a node claims, from its receipt on, or notes that
     /// the claim stands. What was granted anew.
     fn claim(
@@ -529,14 +544,14 @@ impl Group {
         part: &GroupPart,
         claim: ClaimPart,
         blind: bool,
-    ) -> Option<Grant> {
+    ) -> Option<WitnessGrant> {
         let (node, incarnation) = (header.node, header.incarnation);
         let until = now + Duration::from_micros(claim.lease);
         let owns = part.phase != Phase::Stopped;
-        let new = Grant { node, incarnation, sequence: header.sequence, until, owns };
+        let new = WitnessGrant { node, incarnation, sequence: header.sequence, until, owns };
         match self.binding(now) {
             Some(old) if old.holds(node, incarnation) => {
-                self.grant = Some(Grant { until: until.max(old.until), ..new });
+                self.grant = Some(WitnessGrant { until: until.max(old.until), ..new });
                 None
             }
             None if !blind => {
@@ -563,14 +578,14 @@ impl Group {
         header: &Header,
         part: &GroupPart,
         blind: bool,
-    ) -> Option<Grant> {
-        let theirs = |grant: &Grant| grant.holds(header.node, header.incarnation);
+    ) -> Option<WitnessGrant> {
+        let theirs = |grant: &WitnessGrant| grant.holds(header.node, header.incarnation);
         self.rival = self.rival.filter(|rival| !theirs(rival));
         let held = self.grant.as_ref().is_some_and(theirs);
         if held && part.phase == Phase::Stopped { self.free(now, blind) } else { None }
     }
 
-    fn free(&mut self, now: Instant, blind: bool) -> Option<Grant> {
+    fn free(&mut self, now: Instant, blind: bool) -> Option<WitnessGrant> {
         self.grant = None;
         if blind { None } else { self.pass(now) }
     }
@@ -579,7 +594,7 @@ impl Group {
 impl Voter {
     fn accept(
         &mut self,
-        judge: &Judge,
+        judge: &FrameContext,
         header: &Header,
         body: &Reader<'_>,
         address: Address,

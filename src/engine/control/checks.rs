@@ -1,18 +1,18 @@
 //! The list of checks that the checks companion is to run.
-use latido_api::checks::{Place, PlacedCheck};
-use latido_config::Config;
+use latido_api::checks::{CheckId, PlacedCheck};
+use latido_config::NodeConfig;
 use latido_core::id::GroupId;
-use latido_node::resource::{Board, Health};
+use latido_node::resource::{ResourceHealth, ResourceTable};
 
 /// All of them.
-pub(super) fn placed(config: &Config) -> Vec<PlacedCheck> {
+pub(super) fn placed(config: &NodeConfig) -> Vec<PlacedCheck> {
     let mut checks = Vec::new();
     for (group, known) in config.groups.iter().enumerate() {
         for (resource, one) in known.resources.iter().enumerate() {
             checks.extend(one.checks.iter().enumerate().map(|(number, check)| PlacedCheck {
                 group: known.name.clone(),
                 resource: one.name.clone(),
-                place: Place(group, resource, number),
+                place: CheckId(group, resource, number),
                 check: check.clone(),
                 patience: one.start_timeout,
                 active: false,
@@ -24,16 +24,16 @@ pub(super) fn placed(config: &Config) -> Vec<PlacedCheck> {
 }
 
 /// The same, each with whether it is to be asked now.
-pub(super) fn current(checks: &[PlacedCheck], board: &Board) -> Vec<PlacedCheck> {
+pub(super) fn current(checks: &[PlacedCheck], board: &ResourceTable) -> Vec<PlacedCheck> {
     let one = |check: &PlacedCheck| {
         let known = board.of(check.place.0).into_iter().nth(check.place.1).unwrap_or_default();
-        let active = known.is_up() && !matches!(known.health, Health::Failed(_));
+        let active = known.is_up() && !matches!(known.health, ResourceHealth::Failed(_));
         PlacedCheck { active, run: known.run, ..check.clone() }
     };
     checks.iter().map(one).collect()
 }
 
 /// The group's number, if it is one.
-pub(super) fn group_of(place: Place) -> Option<GroupId> {
+pub(super) fn group_of(place: CheckId) -> Option<GroupId> {
     GroupId::new(place.0)
 }

@@ -15,7 +15,7 @@ const WHY_MAX: usize = 400;
 
 /// One condition, as it was told last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Told {
+struct ConditionEntry {
     bad: bool,
     why: String,
     /// When, in µs since the machine's start.
@@ -24,7 +24,7 @@ struct Told {
     until: Option<u64>,
 }
 
-impl Told {
+impl ConditionEntry {
     fn quality(&self, now: Instant) -> Quality {
         match (self.until.is_some_and(|until| now.micros() >= until), self.bad) {
             (true, _) => Quality::Unknown,
@@ -37,11 +37,11 @@ impl Told {
 /// All of them, and since when people are at work on this machine. Shared by who tells and who acts
 /// on it.
 #[derive(Clone, Debug, Default)]
-pub struct Conditions(Arc<(Mutex<Table>, Condvar)>);
+pub struct Conditions(Arc<(Mutex<ConditionTable>, Condvar)>);
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Table {
-    conditions: BTreeMap<String, Told>,
+struct ConditionTable {
+    conditions: BTreeMap<String, ConditionEntry>,
     /// Maintenance: until when; the last moment there is, if nobody has said.
     maintained: Option<u64>,
     #[serde(skip)]
@@ -74,7 +74,7 @@ impl Conditions {
         let before = table.conditions.get(name);
         let same = before.filter(|told| told.bad == bad && told.quality(now) != Quality::Unknown);
         let since = same.map_or(now.micros(), |told| told.since);
-        table.conditions.insert(name.to_owned(), Told { bad, why, since, until });
+        table.conditions.insert(name.to_owned(), ConditionEntry { bad, why, since, until });
         self.changed(table);
         Ok(())
     }
@@ -160,17 +160,17 @@ impl Conditions {
 
     /// What an earlier engine of this boot has saved.
     pub fn recall(&self, saved: &[u8]) {
-        if let Ok(table) = serde_json::from_slice::<Table>(saved) {
+        if let Ok(table) = serde_json::from_slice::<ConditionTable>(saved) {
             *self.lock() = table;
         }
     }
 
-    fn changed(&self, mut table: MutexGuard<'_, Table>) {
+    fn changed(&self, mut table: MutexGuard<'_, ConditionTable>) {
         table.changes += 1;
         self.0.1.notify_all();
     }
 
-    fn lock(&self) -> MutexGuard<'_, Table> {
+    fn lock(&self) -> MutexGuard<'_, ConditionTable> {
         self.0.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -61,27 +61,27 @@ impl Defects {
 /// Why links could not be opened, in words. Rarely written, so a lock will do: the engine only
 /// tries it, and moves into it what the opener has written.
 #[derive(Clone, Debug, Default)]
-pub struct Troubles(Arc<Mutex<[Option<Trouble>; LINKS_MAX]>>);
+pub struct LinkProblems(Arc<Mutex<[Option<LinkProblem>; LINKS_MAX]>>);
 
 /// What stands in the way of a link, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Trouble {
+pub struct LinkProblem {
     /// What stands in the way.
     pub why: String,
     /// What to do about it.
     pub cure: String,
 }
 
-impl Troubles {
+impl LinkProblems {
     /// Notes a trouble, or its end. Never waits; what cannot be noted now is told by the log.
-    pub fn note(&self, link: LinkId, trouble: Option<Trouble>) {
+    pub fn note(&self, link: LinkId, trouble: Option<LinkProblem>) {
         if let Ok(mut troubles) = self.0.try_lock() {
             troubles[link.index()] = trouble;
         }
     }
 
     /// The trouble of a link.
-    pub fn of(&self, link: LinkId) -> Option<Trouble> {
+    pub fn of(&self, link: LinkId) -> Option<LinkProblem> {
         self.0.lock().ok()?[link.index()].clone()
     }
 }

@@ -1,13 +1,15 @@
 //! What the server knows besides the engine's snapshots: the configuration's part of a report, and
 //! what other threads note while the daemon runs.
-use super::safety::{Basis, Gate};
-use super::{Conditions, CopySender, Defects, OtherFiles, Told, Troubles, checks, own_links};
+use super::safety::{Basis, GateCoverage};
+use super::{
+    CompanionReports, Conditions, CopySender, Defects, LinkProblems, OtherFiles, checks, own_links,
+};
 use latido_api::Names;
 use latido_api::checks::PlacedCheck;
 use latido_api::report::{GateReport, Realtime, ResourceReport};
-use latido_api::words::{ResourceKind, Word};
+use latido_api::states::{ResourceKind, StateWord};
 use latido_config::lease::Silencer;
-use latido_config::{Config, Kind, rule_name};
+use latido_config::{NodeConfig, ResourceSpec, rule_name};
 use latido_core::Rule;
 use latido_core::time::Instant;
 use latido_node::{fence as devices, reachability, resource};
@@ -21,7 +23,7 @@ pub struct Facts {
     /// Names of nodes, links and groups.
     pub names: Names,
     /// For each link: its interface, and what it needs of it.
-    pub cards: Vec<Option<own_links::Card>>,
+    pub cards: Vec<Option<own_links::LinkInterface>>,
     /// Where the configuration was read.
     pub source: String,
     /// Digest of what must be the same on all nodes, in hexadecimal.
@@ -29,7 +31,7 @@ pub struct Facts {
     /// False: frames are not sealed with a secret, so anybody on a link can forge them.
     pub authenticated: bool,
     /// The quorum rule.
-    pub rule: Word<Rule>,
+    pub rule: StateWord<Rule>,
     /// What the judgement rests on whether two nodes can own one group.
     pub basis: Basis,
     /// The resources of each group: name and kind.
@@ -50,7 +52,7 @@ pub struct Facts {
     /// The lease gate.
     pub gate: GateFact,
     /// Why links could not be opened.
-    pub troubles: Troubles,
+    pub troubles: LinkProblems,
     /// This node.
     pub node: String,
     /// The devices that fence the other nodes.
@@ -60,11 +62,11 @@ pub struct Facts {
     /// The configuration is Heartbeat's.
     pub heartbeat: bool,
     /// The times in force.
-    pub times: latido_api::link_stats::Now,
+    pub times: latido_api::link_stats::CurrentTiming,
     /// What the heartbeats have shown.
     pub gaps: latido_node::link_stats::QualityReader,
     /// Why the peers fell silent.
-    pub inquests: reachability::Inquests,
+    pub inquests: reachability::Diagnoses,
     /// The watchdog.
     pub watchdog: watchdog::WatchdogStatus,
     /// Why this machine is not fit.
@@ -74,7 +76,7 @@ pub struct Facts {
     /// The groups, and the conditions that each needs.
     pub needs: Vec<(String, Vec<String>)>,
     /// What is known of each resource here.
-    pub resource_board: resource::Board,
+    pub resource_board: resource::ResourceTable,
     /// Where what people want of a resource goes.
     pub orders: Option<resource::Orders>,
     /// What is asked of resources while they run here.
@@ -88,7 +90,7 @@ pub struct Facts {
     /// From where the frames of another cluster come that has our name.
     pub copy: CopySender,
     /// What the companions `sync` and `uplink` tell.
-    pub told: Told,
+    pub told: CompanionReports,
 }
 
 /// What is known of the lease gate.
@@ -122,13 +124,13 @@ impl GateFact {
     }
 
     /// What it guards at this moment.
-    pub(super) fn stands(&self) -> Gate {
+    pub(super) fn stands(&self) -> GateCoverage {
         match self {
-            GateFact::Unneeded => Gate::Unneeded,
-            GateFact::Off(why) => Gate::Missing(why.clone()),
+            GateFact::Unneeded => GateCoverage::Unneeded,
+            GateFact::Off(why) => GateCoverage::Missing(why.clone()),
             GateFact::On { .. } => match self.gaps() {
-                gaps if gaps.is_empty() => Gate::Everywhere,
-                gaps => Gate::Gaps(gaps),
+                gaps if gaps.is_empty() => GateCoverage::Everywhere,
+                gaps => GateCoverage::Gaps(gaps),
             },
         }
     }
@@ -148,42 +150,47 @@ impl GateFact {
 }
 
 /// For each group: the longest time from a power cut of its owner until it starts elsewhere.
-pub fn takeovers(config: &Config, silencer: Silencer) -> Vec<std::time::Duration> {
+pub fn takeovers(config: &NodeConfig, silencer: Silencer) -> Vec<std::time::Duration> {
     config.groups.iter().map(|group| config.takeover(group, silencer).total).collect()
 }
 
 impl Facts {
     /// What a configuration says. `silencer`: by what the leases are counted here.
-    pub fn of(config: &Config, silencer: Silencer, realtime: Realtime, started: Instant) -> Facts {
+    pub fn of(
+        config: &NodeConfig,
+        silencer: Silencer,
+        realtime: Realtime,
+        started: Instant,
+    ) -> Facts {
         let source = config.source.path().display().to_string();
-        let resources = |group: &latido_config::Group| {
+        let resources = |group: &latido_config::GroupConfig| {
             group
                 .resources
                 .iter()
                 .map(|resource| ResourceReport {
                     name: resource.name.clone(),
                     kind: match resource.kind {
-                        Kind::Address(_) => ResourceKind::Address,
-                        Kind::Service { .. } => ResourceKind::Service,
-                        Kind::Script { .. } => ResourceKind::Script,
-                        Kind::Run(_) => ResourceKind::Program,
-                        Kind::Ocf(_) => ResourceKind::Ocf,
-                        Kind::Mount(_) => ResourceKind::Mount,
-                        Kind::Drbd(_) => ResourceKind::Drbd,
-                        Kind::Route(_) => ResourceKind::Route,
-                        Kind::Source(_) => ResourceKind::Source,
+                        ResourceSpec::Address(_) => ResourceKind::Address,
+                        ResourceSpec::Service { .. } => ResourceKind::Service,
+                        ResourceSpec::Script { .. } => ResourceKind::Script,
+                        ResourceSpec::Run(_) => ResourceKind::Program,
+                        ResourceSpec::Ocf(_) => ResourceKind::Ocf,
+                        ResourceSpec::Mount(_) => ResourceKind::Mount,
+                        ResourceSpec::Drbd(_) => ResourceKind::Drbd,
+                        ResourceSpec::Route(_) => ResourceKind::Route,
+                        ResourceSpec::Source(_) => ResourceKind::Source,
                     }
                     .into(),
                     ..ResourceReport::default()
                 })
                 .collect()
         };
-        let prefer = |group: &latido_config::Group| {
+        let prefer = |group: &latido_config::GroupConfig| {
             group.prefer.iter().filter_map(|node| config.nodes.get(*node).cloned()).collect()
         };
         Facts {
             names: Names::of(config),
-            cards: config.links.iter().map(own_links::Card::of).collect(),
+            cards: config.links.iter().map(own_links::LinkInterface::of).collect(),
             source,
             digest: format!("{:08x}", config.digest()),
             authenticated: config.keys.authenticated,
@@ -197,34 +204,34 @@ impl Facts {
             started,
             supervisor: None,
             gate: GateFact::Unneeded,
-            troubles: Troubles::default(),
+            troubles: LinkProblems::default(),
             node: String::new(),
             fences: devices::FenceStatus::default(),
             references: reachability::ReferenceStatus::default(),
             heartbeat: config.source.is_heartbeat(),
             times: times(config),
             gaps: latido_node::link_stats::QualityReader::default(),
-            inquests: reachability::Inquests::default(),
+            inquests: reachability::Diagnoses::default(),
             watchdog: watchdog::WatchdogStatus::default(),
             unfit: Unfit::default(),
             conditions: Conditions::default(),
             needs: config.groups.iter().map(|it| (it.name.clone(), it.conditions())).collect(),
-            resource_board: resource::Board::default(),
+            resource_board: resource::ResourceTable::default(),
             orders: None,
             checks: checks::placed(config),
             defects: Defects::default(),
             file: config.outline_text(),
             files: OtherFiles::default(),
             copy: CopySender::default(),
-            told: Told::default(),
+            told: CompanionReports::default(),
         }
     }
 }
 
-fn times(config: &Config) -> latido_api::link_stats::Now {
+fn times(config: &NodeConfig) -> latido_api::link_stats::CurrentTiming {
     let timing = &config.timing;
     let micros = |span: std::time::Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
-    latido_api::link_stats::Now {
+    latido_api::link_stats::CurrentTiming {
         interval_us: micros(timing.interval),
         warn_us: micros(timing.warn),
         dead_us: micros(timing.dead),

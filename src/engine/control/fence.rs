@@ -2,8 +2,8 @@
 use super::Snapshot;
 use super::facts::Facts;
 use latido_api::fence::{DeviceReport, FenceReport, LastReport};
-use latido_api::protocol::{Answer, Order, Request};
-use latido_api::words::{PowerState, SelfTest, Word};
+use latido_api::protocol::{ControlReply, ControlRequest, Order};
+use latido_api::states::{PowerState, SelfTest, StateWord};
 use latido_core::Rule;
 use latido_core::id::NodeId;
 use latido_core::io::Command;
@@ -25,13 +25,13 @@ pub(super) fn report(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> FenceR
                     Test::Failed(why) => (SelfTest::Failed, Some(why)),
                 };
                 let power = |on| if on { PowerState::On } else { PowerState::Off };
-                let power = device.power.map(power).map(Word::Known);
+                let power = device.power.map(power).map(StateWord::Known);
                 let tested_ago_ms = device.tested.map(ago);
                 DeviceReport { name: device.name, test: test.into(), error, tested_ago_ms, power }
             })
             .collect(),
         under_way: known.fencing || since.is_some(),
-        proof: known.proof.map(Word::Known),
+        proof: known.proof.map(StateWord::Known),
         seen: known.seen,
         count,
         last: last.map(|last| {
@@ -46,19 +46,22 @@ pub(super) fn report(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> FenceR
 
 /// The core's command for `fence` or `confirm-dead`; without the word that it is meant, what it
 /// would do.
-pub(super) fn command(request: &Request, facts: &Facts) -> Result<Command, Answer> {
+pub(super) fn command(request: &ControlRequest, facts: &Facts) -> Result<Command, ControlReply> {
     let nodes = &facts.names.nodes;
     let Some(name) = request.node.as_deref().map(str::to_ascii_lowercase) else {
-        return Err(Answer::no("no node is named", format!("name one: {}", nodes.join(", "))));
+        return Err(ControlReply::no(
+            "no node is named",
+            format!("name one: {}", nodes.join(", ")),
+        ));
     };
     let found = nodes.iter().position(|node| *node == name).and_then(NodeId::new);
     let Some(node) = found else {
         let known = format!("the nodes are: {}", nodes.join(", "));
-        return Err(Answer::no(format!("there is no node {name}"), known));
+        return Err(ControlReply::no(format!("there is no node {name}"), known));
     };
     if request.command == Order::Fence {
         if facts.fences.of(node).devices.is_empty() && name != facts.node {
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 format!("nothing here can switch {name} off: no [[fence]] device names it"),
                 match facts.rule.known() {
                     Some(Rule::Majority) => {
@@ -74,7 +77,7 @@ pub(super) fn command(request: &Request, facts: &Facts) -> Result<Command, Answe
             ));
         }
         if !request.sure {
-            return Err(Answer::no(
+            return Err(ControlReply::no(
                 format!(
                     "this would switch the power of {name} off and on, now: all that runs there \
                      ends without being stopped, and what is not saved is lost"
@@ -88,7 +91,7 @@ pub(super) fn command(request: &Request, facts: &Facts) -> Result<Command, Answe
         return Ok(Command::Fence(node));
     }
     if !request.sure {
-        return Err(Answer::no(
+        return Err(ControlReply::no(
             format!(
                 "with this you vouch that {name} is off, or that nothing of the cluster's runs \
                  there any more, nor will before it hears this node again. That it is silent is \
@@ -114,12 +117,12 @@ mod tests {
         Facts { names: Names { nodes, ..Names::default() }, node: "pi".into(), ..Facts::default() }
     }
 
-    fn ask(command: Order, node: Option<&str>, sure: bool) -> Result<Command, Answer> {
+    fn ask(command: Order, node: Option<&str>, sure: bool) -> Result<Command, ControlReply> {
         let node = node.map(str::to_owned);
-        command_of(&Request { node, sure, ..Request::of(command) })
+        command_of(&ControlRequest { node, sure, ..ControlRequest::of(command) })
     }
 
-    fn command_of(request: &Request) -> Result<Command, Answer> {
+    fn command_of(request: &ControlRequest) -> Result<Command, ControlReply> {
         command(request, &facts())
     }
 

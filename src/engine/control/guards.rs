@@ -1,13 +1,13 @@
 //! Builders of the reports on reference hosts and on groups that are held back.
 use latido_api::Names;
-use latido_api::guards::{HeldBack, ReferenceReport, Sign};
+use latido_api::guards::{HeldBack, LifeSign, ReferenceReport};
 use latido_core::io::{Doubt, GroupStatus};
 use latido_core::time::Instant;
-use latido_node::reachability::{ReferenceStatus, Seen};
+use latido_node::reachability::{ReferenceState, ReferenceStatus};
 
 /// All references, in the order of the configuration.
 pub(super) fn references(board: &ReferenceStatus, now: Instant) -> Vec<ReferenceReport> {
-    let report = |seen: Seen| ReferenceReport {
+    let report = |seen: ReferenceState| ReferenceReport {
         since_ms: seen.reached.map(|_| now.since(seen.since).millis()),
         name: seen.name,
         reached: seen.reached,
@@ -23,13 +23,13 @@ pub(super) fn held_back(known: &GroupStatus, names: &Names) -> Option<HeldBack> 
     let (node, doubt) = known.held_back?;
     let node = names.node(node);
     let (sign, text) = match doubt {
-        Doubt::Answers => (Sign::Answers, format!("{node} still answers for its addresses")),
-        Doubt::Beats => (Sign::Beats, format!("the heartbeat wire of {node} still beats")),
+        Doubt::Answers => (LifeSign::Answers, format!("{node} still answers for its addresses")),
+        Doubt::Beats => (LifeSign::Beats, format!("the heartbeat wire of {node} still beats")),
         Doubt::References(_, 0) => {
-            (Sign::OwnNetwork, "this node reaches none of its references: it is us".to_owned())
+            (LifeSign::OwnNetwork, "this node reaches none of its references: it is us".to_owned())
         }
         Doubt::References(ours, theirs) => (
-            Sign::OwnNetwork,
+            LifeSign::OwnNetwork,
             format!("this node reaches {ours} references, {node} reached {theirs}: it is us"),
         ),
     };

@@ -2,7 +2,7 @@
 use super::facts::Facts;
 use latido_api::events::{EventsReport, UNNAMED, UNSERVED, UNTOLD};
 use latido_api::history::{BATCH, Journal, Record};
-use latido_api::protocol::{Answer, Order, Request};
+use latido_api::protocol::{ControlReply, ControlRequest, Order};
 use latido_platform::user;
 use rustix::fd::AsFd;
 
@@ -22,13 +22,17 @@ pub(super) fn events(journal: Option<&Journal>, since: u64) -> EventsReport {
 
 /// Notes what a companion tells. That people cannot be told stands among the defects until they
 /// can.
-pub(super) fn note(request: &Request, journal: Option<&Journal>, facts: &Facts) -> Answer {
+pub(super) fn note(
+    request: &ControlRequest,
+    journal: Option<&Journal>,
+    facts: &Facts,
+) -> ControlReply {
     let Some(event) = &request.event else {
-        return Answer::no("no event is given", r#"send {"command":"note","event":{…}}"#);
+        return ControlReply::no("no event is given", r#"send {"command":"note","event":{…}}"#);
     };
     if !NOTED.contains(&event.event.as_str()) {
         let others = format!("one of {}", NOTED.join(", "));
-        return Answer::no(format!("nobody may note `{}`", event.event), others);
+        return ControlReply::no(format!("nobody may note `{}`", event.event), others);
     }
     let clean = |text: &String| {
         text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT_MAX).collect()
@@ -52,7 +56,7 @@ pub(super) fn note(request: &Request, journal: Option<&Journal>, facts: &Facts) 
             ..Record::new(&event.event, "info", clean(text))
         });
     }
-    Answer::done(None)
+    ControlReply::done(None)
 }
 
 /// Whether it changes something, so that people want to know later who has given it.
@@ -67,7 +71,7 @@ fn is_told(order: Order) -> bool {
 
 /// Notes that somebody has given a command, and who: whoever has logged in on the page, or on this
 /// machine, whatever he has become since.
-pub(super) fn command(request: &Request, client: &impl AsFd, journal: Option<&Journal>) {
+pub(super) fn command(request: &ControlRequest, client: &impl AsFd, journal: Option<&Journal>) {
     let Some(journal) = journal.filter(|_| is_told(request.command)) else { return };
     let by = request.by.clone().or_else(|| user::behind(client));
     let mut what = match (request.command, &request.name) {

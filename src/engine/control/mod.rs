@@ -4,33 +4,33 @@
 //! three bounded wait-free queues and an eventfd each way: the engine never waits for a client,
 //! takes no lock and allocates nothing. A [`Snapshot`] is made only when somebody has asked for
 //! one.
+mod address_conflicts;
 mod checks;
+mod companions;
 mod conditions;
+mod config_differences;
 mod copies;
-mod copy;
 mod defects;
+mod direct_requests;
+mod duplicate_cluster;
+mod engine_channel;
 pub mod facts;
 mod fence;
 mod guards;
 mod history;
-mod measured;
-mod other_files;
-mod outside;
+mod link_stats;
 pub mod own_links;
-mod port;
 mod quorum;
 pub mod report;
 mod resources;
-mod rivals;
 pub mod safety;
 mod server;
-mod told;
 mod watchdog;
 
+pub use companions::CompanionReports;
 pub use conditions::Conditions;
-pub use copy::CopySender;
-pub use defects::{Defects, Trouble, Troubles};
-pub use other_files::OtherFiles;
-pub use port::{EnginePort, Snapshot};
-pub use server::{Hooks, Reloaded, Server};
-pub use told::Told;
+pub use config_differences::OtherFiles;
+pub use defects::{Defects, LinkProblem, LinkProblems};
+pub use duplicate_cluster::CopySender;
+pub use engine_channel::{EnginePort, Snapshot};
+pub use server::{Reloaded, Server, ServerHooks};

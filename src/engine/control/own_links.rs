@@ -1,20 +1,20 @@
 //! The network interfaces of this node's links, and what keeps them from carrying frames.
 use latido_api::own_links::GONE;
 use latido_config::Medium;
-use latido_platform::netlink::{Link, Socket};
+use latido_platform::netlink::{Interface, NetlinkSocket};
 use std::net::IpAddr;
 
 /// Kinds of interfaces that take over the frames that arrive at their ports. (A VRF does not.)
 const TAKES: [&str; 4] = ["bridge", "bond", "team", "openvswitch"];
 
 /// Whether what arrives at a port of `master` arrives at that one instead.
-pub fn takes_all(master: &Link) -> bool {
+pub fn takes_all(master: &Interface) -> bool {
     master.kind.as_deref().is_some_and(|kind| TAKES.contains(&kind))
 }
 
 /// What a link needs of this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Card {
+pub struct LinkInterface {
     interface: String,
     /// The others send to an address of its own: one of IPv4 (true) or of IPv6.
     address: Option<bool>,
@@ -22,9 +22,9 @@ pub struct Card {
     direct: bool,
 }
 
-impl Card {
+impl LinkInterface {
     /// That of a link; none without an interface.
-    pub(super) fn of(link: &latido_config::Link) -> Option<Card> {
+    pub(super) fn of(link: &latido_config::Link) -> Option<LinkInterface> {
         let address = match &link.medium {
             Medium::Unicast { peers, .. } => {
                 peers.iter().find_map(|peer| peer.parse().ok()).map(|peer: IpAddr| peer.is_ipv4())
@@ -32,7 +32,7 @@ impl Card {
             _ => None,
         };
         let interface = link.medium.interface()?.to_owned();
-        Some(Card { interface, address, direct: link.direct })
+        Some(LinkInterface { interface, address, direct: link.direct })
     }
 
     pub(super) fn is_direct(&self) -> bool {
@@ -42,7 +42,7 @@ impl Card {
     /// Why nothing can arrive there; `None`: it can, as far as is known.
     pub(super) fn obstacle(&self) -> Option<String> {
         let name = &self.interface;
-        let mut socket = Socket::open().ok()?;
+        let mut socket = NetlinkSocket::open().ok()?;
         let link = socket.link(name).ok()?;
         let master = link.as_ref().and_then(|link| link.master);
         let master = master.and_then(|index| socket.link_by_index(index).ok()?);
@@ -61,7 +61,7 @@ impl Card {
     }
 }
 
-fn in_the_way(name: &str, link: Option<&Link>, master: Option<&Link>) -> Option<String> {
+fn in_the_way(name: &str, link: Option<&Interface>, master: Option<&Interface>) -> Option<String> {
     let Some(link) = link else {
         return Some(format!("there is no interface {name}; see `ip link` for its name"));
     };
@@ -83,8 +83,8 @@ mod tests {
     use super::*;
     use latido_platform::netlink::OperState;
 
-    fn link(name: &str, kind: Option<&str>, up: bool, carrier: bool) -> Link {
-        Link {
+    fn link(name: &str, kind: Option<&str>, up: bool, carrier: bool) -> Interface {
+        Interface {
             index: 2,
             name: name.into(),
             mac: None,

@@ -1,7 +1,7 @@
 //! Builder of the quorum report.
 use super::Snapshot;
 use super::facts::Facts;
-use super::safety::{Basis, Doubts, Evidence, Judgement, Power, Voter, judge};
+use super::safety::{Basis, Doubts, Evidence, Judgement, Power, VoterFacts, judge};
 use latido_api::quorum::Quorum;
 use latido_core::Config;
 use latido_core::id::NodeId;
@@ -18,7 +18,7 @@ pub(super) fn report(snapshot: &Snapshot, facts: &Facts) -> Quorum {
     let others = nodes().chain(witnesses).filter(|(node, ..)| *node != status.me);
     let voter = |(node, name, witness): (NodeId, &String, bool)| {
         let known = &status.nodes[node.index()];
-        Voter {
+        VoterFacts {
             name: name.clone(),
             witness,
             state: known.state,

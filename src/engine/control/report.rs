@@ -1,22 +1,23 @@
 //! Builder of the status report, from a snapshot of the core and the node's facts.
 use super::facts::Facts;
 use super::{
-    Snapshot, copy, fence, guards, other_files, outside, own_links, quorum, resources, rivals,
+    Snapshot, address_conflicts, config_differences, direct_requests, duplicate_cluster, fence,
+    guards, own_links, quorum, resources,
 };
 use latido_api::LinesReport;
-use latido_api::board::BoardReport;
 use latido_api::report::{
     ConfigReport, CounterReport, EventReport, GroupReport, LinkReport, MaintenanceReport,
     NodeReport, PeerLinkReport, Report, SCHEMA, TermReport, TrialReport, WhyReport,
 };
+use latido_api::states::StateWord;
 use latido_api::watchdog::WatchdogReport;
-use latido_api::words::Word;
+use latido_api::witness_board::BoardReport;
 use latido_core::id::{GroupId, LinkId, NodeId};
 use latido_core::io::{Counters, GroupStatus, LinkState, NodeState, PeerLink};
 use latido_core::quality::LinkQuality;
 use latido_core::time::Duration;
 use latido_node::link::LinesSeen;
-use latido_node::logging::Past;
+use latido_node::logging::PastEvent;
 use std::net::{IpAddr, SocketAddr};
 
 /// Events in a report.
@@ -26,7 +27,7 @@ const EVENTS: usize = 20;
 pub fn report(
     snapshot: &Snapshot,
     facts: &Facts,
-    events: Vec<Past>,
+    events: Vec<PastEvent>,
     log_trouble: Option<String>,
 ) -> Report {
     let status = &snapshot.status;
@@ -39,7 +40,7 @@ pub fn report(
     let node = |node| node_report(node, me, snapshot, facts);
     let (nodes, witnesses): (Vec<_>, Vec<_>) =
         (nodes.map(node).collect(), witnesses.map(node).collect());
-    let rivals = rivals::known(&nodes, snapshot, facts);
+    let rivals = address_conflicts::known(&nodes, snapshot, facts);
     let mut report = Report {
         ok: true,
         schema: SCHEMA,
@@ -69,8 +70,8 @@ pub fn report(
             opened: trial.opened.iter().map(|node| facts.names.node(node).to_owned()).collect(),
             over: trial.over,
         }),
-        stranger: copy::stranger(snapshot, facts),
-        copied: copy::is_copied(snapshot, facts),
+        stranger: duplicate_cluster::stranger(snapshot, facts),
+        copied: duplicate_cluster::is_copied(snapshot, facts),
         nodes,
         witnesses,
         links: links.map(|link| own_link(link, snapshot, facts)).collect(),
@@ -82,7 +83,7 @@ pub fn report(
         gate: facts.gate.report(),
         watchdog: WatchdogReport::of(&facts.watchdog),
         unfit: facts.unfit.list(),
-        conditions: outside::conditions(facts),
+        conditions: direct_requests::conditions(facts),
         maintenance: facts.conditions.maintained(snapshot.at).map(|left| {
             let left = left.micros() / 1_000_000;
             // Nobody has said when it ends.
@@ -103,13 +104,13 @@ pub fn report(
     report
 }
 
-fn event_report(past: Past) -> EventReport {
+fn event_report(past: PastEvent) -> EventReport {
     EventReport {
         time: past.stamp(),
         boottime_s: past.at.micros() as f64 / 1e6,
         level: past.level.into(),
         text: past.text,
-        cause: past.cause.map(Word::from),
+        cause: past.cause.map(StateWord::from),
     }
 }
 
@@ -120,7 +121,7 @@ fn own_link(link: LinkId, snapshot: &Snapshot, facts: &Facts) -> LinkReport {
     let card = facts.cards.get(link.index()).and_then(Option::as_ref);
     // Over what carries frames both ways nothing stands in the way.
     let asked = card.filter(|_| !up || !peers.any(|node| works(&node.links[link.index()])));
-    let obstacle = asked.and_then(own_links::Card::obstacle);
+    let obstacle = asked.and_then(own_links::LinkInterface::obstacle);
     up &= obstacle.is_none();
     let errno = snapshot.link_errno[link.index()];
     let trouble = facts.troubles.of(link);
@@ -128,7 +129,7 @@ fn own_link(link: LinkId, snapshot: &Snapshot, facts: &Facts) -> LinkReport {
     let lost = || std::io::Error::from_raw_os_error(errno).to_string();
     let error = trouble.or(obstacle).or_else(|| (errno != 0).then(lost)).filter(|_| !up);
     let modem = snapshot.lines[link.index()].map(lines_report);
-    let direct = card.is_some_and(own_links::Card::is_direct);
+    let direct = card.is_some_and(own_links::LinkInterface::is_direct);
     LinkReport { name: facts.names.link(link).to_owned(), up, error, direct, modem }
 }
 
@@ -158,7 +159,7 @@ fn node_report(node: NodeId, me: NodeId, snapshot: &Snapshot, facts: &Facts) -> 
         standby: if is_me { snapshot.status.standby } else { known.standby },
         silence_ms: heard.then(|| known.silence.millis()),
         config_differs: known.differs,
-        runs_besides: other_files::besides(&known.besides, &differences),
+        runs_besides: config_differences::besides(&known.besides, &differences),
         differences,
         other_voters: known.other_voters,
         fence: fence::report(node, snapshot, facts),
@@ -172,7 +173,7 @@ fn node_report(node: NodeId, me: NodeId, snapshot: &Snapshot, facts: &Facts) -> 
                 link_report(facts.names.link(link), &known.links[link.index()], quality)
             })
             .collect(),
-        refused: copy::refused(node, snapshot, facts).map(Word::Known),
+        refused: duplicate_cluster::refused(node, snapshot, facts).map(StateWord::Known),
         why: facts
             .inquests
             .of(node)

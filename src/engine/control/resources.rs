@@ -1,10 +1,10 @@
 //! Builder of the reports on single resources.
 use super::facts::Facts;
 use latido_api::report::{CheckReport, ResourceReport};
-use latido_api::words::ResourceState;
+use latido_api::states::ResourceState;
 use latido_core::id::GroupId;
 use latido_node::logging::stamp_at;
-use latido_node::resource::{Health, Known};
+use latido_node::resource::{ResourceHealth, ResourceStatus};
 use latido_platform::clock;
 
 /// The resources of a group, with what is known of them here.
@@ -15,17 +15,17 @@ pub(super) fn report(group: GroupId, facts: &Facts) -> Vec<ResourceReport> {
     resources
 }
 
-fn complete(report: &mut ResourceReport, known: Known) {
+fn complete(report: &mut ResourceReport, known: ResourceStatus) {
     let now = clock::now();
     let (state, why) = match known.health {
-        Health::NotAsked => return,
-        Health::Runs => (ResourceState::Running, None),
-        Health::Stopped => (ResourceState::Stopped, None),
-        Health::Failed(why) => (ResourceState::Failed, Some(why)),
-        Health::LeftAlone(why) => (ResourceState::LeftAlone, Some(why)),
-        Health::Unknown(why) => (ResourceState::Unknown, Some(why)),
-        Health::Stray => (ResourceState::Stray, None),
-        Health::Unpromoted => (ResourceState::Unpromoted, None),
+        ResourceHealth::NotAsked => return,
+        ResourceHealth::Runs => (ResourceState::Running, None),
+        ResourceHealth::Stopped => (ResourceState::Stopped, None),
+        ResourceHealth::Failed(why) => (ResourceState::Failed, Some(why)),
+        ResourceHealth::LeftAlone(why) => (ResourceState::LeftAlone, Some(why)),
+        ResourceHealth::Unknown(why) => (ResourceState::Unknown, Some(why)),
+        ResourceHealth::Stray => (ResourceState::Stray, None),
+        ResourceHealth::Unpromoted => (ResourceState::Unpromoted, None),
     };
     (report.state, report.why) = (state.into(), why);
     report.run = known.run;

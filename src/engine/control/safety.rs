@@ -3,7 +3,7 @@
 //! What is not known counts against it. A node judges its own gate, clock and files; of the others
 //! it knows what their frames say, and `latido status` there says the rest.
 use latido_config::lease::{KERNEL_LIFETIME, Silencer};
-use latido_config::{Config, StopFailure, format_duration};
+use latido_config::{NodeConfig, StopFailure, format_duration};
 use latido_core::Rule;
 use latido_core::io::NodeState;
 use latido_node::fence::{DeviceState, Test};
@@ -55,7 +55,7 @@ impl Default for Basis {
 
 impl Basis {
     /// What a configuration says, and by what the leases are counted.
-    pub fn of(config: &Config, silencer: Silencer) -> Basis {
+    pub fn of(config: &NodeConfig, silencer: Silencer) -> Basis {
         let resources = || config.groups.iter().flat_map(|group| &group.resources);
         let others = resources().filter(|resource| !resource.is_address());
         Basis {
@@ -75,12 +75,12 @@ impl Basis {
     }
 
     /// The judgement if everything works that is configured. `gate`: as far as it was tried.
-    pub fn as_configured(&self, config: &Config, gate: Gate) -> Judgement {
+    pub fn as_configured(&self, config: &NodeConfig, gate: GateCoverage) -> Judgement {
         // The judgement is made as if this were the first node; any other gives the same result.
         let others = || config.nodes.iter().enumerate().skip(1);
         let names = others().map(|(_, name)| (name, false));
         let names = names.chain(config.witnesses.iter().map(|name| (name, true)));
-        let voter = |(name, witness): (&String, bool)| Voter {
+        let voter = |(name, witness): (&String, bool)| VoterFacts {
             name: name.clone(),
             witness,
             state: NodeState::Alive,
@@ -88,7 +88,7 @@ impl Basis {
             other_voters: false,
             doubts: Doubts::default(),
         };
-        let good = |device: &latido_config::Device| DeviceState {
+        let good = |device: &latido_config::FenceDevice| DeviceState {
             name: device.name(),
             test: Test::Good,
             ..DeviceState::default()
@@ -112,7 +112,7 @@ impl Basis {
 
 /// Where the lease gate stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Gate {
+pub enum GateCoverage {
     /// No group has an address.
     Unneeded,
     /// On every interface that it can be needed on.
@@ -125,7 +125,7 @@ pub enum Gate {
 
 /// What is known of a voter other than this node.
 #[derive(Clone, Debug)]
-pub struct Voter {
+pub struct VoterFacts {
     /// Its name.
     pub name: String,
     /// It owns nothing.
@@ -166,11 +166,11 @@ pub struct Evidence<'a> {
     /// What is configured.
     pub basis: &'a Basis,
     /// Where the lease gate stands now.
-    pub gate: Gate,
+    pub gate: GateCoverage,
     /// How wrong this machine's clock runs now; or why that is not known.
     pub slew: Result<Slew, String>,
     /// All voters but this node.
-    pub voters: Vec<Voter>,
+    pub voters: Vec<VoterFacts>,
     /// What can switch off the other nodes' power.
     pub power: Vec<Power>,
     /// Every voter was heard showing this list of voters.
@@ -193,19 +193,19 @@ pub struct Judgement {
 }
 
 /// What stands against it.
-struct Reason {
+struct SafetyIssue {
     what: String,
     cure: String,
     urgent: bool,
 }
 
-impl Reason {
-    fn new(what: impl Into<String>, cure: impl Into<String>) -> Reason {
-        Reason { what: what.into(), cure: cure.into(), urgent: false }
+impl SafetyIssue {
+    fn new(what: impl Into<String>, cure: impl Into<String>) -> SafetyIssue {
+        SafetyIssue { what: what.into(), cure: cure.into(), urgent: false }
     }
 
-    fn urgent(self) -> Reason {
-        Reason { urgent: true, ..self }
+    fn urgent(self) -> SafetyIssue {
+        SafetyIssue { urgent: true, ..self }
     }
 }
 
@@ -216,7 +216,8 @@ pub fn judge(evidence: &Evidence<'_>) -> Judgement {
     match basis.rule {
         Rule::AssumeDead => {
             let what = "when every path between the nodes is cut, both take all groups";
-            reasons.push(Reason::new(what, "a third voter and the rule majority would end that"));
+            reasons
+                .push(SafetyIssue::new(what, "a third voter and the rule majority would end that"));
             reasons.extend(memory(evidence));
             return judgement(reasons, String::new());
         }
@@ -234,7 +235,7 @@ pub fn judge(evidence: &Evidence<'_>) -> Judgement {
     reasons.extend(services(basis));
     if !basis.sealed {
         let what = "frames are not sealed: anybody on a link can take the groups away";
-        reasons.push(Reason::new(what, "make a key with `latido keygen` for all nodes"));
+        reasons.push(SafetyIssue::new(what, "make a key with `latido keygen` for all nodes"));
     }
     reasons.extend(clock(evidence));
     let silent = match basis.silencer {
@@ -257,8 +258,8 @@ pub fn judge(evidence: &Evidence<'_>) -> Judgement {
     judgement(reasons, why)
 }
 
-fn judgement(reasons: Vec<Reason>, why: String) -> Judgement {
-    let text = |reason: &Reason| format!("{}: {}", reason.what, reason.cure);
+fn judgement(reasons: Vec<SafetyIssue>, why: String) -> Judgement {
+    let text = |reason: &SafetyIssue| format!("{}: {}", reason.what, reason.cure);
     Judgement {
         safe: reasons.is_empty(),
         why: reasons.first().map_or(why, |reason| reason.what.clone()),
@@ -268,12 +269,12 @@ fn judgement(reasons: Vec<Reason>, why: String) -> Judgement {
 }
 
 /// At least three, all heard, lists agreed.
-fn voters(evidence: &Evidence<'_>) -> Vec<Reason> {
+fn voters(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     let all = evidence.voters.len() + 1;
     if all < 3 {
         let what = format!("{all} voters have no majority without both");
-        reasons.push(Reason::new(what, "add a third one"));
+        reasons.push(SafetyIssue::new(what, "add a third one"));
     }
     let unheard: Vec<String> = evidence
         .voters
@@ -287,7 +288,7 @@ fn voters(evidence: &Evidence<'_>) -> Vec<Reason> {
     if !unheard.is_empty() {
         let heard = all - unheard.len();
         let what = format!("{heard} of {all} voters are heard: {}", unheard.join(", "));
-        reasons.push(Reason::new(what, "look at its power, its cables and its key"));
+        reasons.push(SafetyIssue::new(what, "look at its power, its cables and its key"));
     }
     for voter in evidence.voters.iter().filter(|voter| voter.other_voters) {
         let what = format!(
@@ -297,18 +298,18 @@ fn voters(evidence: &Evidence<'_>) -> Vec<Reason> {
         );
         let cure = "write the same list into every file, and start Latido anew where you changed \
                     it (`latido reload` refuses that)";
-        reasons.push(Reason::new(what, cure).urgent());
+        reasons.push(SafetyIssue::new(what, cure).urgent());
     }
     if !evidence.in_force {
         let what = "not every voter was heard with this list of voters since it is new";
         let cure = "nothing is claimed until all were heard: start Latido on all of them";
-        reasons.push(Reason::new(what, cure).urgent());
+        reasons.push(SafetyIssue::new(what, cure).urgent());
     }
     reasons
 }
 
 /// Two machines of one name, and a device that has lied.
-fn names(evidence: &Evidence<'_>) -> Vec<Reason> {
+fn names(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     for voter in &evidence.voters {
         let (name, doubts) = (&voter.name, voter.doubts);
@@ -318,17 +319,17 @@ fn names(evidence: &Evidence<'_>) -> Vec<Reason> {
                 "find out what the device switches (docs/fencing.md); it is trusted again after \
                  `latido fence {name}`, or a restart here"
             );
-            reasons.push(Reason::new(what, cure).urgent());
+            reasons.push(SafetyIssue::new(what, cure).urgent());
         }
         if doubts.elsewhere {
             let what = format!("{name} hears another machine under this node's name");
             let cure = "stop the other one, or give it a name of its own (--node)";
-            reasons.push(Reason::new(what, cure).urgent());
+            reasons.push(SafetyIssue::new(what, cure).urgent());
         }
         if doubts.twins {
             let what = format!("two machines send under the name {name}");
             let cure = "stop one of them, or give it a name of its own";
-            reasons.push(Reason::new(what, cure).urgent());
+            reasons.push(SafetyIssue::new(what, cure).urgent());
         }
     }
     reasons
@@ -345,10 +346,10 @@ fn unheard(state: NodeState) -> &'static str {
 }
 
 /// Something that can switch off each other node, and was found to work.
-fn power(evidence: &Evidence<'_>) -> Vec<Reason> {
+fn power(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     for (device, what) in &evidence.basis.hollow {
-        reasons.push(Reason::new(
+        reasons.push(SafetyIssue::new(
             format!("{device} proves nothing: it {what}"),
             "use an outlet, a relay or a management board (docs/fencing.md)",
         ));
@@ -372,31 +373,31 @@ fn power(evidence: &Evidence<'_>) -> Vec<Reason> {
              device could fence it ({})",
             if told.is_empty() { "none is configured".to_owned() } else { told.join("; ") }
         );
-        reasons.push(Reason::new(what, "look at the device; it is tested again and again"));
+        reasons.push(SafetyIssue::new(what, "look at the device; it is tested again and again"));
     }
     reasons
 }
 
-fn configurations(evidence: &Evidence<'_>) -> Vec<Reason> {
+fn configurations(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let differ = evidence.voters.iter().filter(|voter| voter.differs && !voter.other_voters);
-    let reason = |voter: &Voter| {
+    let reason = |voter: &VoterFacts| {
         let what = format!(
             "{} has another configuration: what belongs to one group here may belong to another \
              there",
             voter.name
         );
-        Reason::new(what, "copy the file and `latido reload`")
+        SafetyIssue::new(what, "copy the file and `latido reload`")
     };
     differ.map(reason).collect()
 }
 
-fn memory(evidence: &Evidence<'_>) -> Option<Reason> {
+fn memory(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
     let what = "what this node must not forget cannot be written to its runtime directory";
     let cure = "it grants nothing new until that works: make room there";
-    evidence.unsaved.then(|| Reason::new(what, cure).urgent())
+    evidence.unsaved.then(|| SafetyIssue::new(what, cure).urgent())
 }
 
-fn addresses(evidence: &Evidence<'_>) -> Option<Reason> {
+fn addresses(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
     let basis = evidence.basis;
     // Under `fencing` a node that does not fall silent is switched off, or nobody takes over.
     let matters = basis.rule == Rule::Majority && basis.silencer == Silencer::Gate;
@@ -405,29 +406,31 @@ fn addresses(evidence: &Evidence<'_>) -> Option<Reason> {
     }
     let lifetime = format_duration(KERNEL_LIFETIME);
     match &evidence.gate {
-        Gate::Everywhere => None,
-        Gate::Unneeded => Some(Reason::new("it is not known where the lease gate is", "ask again")),
-        Gate::Gaps(places) => {
+        GateCoverage::Everywhere => None,
+        GateCoverage::Unneeded => {
+            Some(SafetyIssue::new("it is not known where the lease gate is", "ask again"))
+        }
+        GateCoverage::Gaps(places) => {
             let what = format!(
                 "the lease gate is not on {}: an address of a stopped daemon answers there for up \
                  to {lifetime}",
                 places.join("; ")
             );
             let cure = "mend that; or restart Latido here at a quiet moment: then its leases wait";
-            Some(Reason::new(what, cure).urgent())
+            Some(SafetyIssue::new(what, cure).urgent())
         }
-        Gate::Missing(why) => {
+        GateCoverage::Missing(why) => {
             let what = format!(
                 "there is no lease gate ({why}): an address of a stopped daemon answers for up to \
                  {lifetime}"
             );
-            Some(Reason::new(what, "see docs/gate.md for what it takes"))
+            Some(SafetyIssue::new(what, "see docs/gate.md for what it takes"))
         }
     }
 }
 
 /// What is neither silenced by the kernel nor ends by itself.
-fn services(basis: &Basis) -> Vec<Reason> {
+fn services(basis: &Basis) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     let Some(first) = basis.others.first() else { return reasons };
     let name = match basis.others.len() {
@@ -441,16 +444,16 @@ fn services(basis: &Basis) -> Vec<Reason> {
              lease is over"
         );
         let cure = "a watchdog does; or a fence device for every node (docs/fencing.md)";
-        reasons.push(Reason::new(what, cure));
+        reasons.push(SafetyIssue::new(what, cure));
     }
     if basis.releases {
         let what = format!("what cannot be stopped is released all the same: {name} may run twice");
-        reasons.push(Reason::new(what, "leave stop_failure = \"release\" out"));
+        reasons.push(SafetyIssue::new(what, "leave stop_failure = \"release\" out"));
     }
     reasons
 }
 
-fn clock(evidence: &Evidence<'_>) -> Option<Reason> {
+fn clock(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
     match &evidence.slew {
         Ok(Slew { ppm }) if *ppm <= SLEW_MAX_PPM => None,
         Ok(Slew { ppm }) => {
@@ -460,11 +463,11 @@ fn clock(evidence: &Evidence<'_>) -> Option<Reason> {
                 ppm / 1000 % 10
             );
             let cure = "limit it (chrony: `maxslewrate 5000`), or wait until the time is right";
-            Some(Reason::new(what, cure).urgent())
+            Some(SafetyIssue::new(what, cure).urgent())
         }
         Err(why) => {
             let what = format!("how fast this machine's clock is made to run is not known ({why})");
-            Some(Reason::new(what, "allow adjtimex(2), which changes nothing here"))
+            Some(SafetyIssue::new(what, "allow adjtimex(2), which changes nothing here"))
         }
     }
 }

@@ -1,17 +1,17 @@
 //! Serves the control socket, on a thread of its own.
+use super::engine_channel::{EnginePort, ServerPort, Snapshot, Wakeups, connect, hush, ring};
 use super::facts::Facts;
-use super::port::{Bells, EnginePort, Peer, Snapshot, connect, hush, ring};
 use super::report::report;
-use super::{fence, history, measured, outside, told, watchdog};
+use super::{companions, direct_requests, fence, history, link_stats, watchdog};
 use latido_api::Level;
-use latido_api::desk::DeskReport;
+use latido_api::companions::{SyncSettings, UplinkSettings};
 use latido_api::history::Journal;
 use latido_api::protocol::{
-    Answer, Order, REQUEST_MAX, Request, TOO_MANY, command, parse, refusal,
+    ControlReply, ControlRequest, Order, REQUEST_MAX, TOO_MANY, command, parse, refusal,
 };
-use latido_api::told::{SyncSettings, UplinkSettings};
 use latido_api::watched::MonitorSettings;
-use latido_node::logging::Teller;
+use latido_api::web::DeskReport;
+use latido_node::logging::Logger;
 use latido_platform::process::Wake;
 use latido_platform::{clock, thread};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -47,39 +47,39 @@ const HISTORY: usize = 64;
 pub enum Reloaded {
     /// The new configuration is in force, or nothing has changed: the facts as they are now, and
     /// the answer.
-    Done(Box<Facts>, Answer),
+    Done(Box<Facts>, ControlReply),
     /// Something must be stopped or started first, which takes a while: the server calls this on a
     /// thread of its own. If the answer says so, the engine is started again afterwards.
-    Rest(Box<dyn FnOnce() -> Answer + Send>),
+    Rest(Box<dyn FnOnce() -> ControlReply + Send>),
 }
 
 /// What the server calls for, and the engine's module does.
-pub struct Hooks {
+pub struct ServerHooks {
     /// Reads the configuration again and hands it to the engine. True: the caller has made sure
     /// that the other nodes accept a change of the keys. It runs on the server's thread, so it may
     /// read files, but must not wait for anything else. After an error nothing has changed.
     #[allow(clippy::type_complexity)]
-    pub reload: Box<dyn FnMut(bool) -> Result<Reloaded, Answer> + Send>,
+    pub reload: Box<dyn FnMut(bool) -> Result<Reloaded, ControlReply> + Send>,
     /// Makes the runtime directory again that somebody has removed, before the socket is made
     /// again there. Runs on the server's thread.
     pub restore: Box<dyn FnMut() -> Result<(), String> + Send>,
     /// Gathers what the companion `desk` works by. Runs on the server's thread, too.
-    pub desk: Box<dyn FnMut() -> Result<DeskReport, Answer> + Send>,
+    pub desk: Box<dyn FnMut() -> Result<DeskReport, ControlReply> + Send>,
     /// The same for the companion `sync`.
-    pub sync: Box<dyn FnMut() -> Result<SyncSettings, Answer> + Send>,
+    pub sync: Box<dyn FnMut() -> Result<SyncSettings, ControlReply> + Send>,
     /// The same for the companion `uplink`.
-    pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, Answer> + Send>,
+    pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, ControlReply> + Send>,
     /// The same for the companion `monitor`.
-    pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, Answer> + Send>,
+    pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, ControlReply> + Send>,
     /// Keeps which way out somebody wants to be used; `None`: the best one that works.
     #[allow(clippy::type_complexity)]
-    pub use_uplink: Box<dyn FnMut(Option<&str>) -> Result<(), Answer> + Send>,
+    pub use_uplink: Box<dyn FnMut(Option<&str>) -> Result<(), ControlReply> + Send>,
 }
 
 /// The running server. Its socket is removed when it is dropped.
 pub struct Server {
     thread: Option<std::thread::JoinHandle<()>>,
-    bells: Arc<Bells>,
+    bells: Arc<Wakeups>,
     path: PathBuf,
 }
 
@@ -92,8 +92,8 @@ impl Server {
     pub fn start(
         path: &Path,
         facts: Facts,
-        teller: Teller,
-        hooks: Hooks,
+        teller: Logger,
+        hooks: ServerHooks,
     ) -> io::Result<(Server, EnginePort)> {
         match std::fs::remove_file(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -103,7 +103,7 @@ impl Server {
         let (port, peer) = connect()?;
         let bells = peer.bells.clone();
         let news = teller.journal().map(Journal::listen).transpose()?;
-        let service = Service {
+        let service = ServerLoop {
             peer,
             facts,
             teller,
@@ -135,7 +135,7 @@ impl Drop for Server {
 
 /// A socket that nobody else can open, not even between bind and chmod: it is made under a name
 /// of its own and renamed once it is private.
-fn bind_private(path: &Path) -> io::Result<(UnixListener, Place)> {
+fn bind_private(path: &Path) -> io::Result<(UnixListener, SocketInode)> {
     let mut hidden = path.as_os_str().to_owned();
     hidden.push(".new");
     let _ = std::fs::remove_file(&hidden);
@@ -147,16 +147,16 @@ fn bind_private(path: &Path) -> io::Result<(UnixListener, Place)> {
 }
 
 /// Device and inode of the socket's file.
-type Place = (u64, u64);
+type SocketInode = (u64, u64);
 
-fn place(path: &Path) -> io::Result<Place> {
+fn place(path: &Path) -> io::Result<SocketInode> {
     let known = std::fs::symlink_metadata(path)?;
     Ok((known.dev(), known.ino()))
 }
 
 /// What a client waits for.
 #[derive(Debug, PartialEq)]
-enum Waiting {
+enum ClientWait {
     Nothing,
     Snapshot(Instant),
     Reply(u32, Instant),
@@ -165,11 +165,11 @@ enum Waiting {
 }
 
 /// One client, and what it waits for.
-struct Connection {
+struct ClientConn {
     stream: UnixStream,
     input: Vec<u8>,
     output: Vec<u8>,
-    waiting: Waiting,
+    waiting: ClientWait,
     active: Instant,
     gone: bool,
     /// What commands it may give.
@@ -178,13 +178,13 @@ struct Connection {
     follows: Option<(u64, Instant)>,
 }
 
-impl Connection {
+impl ClientConn {
     fn reply(&mut self, reply: &impl Serialize) {
-        self.waiting = Waiting::Nothing;
+        self.waiting = ClientWait::Nothing;
         self.say(reply);
     }
 
-    fn reply_with(&mut self, reply: Result<impl Serialize, Answer>) {
+    fn reply_with(&mut self, reply: Result<impl Serialize, ControlReply>) {
         match reply {
             Ok(report) => self.reply(&report),
             Err(refusal) => self.reply(&refusal),
@@ -232,7 +232,7 @@ impl Connection {
 
     /// The next whole line, unless a request is still under way.
     fn line(&mut self) -> Option<Vec<u8>> {
-        if self.waiting != Waiting::Nothing || !self.output.is_empty() || self.gone {
+        if self.waiting != ClientWait::Nothing || !self.output.is_empty() || self.gone {
             return None;
         }
         let end = self.input.iter().position(|byte| *byte == b'\n')?;
@@ -244,7 +244,7 @@ impl Connection {
     fn events(&self) -> PollFlags {
         if !self.output.is_empty() {
             PollFlags::OUT
-        } else if self.waiting == Waiting::Nothing {
+        } else if self.waiting == ClientWait::Nothing {
             PollFlags::IN
         } else {
             PollFlags::empty()
@@ -253,26 +253,26 @@ impl Connection {
 }
 
 /// What the server's thread works with.
-struct Service {
-    peer: Peer,
+struct ServerLoop {
+    peer: ServerPort,
     facts: Facts,
-    teller: Teller,
-    hooks: Hooks,
+    teller: Logger,
+    hooks: ServerHooks,
     /// Set when there is a new event.
     news: Option<Arc<Wake>>,
-    clients: Vec<Connection>,
+    clients: Vec<ClientConn>,
     next: u32,
     path: PathBuf,
-    place: Place,
+    place: SocketInode,
     /// When the socket's file was last looked for.
     looked: Instant,
     /// It could not be made again, which has been told.
     lost: bool,
     /// A change of what runs here is under way; where its outcome comes.
-    changing: Option<Receiver<Answer>>,
+    changing: Option<Receiver<ControlReply>>,
 }
 
-impl Service {
+impl ServerLoop {
     fn serve(mut self, mut listener: UnixListener) {
         while !self.peer.bells.end.load(Ordering::Acquire) {
             self.wait(&listener);
@@ -324,7 +324,7 @@ impl Service {
         for (client, ended) in self.clients.iter_mut().zip(ended) {
             // The client has hung up, so nobody waits for the answer. If the connection were polled
             // again, `poll` would return at once each time, and this thread would spin.
-            client.gone |= ended && client.waiting != Waiting::Nothing;
+            client.gone |= ended && client.waiting != ClientWait::Nothing;
         }
         self.news.iter().for_each(|news| news.clear());
     }
@@ -376,11 +376,11 @@ impl Service {
             if stream.set_nonblocking(true).is_err() {
                 continue;
             }
-            let mut client = Connection {
+            let mut client = ClientConn {
                 stream,
                 input: Vec::new(),
                 output: Vec::new(),
-                waiting: Waiting::Nothing,
+                waiting: ClientWait::Nothing,
                 active: Instant::now(),
                 gone: false,
                 may: |_| true,
@@ -389,7 +389,7 @@ impl Service {
             if self.clients.len() < CLIENTS {
                 self.clients.push(client);
             } else {
-                client.reply(&Answer::no(TOO_MANY, "end some of them, try again"));
+                client.reply(&ControlReply::no(TOO_MANY, "end some of them, try again"));
             }
         }
     }
@@ -398,15 +398,15 @@ impl Service {
         let now = Instant::now();
         let client = &mut self.clients[index];
         client.push();
-        if client.waiting == Waiting::Nothing && client.output.is_empty() {
+        if client.waiting == ClientWait::Nothing && client.output.is_empty() {
             client.pull();
         }
         let overdue = match client.waiting {
-            Waiting::Nothing | Waiting::Change => false,
-            Waiting::Snapshot(since) | Waiting::Reply(_, since) => now - since > ENGINE,
+            ClientWait::Nothing | ClientWait::Change => false,
+            ClientWait::Snapshot(since) | ClientWait::Reply(_, since) => now - since > ENGINE,
         };
         if overdue {
-            client.reply(&Answer::no(
+            client.reply(&ControlReply::no(
                 format!("the engine has not answered for {} s", ENGINE.as_secs()),
                 "it hangs or the machine is overloaded: see its log, `latido status` again",
             ));
@@ -420,17 +420,18 @@ impl Service {
         }
         self.tell_events(index, now);
         let client = &mut self.clients[index];
-        if client.waiting == Waiting::Change {
+        if client.waiting == ClientWait::Change {
             client.active = now;
         }
         client.gone |= now.saturating_duration_since(client.active) > IDLE;
     }
 
-    fn request(&mut self, index: usize, request: &Request, now: Instant) {
+    fn request(&mut self, index: usize, request: &ControlRequest, now: Instant) {
         let client = &mut self.clients[index];
         if !(client.may)(request.command) {
             let cure = "ask by a connection of your own";
-            return client.reply(&Answer::no("this connection may not give that command", cure));
+            return client
+                .reply(&ControlReply::no("this connection may not give that command", cure));
         }
         if matches!(request.command, Order::WatchdogTest | Order::WatchdogResume) {
             let begin = request.command == Order::WatchdogTest;
@@ -445,7 +446,7 @@ impl Service {
                 Some("monitor") => Order::is_for_monitor,
                 _ => Order::is_harmless,
             };
-            return client.reply(&Answer::done(None));
+            return client.reply(&ControlReply::done(None));
         }
         let journal = self.teller.journal();
         match request.command {
@@ -462,13 +463,13 @@ impl Service {
             Order::Monitor => return client.reply_with((self.hooks.monitor)()),
             Order::Sync => return client.reply_with((self.hooks.sync)()),
             Order::Uplink | Order::UseUplink => return self.uplink(index, request),
-            Order::Told => return client.reply(&told::tell(request, journal, &self.facts)),
+            Order::Told => return client.reply(&companions::tell(request, journal, &self.facts)),
             _ => history::command(request, &client.stream, journal),
         }
         if request.command == Order::Checks {
-            return client.reply(&outside::list(&self.facts));
+            return client.reply(&direct_requests::list(&self.facts));
         }
-        if let Some(answer) = outside::answer(request, &self.facts) {
+        if let Some(answer) = direct_requests::answer(request, &self.facts) {
             return client.reply(&answer.unwrap_or_else(|refusal| refusal));
         }
         let command = match request.command {
@@ -484,22 +485,22 @@ impl Service {
                 let id = self.next;
                 self.next = self.next.wrapping_add(1);
                 if self.peer.commands.enqueue((id, command)).is_err() {
-                    let answer = Answer::no("the engine is busy", "try again in a moment");
+                    let answer = ControlReply::no("the engine is busy", "try again in a moment");
                     return self.clients[index].reply(&answer);
                 }
-                self.clients[index].waiting = Waiting::Reply(id, now);
+                self.clients[index].waiting = ClientWait::Reply(id, now);
                 ring(&self.peer.bells.engine);
             }
             (Order::Reload, None) => match self.reload(request.sure) {
                 Some(answer) => self.clients[index].reply(&answer),
-                None => self.clients[index].waiting = Waiting::Change,
+                None => self.clients[index].waiting = ClientWait::Change,
             },
             (Order::Advise, None) => {
-                let measured = measured::report(&self.facts, clock::now());
+                let measured = link_stats::report(&self.facts, clock::now());
                 self.clients[index].reply(&measured);
             }
             (_, None) => {
-                self.clients[index].waiting = Waiting::Snapshot(now);
+                self.clients[index].waiting = ClientWait::Snapshot(now);
                 self.peer.bells.wanted.store(true, Ordering::Release);
                 ring(&self.peer.bells.engine);
             }
@@ -507,7 +508,7 @@ impl Service {
     }
 
     /// Tells the companion `uplink` what it works by, or notes which way out somebody wants.
-    fn uplink(&mut self, index: usize, request: &Request) {
+    fn uplink(&mut self, index: usize, request: &ControlRequest) {
         let (client, told) = (&mut self.clients[index], &self.facts.told);
         if request.command == Order::Uplink {
             let settings = (self.hooks.uplink)();
@@ -520,13 +521,13 @@ impl Service {
         client.reply_with(noted.map(|()| {
             history::command(request, &client.stream, self.teller.journal());
             told.want_uplink(request.name.clone());
-            Answer::done(None)
+            ControlReply::done(None)
         }));
     }
 
     /// Whether something has happened that a client who follows can be told now.
-    fn is_behind(&self, client: &Connection) -> bool {
-        let idle = client.waiting == Waiting::Nothing && client.output.is_empty();
+    fn is_behind(&self, client: &ClientConn) -> bool {
+        let idle = client.waiting == ClientWait::Nothing && client.output.is_empty();
         let last = self.teller.journal().map_or(0, Journal::last);
         idle && client.follows.is_some_and(|(told, _)| told < last)
     }
@@ -537,7 +538,7 @@ impl Service {
         let behind = self.is_behind(&self.clients[index]);
         let client = &mut self.clients[index];
         let Some((last, told)) = client.follows else { return };
-        let idle = client.waiting == Waiting::Nothing && client.output.is_empty();
+        let idle = client.waiting == ClientWait::Nothing && client.output.is_empty();
         let Some(journal) = self.teller.journal().filter(|_| idle) else { return };
         if behind || now.saturating_duration_since(told) >= ALIVE {
             let report = history::events(Some(journal), last);
@@ -547,10 +548,10 @@ impl Service {
         }
     }
 
-    /// Reads the configuration again; `None`: the answer comes later, from [`Service::changed`].
-    fn reload(&mut self, sure: bool) -> Option<Answer> {
+    /// Reads the configuration again; `None`: the answer comes later, from [`ServerLoop::changed`].
+    fn reload(&mut self, sure: bool) -> Option<ControlReply> {
         if self.changing.is_some() {
-            return Some(self.tell_reload(Answer::no(
+            return Some(self.tell_reload(ControlReply::no(
                 "an earlier reload is still stopping what it takes away, or waits for a start",
                 "see `latido status`; reload again when that is done",
             )));
@@ -563,7 +564,7 @@ impl Service {
             }
             Ok(Reloaded::Rest(rest)) => match self.change(rest) {
                 Ok(()) => return None,
-                Err(error) => Answer::no(
+                Err(error) => ControlReply::no(
                     format!("nothing was changed: no thread is to be had: {error}"),
                     "see `ulimit -u` and the free memory",
                 ),
@@ -574,7 +575,7 @@ impl Service {
     }
 
     /// Carries out the slow part of a reload on a thread of its own, which may wait for scripts.
-    fn change(&mut self, rest: Box<dyn FnOnce() -> Answer + Send>) -> io::Result<()> {
+    fn change(&mut self, rest: Box<dyn FnOnce() -> ControlReply + Send>) -> io::Result<()> {
         let (done, outcome) = sync_channel(1);
         let bells = self.peer.bells.clone();
         let journal = self.teller.journal().cloned();
@@ -602,14 +603,14 @@ impl Service {
         self.changing = None;
         let restarts = answer.restarts;
         let answer = self.tell_reload(answer);
-        for client in self.clients.iter_mut().filter(|asker| asker.waiting == Waiting::Change) {
+        for client in self.clients.iter_mut().filter(|asker| asker.waiting == ClientWait::Change) {
             client.reply(&answer);
         }
         self.peer.bells.restart.fetch_or(restarts, Ordering::AcqRel);
         ring(&self.peer.bells.engine);
     }
 
-    fn tell_reload(&self, answer: Answer) -> Answer {
+    fn tell_reload(&self, answer: ControlReply) -> ControlReply {
         self.facts.told.count_reload();
         self.teller.reopen();
         if answer.ok {
@@ -632,13 +633,12 @@ impl Service {
     fn answers(&mut self) {
         while let Some((id, reply)) = self.peer.replies.dequeue() {
             let answer = match reply {
-                Ok(()) => Answer::done(None),
+                Ok(()) => ControlReply::done(None),
                 Err(why) => refusal(why, &self.facts.names),
             };
-            let asker = self
-                .clients
-                .iter_mut()
-                .find(|client| matches!(client.waiting, Waiting::Reply(asked, _) if asked == id));
+            let asker = self.clients.iter_mut().find(
+                |client| matches!(client.waiting, ClientWait::Reply(asked, _) if asked == id),
+            );
             if let Some(client) = asker {
                 client.reply(&answer);
             }
@@ -648,7 +648,7 @@ impl Service {
             newest = Some(snapshot);
         }
         let Some(snapshot) = newest else { return };
-        let waits = |client: &Connection| matches!(client.waiting, Waiting::Snapshot(_));
+        let waits = |client: &ClientConn| matches!(client.waiting, ClientWait::Snapshot(_));
         if !self.clients.iter().any(waits) {
             return;
         }

@@ -1,40 +1,40 @@
 //! The `watchdog test` request.
-use latido_api::protocol::Answer;
+use latido_api::protocol::ControlReply;
 use latido_api::watchdog::WatchdogReport;
 use latido_platform::watchdog::WatchdogStatus;
 
 /// Begins or ends the test: nobody pets the watchdog any more, or again.
-pub(super) fn test(board: &WatchdogStatus, begin: bool, sure: bool) -> Answer {
+pub(super) fn test(board: &WatchdogStatus, begin: bool, sure: bool) -> ControlReply {
     let report = WatchdogReport::of(board);
     let Some(line) = report.line().filter(|_| report.bound_ms.is_some()) else {
-        return Answer::no(
+        return ControlReply::no(
             "this daemon keeps no watchdog",
             "add [watchdog] to its configuration (docs/hardware.md), then `latido reload`",
         );
     };
     if !begin {
         board.hold_back(false);
-        return Answer::done(Some("petted again".into()));
+        return ControlReply::done(Some("petted again".into()));
     }
     if !sure {
-        return Answer::no(
+        return ControlReply::no(
             format!("this resets this machine: what runs here ends without being stopped. {line}"),
             "move its groups first (`latido standby`), then: latido watchdog test --yes-really",
         );
     }
     board.hold_back(true);
-    Answer::done(Some(line))
+    ControlReply::done(Some(line))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_platform::watchdog::{Applies, Fact, Info};
+    use latido_platform::watchdog::{Applies, ArmedInfo, Fact};
 
     #[test]
     fn a_test_asks_twice_and_can_be_called_off() {
         let board = WatchdogStatus::default();
-        let applies = Applies::Device(Info { stoppable: true, ..Info::default() });
+        let applies = Applies::Device(ArmedInfo { stoppable: true, ..ArmedInfo::default() });
         let bound = Some(std::time::Duration::from_secs(10));
         board.choose(Fact { applies, bound, ..Fact::default() });
         let answer = test(&board, true, false);

@@ -1,10 +1,10 @@
 //! What this node does with its disk when a peer requests that it be marked as outdated.
 use latido_core::outdating::{Answer, Request};
-use latido_node::resource::drbd::{self, Data, Peer};
+use latido_node::resource::drbd::{self, DrbdPeer, DrbdResource};
 
 /// What is known besides DRBD's state.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Known {
+pub(super) struct OutdateContext {
     /// This node has written without the peer, too.
     pub(super) ahead: bool,
     /// DRBD is promoting the disk here, and waits for its handler: `drbdsetup outdate` would hang.
@@ -15,9 +15,13 @@ pub(super) struct Known {
 
 /// The answer for a resource that is up; `None`: its disk is to be marked now. `peer`: DRBD's
 /// connection to the node that asks.
-pub(super) fn decide(data: &Data, peer: Option<&Peer>, known: Known) -> Option<Answer> {
+pub(super) fn decide(
+    data: &DrbdResource,
+    peer: Option<&DrbdPeer>,
+    known: OutdateContext,
+) -> Option<Answer> {
     let any = |states: &[&str]| data.volumes.iter().any(|one| states.contains(&one.disk.as_str()));
-    let connected = peer.is_some_and(Peer::is_connected);
+    let connected = peer.is_some_and(DrbdPeer::is_connected);
     Some(match () {
         () if connected && known.settled => Answer::Connected,
         () if data.primary => Answer::Primary,
@@ -27,7 +31,7 @@ pub(super) fn decide(data: &Data, peer: Option<&Peer>, known: Known) -> Option<A
         // DRBD refuses the mark while it believes that it is connected.
         () if connected => Answer::Pending,
         // Not old, but different: a person chooses, and DRBD does not copy from a marked disk.
-        () if data.is_up_to_date() && (known.ahead || peer.is_some_and(Peer::is_outdated)) => {
+        () if data.is_up_to_date() && (known.ahead || peer.is_some_and(DrbdPeer::is_outdated)) => {
             Answer::Ahead
         }
         () if known.promoting => Answer::Pending,
@@ -39,7 +43,7 @@ pub(super) fn decide(data: &Data, peer: Option<&Peer>, known: Known) -> Option<A
 const USABLE: [&str; 2] = ["UpToDate", "Consistent"];
 
 /// Marks the disks of a resource that is up.
-pub(super) fn mark(data: &Data) -> Result<(), String> {
+pub(super) fn mark(data: &DrbdResource) -> Result<(), String> {
     // `drbdadm outdate` fails with DRBD 9: it passes the name on, where a number is wanted.
     let mut usable = data.volumes.iter().filter(|volume| USABLE.contains(&volume.disk.as_str()));
     usable.try_for_each(|volume| drbd::run("drbdsetup", &["outdate", &volume.minor]).map(drop))
@@ -73,10 +77,10 @@ fn by_metadata(printed: &str) -> Option<Answer> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_node::resource::drbd::Picture;
+    use latido_node::resource::drbd::DrbdState;
 
-    fn data(role: &str, disk: &str, connection: &str, peer_disk: &str) -> Data {
-        let mut picture = Picture::default();
+    fn data(role: &str, disk: &str, connection: &str, peer_disk: &str) -> DrbdResource {
+        let mut picture = DrbdState::default();
         for line in [
             format!("exists resource name:r0 role:{role}"),
             format!("exists connection name:r0 peer-node-id:0 connection:{connection}"),
@@ -90,11 +94,11 @@ mod tests {
 
     #[test]
     fn only_a_disk_that_is_merely_behind_is_marked() {
-        let plain = Known::default();
+        let plain = OutdateContext::default();
         let [ahead, promoting, settled] = [
-            Known { ahead: true, ..plain },
-            Known { promoting: true, ..plain },
-            Known { settled: true, ..plain },
+            OutdateContext { ahead: true, ..plain },
+            OutdateContext { promoting: true, ..plain },
+            OutdateContext { settled: true, ..plain },
         ];
         for (state, known, answer) in [
             ("Secondary UpToDate Connecting DUnknown", plain, None),

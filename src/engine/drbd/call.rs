@@ -7,8 +7,8 @@ use latido_api::groups_with;
 use latido_api::report::Report;
 use latido_config::Rule;
 use latido_core::io::{NodeState, Phase, Proof};
-use latido_core::outdating::{Answer, Reply};
-use latido_node::resource::drbd::{Data, UNFENCED};
+use latido_core::outdating::{Answer, DiskReply};
+use latido_node::resource::drbd::{DrbdResource, UNFENCED};
 use std::time::{Duration, Instant};
 
 const INCONSISTENT: u8 = 3;
@@ -22,16 +22,16 @@ const IGNORED: Duration = Duration::from_secs(3);
 
 /// What a call has come to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Verdict {
+pub(super) struct HandlerResult {
     pub(super) code: u8,
     pub(super) why: String,
     /// The group is not this node's any more: it is the peer's data that counts.
     pub(super) yields: bool,
 }
 
-impl Verdict {
-    pub(super) fn new(code: u8, why: String) -> Verdict {
-        Verdict { code, why, yields: false }
+impl HandlerResult {
+    pub(super) fn new(code: u8, why: String) -> HandlerResult {
+        HandlerResult { code, why, yields: false }
     }
 
     /// Whether DRBD goes on without the peer.
@@ -42,7 +42,7 @@ impl Verdict {
 
 /// A call that waits for its verdict.
 #[derive(Debug)]
-pub(super) struct Call {
+pub(super) struct HandlerCall {
     /// The peer.
     node: String,
     rule: Rule,
@@ -53,67 +53,69 @@ pub(super) struct Call {
     lease: Option<u64>,
 }
 
-impl Call {
-    pub(super) fn new(node: &str, rule: Rule, end: Instant) -> Call {
-        Call { node: node.to_owned(), rule, end, ignored: None, lease: None }
+impl HandlerCall {
+    pub(super) fn new(node: &str, rule: Rule, end: Instant) -> HandlerCall {
+        HandlerCall { node: node.to_owned(), rule, end, ignored: None, lease: None }
     }
 
     /// `None`: it has to wait.
     pub(super) fn judge(
         &mut self,
-        data: &Data,
-        reply: Reply,
+        data: &DrbdResource,
+        reply: DiskReply,
         report: Option<&Report>,
         now: Instant,
-    ) -> Option<Verdict> {
-        if reply != Reply::Ignored {
+    ) -> Option<HandlerResult> {
+        if reply != DiskReply::Ignored {
             self.ignored = None;
         }
         let verdict = self.answered(reply, now).or_else(|| self.silent(data, report?));
         verdict.or_else(|| {
             let node = &self.node;
             let why = match reply {
-                Reply::Given(Answer::Failed) => {
+                DiskReply::Given(Answer::Failed) => {
                     format!("{node} cannot mark its data as outdated: its log says why")
                 }
-                Reply::Given(_) => format!("{node} has not marked its data as outdated in time"),
+                DiskReply::Given(_) => {
+                    format!("{node} has not marked its data as outdated in time")
+                }
                 _ => format!(
                     "{node} has not answered in time, and is not known to be off: see \
                      `latido status`"
                 ),
             };
-            (now >= self.end).then(|| Verdict::new(UNFENCED, why))
+            (now >= self.end).then(|| HandlerResult::new(UNFENCED, why))
         })
     }
 
-    fn answered(&mut self, reply: Reply, now: Instant) -> Option<Verdict> {
+    fn answered(&mut self, reply: DiskReply, now: Instant) -> Option<HandlerResult> {
         let node = &self.node;
         let (code, why) = match reply {
-            Reply::Given(Answer::Outdated) => {
+            DiskReply::Given(Answer::Outdated) => {
                 (OUTDATED, format!("{node} has marked its data as outdated"))
             }
-            Reply::Given(Answer::Inconsistent) => {
+            DiskReply::Given(Answer::Inconsistent) => {
                 (INCONSISTENT, format!("the data of {node} is inconsistent or missing"))
             }
-            Reply::Given(Answer::Primary) => (PRIMARY, format!("{node} is primary")),
-            Reply::Given(Answer::Ahead) => {
+            DiskReply::Given(Answer::Primary) => (PRIMARY, format!("{node} is primary")),
+            DiskReply::Given(Answer::Ahead) => {
                 (PRIMARY, format!("{node} has writes that this node lacks"))
             }
-            Reply::Ignored if now - *self.ignored.get_or_insert(now) >= IGNORED => {
+            DiskReply::Ignored if now - *self.ignored.get_or_insert(now) >= IGNORED => {
                 let why = format!(
                     "{node} ignores the request to mark its data as outdated: upgrade Latido \
                      there, and give it the same configuration"
                 );
                 (UNFENCED, why)
             }
-            Reply::Given(_) | Reply::Ignored | Reply::None => return None,
+            DiskReply::Given(_) | DiskReply::Ignored | DiskReply::None => return None,
         };
-        Some(Verdict::new(code, why))
+        Some(HandlerResult::new(code, why))
     }
 
     /// The verdict on a peer that is not heard, as soon as the cluster's rule lets this node go on
     /// without it.
-    fn silent(&mut self, data: &Data, report: &Report) -> Option<Verdict> {
+    fn silent(&mut self, data: &DrbdResource, report: &Report) -> Option<HandlerResult> {
         let node = &self.node;
         let peer = report.nodes.iter().find(|peer| peer.name == *node)?;
         let gone = match peer.state.known()? {
@@ -131,7 +133,7 @@ impl Call {
             Rule::Fencing => match peer.fence.proof.as_ref()?.known() {
                 // DRBD logs an error for 7 unless it waits for just that.
                 Some(Proof::Fence) if data.suspended.is_some() => {
-                    Some(Verdict::new(FENCED, format!("{node} was fenced")))
+                    Some(HandlerResult::new(FENCED, format!("{node} was fenced")))
                 }
                 _ => Some(self.unreachable()),
             },
@@ -139,7 +141,10 @@ impl Call {
                 let group = groups_with(report, &data.name).next()?;
                 if group.local != Phase::Starting && group.local != Phase::Running {
                     let why = format!("{node} is not heard, and this node does not own the group");
-                    return Some(Verdict { yields: true, ..Verdict::new(UNFENCED, why) });
+                    return Some(HandlerResult {
+                        yields: true,
+                        ..HandlerResult::new(UNFENCED, why)
+                    });
                 }
                 // An owner that is cut off from everybody has a lease, too, but gets no new one.
                 self.lease = group.lease_left_ms;
@@ -149,12 +154,12 @@ impl Call {
         }
     }
 
-    fn unreachable(&self) -> Verdict {
+    fn unreachable(&self) -> HandlerResult {
         let why = format!(
             "{} is unreachable; its data is marked as outdated as soon as it is heard again",
             self.node
         );
-        Verdict::new(UNREACHABLE, why)
+        HandlerResult::new(UNREACHABLE, why)
     }
 }
 
@@ -164,7 +169,13 @@ mod tests {
     use serde_json::json;
 
     /// The code after one more look at a peer in this state, while the group is `local` here.
-    fn code(call: &mut Call, data: &Data, peer: &str, local: &str, lease: u64) -> Option<u8> {
+    fn code(
+        call: &mut HandlerCall,
+        data: &DrbdResource,
+        peer: &str,
+        local: &str,
+        lease: u64,
+    ) -> Option<u8> {
         use latido_api::report::{GroupReport, NodeReport};
         let (state, proof) = peer.split_once(' ').map_or((peer, None), |(is, by)| (is, Some(by)));
         let mut node = NodeReport { name: "pi".into(), ..NodeReport::default() };
@@ -176,15 +187,15 @@ mod tests {
         let needs = json!({"conditions": [{"name": "drbd:r0", "needed_by": ["web"]}]});
         let report: Report = serde_json::from_value(needs).expect("a report");
         let report = Report { nodes: vec![node], groups: vec![group], ..report };
-        call.judge(data, Reply::None, Some(&report), Instant::now()).map(|verdict| verdict.code)
+        call.judge(data, DiskReply::None, Some(&report), Instant::now()).map(|verdict| verdict.code)
     }
 
-    fn call(rule: Rule) -> Call {
-        Call::new("pi", rule, Instant::now() + Duration::from_secs(3600))
+    fn call(rule: Rule) -> HandlerCall {
+        HandlerCall::new("pi", rule, Instant::now() + Duration::from_secs(3600))
     }
 
-    fn primary() -> Data {
-        let mut data = Data::default();
+    fn primary() -> DrbdResource {
+        let mut data = DrbdResource::default();
         (data.name, data.primary) = ("r0".into(), true);
         data
     }
@@ -219,17 +230,22 @@ mod tests {
     fn only_an_answer_says_what_the_peer_has_done() {
         let (data, now) = (primary(), Instant::now());
         let after = |reply, seconds| {
-            let mut call = Call::new("pi", Rule::AssumeDead, now + Duration::from_secs(30));
+            let mut call = HandlerCall::new("pi", Rule::AssumeDead, now + Duration::from_secs(30));
             let first = call.judge(&data, reply, None, now);
             let later = now + Duration::from_secs(seconds);
             first.or_else(|| call.judge(&data, reply, None, later)).map(|verdict| verdict.code)
         };
-        assert_eq!(after(Reply::Given(Answer::Inconsistent), 0), Some(3));
-        assert_eq!(after(Reply::Given(Answer::Outdated), 0), Some(4));
-        assert_eq!(after(Reply::Given(Answer::Primary), 0), Some(6));
-        assert_eq!(after(Reply::Given(Answer::Ahead), 0), Some(6));
-        assert_eq!((after(Reply::Ignored, 1), after(Reply::Ignored, 3)), (None, Some(UNFENCED)));
-        for reply in [Reply::None, Reply::Given(Answer::Pending), Reply::Given(Answer::Failed)] {
+        assert_eq!(after(DiskReply::Given(Answer::Inconsistent), 0), Some(3));
+        assert_eq!(after(DiskReply::Given(Answer::Outdated), 0), Some(4));
+        assert_eq!(after(DiskReply::Given(Answer::Primary), 0), Some(6));
+        assert_eq!(after(DiskReply::Given(Answer::Ahead), 0), Some(6));
+        assert_eq!(
+            (after(DiskReply::Ignored, 1), after(DiskReply::Ignored, 3)),
+            (None, Some(UNFENCED))
+        );
+        for reply in
+            [DiskReply::None, DiskReply::Given(Answer::Pending), DiskReply::Given(Answer::Failed)]
+        {
             assert_eq!((after(reply, 29), after(reply, 30)), (None, Some(UNFENCED)));
         }
     }

@@ -3,18 +3,18 @@
 //! It requests of a peer to mark its data as outdated while the handler waits, and afterwards until
 //! DRBD is connected again. DRBD keeps in its metadata that the peer is outdated, so the request
 //! returns after a reboot without a record of our own. It also carries out the peers' requests.
-use super::super::senses::Sense;
-use super::answer::{self, Known};
-use super::call::{Call, UNREACHABLE, Verdict};
-use super::door::{Door, Visitor};
+use super::super::interfaces::SensorEvent;
+use super::answer::{self, OutdateContext};
+use super::call::{HandlerCall, HandlerResult, UNREACHABLE};
+use super::socket::{HandlerConn, HandlerSocket};
 use latido_api::{Client, Level};
-use latido_config::{Config, Kind, Rule, name_hash};
+use latido_config::{NodeConfig, ResourceSpec, Rule, name_hash};
 use latido_core::Cluster;
 use latido_core::id::{GroupId, GroupSet, NodeId};
 use latido_core::outdating::{Answer, DISKS_MAX, Disks, Exchange, Request, Step};
 use latido_core::wire::NameHash;
-use latido_node::logging::Teller;
-use latido_node::resource::drbd::{self, Data, Peer, Picture, UNFENCED};
+use latido_node::logging::Logger;
+use latido_node::resource::drbd::{self, DrbdPeer, DrbdResource, DrbdState, UNFENCED};
 use latido_platform::mailbox::Sender;
 use latido_platform::process::{Wake, wait_readable};
 use latido_platform::thread::{self, lock};
@@ -32,13 +32,13 @@ const LATER: Duration = Duration::from_secs(5);
 const NOTICES: Duration = Duration::from_secs(30);
 
 /// What the engine's loop shares with the thread.
-pub(in super::super) struct Board {
+pub(in super::super) struct DiskRequests {
     disks: Mutex<Disks>,
     /// Set when the requests or DRBD's state have changed.
     pub(super) wake: Wake,
 }
 
-impl Board {
+impl DiskRequests {
     /// Shows the core's requests to the thread. Never waits: the next turn of the loop tries again.
     pub(in super::super) fn show(&self, cluster: &Cluster) {
         if let Ok(mut shown) = self.disks.try_lock()
@@ -52,28 +52,28 @@ impl Board {
 }
 
 /// One DRBD resource and one other node that may work with it.
-struct Pair {
+struct DrbdPair {
     resource: String,
     node: (NodeId, String),
     /// What is requested of the node.
     request: Option<Request>,
     /// The node's request that was looked at last: its number, since when, and the answer.
     served: Option<(u32, Instant, Answer)>,
-    calls: Vec<(Call, Visitor)>,
+    calls: Vec<(HandlerCall, HandlerConn)>,
 }
 
-struct Fencing {
-    pairs: Vec<Pair>,
+struct DrbdFencing {
+    pairs: Vec<DrbdPair>,
     rule: Rule,
     /// How long a call waits unless it names a time.
     patience: Duration,
     /// The number of the last request.
     number: u32,
-    board: Arc<Board>,
-    door: Door,
+    board: Arc<DiskRequests>,
+    door: HandlerSocket,
     runtime: PathBuf,
-    sender: Sender<Sense>,
-    teller: Teller,
+    sender: Sender<SensorEvent>,
+    teller: Logger,
 }
 
 /// Starts the thread; `told` gets a word when the core knows what is to be requested at first.
@@ -81,21 +81,21 @@ struct Fencing {
 /// # Errors
 /// The system refuses a thread, a descriptor or random numbers.
 pub(super) fn start(
-    (config, me): (&Config, usize),
+    (config, me): (&NodeConfig, usize),
     runtime: &Path,
-    (sender, teller): (&Sender<Sense>, &Teller),
+    (sender, teller): (&Sender<SensorEvent>, &Logger),
     told: SyncSender<()>,
-) -> io::Result<Arc<Board>> {
+) -> io::Result<Arc<DiskRequests>> {
     let (disks, pairs) = disks(config, me, teller);
-    let board = Arc::new(Board { disks: Mutex::default(), wake: Wake::new()? });
-    let mut fencing = Fencing {
+    let board = Arc::new(DiskRequests { disks: Mutex::default(), wake: Wake::new()? });
+    let mut fencing = DrbdFencing {
         pairs,
         rule: config.rule,
         patience: NOTICES + config.timing.dead,
         // cast: any of its bits
         number: latido_node::run_dir::draw_incarnation()?.0 as u32,
         board: board.clone(),
-        door: Door::new(runtime),
+        door: HandlerSocket::new(runtime),
         runtime: runtime.to_owned(),
         sender: sender.clone(),
         teller: teller.clone(),
@@ -116,11 +116,15 @@ pub(super) fn start(
 }
 
 /// The DRBD resources with their groups, and each with its other nodes.
-fn disks(config: &Config, me: usize, teller: &Teller) -> (Vec<(String, GroupSet)>, Vec<Pair>) {
+fn disks(
+    config: &NodeConfig,
+    me: usize,
+    teller: &Logger,
+) -> (Vec<(String, GroupSet)>, Vec<DrbdPair>) {
     let (mut disks, mut pairs) = (Vec::<(String, GroupSet)>::new(), Vec::new());
     for (id, group) in GroupId::all().zip(&config.groups) {
         for resource in group.resources.iter().filter(|_| group.prefer.contains(&me)) {
-            let Kind::Drbd(name) = &resource.kind else { continue };
+            let ResourceSpec::Drbd(name) = &resource.kind else { continue };
             if let Some((_, groups)) = disks.iter_mut().find(|(known, _)| known == name) {
                 groups.set(id, true);
             } else if disks.len() == DISKS_MAX {
@@ -132,7 +136,13 @@ fn disks(config: &Config, me: usize, teller: &Teller) -> (Vec<(String, GroupSet)
                 pairs.extend(others.filter_map(|node| {
                     let node = (NodeId::new(*node)?, config.nodes.get(*node)?.clone());
                     let resource = name.clone();
-                    Some(Pair { resource, node, request: None, served: None, calls: Vec::new() })
+                    Some(DrbdPair {
+                        resource,
+                        node,
+                        request: None,
+                        served: None,
+                        calls: Vec::new(),
+                    })
                 }));
             }
         }
@@ -151,7 +161,7 @@ fn is_named(host: &str, node: &str) -> bool {
     host.eq_ignore_ascii_case(node) || one_is_short && short(host) == short(node)
 }
 
-impl Fencing {
+impl DrbdFencing {
     /// Waits for news, or until something is due; whether DRBD is to be looked at in any case.
     fn wait(&self) -> bool {
         let waits = self.pairs.iter().any(|pair| !pair.calls.is_empty());
@@ -176,11 +186,11 @@ impl Fencing {
             match picture.as_ref().map(|picture| self.place(&visitor, picture)) {
                 Ok(Ok((index, data))) => self.begin(index, &data, visitor),
                 Ok(Err(verdict)) => self.end(visitor, &verdict),
-                Err(why) => self.end(visitor, &Verdict::new(UNFENCED, why.clone())),
+                Err(why) => self.end(visitor, &HandlerResult::new(UNFENCED, why.clone())),
             }
         }
         for index in 0..self.pairs.len() {
-            let Pair { resource, node: (node, _), .. } = &self.pairs[index];
+            let DrbdPair { resource, node: (node, _), .. } = &self.pairs[index];
             let disk = disks.iter().find(|disk| disk.name == hash(resource));
             let exchange = disk.map(|disk| disk.peers[node.index()]).unwrap_or_default();
             let data = picture.as_ref().map(|picture| picture.of(resource)).map_err(Clone::clone);
@@ -195,15 +205,20 @@ impl Fencing {
     }
 
     /// DRBD's connection to the node of a pair. That of DRBD 8.4 has no name.
-    fn peer<'a>(&self, index: usize, data: &'a Data) -> Option<&'a Peer> {
+    fn peer<'a>(&self, index: usize, data: &'a DrbdResource) -> Option<&'a DrbdPeer> {
         let named = data.peers.iter().find(|peer| is_named(&peer.name, &self.pairs[index].node.1));
-        let nameless = |peer: &&Peer| !self.pairs.iter().any(|it| is_named(&peer.name, &it.node.1));
+        let nameless =
+            |peer: &&DrbdPeer| !self.pairs.iter().any(|it| is_named(&peer.name, &it.node.1));
         named.or(data.peers.first().filter(|_| data.peers.len() == 1).filter(nameless))
     }
 
     /// The pair that a call is about, and its resource; or the verdict, if that is clear at once.
-    fn place(&self, visitor: &Visitor, picture: &Picture) -> Result<(usize, Data), Verdict> {
-        let no = |why: String| Verdict::new(UNFENCED, why);
+    fn place(
+        &self,
+        visitor: &HandlerConn,
+        picture: &DrbdState,
+    ) -> Result<(usize, DrbdResource), HandlerResult> {
+        let no = |why: String| HandlerResult::new(UNFENCED, why);
         let (name, host) = (&visitor.resource, &visitor.peer);
         let all = || (0..self.pairs.len()).filter(|index| self.pairs[*index].resource == *name);
         if all().count() == 0 {
@@ -226,7 +241,7 @@ impl Fencing {
             && all().all(|it| self.peer(it, &data).is_some())
         {
             let why = format!("{host} is not one of the nodes that may run the group");
-            return Err(Verdict::new(UNREACHABLE, why));
+            return Err(HandlerResult::new(UNREACHABLE, why));
         }
         Err(no(format!(
             "no node is called `{host}`: use the same names for DRBD's hosts and Latido's nodes"
@@ -234,28 +249,30 @@ impl Fencing {
     }
 
     /// A call makes a new request: what was answered before may not be true any more.
-    fn begin(&mut self, index: usize, data: &Data, visitor: Visitor) {
+    fn begin(&mut self, index: usize, data: &DrbdResource, visitor: HandlerConn) {
         let written = data.primary || self.pairs[index].request.is_some_and(|it| it.written);
         self.number = self.number.wrapping_add(1);
         self.request(index, Some(Request { number: self.number, written }));
         let end = Instant::now() + visitor.limit.unwrap_or(self.patience);
         let pair = &mut self.pairs[index];
-        pair.calls.push((Call::new(&pair.node.1, self.rule, end), visitor));
+        pair.calls.push((HandlerCall::new(&pair.node.1, self.rule, end), visitor));
     }
 
     /// Makes or ends the request that follows from DRBD's own state.
-    fn follow(&mut self, index: usize, data: Option<&Data>) {
+    fn follow(&mut self, index: usize, data: Option<&DrbdResource>) {
         let peer = data.and_then(|data| self.peer(index, data));
-        if !data.is_some_and(Data::is_up_to_date) || peer.is_some_and(Peer::is_connected) {
+        if !data.is_some_and(DrbdResource::is_up_to_date)
+            || peer.is_some_and(DrbdPeer::is_connected)
+        {
             self.request(index, None);
-        } else if self.pairs[index].request.is_none() && peer.is_some_and(Peer::is_outdated) {
+        } else if self.pairs[index].request.is_none() && peer.is_some_and(DrbdPeer::is_outdated) {
             self.number = self.number.wrapping_add(1);
             self.request(index, Some(Request { number: self.number, written: true }));
         }
     }
 
     /// Ends the calls of a pair that have their verdict.
-    fn judge(&mut self, index: usize, data: Option<&Data>, exchange: &Exchange) {
+    fn judge(&mut self, index: usize, data: Option<&DrbdResource>, exchange: &Exchange) {
         let calls = std::mem::take(&mut self.pairs[index].calls);
         if calls.is_empty() {
             return;
@@ -264,7 +281,7 @@ impl Fencing {
         for (mut call, visitor) in calls {
             let (Some(data), Some(request)) = (data, self.pairs[index].request) else {
                 let why = "its state has changed meanwhile".to_owned();
-                self.end(visitor, &Verdict::new(UNFENCED, why));
+                self.end(visitor, &HandlerResult::new(UNFENCED, why));
                 continue;
             };
             // The core may still show the reply to an earlier request.
@@ -280,8 +297,8 @@ impl Fencing {
         }
     }
 
-    fn end(&self, visitor: Visitor, verdict: &Verdict) {
-        let Verdict { code, why, .. } = verdict;
+    fn end(&self, visitor: HandlerConn, verdict: &HandlerResult) {
+        let HandlerResult { code, why, .. } = verdict;
         let level = if verdict.lets_write() { Level::Notice } else { Level::Warning };
         let why = format!("the fence-peer handler ends with {code}: {why}");
         let text = format!("DRBD resource {}: {why}", visitor.resource);
@@ -290,11 +307,16 @@ impl Fencing {
     }
 
     /// Carries out the request of a pair's node, unless that is done.
-    fn serve(&mut self, index: usize, data: Result<Option<Data>, String>, request: Request) {
+    fn serve(
+        &mut self,
+        index: usize,
+        data: Result<Option<DrbdResource>, String>,
+        request: Request,
+    ) {
         let pair = &self.pairs[index];
         let served = pair.served.filter(|(number, ..)| *number == request.number);
         let (_, since, before) = served.unwrap_or((0, Instant::now(), Answer::Pending));
-        let known = Known {
+        let known = OutdateContext {
             ahead: pair.request.is_some_and(|ours| ours.written),
             promoting: self
                 .pairs
@@ -325,8 +347,13 @@ impl Fencing {
     }
 
     /// The answer for a resource that is up. Only DRBD's state afterwards confirms a mark.
-    fn mark(&self, index: usize, data: &Data, known: Known) -> Result<Answer, String> {
-        let decide = |data: &Data| answer::decide(data, self.peer(index, data), known);
+    fn mark(
+        &self,
+        index: usize,
+        data: &DrbdResource,
+        known: OutdateContext,
+    ) -> Result<Answer, String> {
+        let decide = |data: &DrbdResource| answer::decide(data, self.peer(index, data), known);
         if let Some(answer) = decide(data) {
             return Ok(answer);
         }
@@ -337,13 +364,13 @@ impl Fencing {
 
     fn request(&mut self, index: usize, request: Option<Request>) {
         if std::mem::replace(&mut self.pairs[index].request, request) != request {
-            let Pair { resource, node: (node, _), .. } = &self.pairs[index];
+            let DrbdPair { resource, node: (node, _), .. } = &self.pairs[index];
             self.tell(Step::Ask(hash(resource), *node, request));
         }
     }
 
     fn tell(&self, step: Step) {
         // False: the engine is ending, and this thread with it.
-        let _ = self.sender.put(Sense::Disk(step));
+        let _ = self.sender.put(SensorEvent::Disk(step));
     }
 }

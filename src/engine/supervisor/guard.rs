@@ -2,15 +2,15 @@
 //!
 //! An engine that works stops them in time, or kills them itself. One that hangs does not, and its
 //! supervisor, which does nothing else, still can. What both cannot is left to the watchdog.
-use super::{Hands, Release};
+use super::{Release, SupervisorHooks};
 use latido_api::Level;
 use latido_config::lease::Silencer;
-use latido_config::{Config, Rule};
+use latido_config::{NodeConfig, Rule};
 use latido_node::resource;
-use latido_node::run_dir::{NotedService, Vouch, Whose, noted_services};
+use latido_node::run_dir::{NotedService, ProcessOwner, SharedDeadlines, noted_services};
 use latido_platform::clock;
-use latido_platform::family::Family;
 use latido_platform::gate::Tag;
+use latido_platform::process_tree::Family;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -22,31 +22,31 @@ const NO_LEASE: Duration = Duration::from_secs(60);
 
 /// The supervisor's hands on a real machine: [`Release`], and what ends services.
 #[derive(Debug)]
-pub struct Guard {
+pub struct LeaseGuard {
     release: Release,
-    vouch: Option<Vouch>,
+    vouch: Option<SharedDeadlines>,
     /// For which end of each group's lease everything was done.
-    done: [u64; Vouch::WORDS],
+    done: [u64; SharedDeadlines::WORDS],
     /// Commands to the service manager; nobody waits for them.
     asked: Vec<Child>,
 }
 
-impl Guard {
+impl LeaseGuard {
     /// For the engine on this runtime directory.
-    pub fn new(runtime_dir: PathBuf) -> Guard {
+    pub fn new(runtime_dir: PathBuf) -> LeaseGuard {
         let release = Release { runtime_dir };
-        Guard { release, vouch: None, done: [0; Vouch::WORDS], asked: Vec::new() }
+        LeaseGuard { release, vouch: None, done: [0; SharedDeadlines::WORDS], asked: Vec::new() }
     }
 
     fn kill(&mut self, service: &NotedService) {
         match &service.whose {
-            Whose::Family(name) => {
+            ProcessOwner::Family(name) => {
                 let tag = Tag::of_directory(&self.release.runtime_dir).to_string();
                 let family = Family::new(&tag, name);
                 family.kill();
                 family.leave();
             }
-            Whose::Unit(name) => {
+            ProcessOwner::Unit(name) => {
                 // Without a stop it starts again what was killed.
                 let script = "systemctl stop --no-block -- \"$1\"; \
                               systemctl kill --signal=KILL -- \"$1\"";
@@ -66,7 +66,7 @@ impl Guard {
 
 /// What is killed when its lease is over, for
 /// [`note_services`](latido_node::run_dir::RuntimeDir::note_services).
-pub fn services(config: &Config) -> Vec<NotedService> {
+pub fn services(config: &NodeConfig) -> Vec<NotedService> {
     let mut services = Vec::new();
     if config.rule != Rule::Majority {
         return services;
@@ -77,7 +77,7 @@ pub fn services(config: &Config) -> Vec<NotedService> {
         let lease = config.lease(group, Silencer::Gate).total;
         for resource in &group.resources {
             let Some((family, unit)) = resource::processes_of(resource) else { continue };
-            let whose = [Some(Whose::Family(family)), unit.map(Whose::Unit)];
+            let whose = [Some(ProcessOwner::Family(family)), unit.map(ProcessOwner::Unit)];
             let noted = |whose| NotedService { group: place, lease, ahead, whose };
             services.extend(whose.into_iter().flatten().map(noted));
         }
@@ -85,7 +85,7 @@ pub fn services(config: &Config) -> Vec<NotedService> {
     services
 }
 
-impl Hands for Guard {
+impl SupervisorHooks for LeaseGuard {
     fn release(&mut self) -> Result<Vec<String>, String> {
         self.release.release()
     }
@@ -106,7 +106,7 @@ impl Hands for Guard {
             return Some(NO_LEASE);
         }
         if self.vouch.is_none() {
-            self.vouch = Vouch::of(&self.release.runtime_dir);
+            self.vouch = SharedDeadlines::of(&self.release.runtime_dir);
         }
         let now = clock::now().micros();
         let (mut next, mut late) = (NO_LEASE, Vec::new());
@@ -149,10 +149,10 @@ mod tests {
         let dir = std::env::temp_dir().join(format!("latido-guard-{}", std::process::id()));
         let runtime = RuntimeDir::open(&dir).expect("directory");
         let (lease, ahead) = (Duration::from_secs(3), Duration::from_millis(250));
-        let whose = Whose::Family("web.nothing".into());
+        let whose = ProcessOwner::Family("web.nothing".into());
         runtime.note_services(&[NotedService { group: 0, lease, ahead, whose }]).expect("noted");
         let vouch = runtime.vouch().expect("words");
-        let mut guard = Guard::new(dir.clone());
+        let mut guard = LeaseGuard::new(dir.clone());
         guard.begin();
         let now = clock::now().micros();
         // No lease; one that is over, twice; one that goes on for a second.

@@ -4,21 +4,21 @@
 //! it starts a new one within milliseconds. The new engine takes over the resources that run, so
 //! that a crash moves no group. When the engine cannot be started again, the supervisor removes the
 //! groups' addresses. It reads no configuration, and never waits for the engine to do anything.
-//! When the engine hangs, it ends services whose lease is over ([`Guard`]).
+//! When the engine hangs, it ends services whose lease is over ([`LeaseGuard`]).
 //!
 //! When only the supervisor is killed, the engine goes on. It notices that ([`guardian`]) and says
 //! so.
 mod guard;
 mod release;
 
-pub use guard::{Guard, services};
+pub use guard::{LeaseGuard, services};
 #[allow(deprecated)]
 pub use release::release_addresses;
 pub use release::{Release, addresses, release_noted};
 
 use latido_api::Level;
 use latido_platform::signal::{self, Signals};
-use latido_platform::watchdog::Drawer;
+use latido_platform::watchdog::FdStore;
 use latido_platform::{closer, sched};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fd::{AsFd, OwnedFd};
@@ -58,7 +58,7 @@ static FORWARDED: [i32; 3] = [signal::TERMINATE, signal::INTERRUPT, signal::HANG
 
 /// How the engine is started, and how patiently.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct SupervisorPlan {
     /// The program.
     pub program: PathBuf,
     /// Its arguments.
@@ -70,12 +70,12 @@ pub struct Plan {
     /// ([`EXIT_CONFIG`]).
     pub refused: u8,
     /// When it is started again.
-    pub patience: Patience,
+    pub patience: RestartPolicy,
 }
 
 /// When an engine that has died is started again.
 #[derive(Clone, Copy, Debug)]
-pub struct Patience {
+pub struct RestartPolicy {
     /// An engine that lived shorter died quickly.
     pub quick: Duration,
     /// After so many quick deaths in a row it is still started again at once.
@@ -88,9 +88,9 @@ pub struct Patience {
     pub release_from: Duration,
 }
 
-impl Default for Patience {
+impl Default for RestartPolicy {
     fn default() -> Self {
-        Patience {
+        RestartPolicy {
             quick: Duration::from_secs(10),
             free: 3,
             first_wait: Duration::from_millis(100),
@@ -101,12 +101,13 @@ impl Default for Patience {
 }
 
 /// What the supervisor does besides waiting.
-pub trait Hands {
+pub trait SupervisorHooks {
     /// Removes the groups' addresses; returns those removed, or what went wrong.
     fn release(&mut self) -> Result<Vec<String>, String>;
     /// Tells people. Must not block.
     fn say(&mut self, level: Level, text: &str);
-    /// An engine has just been started. When to [`look`](Hands::look) first; `None`: never.
+    /// An engine has just been started. When to [`look`](SupervisorHooks::look) first; `None`:
+    /// never.
     fn begin(&mut self) -> Option<Duration> {
         None
     }
@@ -145,11 +146,11 @@ pub fn is_started_again() -> bool {
 }
 
 /// Waits until the engine has ended for good. Returns the exit code: that of an orderly engine
-/// (0), [`Plan::refused`], else 1.
-pub fn run(plan: &Plan, signals: &Signals, hands: &mut dyn Hands) -> u8 {
-    let drawer = Drawer::new().ok();
+/// (0), [`SupervisorPlan::refused`], else 1.
+pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorHooks) -> u8 {
+    let drawer = FdStore::new().ok();
     let mut watch =
-        Watch { plan, signals, hands, drawer, quick_deaths: 0, stopping: false, again: false };
+        Supervisor { plan, signals, hands, drawer, quick_deaths: 0, stopping: false, again: false };
     // To parse the command line took more than to wait does.
     sched::give_back_stack(32 << 10);
     loop {
@@ -171,18 +172,18 @@ pub fn run(plan: &Plan, signals: &Signals, hands: &mut dyn Hands) -> u8 {
     }
 }
 
-struct Watch<'a> {
-    plan: &'a Plan,
+struct Supervisor<'a> {
+    plan: &'a SupervisorPlan,
     signals: &'a Signals,
-    hands: &'a mut dyn Hands,
+    hands: &'a mut dyn SupervisorHooks,
     /// Where engines leave the watchdog for their successors.
-    drawer: Option<Drawer>,
+    drawer: Option<FdStore>,
     quick_deaths: u32,
     stopping: bool,
     again: bool,
 }
 
-impl Watch<'_> {
+impl Supervisor<'_> {
     fn start(&self) -> io::Result<Child> {
         let mut command = Command::new(&self.plan.program);
         command.arg0("latido").args(&self.plan.args);

@@ -1,10 +1,10 @@
 //! Removes the groups' addresses when no engine is left that looks after them.
-use super::Hands;
+use super::SupervisorHooks;
 use latido_api::Level;
-use latido_config::{Address, Config};
+use latido_config::{AddressConfig, NodeConfig};
 use latido_node::logging::stderr;
 use latido_node::run_dir::{NotedAddress, noted_addresses, others};
-use latido_platform::netlink::Socket;
+use latido_platform::netlink::NetlinkSocket;
 use latido_platform::{gate, virtual_mac};
 use std::path::{Path, PathBuf};
 
@@ -15,7 +15,7 @@ pub struct Release {
     pub runtime_dir: PathBuf,
 }
 
-impl Hands for Release {
+impl SupervisorHooks for Release {
     fn release(&mut self) -> Result<Vec<String>, String> {
         release_noted(&self.runtime_dir)
     }
@@ -38,8 +38,8 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
     noted.retain(|ours| !theirs.iter().any(|it| it.address == ours.address));
     let removed = remove(&noted)?;
     // An address that is still here, on whatever interface, must be kept silent by the gate.
-    let present = Socket::open().and_then(|mut socket| Ok(socket.addresses()?));
-    let gone = |present: Vec<latido_platform::netlink::Address>| {
+    let present = NetlinkSocket::open().and_then(|mut socket| Ok(socket.addresses()?));
+    let gone = |present: Vec<latido_platform::netlink::IfAddress>| {
         let mut ours = present.iter().filter(|left| !left.is_the_machines());
         !ours.any(|left| noted.iter().any(|noted| noted.address == left.address))
     };
@@ -55,14 +55,14 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
 /// # Errors
 /// The kernel refuses; the other addresses are removed all the same.
 #[deprecated(note = "release_noted goes by what the engine had, not by what the file says now")]
-pub fn release_addresses(config: &Config) -> Result<Vec<String>, String> {
+pub fn release_addresses(config: &NodeConfig) -> Result<Vec<String>, String> {
     remove(&addresses(config))
 }
 
 /// The addresses of all groups, for
 /// [`note_addresses`](latido_node::run_dir::RuntimeDir::note_addresses).
-pub fn addresses(config: &Config) -> Vec<NotedAddress> {
-    let noted = |address: &Address| NotedAddress {
+pub fn addresses(config: &NodeConfig) -> Vec<NotedAddress> {
+    let noted = |address: &AddressConfig| NotedAddress {
         address: address.address,
         interface: address.interface.clone(),
     };
@@ -73,7 +73,7 @@ fn remove(wanted: &[NotedAddress]) -> Result<Vec<String>, String> {
     if wanted.is_empty() {
         return Ok(Vec::new());
     }
-    let mut socket = Socket::open().map_err(|error| error.to_string())?;
+    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
     let links = socket.links().map_err(|error| error.to_string())?;
     let present = socket.addresses().map_err(|error| error.to_string())?;
     let (mut removed, mut trouble) = (Vec::new(), Vec::new());
@@ -110,13 +110,13 @@ fn remove(wanted: &[NotedAddress]) -> Result<Vec<String>, String> {
 mod tests {
     use super::*;
     use latido_node::run_dir::RuntimeDir;
-    use latido_platform::bpf::{self, Direction};
+    use latido_platform::bpf::{self, BpfDirection};
     use latido_platform::namespace::new_network;
-    use latido_platform::netlink::{Address, Lifetime, LinkKind};
+    use latido_platform::netlink::{IfAddress, Lifetime, LinkKind};
 
     /// As an engine sets it, but for longer.
-    fn ours(address: Address) -> Address {
-        Address { lifetime: Lifetime { preferred: 5, valid: 5 }, ..address }
+    fn ours(address: IfAddress) -> IfAddress {
+        IfAddress { lifetime: Lifetime { preferred: 5, valid: 5 }, ..address }
     }
 
     #[test]
@@ -127,7 +127,7 @@ mod tests {
         };
         std::thread::spawn(move || {
             new_network().expect("needs CAP_SYS_ADMIN");
-            let mut socket = Socket::open().expect("netlink");
+            let mut socket = NetlinkSocket::open().expect("netlink");
             let veth = LinkKind::Veth { peer: "peer0", peer_namespace: None };
             let index = socket.add_link("lato0", veth).expect("link");
             socket.set_up(index, true).expect("on");
@@ -139,7 +139,7 @@ mod tests {
                         .expect("made");
                 assert!(made && virtual_mac::is_ours(&link));
                 if there {
-                    let address = ours(Address::new(link.index, noted.address, 32));
+                    let address = ours(IfAddress::new(link.index, noted.address, 32));
                     socket.add_address(&address).expect("add");
                 }
                 let removed = remove(std::slice::from_ref(&noted)).expect("released");
@@ -172,15 +172,15 @@ mod tests {
             let dir = dir.clone();
             move || {
                 new_network().expect("needs CAP_SYS_ADMIN");
-                let mut socket = Socket::open().expect("netlink");
+                let mut socket = NetlinkSocket::open().expect("netlink");
                 let index = socket.add_link("lato0", LinkKind::Bridge).expect("link");
                 let own = "192.0.2.1".parse().expect("address");
-                socket.add_address(&Address::new(index, own, 24)).expect("add");
+                socket.add_address(&IfAddress::new(index, own, 24)).expect("add");
                 for text in ["192.0.2.20", "192.0.2.21", "2001:db8::20"] {
                     let address = text.parse().expect("address");
-                    socket.add_address(&ours(Address::new(index, address, 24))).expect("add");
+                    socket.add_address(&ours(IfAddress::new(index, address, 24))).expect("add");
                 }
-                let gates = move || bpf::attached(index, Direction::Egress).map(|all| all.len());
+                let gates = move || bpf::attached(index, BpfDirection::Egress).map(|all| all.len());
                 let groups = vec![vec!["192.0.2.21".parse().expect("address")]];
                 drop(gate::Gate::open_in(&dir, &groups).expect("gate"));
                 let removed = release_noted(&dir).expect("released");
@@ -193,7 +193,7 @@ mod tests {
                     .map(|left| left.address.to_string())
                     .collect();
                 let last = "192.0.2.21".parse().expect("address");
-                socket.delete_address(&Address::new(index, last, 24)).expect("deleted");
+                socket.delete_address(&IfAddress::new(index, last, 24)).expect("deleted");
                 release_noted(&dir).expect("released");
                 assert_eq!(gates().expect("list"), 0, "nothing is left");
                 (removed, left)

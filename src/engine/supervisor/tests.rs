@@ -4,7 +4,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 
 struct Recorder(Sender<String>);
 
-impl Hands for Recorder {
+impl SupervisorHooks for Recorder {
     fn release(&mut self) -> Result<Vec<String>, String> {
         let _ = self.0.send("RELEASE".into());
         Ok(vec!["192.0.2.1".into()])
@@ -22,7 +22,7 @@ struct Scene {
     thread: Option<std::thread::JoinHandle<u8>>,
 }
 
-const PATIENCE: Patience = Patience {
+const PATIENCE: RestartPolicy = RestartPolicy {
     quick: Duration::from_secs(600),
     free: 3,
     first_wait: Duration::from_millis(20),
@@ -42,8 +42,13 @@ fn scene(name: &str, script: &str) -> Scene {
 fn start(dir: PathBuf, program: &Path, args: Vec<OsString>) -> Scene {
     let (signals, writer) = Signals::from_pipe().expect("pipe");
     let (sender, said) = channel();
-    let plan =
-        Plan { program: program.into(), args, hold_back: false, refused: 1, patience: PATIENCE };
+    let plan = SupervisorPlan {
+        program: program.into(),
+        args,
+        hold_back: false,
+        refused: 1,
+        patience: PATIENCE,
+    };
     let thread = std::thread::spawn(move || run(&plan, &signals, &mut Recorder(sender)));
     Scene { dir, writer, said, thread: Some(thread) }
 }

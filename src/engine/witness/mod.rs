@@ -4,7 +4,7 @@
 //! until whatever it promised before has ended.
 //!
 //! [`core::witness`]: latido_core::witness
-mod words;
+mod messages;
 
 use latido_api::{Level, Names};
 use latido_config::{CLUSTERS_MAX, Log, WitnessConfig, name_hash, tag_of};
@@ -14,12 +14,13 @@ use latido_core::time::{Duration, Instant};
 use latido_core::wire::{FrameBuf, NameHash, VERSION};
 use latido_core::witness::{Input, Key, Output, Witness};
 use latido_node::link::{Opener, Ports, Received};
-use latido_node::logging::notify::Notify;
-use latido_node::logging::{self, Teller};
+use latido_node::logging::systemd::SdNotify;
+use latido_node::logging::{self, Logger};
 use latido_node::run_dir::draw_incarnation;
 use latido_platform::filter::{HeaderFilter, TAGS_MAX};
 use latido_platform::signal::{self, Signals};
 use latido_platform::{clock, sched};
+use messages::EventFormatter;
 use rustix::event::epoll::{Event, EventData, EventFlags};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::time::{
@@ -27,7 +28,6 @@ use rustix::time::{
     timerfd_settime,
 };
 use std::io;
-use words::Words;
 
 const _: () = assert!(CLUSTERS_MAX <= TAGS_MAX, "the kernel's filter knows every cluster");
 
@@ -56,7 +56,7 @@ pub fn run(config: &WitnessConfig, debug: u8) -> Result<u8, String> {
     let keys = keys(config);
     let witness = start(config, &keys)?;
     let tags: Vec<u32> = config.clusters.iter().map(|ward| tag_of(&ward.cluster)).collect();
-    let settings = logging::Settings::new(Log { debug, ..Log::default() });
+    let settings = logging::LogSettings::new(Log { debug, ..Log::default() });
     let links: Vec<String> = config.links.iter().map(|link| link.name.clone()).collect();
     let names = Names { links, ..Names::default() };
     let (teller, _) = logging::start(settings, names).map_err(say("cannot start the log"))?;
@@ -68,24 +68,24 @@ pub fn run(config: &WitnessConfig, debug: u8) -> Result<u8, String> {
         .and_then(Ports::new)
         .map_err(say("cannot open links"))?;
     become_real_time(&teller);
-    let words = Words::new(config, teller.clone());
+    let words = EventFormatter::new(config, teller.clone());
     let mut engine =
-        Engine::new(witness, ports, signals, words).map_err(say("cannot start the loop"))?;
+        WitnessLoop::new(witness, ports, signals, words).map_err(say("cannot start the loop"))?;
     loop {
         let ended = engine.run().map_err(say("cannot wait for events"))?;
         match ended {
-            Ended::Signal => {
+            ExitReason::Signal => {
                 teller.say(Level::Notice, "asked to end: this vote is missing from now on");
                 teller.finish();
                 return Ok(0);
             }
-            Ended::NotAlone => engine.witness = start(config, &keys)?,
+            ExitReason::NotAlone => engine.witness = start(config, &keys)?,
         }
     }
 }
 
 fn keys(config: &WitnessConfig) -> Vec<Key> {
-    let of = |ward: &latido_config::Ward| {
+    let of = |ward: &latido_config::ServedCluster| {
         let tag = tag_of(&ward.cluster);
         ward.keys
             .keys
@@ -105,7 +105,7 @@ fn start(config: &WitnessConfig, keys: &[Key]) -> Result<Box<Witness<CLUSTERS_MA
     witness.map(Box::new).map_err(|error| format!("these keys cannot be used: {error:?}"))
 }
 
-fn introduce(config: &WitnessConfig, teller: &Teller) {
+fn introduce(config: &WitnessConfig, teller: &Logger) {
     let clusters: Vec<&str> = config.clusters.iter().map(|ward| ward.cluster.as_str()).collect();
     let links: Vec<&str> = config.links.iter().map(|link| link.name.as_str()).collect();
     let text = format!(
@@ -125,7 +125,7 @@ fn introduce(config: &WitnessConfig, teller: &Teller) {
 
 /// Real-time priority and locked memory, as far as they are permitted: a late vote is a slow
 /// takeover, no unsafe one.
-fn become_real_time(teller: &Teller) {
+fn become_real_time(teller: &Logger) {
     sched::prefault_stack();
     let refused = [sched::realtime(PRIORITY), sched::lock_memory()];
     for refused in refused.into_iter().filter_map(Result::err) {
@@ -134,7 +134,7 @@ fn become_real_time(teller: &Teller) {
 }
 
 /// Why the loop ended.
-enum Ended {
+enum ExitReason {
     /// Somebody asked for it.
     Signal,
     /// Somebody else has our incarnation.
@@ -142,37 +142,37 @@ enum Ended {
 }
 
 /// The loop's state.
-struct Engine {
+struct WitnessLoop {
     witness: Box<Witness<CLUSTERS_MAX>>,
     ports: Ports,
     signals: Signals,
-    words: Words,
-    notify: Notify,
+    words: EventFormatter,
+    notify: SdNotify,
     timer: OwnedFd,
     frame: Box<FrameBuf>,
     received: Box<FrameBuf>,
     now: Instant,
     looked: Instant,
     next_pet: Instant,
-    ended: Option<Ended>,
+    ended: Option<ExitReason>,
 }
 
-impl Engine {
+impl WitnessLoop {
     fn new(
         witness: Box<Witness<CLUSTERS_MAX>>,
         ports: Ports,
         signals: Signals,
-        words: Words,
-    ) -> io::Result<Engine> {
+        words: EventFormatter,
+    ) -> io::Result<WitnessLoop> {
         let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
         let timer = timerfd_create(TimerfdClockId::Boottime, flags)?;
         let now = clock::now();
-        let engine = Engine {
+        let engine = WitnessLoop {
             witness,
             ports,
             signals,
             words,
-            notify: Notify::from_env(),
+            notify: SdNotify::from_env(),
             timer,
             frame: Box::new([0; FRAME_MAX]),
             received: Box::new([0; FRAME_MAX]),
@@ -187,7 +187,7 @@ impl Engine {
         Ok(engine)
     }
 
-    fn run(&mut self) -> io::Result<Ended> {
+    fn run(&mut self) -> io::Result<ExitReason> {
         let mut events =
             [Event { flags: EventFlags::empty(), data: EventData::new_u64(0) }; EVENTS];
         self.now = clock::now();
@@ -237,7 +237,7 @@ impl Engine {
     fn take_signals(&mut self) {
         while self.signals.take().is_some() {
             self.notify.stopping();
-            self.ended = Some(Ended::Signal);
+            self.ended = Some(ExitReason::Signal);
         }
     }
 
@@ -297,7 +297,7 @@ impl Engine {
                 Output::Event(note) => self.words.tell(self.now, note),
                 Output::Restart => {
                     self.words.not_alone();
-                    self.ended.get_or_insert(Ended::NotAlone);
+                    self.ended.get_or_insert(ExitReason::NotAlone);
                 }
             }
         }

@@ -1,11 +1,11 @@
 //! The commands of mon's protocol: moncmd(1). Each is one line; its answer is some lines of data,
 //! and one that begins with 220, or with 5 if it is refused.
 use super::super::Trap;
-use super::super::alert::Occasion;
-use super::super::board::{Board, Deed, Outcome, Subject};
-use super::super::course::one_line;
+use super::super::alert::AlertKind;
 use super::super::escape::{escape, unescape};
-use super::super::now::{Now, in_words};
+use super::super::now::{MonTime, in_words};
+use super::super::scheduler::{DisableTarget, RunResult, Scheduler, ServiceAction};
+use super::super::service_state::one_line;
 use super::super::watcher::Watcher;
 use super::lists;
 use latido_platform::password;
@@ -25,10 +25,10 @@ const STATUSES: [&str; 8] =
     ["fail", "ok", "coldstart", "warmstart", "linkdown", "unknown", "timeout", "untested"];
 
 /// The lines of data; or why it is refused.
-pub(super) type Reply = Result<String, String>;
+pub(super) type MonReply = Result<String, String>;
 
 /// One client.
-pub(super) struct Session {
+pub(super) struct MonSession {
     /// `None`: this machine's own socket, where everything is allowed.
     from: Option<IpAddr>,
     pub(super) user: Option<String>,
@@ -38,9 +38,9 @@ pub(super) struct Session {
     pub(super) is_over: bool,
 }
 
-impl From<Option<IpAddr>> for Session {
-    fn from(from: Option<IpAddr>) -> Session {
-        Session { from, user: None, reason: String::new(), view: None, is_over: false }
+impl From<Option<IpAddr>> for MonSession {
+    fn from(from: Option<IpAddr>) -> MonSession {
+        MonSession { from, user: None, reason: String::new(), view: None, is_over: false }
     }
 }
 
@@ -50,7 +50,7 @@ pub(super) fn split(text: &str) -> (&str, &str) {
     (word, rest.trim_start())
 }
 
-impl Session {
+impl MonSession {
     /// The whole answer to a line.
     pub(super) fn answer(&mut self, watcher: &Watcher, line: &str) -> String {
         let (command, rest) = split(line);
@@ -99,7 +99,7 @@ impl Session {
             .unwrap_or_else(|| "root".into())
     }
 
-    fn carry_out(&mut self, watcher: &Watcher, command: &str, rest: &str) -> Reply {
+    fn carry_out(&mut self, watcher: &Watcher, command: &str, rest: &str) -> MonReply {
         let done =
             |done: bool, why: &str| if done { Ok(String::new()) } else { Err(why.to_owned()) };
         let own = self.from.is_none();
@@ -115,7 +115,8 @@ impl Session {
                 let failed = |why| format!("{why}\n{command} failed, error in config file");
                 watcher.read_again(true).map_err(failed)?;
                 if rest.contains("stopped") {
-                    watcher.with(|board, now| board.disable(Subject::Scheduler, Some(""), now));
+                    watcher
+                        .with(|board, now| board.disable(DisableTarget::Scheduler, Some(""), now));
                 }
             }
             ("test", "config") => {
@@ -158,7 +159,12 @@ impl Session {
         right
     }
 
-    fn on_board(&mut self, board: &mut Board, (command, rest): (&str, &str), now: &Now) -> Reply {
+    fn on_board(
+        &mut self,
+        board: &mut Scheduler,
+        (command, rest): (&str, &str),
+        now: &MonTime,
+    ) -> MonReply {
         let (first, after) = split(rest);
         match (command, first) {
             ("list", _) => return lists::list(board, self.view.as_deref(), (first, after), now),
@@ -169,8 +175,8 @@ impl Session {
             }
             ("setview", _) => return Err(format!("unknown view {rest}")),
             ("getview", _) => return Ok(self.view("view {} selected")),
-            ("stop", _) => board.disable(Subject::Scheduler, Some(""), now),
-            ("start", _) => board.disable(Subject::Scheduler, None, now),
+            ("stop", _) => board.disable(DisableTarget::Scheduler, Some(""), now),
+            ("start", _) => board.disable(DisableTarget::Scheduler, None, now),
             ("term", _) => (board.ending, self.is_over) = (true, true),
             ("enable", _) => switch(board, (first, after), None, now)?,
             ("disable", _) => {
@@ -219,7 +225,7 @@ impl Session {
 }
 
 /// The unit that the first two words name, and the rest.
-fn service<'a>(board: &Board, text: &'a str) -> Result<(usize, &'a str), String> {
+fn service<'a>(board: &Scheduler, text: &'a str) -> Result<(usize, &'a str), String> {
     let (watch, rest) = split(text);
     let (service, rest) = split(rest);
     let unit = board.find(&format!("{watch} {service}"));
@@ -227,34 +233,37 @@ fn service<'a>(board: &Board, text: &'a str) -> Result<(usize, &'a str), String>
 }
 
 fn order(
-    board: &mut Board,
+    board: &mut Scheduler,
     text: &str,
     (what, exit): (&str, i32),
-    now: &Now,
+    now: &MonTime,
 ) -> Result<(), String> {
     let service = board.units[service(board, text)?.0].name.clone();
-    let outcome = Outcome::of(exit, String::new());
-    board.order(Deed { service, what: what.to_owned(), outcome, ..Deed::default() }, now);
+    let outcome = RunResult::of(exit, String::new());
+    board.order(
+        ServiceAction { service, what: what.to_owned(), outcome, ..ServiceAction::default() },
+        now,
+    );
     Ok(())
 }
 
 /// `text`: who disables it and why; `None`: it is enabled.
 fn switch(
-    board: &mut Board,
+    board: &mut Scheduler,
     (kind, names): (&str, &str),
     text: Option<&str>,
-    now: &Now,
+    now: &MonTime,
 ) -> Result<(), String> {
     let plan = board.plan.clone();
     let is_host =
         |name: &str| plan.watches.iter().any(|it| it.hosts.iter().any(|host| host == name));
     let subjects = match kind {
-        "watch" if plan.watch(names).is_some() => vec![Subject::Watch(names)],
+        "watch" if plan.watch(names).is_some() => vec![DisableTarget::Watch(names)],
         "watch" => return Err(format!("there is no watch {names}")),
-        "service" => vec![Subject::Service(service(board, names)?.0)],
+        "service" => vec![DisableTarget::Service(service(board, names)?.0)],
         "host" => match names.split_whitespace().find(|name| !is_host(name)) {
             Some(name) => return Err(format!("no watch has the host {name}")),
-            None => names.split_whitespace().map(Subject::Host).collect(),
+            None => names.split_whitespace().map(DisableTarget::Host).collect(),
         },
         _ => return Err("name a watch, a service or a host".to_owned()),
     };
@@ -263,8 +272,13 @@ fn switch(
 }
 
 /// `alert WATCH SERVICE EXIT PERIOD`; without the period: of all periods.
-fn test_alerts(board: &mut Board, (keyword, rest): (&str, &str), now: &Now) -> Result<(), String> {
-    let all = [Occasion::Test, Occasion::Up, Occasion::Startup, Occasion::Ack, Occasion::Disable];
+fn test_alerts(
+    board: &mut Scheduler,
+    (keyword, rest): (&str, &str),
+    now: &MonTime,
+) -> Result<(), String> {
+    let all =
+        [AlertKind::Test, AlertKind::Up, AlertKind::Startup, AlertKind::Ack, AlertKind::Disable];
     let occasion = all.into_iter().find(|it| it.names().keyword == keyword).ok_or("test error")?;
     let (unit, rest) = service(board, rest)?;
     let (exit, period) = split(rest);
@@ -277,7 +291,7 @@ fn test_alerts(board: &mut Board, (keyword, rest): (&str, &str), now: &Now) -> R
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::virtual_time::Site;
+    use super::super::super::virtual_time::SimSite;
     use super::*;
     use latido_config::plan_of;
     use proptest::collection::vec;
@@ -294,8 +308,8 @@ mod tests {
             said in any::<String>(),
         ) {
             let plan = "[[watch]]\nname = 'w'\nmonitor = 'm'\ninterval = '1s'\ndepend = 'SELF:w'";
-            let mut site = Site::new(&plan_of(plan).expect("valid"), 1, 1_800_000_000);
-            let mut session = Session::from(None);
+            let mut site = SimSite::new(&plan_of(plan).expect("valid"), 1, 1_800_000_000);
+            let mut session = MonSession::from(None);
             for line in words.chunks(5) {
                 site.second(&|_, _, _, _| (1, format!("220 {said}\n520 {said}")));
                 let (board, now) = (site.boards[0].as_mut().expect("it is on"), site.now);

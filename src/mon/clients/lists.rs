@@ -1,10 +1,10 @@
 //! What mon's `list` and `get` answer, word for word as its clients expect it.
-use super::super::board::{Board, Subject};
-use super::super::course::{FAILURES, SUCCESSES};
 use super::super::escape::escape;
-use super::super::now::Now;
-use super::commands::Reply;
-use latido_config::monitor::{Dependency, Plan, depends_on};
+use super::super::now::MonTime;
+use super::super::scheduler::{DisableTarget, Scheduler};
+use super::super::service_state::{FAILURES, SUCCESSES};
+use super::commands::MonReply;
+use latido_config::monitor::{Dependency, MonPlan, depends_on};
 
 /// A line of data, which no client must take for the end of the answer.
 pub(super) fn data(line: &str) -> String {
@@ -17,11 +17,11 @@ pub(super) fn data(line: &str) -> String {
 
 /// `view`: only its watches.
 pub(super) fn list(
-    board: &Board,
+    board: &Scheduler,
     view: Option<&str>,
     (what, rest): (&str, &str),
-    now: &Now,
-) -> Reply {
+    now: &MonTime,
+) -> MonReply {
     let plan = &*board.plan;
     let shown = |watch: &str| is_shown(plan, view, watch);
     let units = (0..board.units.len()).filter(|unit| shown(&board.units[*unit].of(plan).0.name));
@@ -61,8 +61,9 @@ pub(super) fn list(
         "deps" => each(&|unit| dependencies(board, unit, now)),
         "group" => {
             let watch = plan.watch(rest).ok_or("list group error, undefined group")?;
-            let star =
-                |host: &str| if board.disabled(Subject::Host(host)).is_some() { "*" } else { "" };
+            let star = |host: &str| {
+                if board.disabled(DisableTarget::Host(host)).is_some() { "*" } else { "" }
+            };
             let hosts: String =
                 watch.hosts.iter().map(|host| format!(" {}{host}", star(host))).collect();
             vec![format!("hostgroup {rest}{hosts}")]
@@ -97,13 +98,13 @@ pub(super) fn list(
     Ok(lines.iter().map(|line| data(line) + end(line)).collect())
 }
 
-fn is_shown(plan: &Plan, view: Option<&str>, watch: &str) -> bool {
+fn is_shown(plan: &MonPlan, view: Option<&str>, watch: &str) -> bool {
     let view = plan.views.iter().find(|(name, _)| Some(name.as_str()) == view);
     view.is_none_or(|(_, watches)| watches.iter().any(|known| known == watch))
 }
 
 /// `web,http mail`
-fn named(board: &Board, names: &str) -> Result<Vec<usize>, String> {
+fn named(board: &Scheduler, names: &str) -> Result<Vec<usize>, String> {
     let mut units = Vec::new();
     for name in names.split_whitespace() {
         let (watch, service) = name.split_once(',').unwrap_or((name, ""));
@@ -119,22 +120,24 @@ fn named(board: &Board, names: &str) -> Result<Vec<usize>, String> {
     Ok(units)
 }
 
-fn disabled(board: &Board, shown: &dyn Fn(&str) -> bool, units: &[usize]) -> Vec<String> {
+fn disabled(board: &Scheduler, shown: &dyn Fn(&str) -> bool, units: &[usize]) -> Vec<String> {
     let mut lines = Vec::new();
     for watch in board.plan.watches.iter().filter(|watch| shown(&watch.name)) {
-        let hosts = watch.hosts.iter().filter(|host| board.disabled(Subject::Host(host)).is_some());
+        let hosts =
+            watch.hosts.iter().filter(|host| board.disabled(DisableTarget::Host(host)).is_some());
         let hosts: String = hosts.map(|host| format!(" {host}")).collect();
         lines.extend((!hosts.is_empty()).then(|| format!("group {}:{hosts}", watch.name)));
-        let off = board.disabled(Subject::Watch(&watch.name));
+        let off = board.disabled(DisableTarget::Watch(&watch.name));
         lines.extend(off.map(|_| format!("watch {}", watch.name)));
     }
-    for unit in units.iter().filter(|unit| board.disabled(Subject::Service(**unit)).is_some()) {
+    for unit in units.iter().filter(|unit| board.disabled(DisableTarget::Service(**unit)).is_some())
+    {
         lines.push(format!("watch {}", board.units[*unit].name.replace(' ', " service ")));
     }
     lines
 }
 
-fn dependencies(board: &Board, unit: usize, now: &Now) -> Vec<String> {
+fn dependencies(board: &Scheduler, unit: usize, now: &MonTime) -> Vec<String> {
     let (name, expression) = (&board.units[unit].name, value(board, unit, "depend", now));
     let parts: Vec<String> =
         depends_on(&expression).iter().map(|(a, b)| format!("{a}:{b}")).collect();
@@ -144,7 +147,7 @@ fn dependencies(board: &Board, unit: usize, now: &Now) -> Vec<String> {
 }
 
 /// What `get` answers: a setting, or a field of the status.
-pub(super) fn value(board: &Board, unit: usize, key: &str, now: &Now) -> String {
+pub(super) fn value(board: &Scheduler, unit: usize, key: &str, now: &MonTime) -> String {
     let (watch, service) = board.units[unit].of(&board.plan);
     if let Some(text) = service.settings.text(key) {
         return match service.settings.seconds(key).filter(|_| key != "description") {
@@ -162,14 +165,14 @@ pub(super) fn value(board: &Board, unit: usize, key: &str, now: &Now) -> String 
         .unwrap_or_default()
 }
 
-fn status(board: &Board, unit: usize, now: &Now) -> String {
+fn status(board: &Scheduler, unit: usize, now: &MonTime) -> String {
     let fields = fields(board, unit, now);
     let words: Vec<String> =
         fields.iter().map(|(name, it)| format!("{name}={}", escape(it))).collect();
     words.join(" ")
 }
 
-fn fields(board: &Board, unit: usize, now: &Now) -> Vec<(&'static str, String)> {
+fn fields(board: &Scheduler, unit: usize, now: &MonTime) -> Vec<(&'static str, String)> {
     let (known, course) = (&board.units[unit], board.course(unit));
     let (watch, service) = known.of(&board.plan);
     let setting = |key: &'static str| (key, value(board, unit, key, now));

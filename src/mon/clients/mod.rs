@@ -4,12 +4,12 @@ mod commands;
 mod lists;
 
 use super::listen;
-use super::trap::Gate;
+use super::trap::TrapFilter;
 use super::watcher::{Watcher, say};
-use commands::Session;
+use commands::MonSession;
 use latido_api::watched::at_socket;
-use latido_config::monitor::{MON_PORT, Settings};
-use latido_platform::pattern::Pattern;
+use latido_config::monitor::{MON_PORT, MonSettings};
+use latido_platform::pattern::PosixRegex;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -25,12 +25,12 @@ const TRAPS_KEPT: usize = 4 << 20;
 /// Refused traps are told no more often than this; and the names of their senders are looked up.
 const MINUTE: Duration = Duration::from_secs(60);
 
-fn settings(watcher: &Watcher) -> Settings {
+fn settings(watcher: &Watcher) -> MonSettings {
     watcher.with(|board, _| board.plan.settings.clone())
 }
 
 /// The address and the port that these two keywords name.
-fn place(settings: &Settings, (bind, port): (&str, &str)) -> (String, u16) {
+fn place(settings: &MonSettings, (bind, port): (&str, &str)) -> (String, u16) {
     let port = settings.count(port).and_then(|port| u16::try_from(port).ok());
     (settings.text(bind).unwrap_or("0.0.0.0").to_owned(), port.unwrap_or(MON_PORT))
 }
@@ -50,7 +50,7 @@ pub(super) fn serve_network(watcher: &Arc<Watcher>) {
             && stream.set_write_timeout(Some(patience)).is_ok()
         {
             let _ = stream.set_nodelay(true);
-            talk(watcher, Session::from(Some(from)), &mut &stream, &mut &stream);
+            talk(watcher, MonSession::from(Some(from)), &mut &stream, &mut &stream);
         }
     });
 }
@@ -59,7 +59,7 @@ pub(super) fn serve_network(watcher: &Arc<Watcher>) {
 fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
     let fits = |pattern: &str| {
         let dots = pattern.replace("\\.", ".").replace("[.]", ".").replace('.', "[.]");
-        Pattern::new(&format!("^({dots})$"), false).is_some_and(|it| it.is_in(&from.to_string()))
+        PosixRegex::new(&format!("^({dots})$"), false).is_some_and(|it| it.is_in(&from.to_string()))
     };
     patterns.is_none_or(|patterns| patterns.split_whitespace().any(fits))
 }
@@ -78,13 +78,13 @@ pub(super) fn serve_this_machine(watcher: &Arc<Watcher>) {
     listen::serve(watcher, &accept, |watcher, stream: UnixStream| {
         let patience = Some(Duration::from_secs(PATIENCE));
         let _ = stream.set_read_timeout(patience).and(stream.set_write_timeout(patience));
-        let mut session = Session::from(None);
+        let mut session = MonSession::from(None);
         session.user = latido_platform::user::behind(&stream);
         talk(watcher, session, &mut &stream, &mut &stream);
     });
 }
 
-fn talk(watcher: &Watcher, mut session: Session, input: &mut dyn Read, output: &mut dyn Write) {
+fn talk(watcher: &Watcher, mut session: MonSession, input: &mut dyn Read, output: &mut dyn Write) {
     let mut input = BufReader::new(input);
     while !session.is_over {
         let mut line = Vec::new();
@@ -115,10 +115,10 @@ pub(super) fn take_traps(watcher: &Arc<Watcher>) {
         if made.0 != watcher.readings() || is_stale {
             made = (watcher.readings(), Instant::now());
             let clear = settings(watcher).is_on("clear_passwords");
-            gate = Some(Gate::new(&watcher.auth().unwrap_or_default(), clear, gate));
+            gate = Some(TrapFilter::new(&watcher.auth().unwrap_or_default(), clear, gate));
         }
         let Some(gate) = &mut gate else { continue };
-        let trap = gate.admit(&text, from, &super::now::Now::read());
+        let trap = gate.admit(&text, from, &super::now::MonTime::read());
         let deliver =
             |trap: super::Trap| watcher.with(|it, now| trap.deliver(&from.to_string(), it, now));
         if let Err(why) = trap.and_then(deliver)

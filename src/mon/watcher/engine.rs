@@ -1,12 +1,12 @@
 //! What the watcher and the engine tell each other: who owns what, and how the services are.
-use super::super::alert::{Alert, Occasion, summary};
-use super::super::board::{Board, Outcome};
-use super::super::course::one_line;
-use super::super::now::Now;
+use super::super::alert::{Alert, AlertKind, summary};
+use super::super::now::MonTime;
+use super::super::scheduler::{RunResult, Scheduler};
+use super::super::service_state::one_line;
 use super::{SECOND, Watcher, say};
 use latido_api::history::Record;
 use latido_api::report::Report;
-use latido_api::{ClientError, Order, Request};
+use latido_api::{ClientError, ControlRequest, Order};
 use latido_platform::thread::lock;
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ pub(super) fn follow(watcher: &Arc<Watcher>) {
     let (mut marks, mut curious, mut conditions) = (None::<(String, String)>, 0, Vec::new());
     for round in 0_u32.. {
         let (report, ending) = watcher.with(|board, now| (board.report(now), board.ending));
-        let request = Request { watches: Some(report), ..Request::of(Order::Told) };
+        let request = ControlRequest { watches: Some(report), ..ControlRequest::of(Order::Told) };
         let Some(note) = watcher.tell(&request).ok().filter(|_| !ending) else { watcher.end() };
         // The engine answers with the number of its last event, and how often it was reloaded.
         let (event, reloads) = note.split_once(' ').unwrap_or_default();
@@ -48,7 +48,7 @@ pub(super) fn follow(watcher: &Arc<Watcher>) {
     }
 }
 
-fn see(board: &mut Board, status: &Report, now: &Now) {
+fn see(board: &mut Scheduler, status: &Report, now: &MonTime) {
     for known in &status.nodes {
         let Some(node) = board.cluster.node(&known.name) else { continue };
         node.alive = known.is_heard().then(|| node.alive.unwrap_or(now.steady));
@@ -77,17 +77,17 @@ impl Watcher {
     }
 
     /// The note of the answer.
-    fn tell(&self, request: &Request) -> Result<String, ClientError> {
+    fn tell(&self, request: &ControlRequest) -> Result<String, ClientError> {
         lock(&self.engine).send(request).map(|answer| answer.note.unwrap_or_default())
     }
 
     fn tell_condition(&self, (name, bad): &(String, Option<String>)) {
-        let request = Request {
+        let request = ControlRequest {
             name: Some(name.clone()),
             state: Some(if bad.is_some() { "bad" } else { "good" }.to_owned()),
             why: bad.clone(),
             for_ms: Some(HOLDS_MS),
-            ..Request::of(Order::Condition)
+            ..ControlRequest::of(Order::Condition)
         };
         if let Err(error) = self.tell(&request) {
             let text = format!("a watch cannot set the condition {name}: {error}");
@@ -96,7 +96,7 @@ impl Watcher {
     }
 
     fn note(&self, event: Record) -> Result<String, ClientError> {
-        self.tell(&Request { event: Some(event), ..Request::of(Order::Note) })
+        self.tell(&ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) })
     }
 
     /// Notes in the history that somebody has given a command.
@@ -110,21 +110,21 @@ impl Watcher {
     }
 
     /// `notify.alert`: an event, of which the desks tell people. `None`: the engine has ended.
-    pub(super) fn notify(&self, alert: &Alert) -> Option<Outcome> {
+    pub(super) fn notify(&self, alert: &Alert) -> Option<RunResult> {
         let name = format!("{}/{}", alert.watch, alert.service);
         let said = one_line(summary(&alert.output));
         let text = match alert.occasion {
-            Occasion::Up => format!("the service {name} is well again"),
-            Occasion::Startup => format!("the service {name} is watched"),
-            Occasion::Ack => format!("somebody takes care of the service {name}: {said}"),
-            Occasion::Disable => format!("the service {name} is disabled: {said}"),
-            Occasion::Test => format!("this is a test of the alerts of the service {name}"),
+            AlertKind::Up => format!("the service {name} is well again"),
+            AlertKind::Startup => format!("the service {name} is watched"),
+            AlertKind::Ack => format!("somebody takes care of the service {name}: {said}"),
+            AlertKind::Disable => format!("the service {name} is disabled: {said}"),
+            AlertKind::Test => format!("this is a test of the alerts of the service {name}"),
             _ => format!("the service {name} fails: {said}"),
         };
         let cause = Some(alert.occasion.names().variable.to_owned());
         match self.note(Record { cause, peer: Some(name), ..Record::new("watch", "info", text) }) {
-            Ok(_) => Some(Outcome::of(0, String::new())),
-            Err(error @ ClientError::Refused(_)) => Some(Outcome::not_run(error.to_string())),
+            Ok(_) => Some(RunResult::of(0, String::new())),
+            Err(error @ ClientError::Refused(_)) => Some(RunResult::not_run(error.to_string())),
             Err(_) => None,
         }
     }

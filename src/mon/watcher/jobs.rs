@@ -1,6 +1,6 @@
 //! The watcher's end of its connection to the keeper: any thread gives a job, and waits for it.
-use super::super::board::Outcome;
-use super::super::keeper::Job;
+use super::super::executor::ExecJob;
+use super::super::scheduler::RunResult;
 use super::spawn;
 use latido_platform::thread::lock;
 use std::collections::BTreeMap;
@@ -8,24 +8,24 @@ use std::io::{BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
-pub(super) struct Keeper {
+pub(super) struct ExecutorClient {
     /// The connection, and the number of the last job.
     writer: Mutex<(UnixStream, u64)>,
-    done: Arc<(Mutex<Done>, Condvar)>,
+    done: Arc<(Mutex<JobResults>, Condvar)>,
 }
 
 #[derive(Default)]
-struct Done {
+struct JobResults {
     /// By the numbers of their jobs, until they are fetched.
-    outcomes: BTreeMap<u64, Outcome>,
+    outcomes: BTreeMap<u64, RunResult>,
     /// The keeper has ended.
     gone: bool,
 }
 
-impl Keeper {
-    pub(super) fn at(stream: UnixStream) -> Result<Keeper, String> {
+impl ExecutorClient {
+    pub(super) fn at(stream: UnixStream) -> Result<ExecutorClient, String> {
         let reader = BufReader::new(stream.try_clone().map_err(|error| error.to_string())?);
-        let done = Arc::new((Mutex::new(Done::default()), Condvar::new()));
+        let done = Arc::new((Mutex::new(JobResults::default()), Condvar::new()));
         let shared = done.clone();
         let read = move || {
             for line in reader.split(b'\n').map_while(Result::ok) {
@@ -36,7 +36,7 @@ impl Keeper {
             lock(&shared.0).gone = true;
         };
         spawn("keeper", read).then_some(()).ok_or("this machine has no thread left for it")?;
-        Ok(Keeper { writer: Mutex::new((stream, 0)), done })
+        Ok(ExecutorClient { writer: Mutex::new((stream, 0)), done })
     }
 
     pub(super) fn is_there(&self) -> bool {
@@ -45,11 +45,12 @@ impl Keeper {
 
     /// Without a keeper it never returns: this process ends, and an alert that was under way is
     /// still owed by the next one.
-    pub(super) fn call(&self, job: Job) -> Outcome {
+    pub(super) fn call(&self, job: ExecJob) -> RunResult {
         let number = {
             let (stream, count) = &mut *lock(&self.writer);
             *count += 1;
-            let mut line = serde_json::to_vec(&Job { number: *count, ..job }).unwrap_or_default();
+            let mut line =
+                serde_json::to_vec(&ExecJob { number: *count, ..job }).unwrap_or_default();
             line.push(b'\n');
             let _ = stream.write_all(&line);
             *count

@@ -1,18 +1,19 @@
-//! The process without rights: its threads bring the [`Board`] what happens, and do what it says.
+//! The process without rights: its threads bring the [`Scheduler`] what happens, and do what it
+//! says.
 mod engine;
 mod jobs;
 
-use super::board::{Board, Outcome, Question, Sending};
-use super::keeper::{Brief, Job, Task};
+use super::executor::{ExecJob, ExecTask, LoadedPlan};
 use super::ledger::Ledger;
-use super::now::Now;
-use super::placement::Cluster;
-use super::{ask, clients, peers};
-use jobs::Keeper;
+use super::now::MonTime;
+use super::placement::MonCluster;
+use super::scheduler::{MonitorRun, PendingAlert, RunResult, Scheduler};
+use super::{clients, monitors, peers};
+use jobs::ExecutorClient;
 use latido_api::watched::LAST_ALERTS;
 use latido_api::{Client, ClientError};
-use latido_config::monitor::{AlertBy, Auth, Plan};
-use latido_config::{Outlives, plan_of, replace_file};
+use latido_config::monitor::{AlertBy, Auth, MonPlan};
+use latido_config::{Durability, plan_of, replace_file};
 use latido_platform::seal::random;
 use latido_platform::thread::{self, lock};
 use std::io::Write as _;
@@ -40,12 +41,12 @@ pub(super) struct Watcher {
     keys: Mutex<Vec<(u8, [u8; 32])>>,
     /// The one directory that it may write to.
     pub(super) place: PathBuf,
-    board: Mutex<Board>,
+    board: Mutex<Scheduler>,
     /// Rung when the board may have changed.
     news: Condvar,
     /// What the keeper has read last.
-    brief: Mutex<Arc<Brief>>,
-    keeper: Keeper,
+    brief: Mutex<Arc<LoadedPlan>>,
+    keeper: ExecutorClient,
     engine: Mutex<Client>,
     /// Held while the ledger is written.
     saving: Mutex<()>,
@@ -86,12 +87,13 @@ impl Watcher {
         };
         let mut engine = Client::inherited(own(std::io::stdin().as_fd())?);
         let settings = engine.monitor_settings().map_err(|error: ClientError| error.to_string())?;
-        let keeper = Keeper::at(own(std::io::stdout().as_fd())?)?;
-        let brief = Brief::read(&keeper.call(Job::of(Task::Begin)).output)?;
+        let keeper = ExecutorClient::at(own(std::io::stdout().as_fd())?)?;
+        let brief = LoadedPlan::read(&keeper.call(ExecJob::of(ExecTask::Begin)).output)?;
         let ledger = Ledger::read(&settings.node, &settings.place);
-        let parts = (plan_of(&brief.plan)?, ledger, Cluster::new(&settings.node, &settings.nodes));
-        let now = Now::read();
-        let mut board = Board::new(parts, brief.starting, u64::from_le_bytes(random()), &now);
+        let parts =
+            (plan_of(&brief.plan)?, ledger, MonCluster::new(&settings.node, &settings.nodes));
+        let now = MonTime::read();
+        let mut board = Scheduler::new(parts, brief.starting, u64::from_le_bytes(random()), &now);
         complain_of_files(&mut board, &brief, &now);
         Ok(Watcher {
             node: settings.node,
@@ -107,15 +109,15 @@ impl Watcher {
     }
 
     /// Does something with the board, and lets the other threads see what has come of it.
-    pub(super) fn with<T>(&self, work: impl FnOnce(&mut Board, &Now) -> T) -> T {
-        let done = work(&mut lock(&self.board), &Now::read());
+    pub(super) fn with<T>(&self, work: impl FnOnce(&mut Scheduler, &MonTime) -> T) -> T {
+        let done = work(&mut lock(&self.board), &MonTime::read());
         self.news.notify_all();
         done
     }
 
     /// Waits until something holds, but no longer than this.
-    pub(super) fn wait(&self, longest: Duration, holds: impl Fn(&Board, &Now) -> bool) {
-        let (now, board) = (Now::read(), lock(&self.board));
+    pub(super) fn wait(&self, longest: Duration, holds: impl Fn(&Scheduler, &MonTime) -> bool) {
+        let (now, board) = (MonTime::read(), lock(&self.board));
         let waited = self.news.wait_timeout_while(board, longest, |board| !holds(board, &now));
         drop(waited.unwrap_or_else(PoisonError::into_inner));
     }
@@ -174,7 +176,7 @@ impl Watcher {
             }
             (board.tick(now), board.due_alerts(now), std::mem::take(&mut board.downtimes))
         });
-        let no_thread = || Outcome::not_run("this machine has no thread left for it");
+        let no_thread = || RunResult::not_run("this machine has no thread left for it");
         for question in questions {
             let (watcher, copy) = (self.clone(), question.clone());
             if !spawn("monitor", move || watcher.ask(&copy)) {
@@ -189,26 +191,28 @@ impl Watcher {
         }
         if !downtimes.is_empty() {
             let watcher = self.clone();
-            spawn("downtimes", move || watcher.log(Task::Downtimes, downtimes.join("\n")));
+            spawn("downtimes", move || watcher.log(ExecTask::Downtimes, downtimes.join("\n")));
         }
     }
 
-    fn ask(&self, question: &Question) {
+    fn ask(&self, question: &MonitorRun) {
         let (plan, brief) = (self.with(|board, _| board.plan.clone()), lock(&self.brief).clone());
         let service = plan.service(&question.watch, &question.service);
-        let own =
-            service.and_then(|service| ask::by_itself(service, &brief.builtin, &question.hosts));
-        let outcome = own.unwrap_or_else(|| self.keeper.call(Job::asking(question)));
+        let own = service
+            .and_then(|service| monitors::by_itself(service, &brief.builtin, &question.hosts));
+        let outcome = own.unwrap_or_else(|| self.keeper.call(ExecJob::asking(question)));
         self.with(|board, now| board.answered(question, &outcome, now));
     }
 
-    fn send(&self, sending: Sending) {
+    fn send(&self, sending: PendingAlert) {
         let plan = self.with(|board, _| board.plan.clone());
         let alert = &sending.alert;
         let is_notice = matches!(plan.alert_by(&alert.line), Ok((AlertBy::Notify, _)));
         let outcome = match is_notice {
             true => self.notify(alert),
-            false => Some(self.keeper.call(Job { alert: alert.clone(), ..Job::of(Task::Alert) })),
+            false => Some(
+                self.keeper.call(ExecJob { alert: alert.clone(), ..ExecJob::of(ExecTask::Alert) }),
+            ),
         };
         let Some(outcome) = outcome else {
             return self.with(|board, _| board.leave_to_successor(&sending));
@@ -216,13 +220,13 @@ impl Watcher {
         let line = sending.is_noted().then(|| alert.clone().sent().history_line());
         self.with(|board, now| board.sent(sending, &outcome, now));
         if let Some(line) = line.filter(|_| plan.settings.text("historicfile").is_some()) {
-            self.log(Task::History, line);
+            self.log(ExecTask::History, line);
         }
     }
 
     /// Has lines added to one of mon's files.
-    fn log(&self, task: Task, lines: String) {
-        let mut job = Job::of(task);
+    fn log(&self, task: ExecTask, lines: String) {
+        let mut job = ExecJob::of(task);
         job.alert.output = lines;
         let (outcome, about) = (self.keeper.call(job), format!("{task:?}"));
         self.with(|board, now| match outcome.exit {
@@ -236,17 +240,18 @@ impl Watcher {
     /// # Errors
     /// What is wrong with them. Nothing has changed.
     pub(super) fn read_again(&self, apply: bool) -> Result<(), String> {
-        let outcome = self.keeper.call(Job::of(if apply { Task::Renew } else { Task::Examine }));
+        let outcome =
+            self.keeper.call(ExecJob::of(if apply { ExecTask::Renew } else { ExecTask::Examine }));
         if outcome.exit != Some(0) {
             return Err(outcome.output);
         }
         if !apply {
             return Ok(());
         }
-        let brief = Brief::read(&outcome.output)?;
+        let brief = LoadedPlan::read(&outcome.output)?;
         let plan = plan_of(&brief.plan)?;
         let ports =
-            |plan: &Plan| PORTS.map(|keyword| plan.settings.text(keyword).map(str::to_owned));
+            |plan: &MonPlan| PORTS.map(|keyword| plan.settings.text(keyword).map(str::to_owned));
         let listened = self.auth().is_some();
         let brief = Arc::new(brief);
         *lock(&self.brief) = brief.clone();
@@ -294,7 +299,7 @@ impl Watcher {
             board.ledger.lines(0, None, usize::MAX)
         });
         let file = Ledger::file(&self.place);
-        let written = replace_file(&file, &lines, 0o600, Outlives::PowerCut);
+        let written = replace_file(&file, &lines, 0o600, Durability::PowerCut);
         self.with(|board, now| match written {
             Ok(()) => board.mended("ledger"),
             Err(error) => {
@@ -309,7 +314,7 @@ impl Watcher {
 }
 
 /// What could not be read is said until the files are read again.
-fn complain_of_files(board: &mut Board, brief: &Brief, now: &Now) {
+fn complain_of_files(board: &mut Scheduler, brief: &LoadedPlan, now: &MonTime) {
     board.mended("files");
     if let Some(first) = brief.errors.first() {
         let text = format!("not all is watched as it is written: {first}; then `latido reload`");

@@ -3,21 +3,21 @@
 //! Every node that has devices has a thread here, which tests them now and then, and works through
 //! them in their order when the engine wants the node fenced: off, confirmed, reported, and only
 //! then on again. A test that is under way is broken off for that.
-mod board;
-mod own;
 mod program;
 mod relay;
-mod shooter;
+mod self_fence;
+mod status;
 mod witness;
+mod worker;
 
 #[cfg(test)]
 mod tests;
 
-pub use board::{DeviceState, FenceStatus, LastFence, NodeFencing, Test};
-pub use own::Own;
-pub use witness::Post;
+pub use self_fence::SelfFencer;
+pub use status::{DeviceState, FenceStatus, LastFence, NodeFencing, Test};
+pub use witness::PowerMailbox;
 
-use latido_config::Config;
+use latido_config::NodeConfig;
 use latido_core::id::{JobId, NodeId};
 use latido_core::limits::VOTERS_MAX;
 use latido_platform::process::Wake;
@@ -27,7 +27,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 
 /// The programs of a configuration's devices that are not on this machine.
-pub fn missing(config: &Config) -> Vec<&str> {
+pub fn missing(config: &NodeConfig) -> Vec<&str> {
     config.fencing.devices.iter().filter_map(|device| program::missing(&device.kind)).collect()
 }
 
@@ -48,16 +48,16 @@ pub struct FenceResult {
 }
 
 /// What the engine wants of a node's thread. Written without locks, so that it is never held up.
-struct Slot {
+struct FenceSlot {
     request: AtomicU64,
     quit: AtomicBool,
     wake: Wake,
 }
 
-impl Slot {
-    fn new() -> io::Result<Slot> {
+impl FenceSlot {
+    fn new() -> io::Result<FenceSlot> {
         let (request, quit) = (AtomicU64::new(0), AtomicBool::new(false));
-        Ok(Slot { request, quit, wake: Wake::new()? })
+        Ok(FenceSlot { request, quit, wake: Wake::new()? })
     }
 
     fn take(&self) -> Option<JobId> {
@@ -79,10 +79,10 @@ impl Slot {
 
 /// Owns the threads that fence.
 pub struct Fences {
-    slots: [Option<Arc<Slot>>; VOTERS_MAX],
+    slots: [Option<Arc<FenceSlot>>; VOTERS_MAX],
     threads: Vec<JoinHandle<()>>,
     board: FenceStatus,
-    post: Arc<Post>,
+    post: Arc<PowerMailbox>,
 }
 
 impl Fences {
@@ -90,7 +90,7 @@ impl Fences {
     ///
     /// # Errors
     /// No thread or no eventfd is to be had.
-    pub fn start<R>(config: &Config, me: usize, report: R) -> io::Result<Fences>
+    pub fn start<R>(config: &NodeConfig, me: usize, report: R) -> io::Result<Fences>
     where
         R: Fn(FenceResult) + Clone + Send + 'static,
     {
@@ -105,10 +105,11 @@ impl Fences {
             if config.devices_of(index).next().is_none() {
                 continue;
             }
-            let slot = Arc::new(Slot::new()?);
+            let slot = Arc::new(FenceSlot::new()?);
             *place = Some(slot.clone());
             let known = (fences.board.clone(), fences.post.clone());
-            let mut shooter = shooter::Shooter::new(config, me, node, slot, known, report.clone());
+            let mut shooter =
+                worker::FenceWorker::new(config, me, node, slot, known, report.clone());
             let thread = latido_platform::thread::start("fence", STACK, move || shooter.run())?;
             fences.threads.push(thread);
         }
@@ -124,7 +125,7 @@ impl Fences {
     }
 
     /// What is asked of witnesses, and their answers.
-    pub fn post(&self) -> &Post {
+    pub fn post(&self) -> &PowerMailbox {
         &self.post
     }
 

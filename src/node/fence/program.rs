@@ -1,8 +1,8 @@
 //! How each kind of device is called, and what its answer means.
-use super::relay::{Deed, Relay};
-use super::witness::Remote;
-use latido_config::{Device, DeviceKind, Method, Options, Parameters};
-use latido_platform::process::End;
+use super::relay::{ActionResult, GpioRelay};
+use super::witness::WitnessRelay;
+use latido_config::{DeviceKind, DeviceOptions, FenceDevice, Method, Parameters};
+use latido_platform::process::ChildExit;
 use std::cell::RefCell;
 use std::path::Path;
 use std::process::Command;
@@ -33,7 +33,7 @@ fn search_path() -> String {
 
 /// What is asked of a device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Action {
+pub(super) enum FenceAction {
     /// Switch the node off, and confirm it.
     Off,
     /// Switch it on.
@@ -46,50 +46,55 @@ pub(super) enum Action {
     Monitor,
 }
 
-impl Action {
+impl FenceAction {
     pub(super) fn word(self) -> &'static str {
         match self {
-            Action::Off => "off",
-            Action::On => "on",
-            Action::Reset => "reset",
-            Action::Status => "status",
-            Action::Monitor => "monitor",
+            FenceAction::Off => "off",
+            FenceAction::On => "on",
+            FenceAction::Reset => "reset",
+            FenceAction::Status => "status",
+            FenceAction::Monitor => "monitor",
         }
     }
 }
 
 /// A device with the node that it fences, and the node that asks for it.
-pub(super) struct Program {
-    pub(super) device: Device,
+pub(super) struct FenceProgram {
+    pub(super) device: FenceDevice,
     pub(super) me: String,
     pub(super) node: String,
     /// It is no program, but a device that Latido drives itself.
-    pub(super) hand: Option<Hand>,
+    pub(super) hand: Option<BuiltinDevice>,
 }
 
 /// A device that Latido drives itself.
-pub(super) enum Hand {
+pub(super) enum BuiltinDevice {
     /// A relay of this machine's.
-    Relay(RefCell<Relay>),
+    Relay(RefCell<GpioRelay>),
     /// One of a witness's.
-    Remote(Remote),
+    Remote(WitnessRelay),
 }
 
-impl Hand {
-    pub(super) fn act(&self, action: Action, deadline: Instant, aborts: &dyn Fn() -> bool) -> Deed {
+impl BuiltinDevice {
+    pub(super) fn act(
+        &self,
+        action: FenceAction,
+        deadline: Instant,
+        aborts: &dyn Fn() -> bool,
+    ) -> ActionResult {
         match self {
-            Hand::Relay(relay) => relay.borrow_mut().act(action, deadline, aborts),
-            Hand::Remote(remote) => remote.act(action, deadline, aborts),
+            BuiltinDevice::Relay(relay) => relay.borrow_mut().act(action, deadline, aborts),
+            BuiltinDevice::Remote(remote) => remote.act(action, deadline, aborts),
         }
     }
 }
 
-impl Program {
+impl FenceProgram {
     /// The action that makes sure that the node runs nothing.
-    pub(super) fn deadly(&self) -> Action {
+    pub(super) fn deadly(&self) -> FenceAction {
         match self.device.method {
-            Method::Off if !self.device.proves_by_reset() => Action::Off,
-            Method::Off | Method::Reset => Action::Reset,
+            Method::Off if !self.device.proves_by_reset() => FenceAction::Off,
+            Method::Off | Method::Reset => FenceAction::Reset,
         }
     }
 
@@ -101,11 +106,11 @@ impl Program {
             DeviceKind::Gpio(relay) => relay.sense.is_some(),
             DeviceKind::Command(_) | DeviceKind::Stonith { .. } | DeviceKind::Witness(_) => false,
         };
-        told && self.deadly() == Action::Off
+        told && self.deadly() == FenceAction::Off
     }
 
     /// The command for an action, and what it is told on its standard input.
-    pub(super) fn command(&self, action: Action, limit: Duration) -> (Command, Vec<u8>) {
+    pub(super) fn command(&self, action: FenceAction, limit: Duration) -> (Command, Vec<u8>) {
         let (mut command, told) = match &self.device.kind {
             DeviceKind::Command(words) => {
                 let mut command = Command::new(words.first().map_or("", String::as_str));
@@ -114,7 +119,7 @@ impl Program {
             }
             DeviceKind::Agent { agent, options } => {
                 // Some of them know a reset by this name only.
-                let word = if action == Action::Reset { "reboot" } else { action.word() };
+                let word = if action == FenceAction::Reset { "reboot" } else { action.word() };
                 let mut told = format!("action={word}\n");
                 for (name, value) in &options.0 {
                     told.push_str(&format!("{name}={}\n", value.replace("{node}", &self.node)));
@@ -135,12 +140,12 @@ impl Program {
     }
 
     /// Parameters go through the environment or standard input: others may see a command line.
-    fn stonith(&self, plugin: &str, from: &Parameters, action: Action) -> (Command, Vec<u8>) {
+    fn stonith(&self, plugin: &str, from: &Parameters, action: FenceAction) -> (Command, Vec<u8>) {
         let mut command = Command::new("stonith");
         command.args(["-t", plugin]);
         let mut told = Vec::new();
         match from {
-            Parameters::Options(Options(options)) => {
+            Parameters::Options(DeviceOptions(options)) => {
                 command.arg("-E");
                 for (name, value) in options {
                     command.env(name, value.replace("{node}", &self.node));
@@ -155,8 +160,8 @@ impl Program {
             }
         }
         match action {
-            Action::Monitor | Action::Status => command.arg("-lS"),
-            Action::Off | Action::On | Action::Reset => {
+            FenceAction::Monitor | FenceAction::Status => command.arg("-lS"),
+            FenceAction::Off | FenceAction::On | FenceAction::Reset => {
                 command.args(["-T", action.word(), &self.node])
             }
         };
@@ -164,11 +169,11 @@ impl Program {
     }
 
     /// What an agent's `status` says of the power.
-    pub(super) fn power(end: End) -> Option<bool> {
+    pub(super) fn power(end: ChildExit) -> Option<bool> {
         match end {
-            End::Exited(0) => Some(true),
-            End::Exited(2) => Some(false),
-            End::Exited(_) | End::Signalled(_) => None,
+            ChildExit::Exited(0) => Some(true),
+            ChildExit::Exited(2) => Some(false),
+            ChildExit::Exited(_) | ChildExit::Signalled(_) => None,
         }
     }
 

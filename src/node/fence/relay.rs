@@ -1,14 +1,14 @@
 //! A relay on a pin of this machine, in another node's power line.
-use super::program::Action;
+use super::program::FenceAction;
 use latido_config::Relay as Settings;
-use latido_platform::gpio::{self, Input, Output, Pin, Rest};
+use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use std::time::{Duration, Instant};
 
 /// Between two looks at the sense line.
 const LOOK: Duration = Duration::from_millis(10);
 
 /// What became of an action.
-pub(super) enum Deed {
+pub(super) enum ActionResult {
     /// It is done; what the sense line says of the power, if there is one.
     Done(Option<bool>),
     /// It is not: why.
@@ -18,27 +18,27 @@ pub(super) enum Deed {
 }
 
 /// The coil, and the sense line.
-type Pins = (Box<dyn Output>, Option<Box<dyn Input>>);
+type RelayPins = (Box<dyn GpioOutput>, Option<Box<dyn GpioInput>>);
 
 /// The pins, once they are taken.
-pub(super) struct Relay {
+pub(super) struct GpioRelay {
     settings: Settings,
-    pins: Option<Pins>,
+    pins: Option<RelayPins>,
 }
 
-impl Relay {
+impl GpioRelay {
     /// The pins are taken by the first action: another program may have them still.
-    pub(super) fn new(settings: Settings) -> Relay {
-        Relay { settings, pins: None }
+    pub(super) fn new(settings: Settings) -> GpioRelay {
+        GpioRelay { settings, pins: None }
     }
 
     #[cfg(test)]
     pub(super) fn of(
         settings: Settings,
-        coil: Box<dyn Output>,
-        sense: Option<Box<dyn Input>>,
-    ) -> Relay {
-        Relay { settings, pins: Some((coil, sense)) }
+        coil: Box<dyn GpioOutput>,
+        sense: Option<Box<dyn GpioInput>>,
+    ) -> GpioRelay {
+        GpioRelay { settings, pins: Some((coil, sense)) }
     }
 
     fn take(&mut self) -> Result<(), String> {
@@ -59,25 +59,25 @@ impl Relay {
     /// Carries out an action until `deadline`, unless `aborts` says otherwise.
     pub(super) fn act(
         &mut self,
-        action: Action,
+        action: FenceAction,
         deadline: Instant,
         aborts: &dyn Fn() -> bool,
-    ) -> Deed {
+    ) -> ActionResult {
         let outcome = self.take().and_then(|()| match action {
-            Action::Monitor | Action::Status => self.power().map(Deed::Done),
-            Action::On => self.drive(false).map(|()| Deed::Done(None)),
-            Action::Off => self.cut(deadline, aborts),
-            Action::Reset => {
+            FenceAction::Monitor | FenceAction::Status => self.power().map(ActionResult::Done),
+            FenceAction::On => self.drive(false).map(|()| ActionResult::Done(None)),
+            FenceAction::Off => self.cut(deadline, aborts),
+            FenceAction::Reset => {
                 let end = Instant::now() + self.settings.pulse.unwrap_or_default();
                 let cut = self.cut(deadline, aborts);
-                if let Ok(Deed::Done(_)) = cut {
+                if let Ok(ActionResult::Done(_)) = cut {
                     // Proven already: nothing breaks it off, or the node would stay dark.
                     std::thread::sleep(end.saturating_duration_since(Instant::now()));
                 }
                 self.drive(false).and(cut)
             }
         });
-        outcome.unwrap_or_else(Deed::Failed)
+        outcome.unwrap_or_else(ActionResult::Failed)
     }
 
     fn drive(&mut self, active: bool) -> Result<(), String> {
@@ -92,7 +92,11 @@ impl Relay {
     }
 
     /// Cuts the power, and sees that it is gone: for as long as what is stored in the node lasts.
-    fn cut(&mut self, deadline: Instant, aborts: &dyn Fn() -> bool) -> Result<Deed, String> {
+    fn cut(
+        &mut self,
+        deadline: Instant,
+        aborts: &dyn Fn() -> bool,
+    ) -> Result<ActionResult, String> {
         self.drive(true)?;
         let mut since = Instant::now();
         loop {
@@ -101,10 +105,10 @@ impl Relay {
                 since = Instant::now();
             }
             if since.elapsed() >= self.settings.settle {
-                return Ok(Deed::Done(power));
+                return Ok(ActionResult::Done(power));
             }
             if aborts() {
-                return Ok(Deed::Aborted);
+                return Ok(ActionResult::Aborted);
             }
             if Instant::now() >= deadline {
                 return Err(match power {
@@ -138,20 +142,25 @@ mod tests {
     }
 
     /// A relay whose sense line is wired to this node's power, or to something else.
-    fn wired(pulse: Option<u64>) -> (Relay, SimulatedPin, SimulatedPin) {
+    fn wired(pulse: Option<u64>) -> (GpioRelay, SimulatedPin, SimulatedPin) {
         let (coil, sense) = (SimulatedPin::default(), SimulatedPin::default());
         sense.drive(true);
-        let inner = Some(Box::new(sense.clone()) as Box<dyn Input>);
-        (Relay::of(settings(pulse, true), Box::new(coil.clone()), inner), coil, sense)
+        let inner = Some(Box::new(sense.clone()) as Box<dyn GpioInput>);
+        (GpioRelay::of(settings(pulse, true), Box::new(coil.clone()), inner), coil, sense)
     }
 
     #[test]
     fn the_power_is_off_only_when_the_sense_line_says_so() {
         let (mut relay, coil, sense) = wired(None);
         let never = || false;
-        assert!(matches!(relay.act(Action::Monitor, soon(), &never), Deed::Done(Some(true))));
+        assert!(matches!(
+            relay.act(FenceAction::Monitor, soon(), &never),
+            ActionResult::Done(Some(true))
+        ));
         let late = Instant::now() + Duration::from_millis(60);
-        let Deed::Failed(why) = relay.act(Action::Off, late, &never) else { panic!("proven") };
+        let ActionResult::Failed(why) = relay.act(FenceAction::Off, late, &never) else {
+            panic!("proven")
+        };
         assert!(why.contains("still says power"), "{why}");
         let (follower, driver) = (sense.clone(), coil.clone());
         let thread = std::thread::spawn(move || {
@@ -160,25 +169,28 @@ mod tests {
             }
             follower.drive(false);
         });
-        assert!(matches!(relay.act(Action::Off, soon(), &never), Deed::Done(Some(false))));
+        assert!(matches!(
+            relay.act(FenceAction::Off, soon(), &never),
+            ActionResult::Done(Some(false))
+        ));
         thread.join().expect("joined");
         assert!(coil.is_active(), "held");
-        assert!(matches!(relay.act(Action::On, soon(), &never), Deed::Done(None)));
+        assert!(matches!(relay.act(FenceAction::On, soon(), &never), ActionResult::Done(None)));
         assert!(!coil.is_active());
     }
 
     #[test]
     fn a_pulse_gives_the_power_back_whatever_comes_of_it() {
         let (coil, never) = (SimulatedPin::default(), || false);
-        let mut relay = Relay::of(settings(Some(50), false), Box::new(coil.clone()), None);
-        assert!(matches!(relay.act(Action::Reset, soon(), &never), Deed::Done(None)));
+        let mut relay = GpioRelay::of(settings(Some(50), false), Box::new(coil.clone()), None);
+        assert!(matches!(relay.act(FenceAction::Reset, soon(), &never), ActionResult::Done(None)));
         assert_eq!(coil.history(), [true, false]);
         let (mut relay, coil, _sense) = wired(Some(50));
         let late = Instant::now() + Duration::from_millis(60);
-        assert!(matches!(relay.act(Action::Reset, late, &never), Deed::Failed(_)));
+        assert!(matches!(relay.act(FenceAction::Reset, late, &never), ActionResult::Failed(_)));
         assert_eq!(coil.history(), [true, false], "not left in the dark");
         let (mut relay, coil, _sense) = wired(Some(50));
-        assert!(matches!(relay.act(Action::Reset, soon(), &|| true), Deed::Aborted));
+        assert!(matches!(relay.act(FenceAction::Reset, soon(), &|| true), ActionResult::Aborted));
         assert_eq!(coil.history(), [true, false]);
     }
 
@@ -187,13 +199,15 @@ mod tests {
         let (mut relay, coil, sense) = wired(None);
         let never = || false;
         sense.refuse(true);
-        assert!(matches!(relay.act(Action::Monitor, soon(), &never), Deed::Failed(_)));
-        assert!(matches!(relay.act(Action::Off, soon(), &never), Deed::Failed(_)));
+        assert!(matches!(relay.act(FenceAction::Monitor, soon(), &never), ActionResult::Failed(_)));
+        assert!(matches!(relay.act(FenceAction::Off, soon(), &never), ActionResult::Failed(_)));
         coil.refuse(true);
-        let Deed::Failed(why) = relay.act(Action::Off, soon(), &never) else { panic!("proven") };
+        let ActionResult::Failed(why) = relay.act(FenceAction::Off, soon(), &never) else {
+            panic!("proven")
+        };
         assert!(why.contains("cannot be switched"), "{why}");
         let mut relay =
-            Relay::new(Settings { pin: "no-such-line".into(), ..settings(None, false) });
-        assert!(matches!(relay.act(Action::Monitor, soon(), &never), Deed::Failed(_)));
+            GpioRelay::new(Settings { pin: "no-such-line".into(), ..settings(None, false) });
+        assert!(matches!(relay.act(FenceAction::Monitor, soon(), &never), ActionResult::Failed(_)));
     }
 }

@@ -1,7 +1,7 @@
 //! Against programs that speak the protocols as the real ones do.
-use super::program::{Action, Program};
+use super::program::{FenceAction, FenceProgram};
 use super::*;
-use latido_config::Source;
+use latido_config::ConfigSource;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -55,7 +55,7 @@ impl Bench {
     }
 
     /// The nodes `a` and `b`; the devices for both, `{dir}` replaced.
-    fn config(&self, devices: &str) -> Config {
+    fn config(&self, devices: &str) -> NodeConfig {
         let keys = self.dir.join("keys");
         fs::write(&keys, format!("use 1\n1 {}\n", "5a".repeat(32))).expect("keys");
         fs::set_permissions(&keys, fs::Permissions::from_mode(0o600)).expect("mode");
@@ -66,7 +66,7 @@ impl Bench {
         );
         let file = self.dir.join("latido.toml");
         fs::write(&file, text).expect("configuration");
-        let loaded = latido_config::load(&Source::Latido(file));
+        let loaded = latido_config::load(&ConfigSource::Latido(file));
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     }
 
@@ -316,16 +316,16 @@ fn a_missing_program_is_a_failed_test() {
     assert!(!reports.recv_timeout(SOON).expect("a report").confirmed);
 }
 
-fn program(device: &str) -> Program {
+fn program(device: &str) -> FenceProgram {
     let bench = Bench::new("program");
     let config = bench.config(&format!("[[fence]]\nnodes = [\"a\", \"b\"]\n{device}\n"));
     let device = config.fencing.devices[0].clone();
-    Program { device, me: "a".into(), node: "b".into(), hand: None }
+    FenceProgram { device, me: "a".into(), node: "b".into(), hand: None }
 }
 
 #[test]
 fn stonith_is_called_as_its_manual_says_and_shows_no_password() {
-    let words = |program: &Program, action| {
+    let words = |program: &FenceProgram, action| {
         let (command, told) = program.command(action, Duration::from_secs(20));
         let words: Vec<String> =
             command.get_args().map(|word| word.to_string_lossy().into_owned()).collect();
@@ -336,10 +336,10 @@ fn stonith_is_called_as_its_manual_says_and_shows_no_password() {
         (words.join(" "), passwd, String::from_utf8_lossy(&told).into_owned())
     };
     let ipmi = program("stonith = \"external/ipmi\"\noptions = { passwd = \"x\" }");
-    let (line, passwd, told) = words(&ipmi, Action::Off);
+    let (line, passwd, told) = words(&ipmi, FenceAction::Off);
     assert_eq!(line, "-t external/ipmi -E -T off b");
     assert_eq!((passwd.as_deref(), told.as_str()), (Some("x"), ""));
-    assert_eq!(words(&ipmi, Action::Monitor).0, "-t external/ipmi -E -lS");
+    assert_eq!(words(&ipmi, FenceAction::Monitor).0, "-t external/ipmi -E -lS");
     let baytech = program("stonith = \"baytech\"\nparams = \"10.0.0.3 u s\"\nmethod = \"reset\"");
     let (line, _, told) = words(&baytech, baytech.deadly());
     assert_eq!(line, "-t baytech -F /dev/stdin -T reset b");
@@ -358,7 +358,7 @@ fn a_machine_ends_itself_and_tries_again_until_it_has() {
          if [ ! -e $dir/first ]; then : > $dir/first; exit 1; fi\n: > $dir/reset-done\n",
     );
     let own = latido_config::SelfFence { command: vec![script, "-f".into()], takes: SOON / 100 };
-    let own = Own::start(Some(&own), "a").expect("a thread");
+    let own = SelfFencer::start(Some(&own), "a").expect("a thread");
     std::thread::sleep(Duration::from_millis(50));
     assert!(bench.record().is_empty(), "nobody has asked");
     own.reset();
@@ -378,6 +378,6 @@ fn passwords_do_not_show() {
     assert_eq!(config.fencing.devices[0].name(), "fence_ipmilan 10.0.0.5");
     let open = Path::new(&bench.dir).join("latido.toml");
     fs::set_permissions(&open, fs::Permissions::from_mode(0o644)).expect("mode");
-    let loaded = latido_config::load(&Source::Latido(open));
+    let loaded = latido_config::load(&ConfigSource::Latido(open));
     assert!(loaded.diagnostics.iter().any(|found| found.message.contains("password is in it")));
 }

@@ -1,7 +1,7 @@
 //! Fencing by a relay of a witness: heartbeats carry the request there, and the witness's carry the
 //! answer back.
-use super::program::Action;
-use super::relay::Deed;
+use super::program::FenceAction;
+use super::relay::ActionResult;
 use latido_core::id::NodeId;
 use latido_core::witness::power::{Outcome, SwitchRequest};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
@@ -18,7 +18,7 @@ const TEST: u64 = 1 << 62;
 
 /// What the engine's thread and those that fence tell each other. Without locks for the engine.
 #[derive(Debug, Default)]
-pub struct Post {
+pub struct PowerMailbox {
     /// Mark, test, witness, node and number.
     request: AtomicU64,
     /// The number, and the outcome's place from one on.
@@ -28,7 +28,7 @@ pub struct Post {
     turn: Mutex<()>,
 }
 
-impl Post {
+impl PowerMailbox {
     /// What is to be asked now. For the engine: never blocks, allocates nothing.
     pub fn wanted(&self) -> Option<SwitchRequest> {
         let word = self.request.load(Ordering::Acquire);
@@ -67,30 +67,37 @@ impl Post {
 }
 
 /// The relay of one node.
-pub(super) struct Remote {
+pub(super) struct WitnessRelay {
     pub(super) witness: NodeId,
     pub(super) node: NodeId,
-    pub(super) post: Arc<Post>,
+    pub(super) post: Arc<PowerMailbox>,
 }
 
-impl Remote {
+impl WitnessRelay {
     /// Asks until `deadline`, unless `aborts` says otherwise. The witness gives the power back by
     /// itself.
-    pub(super) fn act(&self, action: Action, deadline: Instant, aborts: &dyn Fn() -> bool) -> Deed {
-        let test = matches!(action, Action::Monitor | Action::Status);
+    pub(super) fn act(
+        &self,
+        action: FenceAction,
+        deadline: Instant,
+        aborts: &dyn Fn() -> bool,
+    ) -> ActionResult {
+        let test = matches!(action, FenceAction::Monitor | FenceAction::Status);
         let turn = self.post.turn.lock().unwrap_or_else(PoisonError::into_inner);
         let number = self.post.ask(self.witness, self.node, test);
         let mut latest = None;
         let deed = loop {
             latest = self.post.answer(number).or(latest);
             match latest {
-                Some(Outcome::Ready | Outcome::Off | Outcome::On) => break Deed::Done(None),
+                Some(Outcome::Ready | Outcome::Off | Outcome::On) => {
+                    break ActionResult::Done(None);
+                }
                 Some(Outcome::StillOn | Outcome::NoRelay | Outcome::Yourself) => {
-                    break Deed::Failed(why(latest).into());
+                    break ActionResult::Failed(why(latest).into());
                 }
                 // The others may end by themselves.
-                _ if aborts() => break Deed::Aborted,
-                _ if Instant::now() >= deadline => break Deed::Failed(why(latest).into()),
+                _ if aborts() => break ActionResult::Aborted,
+                _ if Instant::now() >= deadline => break ActionResult::Failed(why(latest).into()),
                 _ => std::thread::sleep(LOOK),
             }
         };
@@ -126,16 +133,16 @@ mod tests {
         NodeId::new(index).expect("in range")
     }
 
-    fn remote() -> Remote {
-        Remote { witness: node(7), node: node(1), post: Arc::default() }
+    fn remote() -> WitnessRelay {
+        WitnessRelay { witness: node(7), node: node(1), post: Arc::default() }
     }
 
     /// Acts as the engine: what is asked is answered with these, one after the other.
     fn played(
-        action: Action,
+        action: FenceAction,
         limit: u64,
         answers: &'static [Outcome],
-    ) -> (Deed, Option<SwitchRequest>) {
+    ) -> (ActionResult, Option<SwitchRequest>) {
         let remote = remote();
         let post = remote.post.clone();
         let engine = std::thread::spawn(move || {
@@ -163,12 +170,12 @@ mod tests {
     #[test]
     fn it_waits_until_the_witness_says_off() {
         let answers = &[Outcome::NotHolder, Outcome::Cutting, Outcome::Off];
-        let (deed, request) = played(Action::Reset, 20_000, answers);
-        assert!(matches!(deed, Deed::Done(None)));
+        let (deed, request) = played(FenceAction::Reset, 20_000, answers);
+        assert!(matches!(deed, ActionResult::Done(None)));
         let asked = request.map(|request| (request.witness, request.node, request.test));
         assert_eq!(asked, Some((node(7), node(1), false)));
-        let (deed, request) = played(Action::Monitor, 20_000, &[Outcome::Ready]);
-        assert!(matches!(deed, Deed::Done(None)));
+        let (deed, request) = played(FenceAction::Monitor, 20_000, &[Outcome::Ready]);
+        assert!(matches!(deed, ActionResult::Done(None)));
         assert_eq!(request.map(|request| request.test), Some(true));
     }
 
@@ -180,8 +187,8 @@ mod tests {
             (&[Outcome::Cutting, Outcome::StillOn], "still says power"),
             (&[Outcome::NoRelay], "no relay for this node"),
         ] {
-            let (deed, _) = played(Action::Reset, 300, answers);
-            let Deed::Failed(told) = deed else { panic!("{why}: not failed") };
+            let (deed, _) = played(FenceAction::Reset, 300, answers);
+            let ActionResult::Failed(told) = deed else { panic!("{why}: not failed") };
             assert!(told.contains(why), "{told}");
         }
     }

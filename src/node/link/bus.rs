@@ -1,5 +1,5 @@
 //! One port on an RS-485 bus: waits for its turn, switches the transceiver, skips its own echo.
-use super::turn::{Chance, Turn};
+use super::turn::{BusArbiter, SendTime};
 use latido_config::Direction;
 use latido_core::id::Incarnation;
 use latido_core::wire::Header;
@@ -11,8 +11,8 @@ const CRACKLE: usize = 2;
 
 /// A port's part of the bus.
 #[derive(Debug)]
-pub(super) struct Bus {
-    turn: Turn,
+pub(super) struct BusAccess {
+    turn: BusArbiter,
     /// Our number on the bus, and who we are: by the first frame that we send.
     me: Option<(u8, Incarnation)>,
     /// We switch the transceiver by RTS.
@@ -24,23 +24,23 @@ pub(super) struct Bus {
 
 /// What a frame on the bus is to us.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Whose {
+pub(super) enum FrameOwner {
     Ours,
     Theirs,
 }
 
-impl Bus {
+impl BusAccess {
     /// Makes a port that has just been opened one of a bus.
-    pub(super) fn new(bus: &latido_config::Bus, baud: u32, port: BorrowedFd<'_>) -> Bus {
+    pub(super) fn new(bus: &latido_config::Bus, baud: u32, port: BorrowedFd<'_>) -> BusAccess {
         let by_hand = bus.direction == Direction::Rts;
         if by_hand {
             // Listening. A port without RTS has an adapter that switches by itself.
-            let _ = modem::set(port, modem::Own::Rts, false);
+            let _ = modem::set(port, modem::OwnLines::Rts, false);
         } else if !modem::kernel_rs485(port) {
             log::info!("RS-485: the driver does not switch the transceiver; its adapter must");
         }
-        let turn = Turn::new(bus.pace(baud), clock::now().micros());
-        Bus { turn, me: None, by_hand, raised: false, stray: 0 }
+        let turn = BusArbiter::new(bus.pace(baud), clock::now().micros());
+        BusAccess { turn, me: None, by_hand, raised: false, stray: 0 }
     }
 
     /// A frame of ours waits: what it says of us.
@@ -59,13 +59,13 @@ impl Bus {
     }
 
     /// A whole frame came.
-    pub(super) fn frame(&mut self, frame: &[u8]) -> Whose {
+    pub(super) fn frame(&mut self, frame: &[u8]) -> FrameOwner {
         self.stray = 0;
-        let Ok(header) = Header::decode(frame) else { return Whose::Theirs };
+        let Ok(header) = Header::decode(frame) else { return FrameOwner::Theirs };
         let station = u8::from(header.node);
         let ours = self.me == Some((station, header.incarnation));
         self.turn.frame(clock::now().micros(), station, ours);
-        if ours { Whose::Ours } else { Whose::Theirs }
+        if ours { FrameOwner::Ours } else { FrameOwner::Theirs }
     }
 
     /// Whether we may send now; if not, after how many microseconds to ask again.
@@ -73,15 +73,15 @@ impl Bus {
         let now = clock::now().micros();
         let Some((me, _)) = self.me else { return Ok(()) };
         match self.turn.chance(now, me) {
-            Chance::Now => Ok(()),
-            Chance::At(at) => Err(at.saturating_sub(now)),
+            SendTime::Now => Ok(()),
+            SendTime::At(at) => Err(at.saturating_sub(now)),
         }
     }
 
     /// We begin to send so many bytes.
     pub(super) fn begin(&mut self, port: BorrowedFd<'_>, bytes: usize) {
         if self.by_hand {
-            self.raised = modem::set(port, modem::Own::Rts, true).is_ok();
+            self.raised = modem::set(port, modem::OwnLines::Rts, true).is_ok();
         }
         self.turn.sent(clock::now().micros(), bytes);
     }
@@ -97,7 +97,7 @@ impl Bus {
         }
         self.raised = false;
         // A device that is gone sends nothing any more.
-        let _ = modem::set(port, modem::Own::Rts, false);
+        let _ = modem::set(port, modem::OwnLines::Rts, false);
         None
     }
 }

@@ -8,7 +8,7 @@
 //! is written into the frames that go out; of those that come in the kernel has taken it off, and
 //! its filter knows which it was.
 use super::udp::{PRIORITY, RECEIVE_BUFFER};
-use super::{Loss, Obstacle, Received, Sent, Tally};
+use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
 use latido_config::Mac;
 use latido_core::limits::FRAME_MAX;
 use latido_platform::filter::{EthernetForm, HeaderFilter};
@@ -42,7 +42,7 @@ const EVERY_TYPE: u16 = 3;
 
 /// Which Ethernet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place<'a> {
+pub(super) struct EthernetSpec<'a> {
     pub(super) interface: &'a str,
     pub(super) vlan: Option<u16>,
     pub(super) ethertype: u16,
@@ -50,7 +50,7 @@ pub(super) struct Place<'a> {
 
 /// An open raw Ethernet link.
 pub(super) struct Ethernet {
-    socket: packet::Socket,
+    socket: packet::PacketSocket,
     interface: String,
     index: u32,
     mac: EthernetAddress,
@@ -76,17 +76,17 @@ impl Ethernet {
     /// `peers`: whom the frames go to, an address of this interface among them left out; none:
     /// everybody on this Ethernet.
     pub(super) fn open(
-        place: &Place<'_>,
+        place: &EthernetSpec<'_>,
         peers: &[Mac],
         filter: &HeaderFilter,
-    ) -> Result<Self, Obstacle> {
-        let Place { interface, vlan, ethertype } = *place;
+    ) -> Result<Self, OpenFailure> {
+        let EthernetSpec { interface, vlan, ethertype } = *place;
         let index = suitable(interface)?;
         let form = EthernetForm { ethertype, vlan, mark: MARK, frame_at: (HEADER + PREFIX) as u32 };
         let (socket, mac) =
             listen(index, &form, filter).map_err(|error| obstacle(interface, &error))?;
         let Some(mac) = mac else {
-            return Err(Obstacle::new(
+            return Err(OpenFailure::new(
                 format!("{interface} is no Ethernet"),
                 "name an interface that has `link/ether` in `ip link`; for others use udp",
             ));
@@ -105,7 +105,11 @@ impl Ethernet {
         self.socket.as_fd()
     }
 
-    pub(super) fn receive(&mut self, buffer: &mut [u8; FRAME_MAX], tally: &mut Tally) -> Received {
+    pub(super) fn receive(
+        &mut self,
+        buffer: &mut [u8; FRAME_MAX],
+        tally: &mut PortCounters,
+    ) -> Received {
         match self.socket.receive(&mut self.buffer) {
             Ok(Some(bytes)) => {
                 let frame = parse(bytes, self.ethertype);
@@ -133,7 +137,7 @@ impl Ethernet {
         self.buffer.get(6..12)?.first_chunk().copied()
     }
 
-    pub(super) fn send(&mut self, frame: &[u8], tally: &mut Tally) -> Sent {
+    pub(super) fn send(&mut self, frame: &[u8], tally: &mut PortCounters) -> Sent {
         let mut done = self.to.is_empty();
         for place in 0..self.to.len() {
             let Some(&to) = self.to.get(place) else { break };
@@ -172,12 +176,12 @@ impl Ethernet {
 
     /// What an error on an open socket says of the link: an interface that is switched off comes
     /// back with the same socket, one that has vanished does not.
-    fn loss(&self, error: &io::Error) -> Option<Loss> {
+    fn loss(&self, error: &io::Error) -> Option<LossCause> {
         match errno(error)? {
             Errno::NODEV | Errno::NETDOWN | Errno::NXIO => {
-                (!self.still_valid()).then_some(Loss::Interface)
+                (!self.still_valid()).then_some(LossCause::Interface)
             }
-            error @ (Errno::BADF | Errno::NOTSOCK) => Some(Loss::Failed(error)),
+            error @ (Errno::BADF | Errno::NOTSOCK) => Some(LossCause::Failed(error)),
             _ => None,
         }
     }
@@ -188,18 +192,18 @@ fn errno(error: &io::Error) -> Option<Errno> {
 }
 
 /// The index of an interface that can carry our frames.
-pub(super) fn suitable(interface: &str) -> Result<u32, Obstacle> {
-    let look = |error: String| Obstacle::new(error, "Latido goes on trying");
-    let mut netlink = netlink::Socket::open().map_err(|error| look(error.to_string()))?;
+pub(super) fn suitable(interface: &str) -> Result<u32, OpenFailure> {
+    let look = |error: String| OpenFailure::new(error, "Latido goes on trying");
+    let mut netlink = netlink::NetlinkSocket::open().map_err(|error| look(error.to_string()))?;
     let Some(link) = netlink.link(interface).map_err(|error| look(error.to_string()))? else {
-        return Err(Obstacle::new(
+        return Err(OpenFailure::new(
             format!("there is no interface {interface} now"),
             "check its name with `ip link`; Latido goes on trying",
         ));
     };
     let needed = PREFIX + FRAME_MAX;
     if (link.mtu as usize) < needed {
-        return Err(Obstacle::new(
+        return Err(OpenFailure::new(
             format!(
                 "{interface} carries at most {} bytes (its MTU), a frame may need {needed}",
                 link.mtu
@@ -216,7 +220,7 @@ pub(super) fn suitable(interface: &str) -> Result<u32, Obstacle> {
                 Some("bridge" | "bond" | "team" | "openvswitch")
             ) =>
         {
-            Err(Obstacle::new(
+            Err(OpenFailure::new(
                 format!("{interface} is a port of {}, which takes what arrives", master.name),
                 format!("write `ethernet = \"{}\"`", master.name),
             ))
@@ -230,8 +234,8 @@ fn listen(
     index: u32,
     form: &EthernetForm,
     filter: &HeaderFilter,
-) -> io::Result<(packet::Socket, Option<EthernetAddress>)> {
-    let socket = packet::Socket::sender()?;
+) -> io::Result<(packet::PacketSocket, Option<EthernetAddress>)> {
+    let socket = packet::PacketSocket::sender()?;
     filter.attach_ethernet(&socket, index, form)?;
     // An older kernel hands them to the filter, which drops them.
     let _ = socket.ignore_outgoing();
@@ -248,17 +252,17 @@ fn listen(
 }
 
 /// What an error while opening means.
-fn obstacle(interface: &str, error: &io::Error) -> Obstacle {
+fn obstacle(interface: &str, error: &io::Error) -> OpenFailure {
     match errno(error) {
-        Some(Errno::ACCESS | Errno::PERM) => Obstacle::new(
+        Some(Errno::ACCESS | Errno::PERM) => OpenFailure::new(
             format!("raw Ethernet on {interface} is not permitted ({error})"),
             "run latido as root, or grant CAP_NET_RAW",
         ),
-        Some(Errno::AFNOSUPPORT) => Obstacle::new(
+        Some(Errno::AFNOSUPPORT) => OpenFailure::new(
             format!("this kernel has no packet sockets ({error})"),
             "`modprobe af_packet`, or use another kind of link",
         ),
-        _ => Obstacle::new(
+        _ => OpenFailure::new(
             format!("raw Ethernet on {interface}: {error}"),
             format!("check `ip link show {interface}`; Latido goes on trying"),
         ),

@@ -3,24 +3,24 @@
 //! An [`Opener`] opens links in threads of its own and hands over [`Port`]s; the engine owns these,
 //! waits for them with epoll, and gives a lost one back. Nothing of a [`Port`] blocks or allocates
 //! once it is open, and nothing here knows what is in a frame.
-mod board;
 mod bus;
 mod ethernet;
-mod intake;
-mod lines;
+mod modem_lines;
 mod opener;
 mod ports;
 mod serial;
+mod serial_reader;
 mod turn;
 mod udp;
+mod witness_board;
 
 #[cfg(test)]
 mod tests;
 
-pub use board::Cable;
-pub use lines::LinesSeen;
+pub use modem_lines::LinesSeen;
 pub use opener::Opener;
 pub use ports::Ports;
+pub use witness_board::BoardCable;
 
 use latido_config::Medium;
 use latido_core::limits::FRAME_MAX;
@@ -33,13 +33,13 @@ use std::net::SocketAddr;
 /// One open link.
 #[derive(Debug)]
 pub struct Port {
-    kind: Kind,
-    tally: Tally,
+    kind: PortKind,
+    tally: PortCounters,
 }
 
 // Boxed, so that a port moves through channels and tables as two words.
 #[derive(Debug)]
-enum Kind {
+enum PortKind {
     Udp(Box<udp::Udp>),
     Ethernet(Box<ethernet::Ethernet>),
     Serial(Box<serial::Serial>),
@@ -56,7 +56,7 @@ pub enum Received {
     /// The peer's modem lines have dropped (false), or are all up again. There may be frames too.
     Lines(bool),
     /// The link is gone: hand the port to [`Opener::reopen`].
-    Lost(Loss),
+    Lost(LossCause),
 }
 
 /// What became of a frame.
@@ -69,12 +69,12 @@ pub enum Sent {
     /// newer one replaces it; elsewhere it is dropped, for the next one will be fresher.
     Busy,
     /// The link is gone: hand the port to [`Opener::reopen`].
-    Lost(Loss),
+    Lost(LossCause),
 }
 
 /// Why a link was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Loss {
+pub enum LossCause {
     /// The network interface was removed, renamed, replaced by a new one of its name, or (raw
     /// Ethernet) has another address now.
     Interface,
@@ -84,19 +84,19 @@ pub enum Loss {
     Failed(Errno),
 }
 
-impl fmt::Display for Loss {
+impl fmt::Display for LossCause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Loss::Interface => f.write_str("its interface is gone"),
-            Loss::HangUp => f.write_str("its device is gone (unplugged?)"),
-            Loss::Failed(error) => write!(f, "{error}"),
+            LossCause::Interface => f.write_str("its interface is gone"),
+            LossCause::HangUp => f.write_str("its device is gone (unplugged?)"),
+            LossCause::Failed(error) => write!(f, "{error}"),
         }
     }
 }
 
 /// What a port was used for since it was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Tally {
+pub struct PortCounters {
     /// Frames received.
     pub received: u64,
     /// Frames handed to the kernel.
@@ -135,14 +135,14 @@ pub fn unsuitable(link: &latido_config::Link) -> Option<OpenError> {
 }
 
 /// An [`OpenError`] whose link the caller knows.
-struct Obstacle {
+struct OpenFailure {
     why: String,
     cure: String,
 }
 
-impl Obstacle {
+impl OpenFailure {
     fn new(why: impl Into<String>, cure: impl Into<String>) -> Self {
-        Obstacle { why: why.into(), cure: cure.into() }
+        OpenFailure { why: why.into(), cure: cure.into() }
     }
 
     fn of(self, link: &latido_config::Link) -> OpenError {
@@ -167,26 +167,31 @@ impl Port {
     ) -> Result<Port, OpenError> {
         let kind = match &link.medium {
             Medium::Broadcast { interface, port } => {
-                udp::Udp::broadcast(interface, *port, filter).map(Box::new).map(Kind::Udp)
+                udp::Udp::broadcast(interface, *port, filter).map(Box::new).map(PortKind::Udp)
             }
             Medium::Multicast { interface, port, group, ttl } => {
                 udp::Udp::multicast(interface, *port, *group, *ttl, filter)
                     .map(Box::new)
-                    .map(Kind::Udp)
+                    .map(PortKind::Udp)
             }
             Medium::Unicast { interface, port, .. } => {
-                udp::Udp::unicast(interface, *port, peers, filter).map(Box::new).map(Kind::Udp)
+                udp::Udp::unicast(interface, *port, peers, filter).map(Box::new).map(PortKind::Udp)
             }
             Medium::Ethernet { interface, vlan, peers, ethertype } => {
-                let place = ethernet::Place { interface, vlan: *vlan, ethertype: *ethertype };
-                ethernet::Ethernet::open(&place, peers, filter).map(Box::new).map(Kind::Ethernet)
+                let place =
+                    ethernet::EthernetSpec { interface, vlan: *vlan, ethertype: *ethertype };
+                ethernet::Ethernet::open(&place, peers, filter)
+                    .map(Box::new)
+                    .map(PortKind::Ethernet)
             }
             Medium::Serial { device, baud, line } => {
-                serial::Serial::open(device, *baud, line, priority).map(Box::new).map(Kind::Serial)
+                serial::Serial::open(device, *baud, line, priority)
+                    .map(Box::new)
+                    .map(PortKind::Serial)
             }
         };
         match kind {
-            Ok(kind) => Ok(Port { kind, tally: Tally::default() }),
+            Ok(kind) => Ok(Port { kind, tally: PortCounters::default() }),
             Err(obstacle) => Err(obstacle.of(link)),
         }
     }
@@ -194,9 +199,9 @@ impl Port {
     /// For epoll: readable (level-triggered) whenever [`Port::receive`] has something to do.
     pub fn fd(&self) -> BorrowedFd<'_> {
         match &self.kind {
-            Kind::Udp(udp) => udp.fd(),
-            Kind::Ethernet(ethernet) => ethernet.fd(),
-            Kind::Serial(serial) => serial.fd(),
+            PortKind::Udp(udp) => udp.fd(),
+            PortKind::Ethernet(ethernet) => ethernet.fd(),
+            PortKind::Serial(serial) => serial.fd(),
         }
     }
 
@@ -204,9 +209,9 @@ impl Port {
     /// often as the round allows. A serial line also sends from here what had to wait.
     pub fn receive(&mut self, buffer: &mut [u8; FRAME_MAX]) -> Received {
         let received = match &mut self.kind {
-            Kind::Udp(udp) => udp.receive(buffer, &mut self.tally),
-            Kind::Ethernet(ethernet) => ethernet.receive(buffer, &mut self.tally),
-            Kind::Serial(serial) => serial.receive(buffer, &mut self.tally),
+            PortKind::Udp(udp) => udp.receive(buffer, &mut self.tally),
+            PortKind::Ethernet(ethernet) => ethernet.receive(buffer, &mut self.tally),
+            PortKind::Serial(serial) => serial.receive(buffer, &mut self.tally),
         };
         if let Received::Frame(_) = received {
             self.tally.received += 1;
@@ -217,8 +222,8 @@ impl Port {
     /// Who sent the last frame, on UDP.
     pub fn source(&self) -> Option<SocketAddr> {
         match &self.kind {
-            Kind::Udp(udp) => udp.source(),
-            Kind::Ethernet(_) | Kind::Serial(_) => None,
+            PortKind::Udp(udp) => udp.source(),
+            PortKind::Ethernet(_) | PortKind::Serial(_) => None,
         }
     }
 
@@ -226,17 +231,17 @@ impl Port {
     /// frame is sent.
     pub fn source_mac(&self) -> Option<[u8; 6]> {
         match &self.kind {
-            Kind::Ethernet(ethernet) => ethernet.source(),
-            Kind::Udp(_) | Kind::Serial(_) => None,
+            PortKind::Ethernet(ethernet) => ethernet.source(),
+            PortKind::Udp(_) | PortKind::Serial(_) => None,
         }
     }
 
     /// Sends one frame, at most [`FRAME_MAX`] bytes.
     pub fn send(&mut self, frame: &[u8]) -> Sent {
         match &mut self.kind {
-            Kind::Udp(udp) => udp.send(frame, &mut self.tally),
-            Kind::Ethernet(ethernet) => ethernet.send(frame, &mut self.tally),
-            Kind::Serial(serial) => serial.send(frame, &mut self.tally),
+            PortKind::Udp(udp) => udp.send(frame, &mut self.tally),
+            PortKind::Ethernet(ethernet) => ethernet.send(frame, &mut self.tally),
+            PortKind::Serial(serial) => serial.send(frame, &mut self.tally),
         }
     }
 
@@ -244,37 +249,37 @@ impl Port {
     /// [`Port::fd`] becomes readable by itself when the line has room again.
     pub fn wants_write(&self) -> bool {
         match &self.kind {
-            Kind::Udp(_) | Kind::Ethernet(_) => false,
-            Kind::Serial(serial) => serial.wants_write(),
+            PortKind::Udp(_) | PortKind::Ethernet(_) => false,
+            PortKind::Serial(serial) => serial.wants_write(),
         }
     }
 
     /// Sends what waits, as far as there is room. [`Port::receive`] does so too.
     pub fn flush(&mut self) -> Sent {
         match &mut self.kind {
-            Kind::Udp(_) | Kind::Ethernet(_) => Sent::Done,
-            Kind::Serial(serial) => serial.flush(&mut self.tally),
+            PortKind::Udp(_) | PortKind::Ethernet(_) => Sent::Done,
+            PortKind::Serial(serial) => serial.flush(&mut self.tally),
         }
     }
 
     /// Whether it is a serial line.
     pub fn is_serial(&self) -> bool {
-        matches!(self.kind, Kind::Serial(_))
+        matches!(self.kind, PortKind::Serial(_))
     }
 
     /// Speed of a serial line in bit/s; ten bits carry a byte.
     pub fn bits_per_second(&self) -> Option<u32> {
         match &self.kind {
-            Kind::Udp(_) | Kind::Ethernet(_) => None,
-            Kind::Serial(serial) => Some(serial.baud()),
+            PortKind::Udp(_) | PortKind::Ethernet(_) => None,
+            PortKind::Serial(serial) => Some(serial.baud()),
         }
     }
 
     /// What is known of the peer's modem lines; `None`: it has none, or they are not asked.
     pub fn lines(&self) -> Option<LinesSeen> {
         match &self.kind {
-            Kind::Udp(_) | Kind::Ethernet(_) => None,
-            Kind::Serial(serial) => serial.lines(),
+            PortKind::Udp(_) | PortKind::Ethernet(_) => None,
+            PortKind::Serial(serial) => serial.lines(),
         }
     }
 
@@ -282,20 +287,20 @@ impl Port {
     /// and every few seconds: a socket on a vanished interface is silent until it sends.
     pub fn still_valid(&self) -> bool {
         match &self.kind {
-            Kind::Udp(udp) => udp.still_valid(),
-            Kind::Ethernet(ethernet) => ethernet.still_valid(),
-            Kind::Serial(serial) => serial.still_valid(),
+            PortKind::Udp(udp) => udp.still_valid(),
+            PortKind::Ethernet(ethernet) => ethernet.still_valid(),
+            PortKind::Serial(serial) => serial.still_valid(),
         }
     }
 
     /// What it was used for since it was opened.
-    pub fn tally(&self) -> Tally {
+    pub fn tally(&self) -> PortCounters {
         self.tally
     }
 
     /// Closes it without waiting for bytes that a stuck line would never take.
     fn discard(self) {
-        if let Kind::Serial(serial) = &self.kind {
+        if let PortKind::Serial(serial) = &self.kind {
             serial.forget_output();
         }
     }

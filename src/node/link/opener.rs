@@ -29,17 +29,17 @@ const LOOKUP: Duration = Duration::from_secs(60);
 const STACK: usize = 256 * 1024;
 
 /// A port to hand over, or why there is none.
-type Opened = (LinkId, Result<Port, OpenError>);
+type OpenResult = (LinkId, Result<Port, OpenError>);
 /// A lost port to close and open again.
-type Lost = (LinkId, Port);
+type LostPort = (LinkId, Port);
 
 /// Opens the configured links and hands them over.
 #[derive(Debug)]
 pub struct Opener {
-    opened: Receiver<Opened>,
+    opened: Receiver<OpenResult>,
     ready: Arc<OwnedFd>,
     /// For each link the thread that opens it.
-    lost: Vec<SyncSender<Lost>>,
+    lost: Vec<SyncSender<LostPort>>,
 }
 
 impl Opener {
@@ -59,7 +59,7 @@ impl Opener {
         // Room for a port and a replacement of each link; a thread waits when it is full.
         let (send, opened) = mpsc::sync_channel(2 * LINKS_MAX);
         let links: Vec<_> = (0..).map_while(LinkId::new).zip(links).collect();
-        let mut threads: [Option<SyncSender<Lost>>; 2] = [None, None];
+        let mut threads: [Option<SyncSender<LostPort>>; 2] = [None, None];
         let mut lost = Vec::new();
         for (_, link) in &links {
             let slow = has_names(link);
@@ -69,10 +69,11 @@ impl Opener {
                 continue;
             }
             let mine = links.iter().filter(|(_, link)| has_names(link) == slow);
-            let jobs = mine.map(|(id, link)| Job::new(*id, link.clone())).collect();
+            let jobs = mine.map(|(id, link)| OpenJob::new(*id, link.clone())).collect();
             // A link has one port at a time, so reopen() never meets a full channel.
             let (sender, receiver) = mpsc::sync_channel(2 * LINKS_MAX);
-            let work = Work { jobs, filter, priority, send: send.clone(), ready: ready.clone() };
+            let work =
+                OpenWorker { jobs, filter, priority, send: send.clone(), ready: ready.clone() };
             let name = if slow { "open-names" } else { "open-links" };
             let start = || thread::start(name, STACK, move || work.run(&receiver));
             // Until links are open no heartbeat leaves, and a peer may count in milliseconds.
@@ -126,7 +127,7 @@ fn has_names(link: &latido_config::Link) -> bool {
 }
 
 /// One link that a thread looks after.
-struct Job {
+struct OpenJob {
     id: LinkId,
     link: latido_config::Link,
     /// When to do something about it; `None`: open, and nothing to look up.
@@ -141,9 +142,9 @@ struct Job {
     reported: Option<OpenError>,
 }
 
-impl Job {
+impl OpenJob {
     fn new(id: LinkId, link: latido_config::Link) -> Self {
-        Job {
+        OpenJob {
             id,
             link,
             due: Some(Instant::now()),
@@ -223,17 +224,17 @@ impl Job {
 }
 
 /// What a thread works with.
-struct Work {
-    jobs: Vec<Job>,
+struct OpenWorker {
+    jobs: Vec<OpenJob>,
     filter: HeaderFilter,
     priority: Option<u8>,
-    send: SyncSender<Opened>,
+    send: SyncSender<OpenResult>,
     ready: Arc<OwnedFd>,
 }
 
-impl Work {
+impl OpenWorker {
     /// Until the [`Opener`] is dropped.
-    fn run(mut self, lost: &Receiver<Lost>) {
+    fn run(mut self, lost: &Receiver<LostPort>) {
         let mut first = true;
         loop {
             for job in &mut self.jobs {
@@ -278,11 +279,11 @@ mod tests {
 
     const FILTER: HeaderFilter = HeaderFilter::new(1, &[1]);
 
-    fn job(device: &str) -> Job {
-        let line = latido_config::Line::default();
+    fn job(device: &str) -> OpenJob {
+        let line = latido_config::SerialLine::default();
         let medium = Medium::Serial { device: PathBuf::from(device), baud: 9600, line };
         let id = LinkId::new(0).expect("the first");
-        Job::new(id, latido_config::Link::new("serial", medium))
+        OpenJob::new(id, latido_config::Link::new("serial", medium))
     }
 
     #[test]
@@ -298,7 +299,7 @@ mod tests {
         }
         assert_eq!(waits, [200, 400, 800, 1600, 2000, 2000]);
 
-        let line = latido_config::Line::default();
+        let line = latido_config::SerialLine::default();
         job.link.medium = Medium::Serial { device: "/etc/passwd".into(), baud: 9600, line };
         let other = job.attend(&FILTER, None).expect("another reason").expect_err("still none");
         assert!(other.to_string().starts_with("link serial: /etc/passwd is not"), "{other}");

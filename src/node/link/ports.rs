@@ -3,7 +3,7 @@
 //! A loop feeds the core what was received, carries out what it says, and then drops the links that
 //! were lost meanwhile: a port is never closed while something is still being sent. Nothing here
 //! blocks or allocates.
-use super::{Loss, OpenError, Opener, Port, Received, Sent};
+use super::{LossCause, OpenError, Opener, Port, Received, Sent};
 use latido_core::id::{LinkId, LinkSet};
 use latido_core::limits::{FRAME_MAX, LINKS_MAX};
 use rustix::event::epoll::{self, CreateFlags, Event, EventData, EventFlags};
@@ -21,7 +21,7 @@ pub struct Ports {
     /// Links to be closed as soon as the core has nothing more to say.
     lost: LinkSet,
     /// Why, where the port itself said so.
-    losses: [Option<Loss>; LINKS_MAX],
+    losses: [Option<LossCause>; LINKS_MAX],
 }
 
 impl Ports {
@@ -121,7 +121,7 @@ impl Ports {
     }
 
     /// The link cannot be used any more. `loss`: why, unless that was told already.
-    pub fn lose(&mut self, link: LinkId, loss: Option<Loss>) {
+    pub fn lose(&mut self, link: LinkId, loss: Option<LossCause>) {
         self.lost.set(link, true);
         self.losses[link.index()] = loss.or(self.losses[link.index()]);
     }
@@ -133,7 +133,7 @@ impl Ports {
 
     /// Hands a lost port back to be opened again. Of this link the core is to be told, and people
     /// of the reason. Call until `None`.
-    pub fn drop_lost(&mut self) -> Option<(LinkId, Option<Loss>)> {
+    pub fn drop_lost(&mut self) -> Option<(LinkId, Option<LossCause>)> {
         let link = self.lost.iter().next()?;
         self.lost.set(link, false);
         if let Some(port) = self.ports[link.index()].take() {

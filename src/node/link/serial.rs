@@ -6,11 +6,11 @@
 //!
 //! DTR and RTS are up for as long as the port is open, and the kernel drops them when it is closed
 //! (HUPCL), however the program ends: the peer sees that as its DSR, DCD and CTS.
-use super::bus::{Bus, Whose};
-use super::intake::Intake;
-use super::lines::{self, LinesSeen, Watch};
-use super::{Loss, Obstacle, Received, Sent, Tally};
-use latido_config::{Flow, Line, Modem};
+use super::bus::{BusAccess, FrameOwner};
+use super::modem_lines::{self, LineWatcher, LinesSeen};
+use super::serial_reader::SerialReader;
+use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
+use latido_config::{Flow, Modem, SerialLine};
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use latido_core::limits::FRAME_MAX;
 use latido_platform::modem::{self, FileLines, Lines};
@@ -40,7 +40,7 @@ pub(super) struct Serial {
     port: Arc<TTYPort>,
     device: PathBuf,
     baud: u32,
-    intake: Intake,
+    intake: SerialReader,
     /// Readable when something has come, and when the timer says so.
     ready: OwnedFd,
     /// Fires when the driver has sent enough for the waiting frame.
@@ -48,26 +48,26 @@ pub(super) struct Serial {
     /// The timer runs or has fired.
     armed: bool,
     deframer: Deframer,
-    input: Piece<READ_LEN>,
+    input: BufferSlice<READ_LEN>,
     /// Being written: the driver took the part before `from`.
-    current: Piece<ENCODED_MAX>,
+    current: BufferSlice<ENCODED_MAX>,
     /// Waits for the line.
-    next: Piece<ENCODED_MAX>,
+    next: BufferSlice<ENCODED_MAX>,
     /// Several nodes share the line.
-    bus: Option<Bus>,
+    bus: Option<BusAccess>,
     /// The peer's modem lines, if the port has any.
-    watch: Option<Watch>,
+    watch: Option<LineWatcher>,
 }
 
 /// A part of a buffer: `from..to`.
-struct Piece<const N: usize> {
+struct BufferSlice<const N: usize> {
     bytes: [u8; N],
     from: usize,
     to: usize,
 }
 
-impl<const N: usize> Piece<N> {
-    const EMPTY: Self = Piece { bytes: [0; N], from: 0, to: 0 };
+impl<const N: usize> BufferSlice<N> {
+    const EMPTY: Self = BufferSlice { bytes: [0; N], from: 0, to: 0 };
 
     fn rest(&self) -> &[u8] {
         self.bytes.get(self.from..self.to).unwrap_or_default()
@@ -93,13 +93,13 @@ impl Serial {
     pub(super) fn open(
         device: &Path,
         baud: u32,
-        line: &Line,
+        line: &SerialLine,
         priority: Option<u8>,
-    ) -> Result<Self, Obstacle> {
+    ) -> Result<Self, OpenFailure> {
         let shown = device.display();
         check_device(device)?;
         let Some(path) = device.to_str() else {
-            return Err(Obstacle::new(
+            return Err(OpenFailure::new(
                 format!("the path {shown} is not UTF-8"),
                 "name the device by another path, such as a link in /dev/serial/by-id",
             ));
@@ -109,22 +109,23 @@ impl Serial {
         let real = port.baud_rate().unwrap_or(baud);
         // Beyond 3 % the stop bit is missed.
         if u64::from(real.abs_diff(baud)) * 100 > u64::from(baud) * 3 {
-            return Err(Obstacle::new(
+            return Err(OpenFailure::new(
                 format!("{shown} cannot do {baud} baud; the nearest is {real}"),
                 "choose a speed that both ends can do, such as 115200",
             ));
         }
         // Pseudo-terminals have none.
-        let _ = modem::set(tty::descriptor(&port), modem::Own::Both, true);
-        let bus = line.bus.map(|bus| Bus::new(&bus, baud, tty::descriptor(&port)));
+        let _ = modem::set(tty::descriptor(&port), modem::OwnLines::Both, true);
+        let bus = line.bus.map(|bus| BusAccess::new(&bus, baud, tty::descriptor(&port)));
         let port = Arc::new(port);
         let kernel = |error: std::io::Error| {
-            Obstacle::new(
+            OpenFailure::new(
                 format!("{shown}: {error}"),
                 "raise the limit of open files (`ulimit -n`) or of threads (`ulimit -u`)",
             )
         };
-        let intake = Intake::start(Arc::clone(&port), priority, bus.is_some()).map_err(kernel)?;
+        let intake =
+            SerialReader::start(Arc::clone(&port), priority, bus.is_some()).map_err(kernel)?;
         let (ready, timer) = watch(&intake).map_err(|error| kernel(error.into()))?;
         let watch = watch_lines(&port, line, &ready);
         Ok(Serial {
@@ -136,9 +137,9 @@ impl Serial {
             timer,
             armed: false,
             deframer: Deframer::new(),
-            input: Piece::EMPTY,
-            current: Piece::EMPTY,
-            next: Piece::EMPTY,
+            input: BufferSlice::EMPTY,
+            current: BufferSlice::EMPTY,
+            next: BufferSlice::EMPTY,
             bus,
             watch,
         })
@@ -146,7 +147,7 @@ impl Serial {
 
     /// What is known of the peer's modem lines; `None`: the port has none, or they are not asked.
     pub(super) fn lines(&self) -> Option<LinesSeen> {
-        self.watch.as_ref().map(Watch::seen)
+        self.watch.as_ref().map(LineWatcher::seen)
     }
 
     pub(super) fn fd(&self) -> BorrowedFd<'_> {
@@ -161,11 +162,15 @@ impl Serial {
         !self.current.is_empty() || !self.next.is_empty()
     }
 
-    pub(super) fn receive(&mut self, buffer: &mut [u8; FRAME_MAX], tally: &mut Tally) -> Received {
+    pub(super) fn receive(
+        &mut self,
+        buffer: &mut [u8; FRAME_MAX],
+        tally: &mut PortCounters,
+    ) -> Received {
         if std::mem::take(&mut self.armed) {
             set_timer(&self.timer, 0);
         }
-        if let Some(up) = self.watch.as_mut().and_then(Watch::news) {
+        if let Some(up) = self.watch.as_mut().and_then(LineWatcher::news) {
             return Received::Lines(up);
         }
         if let Sent::Lost(loss) = self.go_on(tally) {
@@ -197,7 +202,7 @@ impl Serial {
     }
 
     /// Nothing more came: on a bus that may have made it our turn, or put it off.
-    fn plan(&mut self, tally: &mut Tally) -> Received {
+    fn plan(&mut self, tally: &mut PortCounters) -> Received {
         match self.bus.is_some().then(|| self.go_on(tally)) {
             Some(Sent::Lost(loss)) => Received::Lost(loss),
             _ => Received::Nothing,
@@ -205,7 +210,7 @@ impl Serial {
     }
 
     /// Goes on with what waits, if anything does.
-    fn go_on(&mut self, tally: &mut Tally) -> Sent {
+    fn go_on(&mut self, tally: &mut PortCounters) -> Sent {
         if self.wants_write() || self.bus.is_some() { self.flush(tally) } else { Sent::Done }
     }
 
@@ -216,7 +221,7 @@ impl Serial {
             let frame = self.deframer.push(&mut rest);
             self.input.from = self.input.to.saturating_sub(rest.len());
             let frame = frame?;
-            let echo = |bus: &mut Bus| bus.frame(frame) == Whose::Ours;
+            let echo = |bus: &mut BusAccess| bus.frame(frame) == FrameOwner::Ours;
             if self.bus.as_mut().is_some_and(echo) {
                 continue;
             }
@@ -225,7 +230,7 @@ impl Serial {
         }
     }
 
-    pub(super) fn send(&mut self, frame: &[u8], tally: &mut Tally) -> Sent {
+    pub(super) fn send(&mut self, frame: &[u8], tally: &mut PortCounters) -> Sent {
         let replaced = !self.next.is_empty();
         let Some(len) = encode(frame, &mut self.next.bytes) else {
             // Longer than a frame can be: the caller's mistake, not the line's.
@@ -245,7 +250,7 @@ impl Serial {
     }
 
     /// Writes what waits, as far as the line takes it. `Busy`: the newest frame still waits.
-    pub(super) fn flush(&mut self, tally: &mut Tally) -> Sent {
+    pub(super) fn flush(&mut self, tally: &mut PortCounters) -> Sent {
         loop {
             if let Err(loss) = self.write_current() {
                 return Sent::Lost(loss);
@@ -271,7 +276,7 @@ impl Serial {
             let len = self.next.rest().len();
             let queued = match self.port.bytes_to_write() {
                 Ok(queued) => queued as usize,
-                Err(_) if self.intake.has_ended() => return Sent::Lost(Loss::HangUp),
+                Err(_) if self.intake.has_ended() => return Sent::Lost(LossCause::HangUp),
                 // A driver that cannot tell: its own limit, a full buffer, must do.
                 Err(_) => 0,
             };
@@ -318,7 +323,7 @@ impl Serial {
         self.armed = true;
     }
 
-    fn write_current(&mut self) -> Result<(), Loss> {
+    fn write_current(&mut self) -> Result<(), LossCause> {
         while !self.current.is_empty() {
             match rustix::io::write(tty::descriptor(&self.port), self.current.rest()) {
                 Ok(0) | Err(Errno::AGAIN | Errno::INTR) => return Ok(()),
@@ -356,28 +361,28 @@ impl Serial {
 }
 
 /// What an error on an open line means. All others than "not now" end it.
-fn loss(error: Errno) -> Loss {
+fn loss(error: Errno) -> LossCause {
     match error {
-        Errno::IO | Errno::NXIO | Errno::NODEV | Errno::PIPE => Loss::HangUp,
-        other => Loss::Failed(other),
+        Errno::IO | Errno::NXIO | Errno::NODEV | Errno::PIPE => LossCause::HangUp,
+        other => LossCause::Failed(other),
     }
 }
 
 /// Whether `device` is there at all and something that can be a serial line.
-pub(super) fn check_device(device: &Path) -> Result<(), Obstacle> {
+pub(super) fn check_device(device: &Path) -> Result<(), OpenFailure> {
     let shown = device.display();
     match rustix::fs::stat(device) {
         Ok(stat) if FileType::from_raw_mode(stat.st_mode) == FileType::CharacterDevice => Ok(()),
-        Ok(_) => Err(Obstacle::new(
+        Ok(_) => Err(OpenFailure::new(
             format!("{shown} is not a serial device"),
             "name a device such as /dev/ttyUSB0, /dev/ttyS0 or /dev/serial0",
         )),
-        Err(Errno::NOENT) => Err(Obstacle::new(
+        Err(Errno::NOENT) => Err(OpenFailure::new(
             format!("there is no {shown} now"),
             "plug the adapter in, or look for its name in /dev/serial/by-id; Latido goes on trying",
         )),
         Err(error) => {
-            Err(Obstacle::new(format!("{shown}: {error}"), "check the path and its permissions"))
+            Err(OpenFailure::new(format!("{shown}: {error}"), "check the path and its permissions"))
         }
     }
 }
@@ -410,16 +415,16 @@ fn hang_up_on_close(port: BorrowedFd<'_>) -> rustix::io::Result<()> {
 }
 
 /// Watches the peer's modem lines, if there are any. A line is no worse without.
-fn watch_lines(port: &Arc<TTYPort>, line: &Line, ready: &OwnedFd) -> Option<Watch> {
+fn watch_lines(port: &Arc<TTYPort>, line: &SerialLine, ready: &OwnedFd) -> Option<LineWatcher> {
     // The peer's RTS is not its presence where it stops us by it.
     let flow = if line.flow == Flow::RtsCts { Lines::CTS } else { Lines::NONE };
     let watch = match &line.modem {
         Modem::Off => return None,
-        Modem::File(path) => Watch::start(lines::reader(FileLines(path.clone()))),
+        Modem::File(path) => LineWatcher::start(modem_lines::reader(FileLines(path.clone()))),
         Modem::Device => {
             modem::read(tty::descriptor(port)).ok()?;
             let port = Arc::downgrade(port);
-            Watch::start(move || {
+            LineWatcher::start(move || {
                 let port = port.upgrade()?;
                 Some(modem::read(tty::descriptor(&port)).map(|lines| lines.without(flow)))
             })
@@ -430,24 +435,24 @@ fn watch_lines(port: &Arc<TTYPort>, line: &Line, ready: &OwnedFd) -> Option<Watc
     Some(watch)
 }
 
-pub(super) fn explain(device: &Path, baud: u32, error: &serialport::Error) -> Obstacle {
+pub(super) fn explain(device: &Path, baud: u32, error: &serialport::Error) -> OpenFailure {
     let shown = device.display();
     match error.kind() {
-        serialport::ErrorKind::NoDevice => Obstacle::new(
+        serialport::ErrorKind::NoDevice => OpenFailure::new(
             format!("{shown} is in use by another program"),
             format!("find it with `fuser -v {shown}`; a login console (getty) is a frequent one"),
         ),
-        serialport::ErrorKind::Io(std::io::ErrorKind::PermissionDenied) => Obstacle::new(
+        serialport::ErrorKind::Io(std::io::ErrorKind::PermissionDenied) => OpenFailure::new(
             format!("{shown} may not be opened ({error})"),
             "run latido as root, or as a member of the device's group (often `dialout`)",
         ),
         serialport::ErrorKind::InvalidInput
-        | serialport::ErrorKind::Io(std::io::ErrorKind::InvalidInput) => Obstacle::new(
+        | serialport::ErrorKind::Io(std::io::ErrorKind::InvalidInput) => OpenFailure::new(
             format!("{shown} does not take {baud} baud ({error})"),
             "choose a speed that both ends can do: 115200 always works, and most USB adapters \
              take 921600; a UART does its base clock divided by 16 and a whole number",
         ),
-        serialport::ErrorKind::Io(_) | serialport::ErrorKind::Unknown => Obstacle::new(
+        serialport::ErrorKind::Io(_) | serialport::ErrorKind::Unknown => OpenFailure::new(
             format!("{shown} cannot be set up: {error}"),
             "check the adapter (`dmesg`), and that it can do this speed; Latido goes on trying",
         ),
@@ -455,7 +460,7 @@ pub(super) fn explain(device: &Path, baud: u32, error: &serialport::Error) -> Ob
 }
 
 /// An epoll descriptor that watches what comes in and a timer, and that timer.
-fn watch(intake: &Intake) -> rustix::io::Result<(OwnedFd, OwnedFd)> {
+fn watch(intake: &SerialReader) -> rustix::io::Result<(OwnedFd, OwnedFd)> {
     let ready = epoll::create(epoll::CreateFlags::CLOEXEC)?;
     let timer = rustix::time::timerfd_create(
         TimerfdClockId::Monotonic,
@@ -493,7 +498,7 @@ mod tests {
         let (_master, slave) = TTYPort::pair().expect("a pseudo-terminal");
         let device = PathBuf::from(slave.name().expect("its name"));
         drop(slave);
-        let Ok(mut serial) = Serial::open(&device, 9600, &Line::default(), None) else {
+        let Ok(mut serial) = Serial::open(&device, 9600, &SerialLine::default(), None) else {
             panic!("opens")
         };
         let begin = Instant::now();
@@ -502,7 +507,7 @@ mod tests {
         assert!(readable(serial.fd(), 20));
         assert!(begin.elapsed() >= Duration::from_millis(100));
         let mut buffer = [0; FRAME_MAX];
-        assert_eq!(serial.receive(&mut buffer, &mut Tally::default()), Received::Nothing);
+        assert_eq!(serial.receive(&mut buffer, &mut PortCounters::default()), Received::Nothing);
         assert!(!readable(serial.fd(), 0));
     }
 }

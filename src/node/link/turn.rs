@@ -14,11 +14,11 @@
 //! first of them is heard by the others. A node that has just come listens as long.
 //!
 //! Only times and numbers: no clock, no device. All times in microseconds.
-use latido_config::Pace;
+use latido_config::BusTiming;
 
 /// What ended last on the bus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Last {
+enum BusActivity {
     /// A frame of this node, heard here.
     Frame(u8),
     /// Our own frame, or our coming: nobody was heard since.
@@ -29,7 +29,7 @@ enum Last {
 
 /// When to send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Chance {
+pub(super) enum SendTime {
     /// Now.
     Now,
     /// Ask again then.
@@ -38,9 +38,9 @@ pub(super) enum Chance {
 
 /// One node's view of the bus.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Turn {
-    pace: Pace,
-    last: Last,
+pub(super) struct BusArbiter {
+    pace: BusTiming,
+    last: BusActivity,
     /// When that ended.
     since: u64,
     /// Bytes came after that: the first and the latest.
@@ -51,10 +51,17 @@ pub(super) struct Turn {
     sending: u64,
 }
 
-impl Turn {
+impl BusArbiter {
     /// A node that comes to the bus at `now`.
-    pub(super) fn new(pace: Pace, now: u64) -> Turn {
-        Turn { pace, last: Last::Ours, since: now, noise: None, impatient: false, sending: now }
+    pub(super) fn new(pace: BusTiming, now: u64) -> BusArbiter {
+        BusArbiter {
+            pace,
+            last: BusActivity::Ours,
+            since: now,
+            noise: None,
+            impatient: false,
+            sending: now,
+        }
     }
 
     /// Bytes came that complete no frame.
@@ -71,14 +78,14 @@ impl Turn {
         self.noise = None;
         self.impatient = false;
         self.since = now;
-        self.last = if ours { Last::Ours } else { Last::Frame(station) };
+        self.last = if ours { BusActivity::Ours } else { BusActivity::Frame(station) };
     }
 
     /// We have begun to send so many bytes.
     pub(super) fn sent(&mut self, now: u64, bytes: usize) {
         self.sending = now.saturating_add(self.pace.byte.saturating_mul(bytes as u64));
         self.since = self.sending;
-        self.last = Last::Ours;
+        self.last = BusActivity::Ours;
         self.noise = None;
         self.impatient = false;
     }
@@ -89,20 +96,20 @@ impl Turn {
     }
 
     /// Whether the node `me` may begin now, or when to ask again.
-    pub(super) fn chance(&mut self, now: u64, me: u8) -> Chance {
+    pub(super) fn chance(&mut self, now: u64, me: u8) -> SendTime {
         if now < self.sending {
-            return Chance::At(self.sending);
+            return SendTime::At(self.sending);
         }
-        let Pace { stations, frame, slot, .. } = self.pace;
+        let BusTiming { stations, frame, slot, .. } = self.pace;
         if let Some((first, latest)) = self.noise {
             let patience = self.pace.turn().as_micros().try_into().unwrap_or(u64::MAX);
             if now.saturating_sub(first) > patience {
                 self.impatient = true;
-                (self.last, self.since, self.noise) = (Last::Ours, now, None);
+                (self.last, self.since, self.noise) = (BusActivity::Ours, now, None);
             } else if now < latest.saturating_add(slot) {
-                return Chance::At(latest.saturating_add(slot));
+                return SendTime::At(latest.saturating_add(slot));
             } else {
-                (self.last, self.since, self.noise) = (Last::Noise, latest + slot, None);
+                (self.last, self.since, self.noise) = (BusActivity::Noise, latest + slot, None);
             }
         }
         let (stations, me) = (u64::from(stations.max(1)), u64::from(me));
@@ -110,29 +117,29 @@ impl Turn {
         let gap = slot / 4;
         let round = stations * slot;
         let (first, period) = match self.last {
-            Last::Frame(station) => {
+            BusActivity::Frame(station) => {
                 let after = me + stations - (u64::from(station) + 1) % stations;
                 (after % stations * slot, round)
             }
             // After the rounds of those who made it, if they were two: they have not heard it.
-            Last::Noise => (round + me * slot, 2 * round),
+            BusActivity::Noise => (round + me * slot, 2 * round),
             // Our own slot in the others' rounds is the last; then so many rounds that a frame of
             // the next number would end before.
-            Last::Ours => {
+            BusActivity::Ours => {
                 let apart = (frame + slot).div_ceil(round) * round;
                 (round - slot + me * apart, stations * apart)
             }
         };
         let first = gap + first;
         let Some(into) = now.saturating_sub(self.since).checked_sub(first) else {
-            return Chance::At(self.since.saturating_add(first));
+            return SendTime::At(self.since.saturating_add(first));
         };
         let into = into % period;
         // Later than that, the next one may not notice before its own slot begins.
         if into <= self.pace.window() {
-            Chance::Now
+            SendTime::Now
         } else {
-            Chance::At(now.saturating_add(period - into))
+            SendTime::At(now.saturating_add(period - into))
         }
     }
 }

@@ -1,9 +1,9 @@
 //! UDP links: broadcast, multicast, unicast; IPv4 and IPv6; always bound to one interface.
-use super::{Loss, Obstacle, Received, Sent, Tally};
+use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
 use latido_config::Medium;
 use latido_core::limits::FRAME_MAX;
 use latido_platform::filter::{Cast, HeaderFilter};
-use latido_platform::local;
+use latido_platform::local_addresses;
 use rustix::fd::{AsFd, BorrowedFd};
 use rustix::io::Errno;
 use rustix::net::{RecvFlags, SendFlags, netdevice, sockopt};
@@ -78,7 +78,7 @@ impl Resolved {
 /// whether a loopback address is this machine's own.
 fn resolve(interface: &str, peers: &[String]) -> Resolved {
     // Without the list no address is skipped; frames to ourselves are harmless.
-    let own = local::addresses().unwrap_or_default();
+    let own = local_addresses::addresses().unwrap_or_default();
     let mut resolved = Resolved::default();
     for peer in peers {
         let mut found = lookup(peer);
@@ -119,7 +119,7 @@ impl Udp {
         interface: &str,
         port: u16,
         filter: &HeaderFilter,
-    ) -> Result<Self, Obstacle> {
+    ) -> Result<Self, OpenFailure> {
         let to = SocketAddr::from((Ipv4Addr::BROADCAST, port));
         let udp = Self::begin(interface, Domain::IPV4, vec![to])?;
         let set = || {
@@ -138,7 +138,7 @@ impl Udp {
         group: IpAddr,
         ttl: u8,
         filter: &HeaderFilter,
-    ) -> Result<Self, Obstacle> {
+    ) -> Result<Self, OpenFailure> {
         let mut udp = Self::begin(interface, Domain::for_address((group, port).into()), vec![])?;
         let to = udp.socket_address(group, port);
         udp.to.push(to);
@@ -172,11 +172,11 @@ impl Udp {
         port: u16,
         resolved: &Resolved,
         filter: &HeaderFilter,
-    ) -> Result<Self, Obstacle> {
+    ) -> Result<Self, OpenFailure> {
         let Resolved { peers, unknown, v4, v6 } = resolved;
         let (v4, v6) = (*v4, *v6);
         if !v4 && !v6 {
-            return Err(Obstacle::new(
+            return Err(OpenFailure::new(
                 format!("no address is known for {}", unknown.join(", ")),
                 "write the peer's address instead of its name, or put the name in /etc/hosts",
             ));
@@ -213,15 +213,15 @@ impl Udp {
 
     /// A socket on `interface`, not bound to an address yet: nothing arrives before the filter is
     /// in place.
-    fn begin(interface: &str, domain: Domain, to: Vec<SocketAddr>) -> Result<Self, Obstacle> {
+    fn begin(interface: &str, domain: Domain, to: Vec<SocketAddr>) -> Result<Self, OpenFailure> {
         let socket = Socket::new(domain, Type::DGRAM.nonblocking().cloexec(), Some(Protocol::UDP))
             .map_err(|error| {
                 let family = if domain == Domain::IPV6 { "IPv6" } else { "IPv4" };
                 let cure = format!("enable {family} in the kernel or use another kind of link");
-                Obstacle::new(format!("no {family} socket: {error}"), cure)
+                OpenFailure::new(format!("no {family} socket: {error}"), cure)
             })?;
         let index = netdevice::name_to_index(&socket, interface).map_err(|_| {
-            Obstacle::new(
+            OpenFailure::new(
                 format!("there is no interface {interface} now"),
                 "check its name with `ip link`; Latido goes on trying",
             )
@@ -265,29 +265,31 @@ impl Udp {
     }
 
     /// What an error while opening means.
-    fn obstacle(&self, error: &io::Error, port: u16) -> Obstacle {
+    fn obstacle(&self, error: &io::Error, port: u16) -> OpenFailure {
         let interface = &self.interface;
         match error.raw_os_error().map(Errno::from_raw_os_error) {
-            Some(Errno::ACCESS | Errno::PERM) => Obstacle::new(
+            Some(Errno::ACCESS | Errno::PERM) => OpenFailure::new(
                 format!("UDP port {port} on {interface} is not permitted ({error})"),
                 "run latido as root, or grant CAP_NET_BIND_SERVICE and CAP_NET_RAW",
             ),
-            Some(Errno::ADDRINUSE) => Obstacle::new(
+            Some(Errno::ADDRINUSE) => OpenFailure::new(
                 format!("UDP port {port} on {interface} is taken by another program"),
                 format!("find it with `ss -ulnp sport = :{port}`, stop it or choose another port"),
             ),
-            Some(Errno::NODEV | Errno::NXIO | Errno::INVAL | Errno::ADDRNOTAVAIL) => Obstacle::new(
-                format!("{interface} cannot carry this kind of link now ({error})"),
-                format!(
-                    "check `ip addr show {interface}`: it must exist, have multicast for a \
+            Some(Errno::NODEV | Errno::NXIO | Errno::INVAL | Errno::ADDRNOTAVAIL) => {
+                OpenFailure::new(
+                    format!("{interface} cannot carry this kind of link now ({error})"),
+                    format!(
+                        "check `ip addr show {interface}`: it must exist, have multicast for a \
                      multicast link, and IPv6 (sysctl disable_ipv6) for an IPv6 link"
-                ),
-            ),
-            Some(Errno::NOBUFS) => Obstacle::new(
+                    ),
+                )
+            }
+            Some(Errno::NOBUFS) => OpenFailure::new(
                 "too many multicast groups on this machine",
                 "raise sysctl net.ipv4.igmp_max_memberships",
             ),
-            _ => Obstacle::new(
+            _ => OpenFailure::new(
                 format!("UDP on {interface}: {error}"),
                 format!("check `ip addr show {interface}`; Latido goes on trying"),
             ),
@@ -298,7 +300,11 @@ impl Udp {
         self.socket.as_fd()
     }
 
-    pub(super) fn receive(&mut self, buffer: &mut [u8; FRAME_MAX], tally: &mut Tally) -> Received {
+    pub(super) fn receive(
+        &mut self,
+        buffer: &mut [u8; FRAME_MAX],
+        tally: &mut PortCounters,
+    ) -> Received {
         // With TRUNC the length is the datagram's own, however small the buffer.
         match rustix::net::recvfrom(&self.socket, &mut buffer[..], RecvFlags::TRUNC) {
             Ok((_, len, from)) if (1..=FRAME_MAX).contains(&len) => {
@@ -321,7 +327,7 @@ impl Udp {
         self.from
     }
 
-    pub(super) fn send(&mut self, frame: &[u8], tally: &mut Tally) -> Sent {
+    pub(super) fn send(&mut self, frame: &[u8], tally: &mut PortCounters) -> Sent {
         let mut done = self.to.is_empty();
         for to in &self.to {
             match rustix::net::sendto(&self.socket, frame, SendFlags::DONTWAIT, to) {
@@ -339,7 +345,7 @@ impl Udp {
             Sent::Done
         } else if !self.still_valid() {
             // IPv6 calls a vanished interface "network unreachable".
-            Sent::Lost(Loss::Interface)
+            Sent::Lost(LossCause::Interface)
         } else {
             tally.busy += 1;
             Sent::Busy
@@ -353,10 +359,10 @@ impl Udp {
 
 /// What an error on an open socket says of the link: only a vanished interface ends it. A peer
 /// that is down, a missing route, a firewall or a full queue may pass.
-fn loss(error: Errno) -> Option<Loss> {
+fn loss(error: Errno) -> Option<LossCause> {
     match error {
-        Errno::NODEV | Errno::NETDOWN | Errno::NXIO => Some(Loss::Interface),
-        Errno::BADF | Errno::NOTSOCK => Some(Loss::Failed(error)),
+        Errno::NODEV | Errno::NETDOWN | Errno::NXIO => Some(LossCause::Interface),
+        Errno::BADF | Errno::NOTSOCK => Some(LossCause::Failed(error)),
         _ => None,
     }
 }

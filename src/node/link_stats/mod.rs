@@ -14,7 +14,7 @@ mod tests;
 pub use reader::QualityReader;
 
 use crate::run_dir::{self, Gaps, RuntimeDir};
-use latido_config::Config;
+use latido_config::NodeConfig;
 use latido_core::id::{LinkId, NodeId};
 use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
 use latido_core::quality::{BUCKETS, Histogram, LinkQuality, PeerQuality, Reception};
@@ -40,7 +40,7 @@ struct Layout {
 }
 
 impl Layout {
-    fn of(config: &Config, me: usize) -> Layout {
+    fn of(config: &NodeConfig, me: usize) -> Layout {
         let nodes = config.nodes.iter().enumerate().filter(|(index, _)| *index != me);
         let nodes = nodes.filter_map(|(index, name)| Some((NodeId::new(index)?, name.clone())));
         let witnesses = config.witnesses.iter().enumerate();
@@ -53,7 +53,7 @@ impl Layout {
     }
 
     /// Names this layout, and what the counts were measured with.
-    fn key(&self, config: &Config) -> u64 {
+    fn key(&self, config: &NodeConfig) -> u64 {
         let mut hasher = DefaultHasher::new();
         (BUCKETS, config.timing.interval, &self.links).hash(&mut hasher);
         self.peers.iter().for_each(|(node, name)| (node.index(), name).hash(&mut hasher));
@@ -87,7 +87,7 @@ impl Layout {
 }
 
 /// Counts the frames; the engine has it.
-pub struct Recorder {
+pub struct StatsRecorder {
     layout: Layout,
     gaps: Arc<Gaps>,
     /// The place of each voter among the peers.
@@ -96,7 +96,7 @@ pub struct Recorder {
     every: [u8; LINKS_MAX],
 }
 
-impl Recorder {
+impl StatsRecorder {
     /// Goes on from what an earlier engine of this boot has counted with the same interval, nodes
     /// and links.
     ///
@@ -104,10 +104,10 @@ impl Recorder {
     /// The file cannot be made or mapped.
     pub fn open(
         runtime: &RuntimeDir,
-        config: &Config,
+        config: &NodeConfig,
         me: usize,
         now: Instant,
-    ) -> Result<Recorder, run_dir::Error> {
+    ) -> Result<StatsRecorder, run_dir::RunDirError> {
         let layout = Layout::of(config, me);
         let gaps = Arc::new(runtime.gaps(layout.key(config), layout.words())?);
         gaps.set(STARTS, gaps.get(STARTS).saturating_add(1));
@@ -135,7 +135,7 @@ impl Recorder {
             peer
         };
         let peers = (0..layout.peers.len()).map(recall).collect();
-        Ok(Recorder { layout, gaps, places, peers, every })
+        Ok(StatsRecorder { layout, gaps, places, peers, every })
     }
 
     /// For whoever wants to read what was counted.

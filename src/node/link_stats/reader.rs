@@ -1,7 +1,7 @@
 //! The reader of the counts that the engine keeps in its mapped file.
 use super::{Layout, SINCE, STARTS};
 use crate::run_dir::Gaps;
-use latido_api::link_stats::{Link, Measured, MeasuredGaps as Histogram, Peer};
+use latido_api::link_stats::{LinkStats, Measured, PeerStats, SpanHistogram};
 use latido_core::quality::Histogram as Counts;
 use latido_core::time::Instant;
 use std::sync::Arc;
@@ -21,9 +21,9 @@ impl QualityReader {
         let histogram = |start: usize| {
             let mut counts = Counts::default();
             super::restore(&mut counts, gaps, start);
-            Histogram::of(&counts)
+            SpanHistogram::of(&counts)
         };
-        let peer = |(place, (_, name)): (usize, &(_, String))| Peer {
+        let peer = |(place, (_, name)): (usize, &(_, String))| PeerStats {
             name: name.clone(),
             gaps: histogram(layout.gaps(place)),
             echoes: histogram(layout.echoes(place)),
@@ -32,7 +32,7 @@ impl QualityReader {
                 .links
                 .iter()
                 .enumerate()
-                .map(|(link, name)| Link {
+                .map(|(link, name)| LinkStats {
                     name: name.clone(),
                     gaps: histogram(layout.link(place, link)),
                 })

@@ -2,7 +2,7 @@ use super::*;
 use crate::run_dir::RuntimeDir;
 use latido_api::link_stats::advice::Bound;
 use latido_api::link_stats::{
-    Measured, Now, Peer, TARGET, TOO_FEW, Verdict, advise, lines, measured,
+    Confidence, CurrentTiming, Measured, PeerStats, TARGET, TOO_FEW, advise, lines, measured,
 };
 use latido_core::id::Incarnation;
 use latido_core::quality::Histogram as Counts;
@@ -11,8 +11,13 @@ use latido_sim::random::Random;
 const INTERVAL: u64 = 100_000;
 const YEAR: f64 = 365.25 * 86_400.0;
 
-fn now() -> Now {
-    Now { interval_us: INTERVAL, warn_us: 300_000, dead_us: 1_000_000, initial_dead_us: 10_000_000 }
+fn now() -> CurrentTiming {
+    CurrentTiming {
+        interval_us: INTERVAL,
+        warn_us: 300_000,
+        dead_us: 1_000_000,
+        initial_dead_us: 10_000_000,
+    }
 }
 
 /// A number between 0 and 1, neither of them.
@@ -47,9 +52,9 @@ fn measure(draw: Draw, gaps: u64, random: &mut Random) -> Measured {
     for _ in 0..gaps {
         counts.record(Duration::from_micros(draw(random) as u64));
     }
-    let gaps = measured::Histogram::of(&counts);
+    let gaps = measured::SpanHistogram::of(&counts);
     let since_s = gaps.observed_s;
-    let peer = Peer { name: "laptop".into(), gaps, ..Peer::default() };
+    let peer = PeerStats { name: "laptop".into(), gaps, ..PeerStats::default() };
     Measured { since_s, starts: 1, peers: vec![peer] }
 }
 
@@ -63,10 +68,13 @@ fn a_replay_has_no_more_false_alarms_than_told() {
         // One alarm in four hours is put up with, half the measured time.
         let advice = advise(&measured, &now(), YEAR / 14_400.0);
         let recommended = advice.recommended.unwrap_or_else(|| panic!("{name}: nothing"));
-        assert!(advice.verdict == Verdict::Enough, "{name}: {advice:?}");
+        assert!(advice.verdict == Confidence::Enough, "{name}: {advice:?}");
         // What is recommended, and times that are too short for some of the networks.
         let told = [110_000, 130_000, 170_000, 230_000, 400_000, 700_000].map(|dead_us| {
-            (dead_us, advise(&measured, &Now { dead_us, ..now() }, 1.0).alarms_per_year_now)
+            (
+                dead_us,
+                advise(&measured, &CurrentTiming { dead_us, ..now() }, 1.0).alarms_per_year_now,
+            )
         });
         let all = told.into_iter().chain([(recommended.dead_us, advice.alarms_per_year)]);
         let mut all: Vec<(u64, f64, f64)> = all.map(|(dead, told)| (dead, told, 0.0)).collect();
@@ -106,7 +114,7 @@ fn no_more_is_asked_for_than_the_network_needs() {
 fn a_year_cannot_be_claimed_after_an_hour() {
     let measured = measure(NETWORKS[0].1, 36_000, &mut Random::new(1));
     let advice = advise(&measured, &now(), TARGET);
-    assert_eq!(advice.verdict, Verdict::Short);
+    assert_eq!(advice.verdict, Confidence::Short);
     // Once in a hundred times the hour.
     assert!((87.0..88.5).contains(&advice.alarms_per_year), "{advice:?}");
     assert!((advice.needed_s - YEAR / 100.0).abs() < 1.0);
@@ -118,9 +126,9 @@ fn a_year_cannot_be_claimed_after_an_hour() {
 fn too_few_silences_say_nothing_and_who_was_never_heard_does_not_count() {
     let mut measured = measure(NETWORKS[0].1, TOO_FEW - 1, &mut Random::new(1));
     assert_eq!(advise(&measured, &now(), TARGET).recommended, None);
-    assert_eq!(advise(&Measured::default(), &now(), TARGET).verdict, Verdict::TooLittle);
+    assert_eq!(advise(&Measured::default(), &now(), TARGET).verdict, Confidence::TooLittle);
     measured = measure(NETWORKS[0].1, TOO_FEW, &mut Random::new(1));
-    measured.peers.push(Peer { name: "away".into(), ..Peer::default() });
+    measured.peers.push(PeerStats { name: "away".into(), ..PeerStats::default() });
     assert!(advise(&measured, &now(), TARGET).recommended.is_some());
 }
 
@@ -128,8 +136,8 @@ fn too_few_silences_say_nothing_and_who_was_never_heard_does_not_count() {
 fn the_worst_peer_decides_and_a_present_dead_that_is_too_short_is_seen() {
     let mut measured = measure(NETWORKS[0].1, 300_000, &mut Random::new(1));
     let worse = measure(NETWORKS[4].1, 300_000, &mut Random::new(2));
-    measured.peers.push(Peer { name: "far".into(), ..worse.peers[0].clone() });
-    let short = Now { dead_us: 150_000, warn_us: 120_000, ..now() };
+    measured.peers.push(PeerStats { name: "far".into(), ..worse.peers[0].clone() });
+    let short = CurrentTiming { dead_us: 150_000, warn_us: 120_000, ..now() };
     let advice = advise(&measured, &short, TARGET);
     assert_eq!(advice.peer, "far");
     assert!(advice.alarms_per_year_now > 1e5, "{advice:?}");
@@ -143,7 +151,7 @@ fn a_long_way_is_bridged() {
     let mut measured = measure(NETWORKS[0].1, 10_000, &mut Random::new(1));
     let mut echoes = Counts::default();
     (0..10_000).for_each(|_| _ = echoes.record(Duration::from_millis(700)));
-    measured.peers[0].echoes = measured::Histogram::of(&echoes);
+    measured.peers[0].echoes = measured::SpanHistogram::of(&echoes);
     let advice = advise(&measured, &now(), TARGET);
     assert_eq!(advice.bound, Bound::Echo);
     assert!(advice.recommended.expect("enough data").dead_us >= 900_000);
@@ -151,7 +159,7 @@ fn a_long_way_is_bridged() {
 
 #[test]
 fn the_lines_are_read_back_as_what_was_recommended() {
-    let times = Now {
+    let times = CurrentTiming {
         interval_us: 50_000,
         warn_us: 400_000,
         dead_us: 1_200_000,
@@ -168,7 +176,7 @@ fn the_lines_are_read_back_as_what_was_recommended() {
     );
 }
 
-fn config() -> Config {
+fn config() -> NodeConfig {
     let text = "[cluster]\nname = \"q\"\nnodes = [\"a\", \"b\"]\n[timing]\ninterval = \"100ms\"\n\
          [quorum]\nrule = \"assume-dead\"\n[keys]\nfile = \"keys\"\n\
          [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n";
@@ -178,7 +186,7 @@ fn config() -> Config {
     std::fs::write(&keys, format!("use 1\n1 {}\n", "5a".repeat(32))).expect("written");
     let mode = std::os::unix::fs::PermissionsExt::from_mode(0o600);
     std::fs::set_permissions(&keys, mode).expect("mode");
-    let loaded = latido_config::load(&latido_config::Source::Latido(file));
+    let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file));
     std::fs::remove_dir_all(&dir).expect("removed");
     loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
 }
@@ -207,7 +215,7 @@ fn the_next_engine_goes_on_and_another_interval_begins_anew() {
     };
     let gap = Some(Duration::from_millis(100));
     for start in 1..=2 {
-        let mut recorder = Recorder::open(&runtime, &config, 0, at(0)).expect("opened");
+        let mut recorder = StatsRecorder::open(&runtime, &config, 0, at(0)).expect("opened");
         recorder.heard(at(0), &frame(1, None));
         (2..=11).for_each(|count| recorder.heard(at(100), &frame(count, gap)));
         recorder.heard(at(60_000), &frame(12, Some(Duration::from_millis(40_000))));
@@ -223,7 +231,7 @@ fn the_next_engine_goes_on_and_another_interval_begins_anew() {
         assert_eq!(quality.silence, Some(Duration::from_millis(5)));
     }
     config.timing.interval *= 2;
-    let recorder = Recorder::open(&runtime, &config, 0, at(0)).expect("opened");
+    let recorder = StatsRecorder::open(&runtime, &config, 0, at(0)).expect("opened");
     let measured = recorder.board().look(at(0));
     assert_eq!((measured.starts, measured.peers[0].gaps.count), (1, 0));
     std::fs::remove_dir_all(&dir).expect("removed");

@@ -1,12 +1,12 @@
 //! Sentences about groups: who claims, starts and stops them, and what keeps two nodes from owning
 //! one.
-use super::text::{Sentence, say};
+use super::text::{LogMessage, say};
 use latido_api::Level::{Error, Notice};
 use latido_api::{Names, span};
 use latido_core::id::{NodeId, Term};
 use latido_core::io::{Doubt, Held, Reason, StopReason};
 
-pub(super) fn claimed(group: &str, term: Term, reason: Reason, names: &Names) -> Sentence {
+pub(super) fn claimed(group: &str, term: Term, reason: Reason, names: &Names) -> LogMessage {
     let why = match reason {
         Reason::Free => "nobody owns it".to_owned(),
         Reason::OwnerDead(node) => format!("its owner {} is dead", names.node(node)),
@@ -16,7 +16,7 @@ pub(super) fn claimed(group: &str, term: Term, reason: Reason, names: &Names) ->
     say(Notice, format!("group {group}: claimed by this node, {term}: {why}"))
 }
 
-pub(super) fn claim_withdrawn(group: &str) -> Sentence {
+pub(super) fn claim_withdrawn(group: &str) -> LogMessage {
     say(
         Notice,
         format!(
@@ -26,15 +26,15 @@ pub(super) fn claim_withdrawn(group: &str) -> Sentence {
     )
 }
 
-pub(super) fn adopted(group: &str, term: &str) -> Sentence {
+pub(super) fn adopted(group: &str, term: &str) -> LogMessage {
     say(Notice, format!("group {group}: found running here and kept, {term}"))
 }
 
-pub(super) fn completing(group: &str, term: &str) -> Sentence {
+pub(super) fn completing(group: &str, term: &str) -> LogMessage {
     say(Notice, format!("group {group}: kept here; what is missing of it is started, {term}"))
 }
 
-pub(super) fn stopping(group: &str, reason: StopReason, names: &Names) -> Sentence {
+pub(super) fn stopping(group: &str, reason: StopReason, names: &Names) -> LogMessage {
     let why = match reason {
         StopReason::LeaseOver => "our lease is over".to_owned(),
         StopReason::Rival(node) => format!("node {} owns it by a higher term", names.node(node)),
@@ -63,7 +63,7 @@ pub(super) fn stopping(group: &str, reason: StopReason, names: &Names) -> Senten
     say(Notice, format!("group {group}: stopping here: {why}"))
 }
 
-pub(super) fn switchover_refused(group: &str, node: &str) -> Sentence {
+pub(super) fn switchover_refused(group: &str, node: &str) -> LogMessage {
     say(
         Error,
         format!(
@@ -74,7 +74,7 @@ pub(super) fn switchover_refused(group: &str, node: &str) -> Sentence {
 }
 
 /// Somebody has stopped a group on purpose, or started it again.
-pub(super) fn by_hand(group: &str, stopped: bool) -> Sentence {
+pub(super) fn by_hand(group: &str, stopped: bool) -> LogMessage {
     let text = match stopped {
         true => format!(
             "group {group}: stopped by hand; it stays so on all nodes until `latido start --group \
@@ -85,7 +85,7 @@ pub(super) fn by_hand(group: &str, stopped: bool) -> Sentence {
     say(Notice, text)
 }
 
-pub(super) fn start_failed(group: &str) -> Sentence {
+pub(super) fn start_failed(group: &str) -> LogMessage {
     say(
         Error,
         format!(
@@ -96,7 +96,7 @@ pub(super) fn start_failed(group: &str) -> Sentence {
 }
 
 /// `released`: it was given away all the same.
-pub(super) fn stop_failed(group: &str, released: bool) -> Sentence {
+pub(super) fn stop_failed(group: &str, released: bool) -> LogMessage {
     let text = match released {
         true => format!(
             "group {group}: a resource could not be stopped here; released all the same, so it \
@@ -110,17 +110,17 @@ pub(super) fn stop_failed(group: &str, released: bool) -> Sentence {
     say(Error, text)
 }
 
-pub(super) fn reset(group: &str) -> Sentence {
+pub(super) fn reset(group: &str) -> LogMessage {
     let why = "it could not be stopped in time: this machine resets itself";
     say(Error, format!("group {group}: {why}"))
 }
 
-pub(super) fn nobody_able(group: &str) -> Sentence {
+pub(super) fn nobody_able(group: &str) -> LogMessage {
     let why = "no node is able and willing to run it; see `latido status`";
     say(Error, format!("group {group}: {why}"))
 }
 
-pub(super) fn held_back(group: &str, node: &str, doubt: Doubt) -> Sentence {
+pub(super) fn held_back(group: &str, node: &str, doubt: Doubt) -> LogMessage {
     let why = match doubt {
         Doubt::Answers => format!(
             "heartbeats lost, but node {node} still answers for its addresses: not taken over; \
@@ -148,7 +148,13 @@ pub(super) fn held_back(group: &str, node: &str, doubt: Doubt) -> Sentence {
     )
 }
 
-pub(super) fn rival(group: &str, node: NodeId, term: Term, held: Held, names: &Names) -> Sentence {
+pub(super) fn rival(
+    group: &str,
+    node: NodeId,
+    term: Term,
+    held: Held,
+    names: &Names,
+) -> LogMessage {
     say(
         Error,
         format!(

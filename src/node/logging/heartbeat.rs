@@ -2,7 +2,7 @@
 //!
 //! Every line has Heartbeat's form. What happens is told in Latido's words, and then once more in
 //! those that Heartbeat had for it, if it had any.
-use super::sink::{Line, short_date};
+use super::sink::{LogLine, short_date};
 use latido_api::{Level, Names};
 use latido_core::id::{GroupId, GroupSet, NodeId};
 use latido_core::io::{Event, LinkState, Proof, Reason, StopReason};
@@ -23,25 +23,25 @@ enum Author {
 
 /// A line of Heartbeat's.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Phrase {
+pub(super) struct HeartbeatLine {
     author: Author,
     /// `info`, `WARN`, `ERROR` or `CRIT`.
     level: &'static str,
     text: String,
 }
 
-impl Phrase {
-    fn new(level: &'static str, text: String) -> Phrase {
-        Phrase { author: Author::Daemon, level, text }
+impl HeartbeatLine {
+    fn new(level: &'static str, text: String) -> HeartbeatLine {
+        HeartbeatLine { author: Author::Daemon, level, text }
     }
 
-    fn by(script: &'static str, level: &'static str, text: String) -> Phrase {
-        Phrase { author: Author::Script(script), level, text }
+    fn by(script: &'static str, level: &'static str, text: String) -> HeartbeatLine {
+        HeartbeatLine { author: Author::Script(script), level, text }
     }
 
     /// As it stands in the file.
     pub(super) fn line(&self, wall: SystemTime) -> String {
-        let Phrase { author, level, text } = self;
+        let HeartbeatLine { author, level, text } = self;
         match author {
             Author::Daemon => daemon(wall, "heartbeat", level, text),
             Author::Script(script) => {
@@ -57,7 +57,7 @@ impl Phrase {
 }
 
 /// A line of Latido's own in the same form.
-pub(super) fn line(line: Line<'_>) -> String {
+pub(super) fn line(line: LogLine<'_>) -> String {
     let level = match line.level {
         Level::Error => "ERROR",
         Level::Warning => "WARN",
@@ -80,7 +80,7 @@ fn host() -> String {
 
 /// Knows what Heartbeat would have said: some of its lines tell of several events together.
 #[derive(Debug)]
-pub(super) struct Chronicle {
+pub(super) struct HeartbeatLog {
     /// Of each group that is being taken over, from whom.
     taken: [Option<NodeId>; GROUPS_MAX],
     /// Groups that were claimed and do not run yet.
@@ -92,19 +92,19 @@ pub(super) struct Chronicle {
     ending: bool,
 }
 
-impl Default for Chronicle {
+impl Default for HeartbeatLog {
     fn default() -> Self {
         let (begun, handed) = (GroupSet::EMPTY, GroupSet::EMPTY);
-        Chronicle { taken: [None; GROUPS_MAX], begun, handed, ready: None, ending: false }
+        HeartbeatLog { taken: [None; GROUPS_MAX], begun, handed, ready: None, ending: false }
     }
 }
 
-impl Chronicle {
+impl HeartbeatLog {
     /// What Heartbeat would have said of this.
-    pub(super) fn of(&mut self, event: Event, names: &Names, now: Instant) -> Vec<Phrase> {
+    pub(super) fn of(&mut self, event: Event, names: &Names, now: Instant) -> Vec<HeartbeatLine> {
         let (node, group) = (|id| names.node(id), |id| names.group(id));
-        let info = |text: String| vec![Phrase::new("info", text)];
-        let warn = |text: String| vec![Phrase::new("WARN", text)];
+        let info = |text: String| vec![HeartbeatLine::new("info", text)];
+        let warn = |text: String| vec![HeartbeatLine::new("WARN", text)];
         match event {
             Event::NodeSeen(id) => info(format!("Status update for node {}: status up", node(id))),
             Event::NodeAlive(id) => {
@@ -117,10 +117,10 @@ impl Chronicle {
             Event::NodeLeft(id) => {
                 let id = node(id);
                 vec![
-                    Phrase::new("info", format!("Received shutdown notice from '{id}'.")),
+                    HeartbeatLine::new("info", format!("Received shutdown notice from '{id}'.")),
                     // Alerts look for this one whatever a node ended by.
-                    Phrase::new("WARN", format!("node {id}: is dead")),
-                    Phrase::new("info", format!("Dead node {id} gave up resources.")),
+                    HeartbeatLine::new("WARN", format!("node {id}: is dead")),
+                    HeartbeatLine::new("info", format!("Dead node {id} gave up resources.")),
                 ]
             }
             Event::NodeRestarted(id) => info(format!("Heartbeat restart on node {}", node(id))),
@@ -132,16 +132,16 @@ impl Chronicle {
             Event::Proven(id, Proof::Fence) => info(format!("node {} now reset.", node(id))),
             Event::FenceFailed(id) => {
                 let text = format!("STONITH of {} failed.  Retrying...", node(id));
-                vec![Phrase::new("ERROR", text)]
+                vec![HeartbeatLine::new("ERROR", text)]
             }
             Event::Rival(_, id, ..) => {
                 let text = format!("Cluster node {} returning after partition.", node(id));
-                vec![Phrase::new("CRIT", text)]
+                vec![HeartbeatLine::new("CRIT", text)]
             }
             Event::Ready => {
                 self.ready = Some(now);
                 ["Comm_now_up(): updating status to active", "Local status now set to: 'active'"]
-                    .map(|text| Phrase::new("info", text.to_owned()))
+                    .map(|text| HeartbeatLine::new("info", text.to_owned()))
                     .into()
             }
             Event::Claim(id, _, reason) => self.claimed(id, reason, names),
@@ -154,18 +154,18 @@ impl Chronicle {
             Event::StartFailed(id) => {
                 self.forget(id);
                 let text = format!("Giving up resources due to failure of {}", group(id));
-                vec![Phrase::by("ResourceManager", "CRIT", text)]
+                vec![HeartbeatLine::by("ResourceManager", "CRIT", text)]
             }
             Event::Stopping(id, reason) => self.stopping(id, reason, names),
             Event::StopFailed(..) => {
                 let text = "Resource STOP failure.".to_owned();
-                vec![Phrase::by("ResourceManager", "CRIT", text)]
+                vec![HeartbeatLine::by("ResourceManager", "CRIT", text)]
             }
             _ => Vec::new(),
         }
     }
 
-    fn claimed(&mut self, id: GroupId, reason: Reason, names: &Names) -> Vec<Phrase> {
+    fn claimed(&mut self, id: GroupId, reason: Reason, names: &Names) -> Vec<HeartbeatLine> {
         self.begun = self.begun.with(id);
         let text = match reason {
             Reason::OwnerDead(node) => {
@@ -180,23 +180,23 @@ impl Chronicle {
             }
             Reason::Free => None,
         };
-        text.map(|text| Phrase::new("info", text)).into_iter().collect()
+        text.map(|text| HeartbeatLine::new("info", text)).into_iter().collect()
     }
 
-    fn runs(&mut self, id: GroupId, names: &Names) -> Vec<Phrase> {
+    fn runs(&mut self, id: GroupId, names: &Names) -> Vec<HeartbeatLine> {
         let (from, handed) = (self.taken[id.index()], self.handed.contains(id));
         self.forget(id);
         let mut told = Vec::new();
         let mut how = "T_RESOURCES(us)";
         if let Some(node) = from.filter(|node| !self.taken.contains(&Some(*node))) {
             let text = format!("mach_down takeover complete for node {}.", names.node(node));
-            told.push(Phrase::by("mach_down", "info", text));
-            told.push(Phrase::new("info", "mach_down takeover complete.".to_owned()));
+            told.push(HeartbeatLine::by("mach_down", "info", text));
+            told.push(HeartbeatLine::new("info", "mach_down takeover complete.".to_owned()));
             how = "mach_down";
         }
         if handed {
             let text = format!("Standby resource acquisition done [{}].", names.group(id));
-            told.push(Phrase::new("info", text));
+            told.push(HeartbeatLine::new("info", text));
         }
         if self.begun.is_empty() {
             told.extend(self.acquired(how));
@@ -204,7 +204,7 @@ impl Chronicle {
         told
     }
 
-    fn stopping(&mut self, id: GroupId, reason: StopReason, names: &Names) -> Vec<Phrase> {
+    fn stopping(&mut self, id: GroupId, reason: StopReason, names: &Names) -> Vec<HeartbeatLine> {
         self.forget(id);
         let mut told = Vec::new();
         if reason == StopReason::Shutdown {
@@ -221,21 +221,21 @@ impl Chronicle {
     }
 
     /// This node ends in order.
-    pub(super) fn shutdown(&mut self) -> Vec<Phrase> {
+    pub(super) fn shutdown(&mut self) -> Vec<HeartbeatLine> {
         if std::mem::replace(&mut self.ending, true) {
             return Vec::new();
         }
         let pid = std::process::id();
         vec![
-            Phrase::new("info", format!("Heartbeat shutdown in progress. ({pid})")),
-            Phrase::new("info", "Giving up all HA resources.".to_owned()),
+            HeartbeatLine::new("info", format!("Heartbeat shutdown in progress. ({pid})")),
+            HeartbeatLine::new("info", "Giving up all HA resources.".to_owned()),
         ]
     }
 
     /// The last lines of an orderly end.
-    pub(super) fn end(&mut self) -> Vec<Phrase> {
+    pub(super) fn end(&mut self) -> Vec<HeartbeatLine> {
         let mut told = self.shutdown();
-        told.push(Phrase::new("info", format!("{} Heartbeat shutdown complete.", host())));
+        told.push(HeartbeatLine::new("info", format!("{} Heartbeat shutdown complete.", host())));
         told
     }
 
@@ -245,19 +245,19 @@ impl Chronicle {
     }
 
     /// Nothing has happened until now: perhaps there is nothing to be acquired.
-    pub(super) fn quiet(&mut self, now: Instant) -> Option<Phrase> {
+    pub(super) fn quiet(&mut self, now: Instant) -> Option<HeartbeatLine> {
         let over = self.ready.is_some_and(|since| now.since(since) >= QUIET);
         (over && self.begun.is_empty()).then(|| self.acquired("T_RESOURCES(us)")).flatten()
     }
 
-    fn acquired(&mut self, how: &str) -> Option<Phrase> {
+    fn acquired(&mut self, how: &str) -> Option<HeartbeatLine> {
         self.ready.take()?;
-        Some(Phrase::new("info", format!("Initial resource acquisition complete ({how})")))
+        Some(HeartbeatLine::new("info", format!("Initial resource acquisition complete ({how})")))
     }
 }
 
-fn resources(text: String) -> Vec<Phrase> {
-    vec![Phrase::by("ResourceManager", "info", text)]
+fn resources(text: String) -> Vec<HeartbeatLine> {
+    vec![HeartbeatLine::by("ResourceManager", "info", text)]
 }
 
 /// Heartbeat called a link by its interface or device: `eth0` of `eth0 broadcast`.
@@ -279,7 +279,7 @@ mod tests {
         }
     }
 
-    fn told(chronicle: &mut Chronicle, event: Event) -> Vec<String> {
+    fn told(chronicle: &mut HeartbeatLog, event: Event) -> Vec<String> {
         let phrases = chronicle.of(event, &names(), Instant::default());
         phrases.into_iter().map(|one| format!("{}: {}", one.level, one.text)).collect()
     }
@@ -288,7 +288,7 @@ mod tests {
     fn a_takeover_reads_as_heartbeat_told_it() {
         let bob = NodeId::new(1).expect("in range");
         let (web, mail) = (GroupId::default(), GroupId::new(1).expect("in range"));
-        let mut log = Chronicle::default();
+        let mut log = HeartbeatLog::default();
         let mut all = Vec::new();
         let term = Term::default();
         for event in [
@@ -323,7 +323,7 @@ mod tests {
     fn the_initial_acquisition_ends_once_with_or_without_groups() {
         let text = "Initial resource acquisition complete (T_RESOURCES(us))";
         let later = |ms| Instant::default() + Duration::from_millis(ms);
-        let mut idle = Chronicle::default();
+        let mut idle = HeartbeatLog::default();
         assert!(!idle.waits() && idle.quiet(later(9000)).is_none(), "not before it is ready");
         told(&mut idle, Event::Ready);
         assert!(idle.waits() && idle.quiet(later(10)).is_none());
@@ -331,7 +331,7 @@ mod tests {
         assert!(!idle.waits() && idle.quiet(later(2000)).is_none());
 
         let (web, term) = (GroupId::default(), Term::default());
-        let mut busy = Chronicle::default();
+        let mut busy = HeartbeatLog::default();
         told(&mut busy, Event::Ready);
         told(&mut busy, Event::Claim(web, term, Reason::Free));
         assert!(busy.quiet(later(9000)).is_none(), "it starts still");
@@ -342,10 +342,10 @@ mod tests {
     fn lines_look_as_those_of_the_daemon_and_of_its_scripts() {
         let wall = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(1_793_000_000);
         let (pid, host) = (std::process::id(), host());
-        let text = Phrase::new("WARN", "node bob: is dead".into()).line(wall);
+        let text = HeartbeatLine::new("WARN", "node bob: is dead".into()).line(wall);
         let end = format!(" {host} heartbeat: [{pid}]: WARN: node bob: is dead\n");
         assert!(text.starts_with("Oct 2") && text.ends_with(&end), "{text}");
-        let text = Phrase::by("mach_down", "info", "x".into()).line(wall);
+        let text = HeartbeatLine::by("mach_down", "info", "x".into()).line(wall);
         let end = format!("  mach_down(default)[{pid}]:    info: x\n");
         assert!(text.starts_with("2026/10/2") && text.ends_with(&end), "{text}");
     }

@@ -5,12 +5,12 @@
 //! again or has died, until every event was told. A program that hangs or fails holds up the events
 //! behind it, and nothing else.
 use super::Notice;
-use super::record::About;
-use super::text::Sentence;
+use super::record::EventNames;
+use super::text::LogMessage;
 use latido_api::Names;
 use latido_core::io::{Event, LinkState, Proof, Reason, StopReason};
-use latido_platform::output::Output;
-use latido_platform::process::{Child, End, spawn_to_stay, spawn_told, wait_readable};
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{Child, ChildExit, spawn_to_stay, spawn_told, wait_readable};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{FlockOperation, OFlags, flock};
 use rustix::io::Errno;
@@ -33,7 +33,7 @@ const KILLED: &str = "hooks: the process that calls was killed; events that wait
 
 /// What is called, and how.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Calls {
+pub struct HookSettings {
     /// Its path and its arguments.
     pub program: Vec<String>,
     /// It is killed after so long.
@@ -51,7 +51,7 @@ pub struct Calls {
 /// An event, as the program finds it on its standard input.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-struct Told {
+struct HookEvent {
     event: String,
     /// Seconds since 1970, by this machine's clock.
     time: f64,
@@ -95,10 +95,10 @@ fn name(event: Event) -> Option<&'static str> {
     })
 }
 
-fn told(event: Event, names: &Names, node: &str, sentence: &Sentence) -> Option<Told> {
-    let about = About::of(event, names);
+fn told(event: Event, names: &Names, node: &str, sentence: &LogMessage) -> Option<HookEvent> {
+    let about = EventNames::of(event, names);
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    Some(Told {
+    Some(HookEvent {
         event: name(event)?.to_owned(),
         // Milliseconds are enough.
         time: since.as_millis() as f64 / 1e3,
@@ -112,7 +112,7 @@ fn told(event: Event, names: &Names, node: &str, sentence: &Sentence) -> Option<
     })
 }
 
-impl Told {
+impl HookEvent {
     fn line(&self) -> Vec<u8> {
         let mut line = serde_json::to_vec(self).unwrap_or_default();
         line.push(b'\n');
@@ -145,15 +145,15 @@ impl Told {
 }
 
 /// The engine's end of the pipe.
-pub(super) struct Hooks {
-    calls: Calls,
-    caller: Option<Caller>,
+pub(super) struct HookSender {
+    calls: HookSettings,
+    caller: Option<HookProcess>,
     /// Events that found the pipe full since the last that did not.
     lost: u32,
 }
 
 /// The process that calls.
-struct Caller {
+struct HookProcess {
     /// `None`: no more come.
     events: Option<OwnedFd>,
     /// What it has to say; the end of that: it has ended.
@@ -161,9 +161,9 @@ struct Caller {
     process: Child,
 }
 
-impl Hooks {
-    pub(super) fn new(calls: Calls) -> Hooks {
-        Hooks { calls, caller: None, lost: 0 }
+impl HookSender {
+    pub(super) fn new(calls: HookSettings) -> HookSender {
+        HookSender { calls, caller: None, lost: 0 }
     }
 
     /// Starts the process that calls, if none runs. What is in its way, for the log.
@@ -171,10 +171,10 @@ impl Hooks {
         self.caller().err()
     }
 
-    fn caller(&mut self) -> Result<&Caller, String> {
+    fn caller(&mut self) -> Result<&HookProcess, String> {
         let caller = match self.caller.take() {
             Some(caller) => caller,
-            None => Caller::start(&self.calls)
+            None => HookProcess::start(&self.calls)
                 .map_err(|error| format!("hooks: no process is to be had that calls: {error}"))?,
         };
         Ok(self.caller.insert(caller))
@@ -188,7 +188,7 @@ impl Hooks {
         &mut self,
         notice: Notice,
         names: &Names,
-        sentence: &Sentence,
+        sentence: &LogMessage,
     ) -> Result<(), String> {
         let Notice::Core(event) = notice else { return Ok(()) };
         let Some(told) = told(event, names, &self.calls.node, sentence) else { return Ok(()) };
@@ -265,8 +265,8 @@ impl Hooks {
     }
 }
 
-impl Caller {
-    fn start(calls: &Calls) -> std::io::Result<Caller> {
+impl HookProcess {
+    fn start(calls: &HookSettings) -> std::io::Result<HookProcess> {
         let (input, events) = pipe_with(PipeFlags::CLOEXEC)?;
         let (words, output) = pipe_with(PipeFlags::CLOEXEC)?;
         // Not the path: a package upgrade may have replaced the file.
@@ -283,7 +283,7 @@ impl Caller {
         for end in [&events, &words] {
             rustix::fs::fcntl_setfl(end, OFlags::NONBLOCK)?;
         }
-        Ok(Caller { events: Some(events), words: Arc::new(words), process })
+        Ok(HookProcess { events: Some(events), words: Arc::new(words), process })
     }
 
     /// A line is shorter than what a pipe takes as a whole or not at all (pipe(7)).
@@ -293,18 +293,18 @@ impl Caller {
     }
 }
 
-/// The process that calls: reads [`Calls`], then events, from its standard input, until nobody can
-/// write there any more. What fails it says on its standard output, a line for each.
+/// The process that calls: reads [`HookSettings`], then events, from its standard input, until
+/// nobody can write there any more. What fails it says on its standard output, a line for each.
 pub fn call() {
     let _ = rustix::thread::set_name(c"latido-hooks");
     let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
-    let calls = lines.next().and_then(|line| serde_json::from_str::<Calls>(&line).ok());
+    let calls = lines.next().and_then(|line| serde_json::from_str::<HookSettings>(&line).ok());
     let Some(calls) = calls.filter(|calls| !calls.program.is_empty()) else { return };
     // The one before has to come to its end first. Without the file they call at the same time.
     let lock = std::fs::File::create(&calls.lock);
     let _ = lock.as_ref().map(|file| flock(file, FlockOperation::LockExclusive));
     for line in lines {
-        let told: Told = serde_json::from_str(&line).unwrap_or_default();
+        let told: HookEvent = serde_json::from_str(&line).unwrap_or_default();
         if let Err(why) = call_once(&calls, &told) {
             let program = &calls.program[0];
             // Nobody listens when the engine has ended.
@@ -313,7 +313,7 @@ pub fn call() {
     }
 }
 
-fn call_once(calls: &Calls, told: &Told) -> Result<(), String> {
+fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
     let program = &calls.program[0];
     latido_platform::permissions::refuse_strangers(Path::new(program))?;
     let mut command = Command::new(program);
@@ -321,7 +321,7 @@ fn call_once(calls: &Calls, told: &Told) -> Result<(), String> {
     command.envs(told.variables());
     let (mut child, pipe) =
         spawn_told(command, &told.line()).map_err(|error| format!("it cannot be run: {error}"))?;
-    let mut output = Output::new(pipe, "hooks", program.clone(), log::Level::Debug);
+    let mut output = ScriptOutput::new(pipe, "hooks", program.clone(), log::Level::Debug);
     let end = Instant::now() + calls.timeout;
     let ended = loop {
         output.read();
@@ -340,9 +340,9 @@ fn call_once(calls: &Calls, told: &Told) -> Result<(), String> {
     output.read();
     output.finish();
     let how = match ended {
-        End::Exited(0) => return Ok(()),
-        End::Exited(code) => format!("exit code {code}"),
-        End::Signalled(signal) => format!("killed by signal {signal}"),
+        ChildExit::Exited(0) => return Ok(()),
+        ChildExit::Exited(code) => format!("exit code {code}"),
+        ChildExit::Signalled(signal) => format!("killed by signal {signal}"),
     };
     Err(if output.last().is_empty() { how } else { format!("{how}: {}", output.last()) })
 }
@@ -362,7 +362,7 @@ mod tests {
         }
     }
 
-    fn as_told(one: Event) -> Told {
+    fn as_told(one: Event) -> HookEvent {
         told(one, &names(), "alice", &event(one, &names())).expect("somebody is called for it")
     }
 
@@ -402,14 +402,14 @@ mod tests {
         std::fs::write(&script, text).expect("written");
         std::fs::set_permissions(&script, std::os::unix::fs::PermissionsExt::from_mode(0o755))
             .expect("a mode");
-        let calls = |words: &[&str], timeout| Calls {
+        let calls = |words: &[&str], timeout| HookSettings {
             program: words.iter().map(|word| (*word).to_owned()).collect(),
             timeout,
             environment: vec![
                 ("DIR".into(), dir.display().to_string()),
                 ("WORD".into(), "heard".into()),
             ],
-            ..Calls::default()
+            ..HookSettings::default()
         };
         let (path, told) =
             (script.display().to_string(), as_told(Event::Released(GroupId::default())));

@@ -1,6 +1,6 @@
 //! Sentences about strangers: who has our key under another cluster's name, and from where frames
 //! come.
-use super::text::{Sentence, say};
+use super::text::{LogMessage, say};
 use crate::reachability::Origin;
 use latido_api::{Level, Names};
 use latido_config::{other_spelling, tag_of};
@@ -8,7 +8,7 @@ use latido_core::io::Stranger;
 use latido_platform::neighbour;
 
 /// That one is heard on this link.
-pub(super) fn heard(link: &str, stranger: Stranger, names: &Names) -> Sentence {
+pub(super) fn heard(link: &str, stranger: Stranger, names: &Names) -> LogMessage {
     say(Level::Error, format!("link {link}: {}", other_cluster(stranger, names)))
 }
 

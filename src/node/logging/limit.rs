@@ -15,7 +15,7 @@ const BYTES_PER_S: f64 = 800.0;
 const CONFESS_AFTER: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
-struct Source {
+struct TokenBucket {
     key: u64,
     tokens: f64,
     last: Instant,
@@ -25,8 +25,8 @@ struct Source {
 
 /// Decides which lines are written.
 #[derive(Debug)]
-pub(super) struct Limit {
-    sources: Vec<Source>,
+pub(super) struct RateLimiter {
+    sources: Vec<TokenBucket>,
     tokens: f64,
     last: Instant,
     suppressed: u32,
@@ -36,16 +36,16 @@ pub(super) struct Limit {
 
 /// Whether a line is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum RateDecision {
     /// It is; and so many lines of its source were not, before.
     Write(u32),
     /// It is not, and was counted.
     Suppress,
 }
 
-impl Limit {
-    pub(super) fn new(now: Instant, factor: f64) -> Limit {
-        Limit {
+impl RateLimiter {
+    pub(super) fn new(now: Instant, factor: f64) -> RateLimiter {
+        RateLimiter {
             sources: Vec::with_capacity(SOURCES),
             tokens: BURST_BYTES * factor,
             last: now,
@@ -55,7 +55,7 @@ impl Limit {
     }
 
     /// Judges a line of `bytes` bytes from the source `key`.
-    pub(super) fn judge(&mut self, now: Instant, key: u64, bytes: usize) -> Verdict {
+    pub(super) fn judge(&mut self, now: Instant, key: u64, bytes: usize) -> RateDecision {
         let gained = now.duration_since(self.last).as_secs_f64() * BYTES_PER_S * self.factor;
         self.tokens = (self.tokens + gained).min(BURST_BYTES * self.factor);
         self.last = now;
@@ -70,12 +70,12 @@ impl Limit {
                 source.since = now;
             }
             source.suppressed = source.suppressed.saturating_add(1);
-            return Verdict::Suppress;
+            return RateDecision::Suppress;
         }
         source.tokens -= 1.0;
         let before = std::mem::take(&mut source.suppressed);
         self.tokens -= bytes as f64;
-        Verdict::Write(before)
+        RateDecision::Write(before)
     }
 
     /// How many lines were suppressed long enough ago to be confessed now; each is counted once.
@@ -89,9 +89,14 @@ impl Limit {
         sum
     }
 
-    fn source(&mut self, now: Instant, key: u64) -> &mut Source {
-        let fresh =
-            || Source { key, tokens: BURST * self.factor, last: now, suppressed: 0, since: now };
+    fn source(&mut self, now: Instant, key: u64) -> &mut TokenBucket {
+        let fresh = || TokenBucket {
+            key,
+            tokens: BURST * self.factor,
+            last: now,
+            suppressed: 0,
+            since: now,
+        };
         let place = match self.sources.iter().position(|source| source.key == key) {
             Some(place) => place,
             None if self.sources.len() < SOURCES => {
@@ -116,16 +121,16 @@ mod tests {
 
     fn written(keys: impl Fn(u64) -> u64, seconds: u64) -> (usize, u32) {
         let start = Instant::now();
-        let mut limit = Limit::new(start, 1.0);
+        let mut limit = RateLimiter::new(start, 1.0);
         let (mut bytes, mut confessed) = (0, 0);
         for line in 0..seconds * 1000 {
             let now = start + Duration::from_millis(line);
             match limit.judge(now, keys(line), 100) {
-                Verdict::Write(before) => {
+                RateDecision::Write(before) => {
                     bytes += 100;
                     confessed += before;
                 }
-                Verdict::Suppress => {}
+                RateDecision::Suppress => {}
             }
             confessed += limit.confess(now);
         }
@@ -148,21 +153,21 @@ mod tests {
     #[test]
     fn a_quiet_source_is_heard_while_another_is_noisy() {
         let start = Instant::now();
-        let mut limit = Limit::new(start, 1.0);
+        let mut limit = RateLimiter::new(start, 1.0);
         for _ in 0..500 {
             limit.judge(start, 1, 100);
         }
-        assert_eq!(limit.judge(start, 1, 100), Verdict::Suppress);
-        assert_eq!(limit.judge(start, 2, 100), Verdict::Write(0));
+        assert_eq!(limit.judge(start, 1, 100), RateDecision::Suppress);
+        assert_eq!(limit.judge(start, 2, 100), RateDecision::Write(0));
     }
 
     #[test]
     fn nothing_is_suppressed_without_being_told() {
         let start = Instant::now();
-        let mut limit = Limit::new(start, 1.0);
+        let mut limit = RateLimiter::new(start, 1.0);
         let mut lines = 0;
         for _ in 0..100 {
-            lines += u32::from(limit.judge(start, 1, 10) == Verdict::Suppress);
+            lines += u32::from(limit.judge(start, 1, 10) == RateDecision::Suppress);
         }
         assert_eq!(lines, 80);
         assert_eq!(limit.confess(start + Duration::from_secs(1)), 0);

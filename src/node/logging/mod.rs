@@ -8,21 +8,21 @@ mod heartbeat;
 mod hooks;
 mod keys;
 mod limit;
+mod local_node;
 mod nodes;
-pub mod notify;
-mod own;
 mod record;
 mod sink;
+pub mod systemd;
 mod text;
 mod thread;
 
 pub use heartbeat::{daemon as heartbeat_line, link_word};
-pub use hooks::{Calls, call};
+pub use hooks::{HookSettings, call};
 pub use keys::{origin, other_cluster};
-pub use sink::{Settings, stderr};
+pub use sink::{LogSettings, stderr};
 pub use sink::{ago, short_date, stamp_at};
-pub use text::{Sentence, event};
-pub use thread::{History, NoticeSender, Past, Teller, start};
+pub use text::{LogMessage, event};
+pub use thread::{History, Logger, NoticeSender, PastEvent, start};
 
 use crate::reachability::Origin;
 use latido_core::id::LinkId;

@@ -1,12 +1,12 @@
 //! Sentences about nodes: whether they are there, what their files and keys say, and their fencing.
-use super::text::{Sentence, say};
+use super::text::{LogMessage, say};
 use latido_api::Level::{Error, Notice, Warning};
 use latido_api::span;
 use latido_core::io::{LinkState, Proof};
 use latido_core::time::Duration;
 
 /// `voter`: what it is, and its name.
-pub(super) fn late(voter: &str, silence: Duration) -> Sentence {
+pub(super) fn late(voter: &str, silence: Duration) -> LogMessage {
     say(
         Warning,
         format!(
@@ -16,7 +16,7 @@ pub(super) fn late(voter: &str, silence: Duration) -> Sentence {
     )
 }
 
-pub(super) fn dead(voter: &str, silence: Duration) -> Sentence {
+pub(super) fn dead(voter: &str, silence: Duration) -> LogMessage {
     say(
         Error,
         format!(
@@ -26,7 +26,7 @@ pub(super) fn dead(voter: &str, silence: Duration) -> Sentence {
     )
 }
 
-pub(super) fn deaf(voter: &str) -> Sentence {
+pub(super) fn deaf(voter: &str) -> LogMessage {
     say(
         Error,
         format!(
@@ -36,7 +36,7 @@ pub(super) fn deaf(voter: &str) -> Sentence {
     )
 }
 
-pub(super) fn configuration_differs(node: &str) -> Sentence {
+pub(super) fn configuration_differs(node: &str) -> LogMessage {
     say(
         Error,
         format!(
@@ -47,7 +47,7 @@ pub(super) fn configuration_differs(node: &str) -> Sentence {
     )
 }
 
-pub(super) fn unsealed(node: &str, link: &str) -> Sentence {
+pub(super) fn unsealed(node: &str, link: &str) -> LogMessage {
     say(
         Error,
         format!(
@@ -57,7 +57,7 @@ pub(super) fn unsealed(node: &str, link: &str) -> Sentence {
     )
 }
 
-pub(super) fn twins(node: &str) -> Sentence {
+pub(super) fn twins(node: &str) -> LogMessage {
     say(
         Error,
         format!(
@@ -67,7 +67,7 @@ pub(super) fn twins(node: &str) -> Sentence {
     )
 }
 
-pub(super) fn link(node: &str, link: &str, state: LinkState) -> Sentence {
+pub(super) fn link(node: &str, link: &str, state: LinkState) -> LogMessage {
     match state {
         LinkState::Up => say(Notice, format!("link {link} to {node} works both ways")),
         LinkState::OneWay => say(
@@ -84,17 +84,17 @@ pub(super) fn link(node: &str, link: &str, state: LinkState) -> Sentence {
     }
 }
 
-pub(super) fn fencing(node: &str) -> Sentence {
+pub(super) fn fencing(node: &str) -> LogMessage {
     say(Warning, format!("node {node}: fencing it: its power is switched off"))
 }
 
-pub(super) fn fence_waits(node: &str, delay: Duration) -> Sentence {
+pub(super) fn fence_waits(node: &str, delay: Duration) -> LogMessage {
     let delay = span(delay);
     let text = format!("node {node}: silent: it is fenced in {delay}, unless it shoots first");
     say(Warning, text)
 }
 
-pub(super) fn fence_failed(node: &str) -> Sentence {
+pub(super) fn fence_failed(node: &str) -> LogMessage {
     say(
         Error,
         format!(
@@ -104,7 +104,7 @@ pub(super) fn fence_failed(node: &str) -> Sentence {
     )
 }
 
-pub(super) fn fence_unseen(node: &str) -> Sentence {
+pub(super) fn fence_unseen(node: &str) -> LogMessage {
     say(
         Error,
         format!(
@@ -115,7 +115,7 @@ pub(super) fn fence_unseen(node: &str) -> Sentence {
     )
 }
 
-pub(super) fn fence_late(node: &str) -> Sentence {
+pub(super) fn fence_late(node: &str) -> LogMessage {
     say(
         Warning,
         format!(
@@ -125,7 +125,7 @@ pub(super) fn fence_late(node: &str) -> Sentence {
     )
 }
 
-pub(super) fn proven(node: &str, proof: Proof) -> Sentence {
+pub(super) fn proven(node: &str, proof: Proof) -> LogMessage {
     let (level, how) = match proof {
         Proof::Fence => (Notice, "fenced: its power was certainly off, it runs nothing"),
         Proof::Goodbye => (Notice, "said goodbye: it runs nothing"),
@@ -134,7 +134,7 @@ pub(super) fn proven(node: &str, proof: Proof) -> Sentence {
     say(level, format!("node {node}: {how}"))
 }
 
-pub(super) fn refuted(node: &str, proof: Proof) -> Sentence {
+pub(super) fn refuted(node: &str, proof: Proof) -> LogMessage {
     let text = match proof {
         Proof::Fence => format!(
             "node {node}: the device said that its power was off, but it has run all the time: \

@@ -1,6 +1,6 @@
 //! Events as records of the history: what happened to whom, why, and what it cost the clients.
 use super::Notice;
-use super::text::Sentence;
+use super::text::LogMessage;
 use latido_api::history::{self, Record};
 use latido_api::{Level, Names};
 use latido_core::id::{GroupId, NodeId, Term};
@@ -9,15 +9,15 @@ use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::time::Instant;
 
 /// The names of what an event is about.
-pub(super) struct About {
+pub(super) struct EventNames {
     pub(super) group: Option<String>,
     /// The other node, or a witness.
     pub(super) peer: Option<String>,
     pub(super) link: Option<String>,
 }
 
-impl About {
-    pub(super) fn of(event: Event, names: &Names) -> About {
+impl EventNames {
+    pub(super) fn of(event: Event, names: &Names) -> EventNames {
         let (group, peer, link) = match event.subject() {
             Subject::Node(peer) => (None, Some(peer), None),
             Subject::Path(peer, link) => (None, Some(peer), Some(link)),
@@ -32,7 +32,7 @@ impl About {
             | Event::Rival(_, other, ..) => Some(other),
             _ => peer,
         };
-        About {
+        EventNames {
             group: group.map(|id| names.group(id).to_owned()),
             peer: other.map(|id| names.node(id).to_owned()),
             link: link.map(|id| names.link(id).to_owned()),
@@ -51,15 +51,15 @@ struct Progress {
 
 /// Makes records of events, one after the other.
 #[derive(Debug)]
-pub(super) struct Recorder {
+pub(super) struct RecordBuilder {
     groups: [Progress; GROUPS_MAX],
     /// When each silent node was heard last.
     heard: [Option<Instant>; VOTERS_MAX],
 }
 
-impl Default for Recorder {
+impl Default for RecordBuilder {
     fn default() -> Self {
-        Recorder { groups: [Progress::default(); GROUPS_MAX], heard: [None; VOTERS_MAX] }
+        RecordBuilder { groups: [Progress::default(); GROUPS_MAX], heard: [None; VOTERS_MAX] }
     }
 }
 
@@ -74,14 +74,14 @@ struct Details {
     unserved: Option<Instant>,
 }
 
-impl Recorder {
+impl RecordBuilder {
     /// The record of what happened at `at`; `None`: it is not worth one.
     pub(super) fn of(
         &mut self,
         notice: Notice,
         at: Instant,
         names: &Names,
-        sentence: Sentence,
+        sentence: LogMessage,
     ) -> Option<Record> {
         let level = word(sentence.level);
         let event = match notice {
@@ -90,14 +90,14 @@ impl Recorder {
             _ => return None,
         };
         let (kind, details) = self.judge(event, at)?;
-        let About { group, peer, link } = About::of(event, names);
+        let EventNames { group, peer, link } = EventNames::of(event, names);
         let since = |from: Option<Instant>| from.map(|from| at.since(from).micros() as f64 / 1e3);
         Some(Record {
             up_us: at.micros(),
             group,
             peer,
             link,
-            term: details.term.map(|term| history::Term {
+            term: details.term.map(|term| history::RecordTerm {
                 count: term.count,
                 node: names.node(term.node).to_owned(),
             }),
@@ -262,7 +262,7 @@ mod tests {
         }
     }
 
-    fn told(recorder: &mut Recorder, event: Event, ms: u64) -> Option<Record> {
+    fn told(recorder: &mut RecordBuilder, event: Event, ms: u64) -> Option<Record> {
         let at = Instant::from_micros(ms * 1000);
         let sentence = crate::logging::event(event, &names());
         recorder.of(Notice::Core(event), at, &names(), sentence)
@@ -270,7 +270,7 @@ mod tests {
 
     #[test]
     fn a_takeover_says_how_long_the_clients_were_without_service() {
-        let mut recorder = Recorder::default();
+        let mut recorder = RecordBuilder::default();
         let (debian, group) = (NodeId::default(), GroupId::default());
         let term = Term { count: 4, node: NodeId::new(1).expect("in range") };
         let silence = Duration::from_millis(1000);
@@ -295,7 +295,7 @@ mod tests {
 
     #[test]
     fn every_kind_of_record_is_one_that_is_documented() {
-        let mut recorder = Recorder::default();
+        let mut recorder = RecordBuilder::default();
         for event in samples() {
             if let Some(record) = told(&mut recorder, event, 1) {
                 assert!(EVENTS.iter().any(|(name, _)| *name == record.event), "{}", record.event);

@@ -1,5 +1,5 @@
 //! Where lines go: stderr, files, syslog.
-use super::heartbeat::{self, Phrase};
+use super::heartbeat::{self, HeartbeatLine};
 use latido_api::Level;
 use latido_config::Log;
 use latido_core::time::{Duration, Instant};
@@ -18,17 +18,17 @@ const OPEN_APART: Duration = Duration::from_millis(60_000);
 
 /// Where the log goes, and how much of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Settings {
+pub struct LogSettings {
     /// What the configuration says.
     pub log: Log,
     /// Whether stderr is the journal's: lines then carry `<N>`.
     pub journal: bool,
 }
 
-impl Settings {
+impl LogSettings {
     /// For this process: asks the environment whether stderr is the journal's.
-    pub fn new(log: Log) -> Settings {
-        Settings { log, journal: stderr_is_journal() }
+    pub fn new(log: Log) -> LogSettings {
+        LogSettings { log, journal: stderr_is_journal() }
     }
 }
 
@@ -43,9 +43,9 @@ fn stderr_is_journal() -> bool {
 /// The open sinks.
 #[derive(Debug)]
 pub(super) struct Sinks {
-    settings: Settings,
-    file: Journal,
-    debug_file: Journal,
+    settings: LogSettings,
+    file: LogFile,
+    debug_file: LogFile,
     syslog: Option<UnixDatagram>,
     facility: u8,
     dev_log: PathBuf,
@@ -53,7 +53,7 @@ pub(super) struct Sinks {
 
 /// A log file, open or not.
 #[derive(Debug, Default)]
-struct Journal {
+struct LogFile {
     path: Option<PathBuf>,
     file: Option<File>,
     tried: Option<Instant>,
@@ -61,9 +61,9 @@ struct Journal {
     trouble: Option<String>,
 }
 
-impl Journal {
-    fn new(path: Option<PathBuf>) -> Journal {
-        Journal { path, ..Journal::default() }
+impl LogFile {
+    fn new(path: Option<PathBuf>) -> LogFile {
+        LogFile { path, ..LogFile::default() }
     }
 
     fn open(&mut self) {
@@ -103,7 +103,7 @@ impl Journal {
 
 /// One line, ready to be written.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Line<'a> {
+pub(super) struct LogLine<'a> {
     pub(super) level: Level,
     pub(super) wall: SystemTime,
     /// Since the machine's start; shown while the wall clock is not set.
@@ -113,11 +113,11 @@ pub(super) struct Line<'a> {
 
 impl Sinks {
     /// Opens everything; the rest is used where a file cannot be opened ([`Sinks::trouble`]).
-    pub(super) fn open(settings: Settings) -> (Sinks, Vec<String>) {
+    pub(super) fn open(settings: LogSettings) -> (Sinks, Vec<String>) {
         let mut sinks = Sinks {
             facility: settings.log.syslog.as_deref().and_then(facility).unwrap_or(3),
-            file: Journal::new(settings.log.file.clone()),
-            debug_file: Journal::new(settings.log.debug_file.clone()),
+            file: LogFile::new(settings.log.file.clone()),
+            debug_file: LogFile::new(settings.log.debug_file.clone()),
             settings,
             syslog: None,
             dev_log: PathBuf::from("/dev/log"),
@@ -163,7 +163,7 @@ impl Sinks {
     }
 
     /// Writes what Heartbeat would have said, to the files alone.
-    pub(super) fn repeat(&mut self, phrase: &Phrase, wall: SystemTime) {
+    pub(super) fn repeat(&mut self, phrase: &HeartbeatLine, wall: SystemTime) {
         let text = phrase.line(wall);
         self.file.write(text.as_bytes());
         self.debug_file.write(text.as_bytes());
@@ -176,7 +176,7 @@ impl Sinks {
 
     /// Writes a line everywhere it belongs. What a file does not take is not kept for later; see
     /// [`Sinks::trouble`].
-    pub(super) fn write(&mut self, line: Line<'_>) {
+    pub(super) fn write(&mut self, line: LogLine<'_>) {
         if self.settings.journal {
             let text = journal(line);
             let _ = std::io::stderr().lock().write_all(text.as_bytes());
@@ -208,7 +208,7 @@ pub fn stderr(level: Level, text: &str) {
         return;
     }
     let uptime = latido_platform::clock::now().since(Instant::default());
-    let line = Line { level, wall: SystemTime::now(), uptime, text };
+    let line = LogLine { level, wall: SystemTime::now(), uptime, text };
     let text = if stderr_is_journal() { journal(line) } else { human(line) };
     let _ = error.lock().write_all(text.as_bytes());
 }
@@ -233,7 +233,7 @@ fn append_to(path: &Path) -> Result<File, String> {
 }
 
 /// `2026-11-03 12:00:01.123 latido: warning: …`
-fn human(line: Line<'_>) -> String {
+fn human(line: LogLine<'_>) -> String {
     let level = match line.level {
         Level::Error => "error: ",
         Level::Warning => "warning: ",
@@ -262,7 +262,7 @@ pub fn stamp_at(at: Instant, now: Instant) -> String {
 }
 
 /// What the text begins with where others put the time before it: they take it from the same clock.
-fn unset(line: Line<'_>) -> String {
+fn unset(line: LogLine<'_>) -> String {
     match Calendar::local(line.wall) {
         Some(_) => String::new(),
         None => format!("{}: ", stamp(line.wall, line.uptime)),
@@ -270,7 +270,7 @@ fn unset(line: Line<'_>) -> String {
 }
 
 /// sd-daemon(3): the level in front, the journal adds the time.
-fn journal(line: Line<'_>) -> String {
+fn journal(line: LogLine<'_>) -> String {
     format!("<{}>{}{}\n", line.level as u8, unset(line), line.text)
 }
 
@@ -283,7 +283,7 @@ pub fn short_date(at: Calendar) -> String {
 }
 
 /// RFC 3164 as `/dev/log` takes it: no host name.
-fn syslog(line: Line<'_>, facility: u8) -> String {
+fn syslog(line: LogLine<'_>, facility: u8) -> String {
     let priority = facility * 8 + line.level as u8;
     let pid = std::process::id();
     let stamp = Calendar::local(line.wall).map_or(String::new(), short_date);
@@ -315,9 +315,9 @@ pub fn ago(age: std::time::Duration) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn line(level: Level, text: &str) -> Line<'_> {
+    fn line(level: Level, text: &str) -> LogLine<'_> {
         let wall = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(5);
-        Line { level, wall, uptime: Duration::from_millis(5250), text }
+        LogLine { level, wall, uptime: Duration::from_millis(5250), text }
     }
 
     #[test]
@@ -329,7 +329,7 @@ mod tests {
     #[test]
     fn a_set_clock_shows_the_date_and_leaves_it_to_the_journal() {
         let wall = SystemTime::UNIX_EPOCH + std::time::Duration::from_millis(1_793_000_000_250);
-        let set = Line { wall, ..line(Level::Info, "x") };
+        let set = LogLine { wall, ..line(Level::Info, "x") };
         let text = human(set);
         assert!(text.starts_with("2026-10-") && text.ends_with(".250 latido: x\n"), "{text}");
         assert_eq!(journal(set), "<6>x\n");
@@ -346,7 +346,7 @@ mod tests {
             debug: 1,
             heartbeat: false,
         };
-        let (mut sinks, complaints) = Sinks::open(Settings { log, journal: false });
+        let (mut sinks, complaints) = Sinks::open(LogSettings { log, journal: false });
         assert_eq!(complaints, [""; 0]);
         let socket = UnixDatagram::bind(dir.join("dev-log")).expect("bind");
         socket.set_read_timeout(Some(std::time::Duration::from_secs(5))).expect("timeout");
@@ -377,7 +377,7 @@ mod tests {
     #[test]
     fn a_file_that_cannot_be_opened_is_told_with_a_cure() {
         let log = Log { file: Some("/nonexistent/latido/log".into()), ..Log::default() };
-        let (sinks, _) = Sinks::open(Settings { log, journal: true });
+        let (sinks, _) = Sinks::open(LogSettings { log, journal: true });
         let told = sinks.trouble().expect("told");
         assert!(told.contains("/nonexistent/latido/log"), "{told}");
         assert!(told.contains("writable"), "{told}");
@@ -387,12 +387,12 @@ mod tests {
     fn a_file_that_takes_no_more_is_told_until_it_does() {
         // Every write to it says that no space is left.
         let log = Log { file: Some("/dev/full".into()), ..Log::default() };
-        let (mut sinks, complaints) = Sinks::open(Settings { log, journal: false });
+        let (mut sinks, complaints) = Sinks::open(LogSettings { log, journal: false });
         assert!(complaints.is_empty() && sinks.trouble().is_none());
         sinks.write(line(Level::Info, "lost"));
         let trouble = sinks.trouble().expect("told");
         assert!(trouble.contains("/dev/full") && trouble.contains("make room"), "{trouble}");
-        sinks.file = Journal::new(Some("/dev/null".into()));
+        sinks.file = LogFile::new(Some("/dev/null".into()));
         sinks.file.open();
         sinks.write(line(Level::Info, "there"));
         assert_eq!(sinks.trouble(), None);

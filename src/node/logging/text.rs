@@ -1,5 +1,5 @@
 //! Events as English sentences: which node, link and group, why, and what to do about it.
-use super::{Notice, groups, keys, nodes, own};
+use super::{Notice, groups, keys, local_node, nodes};
 use latido_api::{Level, Names, span};
 use latido_core::io::Event;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -7,19 +7,19 @@ use std::mem::discriminant;
 
 /// A line for people.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sentence {
+pub struct LogMessage {
     /// How much it matters.
     pub level: Level,
     /// What happened, and what to do if somebody has to.
     pub text: String,
 }
 
-pub(super) fn say(level: Level, text: impl Into<String>) -> Sentence {
-    Sentence { level, text: text.into() }
+pub(super) fn say(level: Level, text: impl Into<String>) -> LogMessage {
+    LogMessage { level, text: text.into() }
 }
 
 /// The sentence for one of the core's events. They stand in the order of their subjects.
-pub fn event(event: Event, names: &Names) -> Sentence {
+pub fn event(event: Event, names: &Names) -> LogMessage {
     use Level::{Info, Notice, Warning};
     let (node, voter) = (|id| names.node(id), |id| names.voter(id));
     let (link, group, term) = (|id| names.link(id), |id| names.group(id), |term| names.term(term));
@@ -58,9 +58,9 @@ pub fn event(event: Event, names: &Names) -> Sentence {
         Event::PeerLink(id, on, state) => nodes::link(node(id), link(on), state),
         // One of this node's links.
         Event::LinkUp(id) => say(Notice, format!("link {} is open", link(id))),
-        Event::LinkDown(id) => own::link_down(link(id)),
-        Event::HungUp(id) => own::hung_up(link(id)),
-        Event::CarrierLost(id) => own::carrier_lost(link(id)),
+        Event::LinkDown(id) => local_node::link_down(link(id)),
+        Event::HungUp(id) => local_node::hung_up(link(id)),
+        Event::CarrierLost(id) => local_node::carrier_lost(link(id)),
         Event::OtherCluster(id, stranger) => keys::heard(link(id), stranger, names),
         // A group.
         Event::Claim(id, term, reason) => groups::claimed(group(id), term, reason, names),
@@ -85,17 +85,17 @@ pub fn event(event: Event, names: &Names) -> Sentence {
         Event::Rival(id, by, term, held) => groups::rival(group(id), by, term, held, names),
         // This node itself.
         Event::Ready => say(Notice, "ready: from now on this node claims groups"),
-        Event::InForce => own::in_force(),
-        Event::Stalled(by) => own::stalled(by),
-        Event::NotRemembered => own::not_remembered(),
-        Event::Clone(told_by) => own::cloned(node(told_by)),
-        Event::Namesake(me) => own::namesake(node(me)),
+        Event::InForce => local_node::in_force(),
+        Event::Stalled(by) => local_node::stalled(by),
+        Event::NotRemembered => local_node::not_remembered(),
+        Event::Clone(told_by) => local_node::cloned(node(told_by)),
+        Event::Namesake(me) => local_node::namesake(node(me)),
         Event::Lost(count) => say(Warning, format!("{count} events were lost: too many at once")),
     }
 }
 
 /// The sentence for one of the engine's notices.
-pub(super) fn notice(notice: Notice, names: &Names) -> Sentence {
+pub(super) fn notice(notice: Notice, names: &Names) -> LogMessage {
     match notice {
         Notice::Core(inner) => event(inner, names),
         Notice::LinkTrouble(link, errno) => say(
@@ -302,7 +302,7 @@ mod tests {
     #[test]
     fn every_event_has_the_words_that_were_released() {
         let line = |one| {
-            let Sentence { level, text } = event(one, &names());
+            let LogMessage { level, text } = event(one, &names());
             format!("{level:?}: {text}\n")
         };
         let told: String = samples().into_iter().map(line).collect();

@@ -1,11 +1,11 @@
 //! The thread that writes the log, and the two queues that lead to it.
 use super::Notice;
-use super::heartbeat::{Chronicle, Phrase};
-use super::hooks::{Calls, Hooks};
-use super::limit::{Limit, Verdict};
-use super::record::Recorder;
-use super::sink::{Line, Settings, Sinks};
-use super::text::{self, Sentence};
+use super::heartbeat::{HeartbeatLine, HeartbeatLog};
+use super::hooks::{HookSender, HookSettings};
+use super::limit::{RateDecision, RateLimiter};
+use super::record::RecordBuilder;
+use super::sink::{LogLine, LogSettings, Sinks};
+use super::text::{self, LogMessage};
 use heapless::spsc::{Consumer, Producer, Queue};
 use latido_api::history::Journal;
 use latido_api::{Level, Names};
@@ -35,7 +35,7 @@ const TEXT_MAX: usize = 512;
 
 /// An event of the past, or a resource's last words.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Past {
+pub struct PastEvent {
     /// When, on the wall clock (not to be trusted, hence only shown).
     pub wall: SystemTime,
     /// When, since the machine's start.
@@ -48,7 +48,7 @@ pub struct Past {
     pub cause: Option<&'static str>,
 }
 
-impl Past {
+impl PastEvent {
     /// The local time, or the uptime while nobody had set the clock.
     pub fn stamp(&self) -> String {
         super::sink::stamp(self.wall, self.at.since(Instant::default()))
@@ -57,16 +57,16 @@ impl Past {
 
 /// The last events, oldest first.
 #[derive(Debug, Default)]
-pub struct History(Mutex<VecDeque<Past>>);
+pub struct History(Mutex<VecDeque<PastEvent>>);
 
 impl History {
     /// The last `count` of them, oldest first.
-    pub fn last(&self, count: usize) -> Vec<Past> {
+    pub fn last(&self, count: usize) -> Vec<PastEvent> {
         let past = self.lock();
         past.iter().skip(past.len().saturating_sub(count)).cloned().collect()
     }
 
-    fn push(&self, event: Past) {
+    fn push(&self, event: PastEvent) {
         let mut past = self.lock();
         if past.len() == KEPT {
             past.pop_front();
@@ -74,7 +74,7 @@ impl History {
         past.push_back(event);
     }
 
-    fn lock(&self) -> MutexGuard<'_, VecDeque<Past>> {
+    fn lock(&self) -> MutexGuard<'_, VecDeque<PastEvent>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -82,7 +82,7 @@ impl History {
 /// The engine's end: hands notices over without waiting and without allocating.
 pub struct NoticeSender {
     queue: Producer<'static, (Instant, Notice)>,
-    shared: Arc<Shared>,
+    shared: Arc<LoggerShared>,
 }
 
 impl NoticeSender {
@@ -97,12 +97,12 @@ impl NoticeSender {
 
 /// Everybody else's end: the settings, the end, and the [`log`] facade's receiver.
 #[derive(Clone)]
-pub struct Teller {
-    records: SyncSender<Record>,
-    shared: Arc<Shared>,
+pub struct Logger {
+    records: SyncSender<LogRecord>,
+    shared: Arc<LoggerShared>,
 }
 
-impl Teller {
+impl Logger {
     /// Writes a line. What does not fit is counted.
     pub fn say(&self, level: Level, text: impl Into<String>) {
         self.record(level, text.into(), false, None);
@@ -116,7 +116,7 @@ impl Teller {
     fn record(&self, level: Level, mut text: String, keep: bool, cause: Option<&'static str>) {
         let source = kin(&text);
         shorten(&mut text);
-        self.send(Record { level, source, text, keep, cause });
+        self.send(LogRecord { level, source, text, keep, cause });
     }
 
     /// Opens the log files anew at once, also those that could not be opened before.
@@ -136,8 +136,8 @@ impl Teller {
     }
 
     /// Has a program called for events from now on.
-    pub fn call(&self, calls: Calls) {
-        *self.shared.hooks() = Some(Hooks::new(calls));
+    pub fn call(&self, calls: HookSettings) {
+        *self.shared.hooks() = Some(HookSender::new(calls));
         self.shared.ring();
     }
 
@@ -197,7 +197,7 @@ impl Teller {
         }
     }
 
-    fn send(&self, record: Record) {
+    fn send(&self, record: LogRecord) {
         if self.records.try_send(record).is_err() {
             self.shared.lost.fetch_add(1, Ordering::Relaxed);
         }
@@ -205,7 +205,7 @@ impl Teller {
     }
 }
 
-impl log::Log for Teller {
+impl log::Log for Logger {
     fn enabled(&self, metadata: &log::Metadata<'_>) -> bool {
         metadata.level() <= log::max_level()
     }
@@ -229,7 +229,7 @@ impl log::Log for Teller {
     fn flush(&self) {}
 }
 
-struct Record {
+struct LogRecord {
     level: Level,
     source: u64,
     text: String,
@@ -238,7 +238,7 @@ struct Record {
     cause: Option<&'static str>,
 }
 
-struct Shared {
+struct LoggerShared {
     bell: OwnedFd,
     lost: AtomicU32,
     reopen: AtomicBool,
@@ -250,17 +250,17 @@ struct Shared {
     history: History,
     /// Why a log file is not written, if it is not.
     trouble: Mutex<Option<String>>,
-    hooks: Mutex<Option<Hooks>>,
+    hooks: Mutex<Option<HookSender>>,
     journal: OnceLock<Journal>,
 }
 
-impl Shared {
+impl LoggerShared {
     fn ring(&self) {
         // Non-blocking: a full counter means that the thread has been rung long ago.
         let _ = rustix::io::write(&self.bell, &1u64.to_ne_bytes());
     }
 
-    fn hooks(&self) -> MutexGuard<'_, Option<Hooks>> {
+    fn hooks(&self) -> MutexGuard<'_, Option<HookSender>> {
         self.hooks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -272,13 +272,13 @@ const STACK: usize = 192 << 10;
 ///
 /// # Errors
 /// No thread or no eventfd is to be had.
-pub fn start(settings: Settings, names: Names) -> std::io::Result<(Teller, NoticeSender)> {
+pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, NoticeSender)> {
     let bell = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
     // Leaked on purpose, once for each process: both ends live as long as it does.
     let queue: &'static mut Queue<(Instant, Notice), NOTICES> = Box::leak(Box::default());
     let (producer, notices) = queue.split();
     let (sender, records) = sync_channel(RECORDS);
-    let shared = Arc::new(Shared {
+    let shared = Arc::new(LoggerShared {
         bell,
         lost: AtomicU32::new(0),
         reopen: AtomicBool::new(false),
@@ -293,11 +293,11 @@ pub fn start(settings: Settings, names: Names) -> std::io::Result<(Teller, Notic
     });
     let factor = if settings.log.debug > 0 { 16.0 } else { 1.0 };
     let (sinks, complaints) = Sinks::open(settings);
-    let limit = Limit::new(std::time::Instant::now(), factor);
-    let chronicle = sinks.is_heartbeat().then(Chronicle::default);
+    let limit = RateLimiter::new(std::time::Instant::now(), factor);
+    let chronicle = sinks.is_heartbeat().then(HeartbeatLog::default);
     let shared_too = shared.clone();
-    let recorder = Recorder::default();
-    let scribe = Scribe {
+    let recorder = RecordBuilder::default();
+    let scribe = LogWriter {
         shared: shared_too,
         notices,
         records,
@@ -308,43 +308,43 @@ pub fn start(settings: Settings, names: Names) -> std::io::Result<(Teller, Notic
         recorder,
     };
     thread::start("tell", STACK, move || scribe.run())?;
-    let teller = Teller { records: sender, shared: shared.clone() };
+    let teller = Logger { records: sender, shared: shared.clone() };
     for complaint in complaints {
         teller.say(Level::Warning, complaint);
     }
     Ok((teller, NoticeSender { queue: producer, shared }))
 }
 
-struct Scribe {
-    shared: Arc<Shared>,
+struct LogWriter {
+    shared: Arc<LoggerShared>,
     notices: Consumer<'static, (Instant, Notice)>,
-    records: Receiver<Record>,
+    records: Receiver<LogRecord>,
     sinks: Sinks,
-    limit: Limit,
+    limit: RateLimiter,
     /// When a log file was last complained of.
     told: Option<std::time::Instant>,
     /// If the files are written as Heartbeat wrote them.
-    chronicle: Option<Chronicle>,
+    chronicle: Option<HeartbeatLog>,
     /// Makes records of what happens, for the history.
-    recorder: Recorder,
+    recorder: RecordBuilder,
 }
 
-impl Scribe {
+impl LogWriter {
     fn run(mut self) {
         loop {
             let ending = self.shared.end.load(Ordering::Acquire);
             self.drain();
             if ending {
                 if self.shared.orderly.load(Ordering::Acquire) {
-                    self.repeat(Chronicle::end);
+                    self.repeat(HeartbeatLog::end);
                 }
                 self.shared.ended.store(true, Ordering::Release);
                 return;
             }
             // Suppressed lines are confessed even if nothing else happens; else nobody wakes us.
-            let waits = self.chronicle.as_ref().is_some_and(Chronicle::waits);
+            let waits = self.chronicle.as_ref().is_some_and(HeartbeatLog::waits);
             let patience = Timespec { tv_sec: if waits { 1 } else { 5 }, tv_nsec: 0 };
-            let words = self.shared.hooks().as_ref().and_then(Hooks::words);
+            let words = self.shared.hooks().as_ref().and_then(HookSender::words);
             let fds = [Some(self.shared.bell.as_fd()), words.as_ref().map(|words| words.as_fd())];
             let fds = fds.into_iter().flatten();
             let mut fds: Vec<_> =
@@ -362,8 +362,8 @@ impl Scribe {
         }
         while let Some((at, notice)) = self.notices.dequeue() {
             let names = self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
-            let Sentence { level, text } = text::notice(notice, &names);
-            let past = Past { wall: SystemTime::now(), at, level, text, cause: None };
+            let LogMessage { level, text } = text::notice(notice, &names);
+            let past = PastEvent { wall: SystemTime::now(), at, level, text, cause: None };
             let uptime = at.since(Instant::default());
             let written = self.put(level, text::source(notice), &past.text, uptime);
             if written {
@@ -373,7 +373,7 @@ impl Scribe {
                     _ => Vec::new(),
                 });
             }
-            let sentence = Sentence { level, text: past.text.clone() };
+            let sentence = LogMessage { level, text: past.text.clone() };
             self.call_hooks(|hooks| hooks.tell(notice, &names, &sentence).err());
             let record = self.recorder.of(notice, at, &names, sentence);
             self.note(record.filter(|record| written || record.is_of_group()));
@@ -381,9 +381,9 @@ impl Scribe {
         }
         let now = latido_platform::clock::now();
         self.repeat(|chronicle| chronicle.quiet(now).into_iter().collect());
-        self.call_hooks(Hooks::begin);
-        self.call_hooks(Hooks::hear);
-        while let Ok(Record { level, source, text, keep, cause }) = self.records.try_recv() {
+        self.call_hooks(HookSender::begin);
+        self.call_hooks(HookSender::hear);
+        while let Ok(LogRecord { level, source, text, keep, cause }) = self.records.try_recv() {
             let written = level <= self.sinks.wanted() && self.put(level, source, &text, uptime());
             // What was too much for the log would drive the events out of their places.
             if keep && written {
@@ -406,13 +406,16 @@ impl Scribe {
     }
 
     /// Writes to the files what Heartbeat would have said.
-    fn repeat(&mut self, say: impl FnOnce(&mut Chronicle) -> Vec<Phrase>) {
+    fn repeat(&mut self, say: impl FnOnce(&mut HeartbeatLog) -> Vec<HeartbeatLine>) {
         let phrases = self.chronicle.as_mut().map(say).unwrap_or_default();
         phrases.iter().for_each(|phrase| self.sinks.repeat(phrase, SystemTime::now()));
     }
 
     /// Has the hooks do something, and writes what they complain of.
-    fn call_hooks<I: IntoIterator<Item = String>>(&mut self, work: impl FnOnce(&mut Hooks) -> I) {
+    fn call_hooks<I: IntoIterator<Item = String>>(
+        &mut self,
+        work: impl FnOnce(&mut HookSender) -> I,
+    ) {
         let complaints = self.shared.hooks().as_mut().map(work);
         for complaint in complaints.into_iter().flatten() {
             self.put(Level::Warning, kin(&complaint), &complaint, uptime());
@@ -428,7 +431,7 @@ impl Scribe {
 
     fn keep(&mut self, level: Level, text: String, cause: Option<&'static str>) {
         let at = latido_platform::clock::now();
-        self.shared.history.push(Past { wall: SystemTime::now(), at, level, text, cause });
+        self.shared.history.push(PastEvent { wall: SystemTime::now(), at, level, text, cause });
     }
 
     /// A log file that cannot be written is told on the other ways, once an hour.
@@ -453,12 +456,12 @@ impl Scribe {
     /// Whether the line was written.
     fn put(&mut self, level: Level, source: u64, text: &str, uptime: Duration) -> bool {
         match self.limit.judge(std::time::Instant::now(), source, text.len() + 40) {
-            Verdict::Suppress => false,
-            Verdict::Write(before) => {
+            RateDecision::Suppress => false,
+            RateDecision::Write(before) => {
                 if before > 0 {
                     self.confess(before, uptime);
                 }
-                self.sinks.write(Line { level, wall: SystemTime::now(), uptime, text });
+                self.sinks.write(LogLine { level, wall: SystemTime::now(), uptime, text });
                 true
             }
         }
@@ -467,7 +470,7 @@ impl Scribe {
     fn confess(&mut self, count: u32, uptime: Duration) {
         let text = format!("{count} repetitions were not written: the log is kept below 1 kB/s");
         let wall = SystemTime::now();
-        self.sinks.write(Line { level: Level::Notice, wall, uptime, text: &text });
+        self.sinks.write(LogLine { level: Level::Notice, wall, uptime, text: &text });
     }
 }
 
@@ -505,7 +508,7 @@ mod tests {
 
     struct Scene {
         path: std::path::PathBuf,
-        teller: Teller,
+        teller: Logger,
         notices: NoticeSender,
     }
 
@@ -513,7 +516,7 @@ mod tests {
         let path = std::env::temp_dir().join(format!("latido-tell-{name}-{}", std::process::id()));
         let log = Log { file: Some(path.clone()), ..Log::default() };
         let names = Names { nodes: vec!["debian".into(), "pi".into()], ..Names::default() };
-        let (teller, notices) = start(Settings { log, journal: true }, names).expect("start");
+        let (teller, notices) = start(LogSettings { log, journal: true }, names).expect("start");
         Scene { path, teller, notices }
     }
 

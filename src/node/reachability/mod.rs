@@ -8,41 +8,41 @@
 //! Two threads do this; their sockets are open from the start. One asks the references all the
 //! time, the other waits until the core wants a group's addresses probed. What they find goes to
 //! the engine through a mailbox.
-mod board;
-mod inquest;
-mod names;
-mod notes;
+mod address_conflicts;
+mod diagnosis;
+mod peer_identity;
 mod pinger;
-mod places;
+mod probe_sockets;
 mod prober;
-mod rivals;
-mod whereabouts;
+mod resolver;
+mod saved_addresses;
+mod status;
 
 #[cfg(test)]
 mod tests;
 
-pub use board::{ReferenceStatus, Seen};
-pub use inquest::{Case, Found, Inquest, Inquests};
-pub use rivals::Rival;
-pub use whereabouts::Origin;
+pub use address_conflicts::Rival;
+pub use diagnosis::{Diagnoser, Diagnoses, PeerDiagnosis, SilentPeer};
+pub use peer_identity::Origin;
+pub use status::{ReferenceState, ReferenceStatus};
 
-use latido_config::{Config, Medium, References, Rule, micros};
+use latido_config::{Medium, NodeConfig, References, Rule, micros};
 use latido_core::id::{GroupId, GroupSet, LinkId};
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX};
 use latido_core::time::{Duration, Instant};
 use latido_platform::process::Wake;
-use latido_platform::{local, sched};
-use notes::Notes;
+use latido_platform::{local_addresses, sched};
+use peer_identity::PeerAddresses;
 use pinger::Pinger;
-use places::ProbeSettings;
+use probe_sockets::ProbeSettings;
 use prober::Prober;
+use saved_addresses::ReferenceNotes;
 use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::thread::JoinHandle;
-use whereabouts::Whereabouts;
 
 /// Bytes of a thread's stack. Small, because all of it is locked into memory.
 const STACK: usize = 128 * 1024;
@@ -54,14 +54,14 @@ const _: () = assert!(GROUPS_MAX <= u32::BITS as usize, "one bit for each group"
 
 /// What was found out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Finding {
+pub enum GuardFinding {
     /// The number of references that are within reach now.
     Reached(u8),
     /// Only the references that are not one of the two nodes: how many of them are within reach
     /// now, and how many there are.
     Apart(u8, u8),
     /// How many of those have answered a request that was sent since this asking began.
-    Confirmed(Asking, u8),
+    Confirmed(ProbeId, u8),
     /// Another machine on the LAN says that it has an address of this group.
     Answered(GroupId),
     /// A machine that may be the other node has an address of this group that runs here, and comes
@@ -71,14 +71,14 @@ pub enum Finding {
 
 /// The number of one asking, which lasts from [`Guards::ask`] to its end.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Asking(u16);
+pub struct ProbeId(u16);
 
 /// Owns the threads that ask. Dropping it ends them.
 pub struct Guards {
-    shared: Arc<Shared>,
+    shared: Arc<GuardsShared>,
     board: ReferenceStatus,
     threads: Vec<JoinHandle<()>>,
-    asking: Asking,
+    asking: ProbeId,
     on: bool,
     /// The time after which silence decides, under `assume-dead` alone: only there it matters where
     /// the other node was heard.
@@ -91,8 +91,8 @@ pub struct Guards {
 
 /// What the engine tells the threads. Written without locks, so that no thread can ever hold up
 /// the engine.
-struct Shared {
-    /// What is asked, as [`Asked::word`].
+struct GuardsShared {
+    /// What is asked, as [`ProbeRequest::word`].
     asked: AtomicU64,
     /// Between two questions, in microseconds.
     every: AtomicU64,
@@ -106,27 +106,31 @@ struct Shared {
 
 /// What is to be asked now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Asked {
-    asking: Asking,
+struct ProbeRequest {
+    asking: ProbeId,
     on: bool,
     /// The groups whose addresses are asked for, one bit each.
     groups: u32,
 }
 
-impl Asked {
+impl ProbeRequest {
     fn word(self) -> u64 {
         u64::from(self.groups) | u64::from(self.on) << 32 | u64::from(self.asking.0) << 33
     }
 
-    fn of(word: u64) -> Asked {
-        Asked { asking: Asking((word >> 33) as u16), on: word >> 32 & 1 != 0, groups: word as u32 }
+    fn of(word: u64) -> ProbeRequest {
+        ProbeRequest {
+            asking: ProbeId((word >> 33) as u16),
+            on: word >> 32 & 1 != 0,
+            groups: word as u32,
+        }
     }
 }
 
 impl Guards {
     /// Without threads: nothing is asked.
-    fn idle(references: &References, whereabouts: Whereabouts) -> io::Result<Guards> {
-        let shared = Arc::new(Shared {
+    fn idle(references: &References, whereabouts: PeerAddresses) -> io::Result<Guards> {
+        let shared = Arc::new(GuardsShared {
             asked: AtomicU64::new(0),
             every: AtomicU64::new(0),
             held_back: AtomicU32::new(0),
@@ -135,7 +139,7 @@ impl Guards {
             prober: Wake::new()?,
         });
         let board = ReferenceStatus::of(references, whereabouts);
-        let (asking, origins) = (Asking::default(), Default::default());
+        let (asking, origins) = (ProbeId::default(), Default::default());
         Ok(Guards {
             shared,
             board,
@@ -154,8 +158,8 @@ impl Guards {
     /// # Errors
     /// No sockets (they need CAP_NET_RAW), descriptors or threads to be had.
     pub fn start(
-        config: &Config,
-        tell: impl Fn(Finding) + Send + Clone + 'static,
+        config: &NodeConfig,
+        tell: impl Fn(GuardFinding) + Send + Clone + 'static,
     ) -> io::Result<Guards> {
         Guards::start_noting(config, None, tell)
     }
@@ -165,15 +169,15 @@ impl Guards {
     /// # Errors
     /// As [`Guards::start`].
     pub fn start_noting(
-        config: &Config,
+        config: &NodeConfig,
         notes: Option<PathBuf>,
-        tell: impl Fn(Finding) + Send + Clone + 'static,
+        tell: impl Fn(GuardFinding) + Send + Clone + 'static,
     ) -> io::Result<Guards> {
-        let notes = Notes::read(notes);
+        let notes = ReferenceNotes::read(notes);
         let mut named = named(config);
         named.extend(notes.addresses());
         let macs = config.addresses().filter_map(|address| address.virtual_mac).collect();
-        let mut guards = Guards::idle(&config.references, Whereabouts::new(named, macs))?;
+        let mut guards = Guards::idle(&config.references, PeerAddresses::new(named, macs))?;
         guards.dead = (config.rule == Rule::AssumeDead).then(|| micros(config.timing.dead));
         let (shared, board) = (guards.shared.clone(), guards.board.clone());
         if !config.references.hosts.is_empty() {
@@ -212,7 +216,7 @@ impl Guards {
         }
         self.on = on;
         let groups = groups.iter().fold(0, |bits, group| bits | 1 << group.index());
-        let asked = Asked { asking: self.asking, on, groups };
+        let asked = ProbeRequest { asking: self.asking, on, groups };
         self.shared.every.store(every.micros(), Ordering::Relaxed);
         self.shared.asked.store(asked.word(), Ordering::Release);
         self.shared.prober.set();
@@ -244,7 +248,7 @@ impl Guards {
     }
 
     /// Whether a finding belongs to the present asking.
-    pub fn is_present(&self, asking: Asking) -> bool {
+    pub fn is_present(&self, asking: ProbeId) -> bool {
         self.on && self.asking == asking
     }
 
@@ -272,9 +276,9 @@ impl Drop for Guards {
     }
 }
 
-impl Shared {
-    fn asked(&self) -> Asked {
-        Asked::of(self.asked.load(Ordering::Acquire))
+impl GuardsShared {
+    fn asked(&self) -> ProbeRequest {
+        ProbeRequest::of(self.asked.load(Ordering::Acquire))
     }
 
     /// Between two questions, in microseconds: what the core wishes, or a little slower.
@@ -289,12 +293,12 @@ impl Shared {
 
 /// Addresses that the configuration itself shows to be one of the two nodes, or to move between
 /// them.
-fn named(config: &Config) -> Vec<IpAddr> {
+fn named(config: &NodeConfig) -> Vec<IpAddr> {
     let peers = config.links.iter().flat_map(|link| match &link.medium {
         Medium::Unicast { peers, .. } if config.nodes.len() == 2 => &peers[..],
         _ => &[],
     });
     let moving = config.addresses().map(|address| address.address);
-    let listed = config.nodes.iter().flat_map(|node| local::listed(node));
+    let listed = config.nodes.iter().flat_map(|node| local_addresses::listed(node));
     peers.filter_map(|peer| peer.parse().ok()).chain(listed).chain(moving).collect()
 }

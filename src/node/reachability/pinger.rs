@@ -4,16 +4,16 @@
 //! that is too long: whether this node is cut off must be known before the peer counts as dead.
 //! All hosts are then asked at once and every few milliseconds, and it is told how many references
 //! have answered any of that.
-use super::board::ReferenceStatus;
-use super::names::Names;
-use super::notes::Notes;
-use super::{Asking, Finding, Shared};
+use super::resolver::NameResolver;
+use super::saved_addresses::ReferenceNotes;
+use super::status::ReferenceStatus;
+use super::{GuardFinding, GuardsShared, ProbeId};
 use latido_config::{References, format_duration, micros};
 use latido_core::time::Instant;
-use latido_platform::echo::{self, MESSAGE_MAX, Mark, Reply};
-use latido_platform::icmp::Echo;
+use latido_platform::echo::{self, EchoId, EchoReply, MESSAGE_MAX};
+use latido_platform::icmp::IcmpSocket;
 use latido_platform::process::wait_readable;
-use latido_platform::{clock, local, netlink};
+use latido_platform::{clock, local_addresses, netlink};
 use log::{info, warn};
 use std::io;
 use std::net::IpAddr;
@@ -31,15 +31,15 @@ const QUESTIONS: u64 = 50;
 const PACKET_MAX: usize = 60 + MESSAGE_MAX;
 
 pub(super) struct Pinger<T> {
-    shared: Arc<Shared>,
+    shared: Arc<GuardsShared>,
     /// For IPv4 and IPv6, or why there is none.
-    sockets: [io::Result<Echo>; 2],
+    sockets: [io::Result<IcmpSocket>; 2],
     hosts: Vec<Host>,
     references: Vec<Reference>,
-    names: Option<Names>,
+    names: Option<NameResolver>,
     interval: u64,
     dead: u64,
-    mark: Mark,
+    mark: EchoId,
     sequence: u16,
     began: u64,
     /// What was known of the other node when the hosts were told apart.
@@ -47,12 +47,12 @@ pub(super) struct Pinger<T> {
     /// How many references are not one of the two nodes.
     apart: u8,
     /// Which asking is under way, since when, and how many of them it has confirmed.
-    asked: Option<(Asking, u64, u8)>,
+    asked: Option<(ProbeId, u64, u8)>,
     next: u64,
     told: Option<u8>,
     told_apart: Option<(u8, u8)>,
     board: ReferenceStatus,
-    notes: Notes,
+    notes: ReferenceNotes,
     tell: T,
 }
 
@@ -84,28 +84,28 @@ struct Reference {
     quiet: u64,
 }
 
-impl<T: Fn(Finding)> Pinger<T> {
+impl<T: Fn(GuardFinding)> Pinger<T> {
     /// # Errors
     /// No raw socket is to be had, or no random numbers.
     pub(super) fn new(
         references: &References,
-        shared: Arc<Shared>,
-        (board, notes): (ReferenceStatus, Notes),
+        shared: Arc<GuardsShared>,
+        (board, notes): (ReferenceStatus, ReferenceNotes),
         tell: T,
     ) -> io::Result<Self> {
         let mut random = [0; 10];
         rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
         let [a, b, cookie @ ..] = random;
-        let mark = Mark { identifier: u16::from_be_bytes([a, b]), cookie };
-        let v4 = Echo::open(false, mark.identifier)?;
+        let mark = EchoId { identifier: u16::from_be_bytes([a, b]), cookie };
+        let v4 = IcmpSocket::open(false, mark.identifier)?;
         // A kernel without IPv6 is no reason not to ask the others.
-        let v6 = Echo::open(true, mark.identifier);
+        let v6 = IcmpSocket::open(true, mark.identifier);
         let (hosts, names) = hosts(references);
         warn_of_own(&hosts);
         let wake = Arc::clone(&shared);
         let names = match names.is_empty() {
             true => None,
-            false => Some(Names::look_up(names, move || wake.pinger.set())?),
+            false => Some(NameResolver::look_up(names, move || wake.pinger.set())?),
         };
         let reference = |index| Reference {
             name: references.name(index),
@@ -188,8 +188,8 @@ impl<T: Fn(Finding)> Pinger<T> {
             return;
         }
         self.notes.note(self.board.whereabouts.addresses());
-        let own = local::addresses().unwrap_or_default();
-        let mut routes = netlink::Socket::open().ok();
+        let own = local_addresses::addresses().unwrap_or_default();
+        let mut routes = netlink::NetlinkSocket::open().ok();
         let mut router = |host: IpAddr| routes.as_mut()?.route_to(host, None).ok()??.gateway;
         for host in &mut self.hosts {
             let Some(address) = host.address else { continue };
@@ -243,7 +243,7 @@ impl<T: Fn(Finding)> Pinger<T> {
 
     fn send(&mut self, now: u64) {
         self.sequence = self.sequence.wrapping_add(1);
-        let request = Reply { sequence: self.sequence, sent: now };
+        let request = EchoReply { sequence: self.sequence, sent: now };
         let mut buffer = [0; MESSAGE_MAX];
         for host in &mut self.hosts {
             let Some(address) = host.address else { continue };
@@ -275,7 +275,7 @@ impl<T: Fn(Finding)> Pinger<T> {
         }
     }
 
-    fn answered(&mut self, from: IpAddr, reply: Reply) {
+    fn answered(&mut self, from: IpAddr, reply: EchoReply) {
         let now = clock::now().micros();
         let age = now.saturating_sub(reply.sent);
         let asked = self.sequence.wrapping_sub(reply.sequence) < u16::MAX / 2;
@@ -323,7 +323,7 @@ impl<T: Fn(Finding)> Pinger<T> {
         let reached = u8::try_from(reached).unwrap_or(u8::MAX);
         if known && self.told != Some(reached) {
             self.told = Some(reached);
-            (self.tell)(Finding::Reached(reached));
+            (self.tell)(GuardFinding::Reached(reached));
         }
         self.judge_apart(known);
         self.confirm();
@@ -354,7 +354,7 @@ impl<T: Fn(Finding)> Pinger<T> {
         }
         self.apart = apart;
         if known && self.told_apart.replace((reached, apart)) != Some((reached, apart)) {
-            (self.tell)(Finding::Apart(reached, apart));
+            (self.tell)(GuardFinding::Apart(reached, apart));
         }
     }
 
@@ -369,7 +369,7 @@ impl<T: Fn(Finding)> Pinger<T> {
         let count = (0..self.references.len()).filter(confirmed).count();
         let count = u8::try_from(count).unwrap_or(u8::MAX);
         if std::mem::replace(told, count) != count {
-            (self.tell)(Finding::Confirmed(*asking, count));
+            (self.tell)(GuardFinding::Confirmed(*asking, count));
         }
     }
 
@@ -434,7 +434,7 @@ fn hosts(references: &References) -> (Vec<Host>, Vec<String>) {
 
 /// A reference that is this machine always answers, whatever is cut.
 fn warn_of_own(hosts: &[Host]) {
-    let Ok(mut netlink) = netlink::Socket::open() else { return };
+    let Ok(mut netlink) = netlink::NetlinkSocket::open() else { return };
     for host in hosts {
         let route = host.address.map(|address| netlink.route_to(address, None));
         if let Some(Ok(Some(route))) = route

@@ -6,15 +6,15 @@
 //! While all is well it also asks now and then. It learns which Ethernet addresses the other node
 //! has, and which machines answer for addresses that are not their own: an answer of such a machine
 //! does not hold back a takeover.
-use super::places::{Place, Planner, ProbeSettings, Question};
-use super::whereabouts::{Claim, Neighbourhood, Role, Whereabouts};
-use super::{Finding, ReferenceStatus, Shared, whereabouts};
-use latido_api::rivals::LEAVE_IT;
+use super::peer_identity::{AddressRole, Neighbourhood, PeerAddresses, SeenClaim};
+use super::probe_sockets::{AddressProbe, Planner, ProbeSettings, ProbeSocket};
+use super::{GuardFinding, GuardsShared, ReferenceStatus, peer_identity};
+use latido_api::address_conflicts::LEAVE_IT;
 use latido_core::id::GroupId;
-use latido_platform::neighbour::{Holder, show};
-use latido_platform::netlink::{Monitor, Socket};
+use latido_platform::neighbour::{AddressHolder, show};
+use latido_platform::netlink::{NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
-use latido_platform::{clock, local, packet};
+use latido_platform::{clock, local_addresses, packet};
 use log::{debug, warn};
 use std::io;
 use std::net::IpAddr;
@@ -37,16 +37,16 @@ const SURVEY_AGAIN: u64 = 150_000;
 const CONTROLS: u32 = 4;
 
 pub(super) struct Prober<T> {
-    shared: Arc<Shared>,
-    whereabouts: Whereabouts,
+    shared: Arc<GuardsShared>,
+    whereabouts: PeerAddresses,
     planner: Planner,
-    monitor: Monitor,
-    places: Vec<Place>,
+    monitor: NetlinkMonitor,
+    places: Vec<ProbeSocket>,
     /// Groups that are asked for now: one bit each.
     asked: u32,
     /// How often since somebody wants to know.
     round: u32,
-    survey: Survey,
+    survey: SurveyState,
     /// What was known of the other node when the questions were made.
     version: u64,
     /// The silence after which the other node is late, in microseconds.
@@ -56,19 +56,19 @@ pub(super) struct Prober<T> {
 
 /// Looking round while all is well.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Survey {
+enum SurveyState {
     /// The next one begins then.
     At(u64),
     /// Began then; the next questions are due then.
     Since(u64, u64),
 }
 
-impl<T: Fn(Finding)> Prober<T> {
+impl<T: Fn(GuardFinding)> Prober<T> {
     /// # Errors
     /// No netlink or packet socket is to be had.
     pub(super) fn new(
         settings: ProbeSettings,
-        shared: Arc<Shared>,
+        shared: Arc<GuardsShared>,
         board: ReferenceStatus,
         tell: T,
     ) -> io::Result<Self> {
@@ -79,16 +79,16 @@ impl<T: Fn(Finding)> Prober<T> {
             planner: Planner::new(settings, board)?,
             // What an address without an interface goes by may change with any other address, but
             // our own addresses change several times a second: those are looked up when needed.
-            monitor: Monitor::links_only()?,
+            monitor: NetlinkMonitor::links_only()?,
             places: Vec::new(),
             asked: 0,
             round: 0,
-            survey: Survey::At(clock::now().micros() + SURVEY_SOON),
+            survey: SurveyState::At(clock::now().micros() + SURVEY_SOON),
             version: 0,
             tell,
         };
         // What is refused at the start will always be refused.
-        drop(packet::Socket::sender()?);
+        drop(packet::PacketSocket::sender()?);
         prober.plan();
         Ok(prober)
     }
@@ -134,7 +134,7 @@ impl<T: Fn(Finding)> Prober<T> {
         if before == 0 && asked != 0 {
             self.round = 0;
             // A node that is late may not answer as it does when it is well.
-            self.survey = Survey::At(clock::now().micros() + SURVEY_SOON);
+            self.survey = SurveyState::At(clock::now().micros() + SURVEY_SOON);
             // An address that was ours until now is found by another way.
             if self.planner.lacks() || self.version != self.whereabouts.version() {
                 self.plan();
@@ -144,14 +144,14 @@ impl<T: Fn(Finding)> Prober<T> {
         asked & !before != 0
     }
 
-    fn asks_for(&self, question: &Question) -> bool {
+    fn asks_for(&self, question: &AddressProbe) -> bool {
         match question.group {
             Some(group) => self.asked >> group.index() & 1 != 0,
             // Who answers for everybody is asked first: then it is known when the others answer.
             None => match question.role {
-                Role::Own | Role::Free => self.round < CONTROLS,
-                Role::Peer => true,
-                Role::Group | Role::Reference => false,
+                AddressRole::Own | AddressRole::Free => self.round < CONTROLS,
+                AddressRole::Peer => true,
+                AddressRole::Group | AddressRole::Reference => false,
             },
         }
     }
@@ -198,13 +198,13 @@ impl<T: Fn(Finding)> Prober<T> {
             }
         }
         for group in GroupId::all().filter(|group| answered >> group.index() & 1 != 0) {
-            (self.tell)(Finding::Answered(group));
+            (self.tell)(GuardFinding::Answered(group));
         }
     }
 
     /// What has come in at a place: who says to have which group's address. What is learned by it
     /// of the other machines there is noted first.
-    fn hear(&mut self, at: usize) -> Vec<(Holder, Option<GroupId>)> {
+    fn hear(&mut self, at: usize) -> Vec<(AddressHolder, Option<GroupId>)> {
         let place = &mut self.places[at];
         let news = place.hear(&self.planner.macs);
         if news.is_empty() {
@@ -212,13 +212,13 @@ impl<T: Fn(Finding)> Prober<T> {
         }
         let mut known = self.whereabouts.neighbourhood(place.index);
         let before = known.clone();
-        for mac in whereabouts::proxies(&place.claims) {
+        for mac in peer_identity::proxies(&place.claims) {
             if !known.proxies.contains(&mac) {
                 known.proxies.push(mac);
             }
         }
         // It may have another card than it had.
-        for mac in whereabouts::claimants(&place.claims, Role::Peer, &known.proxies) {
+        for mac in peer_identity::claimants(&place.claims, AddressRole::Peer, &known.proxies) {
             if !known.peer.contains(&mac) {
                 known.peer.push(mac);
             }
@@ -233,52 +233,54 @@ impl<T: Fn(Finding)> Prober<T> {
     /// Asks who is who while nobody is late.
     fn look_round(&mut self, now: u64) {
         match self.survey {
-            Survey::At(at) if now < at => {
+            SurveyState::At(at) if now < at => {
                 if self.version != self.whereabouts.version() {
-                    self.survey = Survey::At(at.min(now + SURVEY_SOON));
+                    self.survey = SurveyState::At(at.min(now + SURVEY_SOON));
                 }
             }
-            Survey::At(_) => {
+            SurveyState::At(_) => {
                 if self.planner.lacks() || self.version != self.whereabouts.version() {
                     self.plan();
                 }
                 self.forget();
-                self.survey = Survey::Since(now, now);
+                self.survey = SurveyState::Since(now, now);
                 self.look_round(now);
             }
-            Survey::Since(began, next) if now < began + SURVEY_LASTS => {
+            SurveyState::Since(began, next) if now < began + SURVEY_LASTS => {
                 if now >= next {
                     for place in &self.places {
                         place.send(|_| true);
                     }
-                    self.survey = Survey::Since(began, now + SURVEY_AGAIN);
+                    self.survey = SurveyState::Since(began, now + SURVEY_AGAIN);
                 }
             }
-            Survey::Since(began, _) => {
+            SurveyState::Since(began, _) => {
                 for place in &mut self.places {
                     place.hear(&self.planner.macs);
                 }
                 self.conclude(began);
                 let news = self.version != self.whereabouts.version();
-                self.survey = Survey::At(now + if news { SURVEY_SOON } else { SURVEY_EVERY });
+                self.survey = SurveyState::At(now + if news { SURVEY_SOON } else { SURVEY_EVERY });
             }
         }
     }
 
     /// Learns from the answers that came while all was well.
     fn conclude(&mut self, began: u64) {
-        let own = local::addresses().unwrap_or_default();
+        let own = local_addresses::addresses().unwrap_or_default();
         // What the other node answers says how it looks, if it was there.
         let there = self.whereabouts.heard_at() + self.warn > began;
         let (mut warnings, mut found) = (Vec::new(), Vec::new());
         for place in &mut self.places {
             // A rival for an address of ours is told of by whoever holds it.
-            place.claims.retain(|one| one.role != Role::Group || !own.contains(&one.address));
+            place
+                .claims
+                .retain(|one| one.role != AddressRole::Group || !own.contains(&one.address));
             let heard = self.planner.heard_on(&place.name);
-            let mut proxies = whereabouts::proxies(&place.claims);
+            let mut proxies = peer_identity::proxies(&place.claims);
             proxies.retain(|mac| !heard.contains(mac));
             warnings.extend(proxies.iter().map(|mac| answers_for_everybody(&place.name, *mac)));
-            let (peer, others) = whereabouts::peer(&place.claims, &proxies, &heard);
+            let (peer, others) = peer_identity::peer(&place.claims, &proxies, &heard);
             let mut known = self.whereabouts.neighbourhood(place.index);
             if there && !peer.is_empty() {
                 warnings.extend(others.iter().map(|mac| second_holder(place, *mac)));
@@ -320,18 +322,18 @@ impl<T: Fn(Finding)> Prober<T> {
     }
 }
 
-impl Survey {
+impl SurveyState {
     fn due(self) -> u64 {
         match self {
-            Survey::At(at) => at,
-            Survey::Since(began, next) => next.min(began + SURVEY_LASTS),
+            SurveyState::At(at) => at,
+            SurveyState::Since(began, next) => next.min(began + SURVEY_LASTS),
         }
     }
 }
 
 /// References for which the other node's machine answers.
-fn references_of(claims: &[Claim], known: &Neighbourhood) -> Vec<IpAddr> {
-    let all = claims.iter().filter(|one| one.role == Role::Reference);
+fn references_of(claims: &[SeenClaim], known: &Neighbourhood) -> Vec<IpAddr> {
+    let all = claims.iter().filter(|one| one.role == AddressRole::Reference);
     all.filter(|one| known.peer.contains(&one.mac)).map(|one| one.address).collect()
 }
 
@@ -344,10 +346,11 @@ fn answers_for_everybody(interface: &str, mac: [u8; 6]) -> String {
     )
 }
 
-fn second_holder(place: &Place, mac: [u8; 6]) -> String {
-    let claimed = place.claims.iter().filter(|one| one.role == Role::Group && one.mac == mac);
+fn second_holder(place: &ProbeSocket, mac: [u8; 6]) -> String {
+    let claimed =
+        place.claims.iter().filter(|one| one.role == AddressRole::Group && one.mac == mac);
     let addresses: Vec<IpAddr> = claimed.map(|one| one.address).collect();
-    let routers = Socket::open().map(|mut socket| socket.gateways()).unwrap_or_default();
+    let routers = NetlinkSocket::open().map(|mut socket| socket.gateways()).unwrap_or_default();
     let who = format!("besides its owner another machine on {} ({})", place.name, show(mac));
     if let Some(router) = addresses.iter().find(|address| routers.contains(address)) {
         return format!("{who} answers for {router}: it is this network's router; {LEAVE_IT}");
@@ -361,8 +364,8 @@ fn second_holder(place: &Place, mac: [u8; 6]) -> String {
     )
 }
 
-fn tell_of(holder: Holder) {
-    let Holder { address, mac, .. } = holder;
+fn tell_of(holder: AddressHolder) {
+    let AddressHolder { address, mac, .. } = holder;
     warn!(
         target: "reference",
         "heartbeats lost, but the peer still answers for {address} ({})", show(mac)

@@ -2,7 +2,7 @@
 use super::*;
 use latido_config::References;
 use latido_platform::namespace::new_network;
-use latido_platform::netlink::{self, Address, LinkKind, Socket};
+use latido_platform::netlink::{self, IfAddress, LinkKind, NetlinkSocket};
 use std::net::IpAddr;
 use std::os::fd::{AsFd, OwnedFd};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -53,13 +53,13 @@ impl Cable {
         let cable = Cable { here: Machine::new(), there: Machine::new() };
         let there = cable.there.namespace.try_clone().unwrap();
         cable.here.run(move || {
-            let peer = Some(netlink::Namespace::Fd(there.as_fd()));
+            let peer = Some(netlink::NamespaceRef::Fd(there.as_fd()));
             let veth = LinkKind::Veth { peer: "eth0", peer_namespace: peer };
-            Socket::open().unwrap().add_link("eth0", veth).unwrap();
+            NetlinkSocket::open().unwrap().add_link("eth0", veth).unwrap();
         });
         for (namespace, host) in [(&cable.here, 1), (&cable.there, 2)] {
             namespace.run(move || {
-                let mut socket = Socket::open().unwrap();
+                let mut socket = NetlinkSocket::open().unwrap();
                 for (name, addresses) in [("lo", vec![]), ("eth0", own(host))] {
                     let index = socket.link(name).unwrap().unwrap().index;
                     socket.set_up(index, true).unwrap();
@@ -76,13 +76,13 @@ impl Cable {
     fn there_has(&self, address: &str, on: bool) {
         let address: IpAddr = address.parse().unwrap();
         self.there.run(move || {
-            let mut socket = Socket::open().unwrap();
+            let mut socket = NetlinkSocket::open().unwrap();
             let prefix = if address.is_ipv4() { 24 } else { 64 };
             if on {
                 give(&mut socket, address, prefix);
             } else {
                 let index = socket.link("eth0").unwrap().unwrap().index;
-                socket.delete_address(&Address::new(index, address, prefix)).unwrap();
+                socket.delete_address(&IfAddress::new(index, address, prefix)).unwrap();
             }
         });
     }
@@ -93,9 +93,9 @@ fn own(host: u8) -> Vec<(IpAddr, u8)> {
     vec![(IpAddr::from([10, 79, 0, host]), 24), (v6, 64)]
 }
 
-fn give(socket: &mut Socket, address: IpAddr, prefix: u8) {
+fn give(socket: &mut NetlinkSocket, address: IpAddr, prefix: u8) {
     let index = socket.link("eth0").unwrap().unwrap().index;
-    let mut address = Address::new(index, address, prefix);
+    let mut address = IfAddress::new(index, address, prefix);
     if address.address.is_ipv6() {
         address.flags = netlink::Flags::NODAD;
     }
@@ -112,11 +112,15 @@ fn hosts(lists: &[&[&str]]) -> References {
 }
 
 /// Starts the threads in `here`.
-fn start(cable: &Cable, references: References, addresses: &[&str]) -> (Guards, Receiver<Finding>) {
+fn start(
+    cable: &Cable,
+    references: References,
+    addresses: &[&str],
+) -> (Guards, Receiver<GuardFinding>) {
     let address = |text: &&str| {
-        let address = latido_config::Address {
+        let address = latido_config::AddressConfig {
             interface: Some("eth0".into()),
-            ..latido_config::Address::new(text.parse().unwrap())
+            ..latido_config::AddressConfig::new(text.parse().unwrap())
         };
         (GroupId::default(), address)
     };
@@ -125,12 +129,12 @@ fn start(cable: &Cable, references: References, addresses: &[&str]) -> (Guards, 
     cable.here.run(move || {
         let (sender, receiver) = channel();
         let tell = move |finding| _ = sender.send(finding);
-        let mut guards = Guards::idle(&references, Whereabouts::default()).unwrap();
+        let mut guards = Guards::idle(&references, PeerAddresses::default()).unwrap();
         let (shared, board) = (guards.shared.clone(), guards.board.clone());
         let pinger = Pinger::new(
             &references,
             shared.clone(),
-            (board.clone(), Notes::default()),
+            (board.clone(), ReferenceNotes::default()),
             tell.clone(),
         );
         let mut pinger = pinger.unwrap();
@@ -142,8 +146,8 @@ fn start(cable: &Cable, references: References, addresses: &[&str]) -> (Guards, 
 }
 
 /// Waits until so many references are within reach; a new cable takes a while to carry anything.
-fn reached(findings: &Receiver<Finding>, count: u8) {
-    while findings.recv_timeout(SOON).expect("a finding") != Finding::Reached(count) {}
+fn reached(findings: &Receiver<GuardFinding>, count: u8) {
+    while findings.recv_timeout(SOON).expect("a finding") != GuardFinding::Reached(count) {}
 }
 
 #[test]
@@ -179,23 +183,23 @@ fn while_a_peer_is_late_references_are_asked_at_once_and_confirmed() {
     let slow = References { interval: SOON * 2, dead: SOON * 10, ..hosts(&[&["10.79.0.2"]]) };
     cable.there_has("10.79.0.2", false);
     let (mut guards, findings) = start(&cable, slow, &[]);
-    let confirmed = |asking, count| Finding::Confirmed(Asking(asking), count);
+    let confirmed = |asking, count| GuardFinding::Confirmed(ProbeId(asking), count);
     guards.ask(true, GroupSet::EMPTY, EVERY);
     assert_eq!(findings.recv_timeout(ms(200)).ok(), None);
     cable.there_has("10.79.0.2", true);
     // It need not wait for its usual turn.
-    assert_eq!(findings.recv_timeout(SOON), Ok(Finding::Reached(1)));
-    assert_eq!(findings.recv_timeout(SOON), Ok(Finding::Apart(1, 1)));
+    assert_eq!(findings.recv_timeout(SOON), Ok(GuardFinding::Reached(1)));
+    assert_eq!(findings.recv_timeout(SOON), Ok(GuardFinding::Apart(1, 1)));
     assert_eq!(findings.recv_timeout(SOON), Ok(confirmed(1, 1)));
     guards.ask(false, GroupSet::EMPTY, EVERY);
-    assert!(!guards.is_present(Asking(1)));
+    assert!(!guards.is_present(ProbeId(1)));
     // What was confirmed then says nothing now.
     cable.there_has("10.79.0.2", false);
     guards.ask(true, GroupSet::EMPTY, EVERY);
     assert_eq!(findings.recv_timeout(ms(200)).ok(), None);
     cable.there_has("10.79.0.2", true);
     assert_eq!(findings.recv_timeout(SOON), Ok(confirmed(2, 1)));
-    assert!(guards.is_present(Asking(2)));
+    assert!(guards.is_present(ProbeId(2)));
 }
 
 #[test]
@@ -205,7 +209,7 @@ fn who_has_an_address_is_found_out_only_while_it_is_asked_for() {
         cable.there_has(address, true);
         let (mut guards, findings) = start(&cable, hosts(&[&["10.79.0.2"]]), &[address]);
         reached(&findings, 1);
-        let (asked, answered) = (Instant::now(), Finding::Answered(GroupId::default()));
+        let (asked, answered) = (Instant::now(), GuardFinding::Answered(GroupId::default()));
         guards.ask(true, GroupSet::first(1), EVERY);
         while findings.recv_timeout(SOON).expect("an answer") != answered {}
         println!("{address}: answered {:?} after it was asked for", asked.elapsed());
@@ -225,11 +229,11 @@ fn who_has_an_address_is_found_out_only_while_it_is_asked_for() {
 fn our_own_answer_is_none() {
     let cable = Cable::new();
     // The address is ours, and so is the machine that announces it.
-    cable.here.run(|| give(&mut Socket::open().unwrap(), "10.79.0.20".parse().unwrap(), 24));
+    cable.here.run(|| give(&mut NetlinkSocket::open().unwrap(), "10.79.0.20".parse().unwrap(), 24));
     let (mut guards, findings) = start(&cable, hosts(&[&["10.79.0.2"]]), &["10.79.0.20"]);
     reached(&findings, 1);
-    assert_eq!(findings.recv_timeout(SOON), Ok(Finding::Apart(1, 1)));
+    assert_eq!(findings.recv_timeout(SOON), Ok(GuardFinding::Apart(1, 1)));
     guards.ask(true, GroupSet::first(1), EVERY);
-    assert_eq!(findings.recv_timeout(SOON), Ok(Finding::Confirmed(Asking(1), 1)));
+    assert_eq!(findings.recv_timeout(SOON), Ok(GuardFinding::Confirmed(ProbeId(1), 1)));
     assert_eq!(findings.recv_timeout(ms(300)).ok(), None);
 }

@@ -1,12 +1,12 @@
 //! Runs one action of a program that stands for a resource: with its environment, its time limit,
 //! and its output in the log.
 use super::JobResult;
-use super::reader::OutputReader;
-use super::script::{Program, State};
-use super::worker::{Abort, Worker};
+use super::output_reader::OutputReader;
+use super::script::{ScriptKind, ScriptStatus};
+use super::worker::{ScriptAbort, Worker};
 use latido_config::Resource;
-use latido_platform::output::Output;
-use latido_platform::process::{Child, End, Launch, spawn_as};
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use log::{Level, debug, info, warn};
 use rustix::fd::OwnedFd;
 use rustix::io::Errno;
@@ -26,7 +26,7 @@ const STATUS_LIMIT: Duration = Duration::from_secs(20);
 const GRACE: Duration = Duration::from_millis(500);
 
 /// Why a script's action did not end by itself.
-pub(super) enum Broken {
+pub(super) enum ActionError {
     /// It could not be started.
     NotStarted(String),
     /// It was killed when its time was over; what it printed last.
@@ -37,34 +37,34 @@ pub(super) enum Broken {
     LeaseOver,
 }
 
-impl std::fmt::Display for Broken {
+impl std::fmt::Display for ActionError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Broken::NotStarted(why) => write!(f, "could not be run: {why}"),
-            Broken::TimedOut(last) if last.is_empty() => {
+            ActionError::NotStarted(why) => write!(f, "could not be run: {why}"),
+            ActionError::TimedOut(last) if last.is_empty() => {
                 f.write_str("ran out of time and was killed; it had printed nothing")
             }
-            Broken::TimedOut(last) => {
+            ActionError::TimedOut(last) => {
                 write!(f, "ran out of time and was killed; it had printed last: {last}")
             }
-            Broken::Aborted => f.write_str("was broken off"),
-            Broken::LeaseOver => f.write_str("was broken off at the end of the lease"),
+            ActionError::Aborted => f.write_str("was broken off"),
+            ActionError::LeaseOver => f.write_str("was broken off at the end of the lease"),
         }
     }
 }
 
 /// What a script's action came to.
-pub(super) struct Ran {
-    pub(super) end: End,
+pub(super) struct ActionOutput {
+    pub(super) end: ChildExit,
     pub(super) head: Vec<u8>,
     pub(super) last: String,
 }
 
-impl std::fmt::Display for Ran {
+impl std::fmt::Display for ActionOutput {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.end {
-            End::Exited(code) => write!(f, "ended with exit code {code}")?,
-            End::Signalled(signal) => write!(f, "was killed by signal {signal}")?,
+            ChildExit::Exited(code) => write!(f, "ended with exit code {code}")?,
+            ChildExit::Signalled(signal) => write!(f, "was killed by signal {signal}")?,
         }
         if self.last.is_empty() { Ok(()) } else { write!(f, ": {}", self.last) }
     }
@@ -86,26 +86,28 @@ impl<R: Fn(JobResult)> Worker<R> {
         let end = Instant::now() + resource.start_timeout;
         // How its status ended, if that could not tell.
         let mut unable = None;
-        if !matches!(program, Program::Unit(_)) {
+        if !matches!(program, ScriptKind::Unit(_)) {
             // Heartbeat's order: what runs already is not started again.
             let limit = Instant::now() + (resource.start_timeout / 2).min(STATUS_LIMIT);
-            let ran = self.act(label, None, &program, "status", limit, Abort::OnStop);
+            let ran = self.act(label, None, &program, "status", limit, ScriptAbort::OnStop);
             match ran.map(|ran| (program.state(ran.end, &ran.head), ran.end)) {
-                Ok((State::Running, _)) => {
+                Ok((ScriptStatus::Running, _)) => {
                     info!(target: "resource", "{label}: runs already");
                     self.watched[index].has_spoken();
                     return Ok(());
                 }
-                Ok((State::Unpromoted, _)) => return self.promote(label, index, &program, end),
-                Ok((State::Unknown, how)) => unable = Some(how),
-                Ok((State::Stopped | State::Failed, _)) => {}
-                Err(Broken::Aborted) => return Err(Broken::Aborted.to_string()),
+                Ok((ScriptStatus::Unpromoted, _)) => {
+                    return self.promote(label, index, &program, end);
+                }
+                Ok((ScriptStatus::Unknown, how)) => unable = Some(how),
+                Ok((ScriptStatus::Stopped | ScriptStatus::Failed, _)) => {}
+                Err(ActionError::Aborted) => return Err(ActionError::Aborted.to_string()),
                 Err(why) => warn!(target: "resource", "{label}: its status {why}"),
             }
         }
         debug!(target: "resource", "{label}: start");
-        match self.act(label, Some(index), &program, "start", end, Abort::OnStop) {
-            Ok(ran) if ran.end == End::Exited(0) => {
+        match self.act(label, Some(index), &program, "start", end, ScriptAbort::OnStop) {
+            Ok(ran) if ran.end == ChildExit::Exited(0) => {
                 if let Some(why) = program.skipped() {
                     return Err(why);
                 }
@@ -130,7 +132,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         index: Option<usize>,
         resource: &Resource,
         started: bool,
-        abort: Abort,
+        abort: ScriptAbort,
     ) -> Result<(), String> {
         let started = started || index.is_some() && self.has_run(resource);
         let stopped = self.try_stop(label, index, resource, started, abort);
@@ -143,7 +145,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         index: Option<usize>,
         resource: &Resource,
         started: bool,
-        abort: Abort,
+        abort: ScriptAbort,
     ) -> Result<(), String> {
         let end = Instant::now() + resource.stop_timeout;
         let last = end - (resource.stop_timeout / 4).min(STOP_RESERVE);
@@ -164,7 +166,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                 return Ok(());
             }
             let hung = match self.act(label, index, &program, "stop", last, abort) {
-                Ok(ran) if ran.end == End::Exited(0) => {
+                Ok(ran) if ran.end == ChildExit::Exited(0) => {
                     info!(target: "resource", "{label}: stopped");
                     return self.end_rest(label, index, last);
                 }
@@ -172,25 +174,25 @@ impl<R: Fn(JobResult)> Worker<R> {
                     why = ran.to_string();
                     false
                 }
-                Err(Broken::LeaseOver) => {
-                    why = Broken::LeaseOver.to_string();
+                Err(ActionError::LeaseOver) => {
+                    why = ActionError::LeaseOver.to_string();
                     continue;
                 }
                 Err(broken) => {
                     why = broken.to_string();
-                    !matches!(broken, Broken::NotStarted(_))
+                    !matches!(broken, ActionError::NotStarted(_))
                 }
             };
             warn!(target: "resource", "{label}: stop, attempt {attempt}: {why}");
             let limit = end.max(Instant::now() + STOP_PAUSE);
             match self.status(label, &program, limit, abort) {
-                Ok(State::Stopped) => {
+                Ok(ScriptStatus::Stopped) => {
                     warn!(target: "resource", "{label}: counts as stopped, its status says so, \
                         though its stop failed; the script should end with 0 when there is nothing \
                         to stop");
                     return self.end_rest(label, index, last);
                 }
-                Ok(State::Unknown) if !started => {
+                Ok(ScriptStatus::Unknown) if !started => {
                     warn!(target: "resource", "{label}: counts as stopped: it was not started \
                         here");
                     return self.end_rest(label, index, last);
@@ -204,7 +206,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         if self.is_killed(index) || self.kill_one(label, index) {
             let limit = Instant::now() + STOP_PAUSE;
-            if let Ok(State::Stopped) = self.status(label, &program, limit, abort) {
+            if let Ok(ScriptStatus::Stopped) = self.status(label, &program, limit, abort) {
                 return Ok(());
             }
         }
@@ -227,24 +229,24 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         resource: &Resource,
-    ) -> Result<State, String> {
+    ) -> Result<ScriptStatus, String> {
         let ran = self.has_run(resource);
         let program = match self.program(resource) {
             Ok(program) => program,
             Err(why) if ran => return Err(why),
             Err(why) => {
                 warn!(target: "resource", "{label}: counts as stopped: {why}");
-                return Ok(State::Stopped);
+                return Ok(ScriptStatus::Stopped);
             }
         };
         let limit = Instant::now() + resource.start_timeout.min(STATUS_LIMIT);
-        let state = self.status(label, &program, limit, Abort::OnStop);
+        let state = self.status(label, &program, limit, ScriptAbort::OnStop);
         let state = state.map_err(|why| format!("its status {why}"))?;
         match state {
-            State::Unknown if !ran => return Ok(State::Stopped),
-            State::Unknown | State::Failed => {}
-            State::Running => self.note_running(resource, true),
-            State::Stopped | State::Unpromoted => self.note_running(resource, false),
+            ScriptStatus::Unknown if !ran => return Ok(ScriptStatus::Stopped),
+            ScriptStatus::Unknown | ScriptStatus::Failed => {}
+            ScriptStatus::Running => self.note_running(resource, true),
+            ScriptStatus::Stopped | ScriptStatus::Unpromoted => self.note_running(resource, false),
         }
         Ok(state)
     }
@@ -252,10 +254,10 @@ impl<R: Fn(JobResult)> Worker<R> {
     pub(super) fn status(
         &mut self,
         label: &str,
-        program: &Program,
+        program: &ScriptKind,
         deadline: Instant,
-        abort: Abort,
-    ) -> Result<State, Broken> {
+        abort: ScriptAbort,
+    ) -> Result<ScriptStatus, ActionError> {
         let ran = self.act(label, None, program, "status", deadline, abort)?;
         Ok(program.state(ran.end, &ran.head))
     }
@@ -266,20 +268,20 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         index: Option<usize>,
-        program: &Program,
+        program: &ScriptKind,
         action: &str,
         deadline: Instant,
-        abort: Abort,
-    ) -> Result<Ran, Broken> {
+        abort: ScriptAbort,
+    ) -> Result<ActionOutput, ActionError> {
         let limit = deadline.saturating_duration_since(Instant::now());
         let (mut child, pipe) = self
             .launch(index, program, action, limit)
-            .map_err(|error| Broken::NotStarted(error.to_string()))?;
+            .map_err(|error| ActionError::NotStarted(error.to_string()))?;
         self.shared.scripts[self.id.index()].set(&child);
         // From the beginning: we may die while the script is at work.
         let mut reader = if action == "start" { self.reader(label, &pipe) } else { None };
         let level = if matches!(action, "status" | "notify") { Level::Debug } else { Level::Info };
-        let mut output = Output::new(pipe, "resource", label.into(), level);
+        let mut output = ScriptOutput::new(pipe, "resource", label.into(), level);
         let end = loop {
             // In this order: what it printed before its end is in the pipe when the end is seen.
             let end = child.ended();
@@ -289,20 +291,20 @@ impl<R: Fn(JobResult)> Worker<R> {
             }
             if abort.is_due(&self.slots) {
                 child.kill(GRACE);
-                break Err(Broken::Aborted);
+                break Err(ActionError::Aborted);
             }
             let now = Instant::now();
             let kill = self.kill_due().filter(|_| action != "start" && action != "promote");
             if kill.is_some_and(|at| now >= at) && !self.killed {
                 child.kill(Duration::ZERO);
                 self.kill_all();
-                break Err(Broken::LeaseOver);
+                break Err(ActionError::LeaseOver);
             }
             let left = deadline.saturating_duration_since(now);
             if left.is_zero() {
                 child.kill(GRACE);
                 output.read();
-                break Err(Broken::TimedOut(String::new()));
+                break Err(ActionError::TimedOut(String::new()));
             }
             let kill = kill.filter(|_| !self.killed);
             let left = kill.map_or(left, |at| left.min(at.saturating_duration_since(now)));
@@ -320,8 +322,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         self.readers.extend(reader.map(OutputReader::take_over));
         match end {
-            Ok(end) => Ok(Ran { end, head, last: program.explain(end, &last) }),
-            Err(Broken::TimedOut(_)) => Err(Broken::TimedOut(last)),
+            Ok(end) => Ok(ActionOutput { end, head, last: program.explain(end, &last) }),
+            Err(ActionError::TimedOut(_)) => Err(ActionError::TimedOut(last)),
             Err(broken) => Err(broken),
         }
     }
@@ -330,7 +332,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     pub(super) fn launch(
         &self,
         index: Option<usize>,
-        program: &Program,
+        program: &ScriptKind,
         action: &str,
         limit: Duration,
     ) -> io::Result<(Child, OwnedFd)> {

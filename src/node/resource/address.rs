@@ -1,6 +1,6 @@
 //! Where an address goes, and whether it is there.
 
-use latido_platform::netlink::{Address, Flags, Ipv4Setting, Lifetime, Link, Socket};
+use latido_platform::netlink::{Flags, IfAddress, Interface, Ipv4Setting, Lifetime, NetlinkSocket};
 use latido_platform::virtual_mac;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -10,26 +10,26 @@ const LOOPBACK: u32 = 1;
 
 /// An address as the kernel gets it, and the interfaces it goes on.
 #[derive(Clone, Debug)]
-pub(super) struct Plan {
-    pub(super) address: Address,
+pub(super) struct AddressPlan {
+    pub(super) address: IfAddress,
     /// The interface that has it.
-    pub(super) link: Link,
+    pub(super) link: Interface,
     /// The interface by which it is reached: the same, but for a virtual MAC.
-    pub(super) lan: Link,
-    pub(super) wanted: latido_config::Address,
+    pub(super) lan: Interface,
+    pub(super) wanted: latido_config::AddressConfig,
     /// The interface was made just now.
     pub(super) fresh: bool,
 }
 
-impl Plan {
+impl AddressPlan {
     /// The interface that has the address, on `lan`: that itself, or the one with the virtual MAC,
     /// which is made if it is not there (then true). `former`: the one that had it before.
     pub(super) fn carrier_on(
-        socket: &mut Socket,
-        wanted: &latido_config::Address,
-        lan: &Link,
-        former: Option<&Link>,
-    ) -> Result<(Link, bool), String> {
+        socket: &mut NetlinkSocket,
+        wanted: &latido_config::AddressConfig,
+        lan: &Interface,
+        former: Option<&Interface>,
+    ) -> Result<(Interface, bool), String> {
         match wanted.virtual_mac {
             Some(mac) => virtual_mac::ensure(socket, lan, mac, wanted.address, former),
             None => {
@@ -53,7 +53,7 @@ pub(super) fn lifetime(address: IpAddr) -> Lifetime {
 
 /// Sees to it that the machine's own address stays when ours goes. Whichever was there first is the
 /// network's first one, and the kernel removes the others with it unless it is told not to.
-fn keep_others(socket: &mut Socket, lan: &Link, address: IpAddr) {
+fn keep_others(socket: &mut NetlinkSocket, lan: &Interface, address: IpAddr) {
     const STAY: u32 = 1;
     let setting = Ipv4Setting::PromoteSecondaries;
     if address.is_ipv6() || socket.ipv4_setting(lan.index, setting) == Ok(Some(STAY)) {
@@ -71,12 +71,12 @@ fn keep_others(socket: &mut Socket, lan: &Link, address: IpAddr) {
 }
 
 /// The first of these places that the machine itself has the address at.
-pub(super) fn machines(places: &[Address]) -> Option<&Address> {
+pub(super) fn machines(places: &[IfAddress]) -> Option<&IfAddress> {
     places.iter().find(|place| place.is_the_machines())
 }
 
 /// Why an address that the machine itself has is left alone, and what to do.
-pub(super) fn own(socket: &mut Socket, place: &Address) -> String {
+pub(super) fn own(socket: &mut NetlinkSocket, place: &IfAddress) -> String {
     let address = place.address;
     let what = format!("{address} is this machine's own address, not one that moves");
     if place.lifetime != Lifetime::FOREVER {
@@ -97,17 +97,17 @@ pub(super) fn own(socket: &mut Socket, place: &Address) -> String {
 
 /// Every place where the address is now.
 pub(super) fn places(
-    socket: &mut Socket,
-    wanted: &latido_config::Address,
-) -> Result<Vec<Address>, String> {
+    socket: &mut NetlinkSocket,
+    wanted: &latido_config::AddressConfig,
+) -> Result<Vec<IfAddress>, String> {
     let all = socket.addresses().map_err(|error| error.to_string())?;
     Ok(among(&all, wanted))
 }
 
 /// The same among `all` that there are.
-pub(super) fn among(all: &[Address], wanted: &latido_config::Address) -> Vec<Address> {
+pub(super) fn among(all: &[IfAddress], wanted: &latido_config::AddressConfig) -> Vec<IfAddress> {
     let on_loopback = wanted.interface.as_deref() == Some("lo");
-    let is_it = |address: &&Address| {
+    let is_it = |address: &&IfAddress| {
         address.address == wanted.address && (address.index == LOOPBACK) == on_loopback
     };
     all.iter().filter(is_it).cloned().collect()
@@ -116,10 +116,10 @@ pub(super) fn among(all: &[Address], wanted: &latido_config::Address) -> Vec<Add
 /// Finds interface and prefix: as configured, else where the address is already, else from the
 /// routing table.
 pub(super) fn resolve(
-    socket: &mut Socket,
-    wanted: &latido_config::Address,
-    places: &[Address],
-) -> Result<Plan, String> {
+    socket: &mut NetlinkSocket,
+    wanted: &latido_config::AddressConfig,
+    places: &[IfAddress],
+) -> Result<AddressPlan, String> {
     let ip = wanted.address;
     let lan = find_link(socket, wanted, places)?;
     if !lan.up {
@@ -130,7 +130,7 @@ pub(super) fn resolve(
         ));
     }
     let bits = if ip.is_ipv4() { 32 } else { 128 };
-    let (link, fresh) = Plan::carrier_on(socket, wanted, &lan, None)?;
+    let (link, fresh) = AddressPlan::carrier_on(socket, wanted, &lan, None)?;
     let there = places.iter().find(|place| place.index == link.index);
     // Where the interface itself leads to that network a second way would only confuse.
     let beside = wanted.virtual_mac.is_some() && leads_to(socket, ip, lan.index);
@@ -149,21 +149,21 @@ pub(super) fn resolve(
         (IpAddr::V4(v4), None) if prefix < 31 => Some(usual_broadcast(v4, prefix).into()),
         _ => None,
     };
-    let address = Address {
+    let address = IfAddress {
         broadcast,
         label: wanted.label.clone(),
         flags: if ip.is_ipv6() { Flags::NODAD } else { Flags::NONE },
         lifetime: lifetime(ip),
-        ..Address::new(link.index, ip, prefix)
+        ..IfAddress::new(link.index, ip, prefix)
     };
-    Ok(Plan { address, link, lan, wanted: wanted.clone(), fresh })
+    Ok(AddressPlan { address, link, lan, wanted: wanted.clone(), fresh })
 }
 
 fn find_link(
-    socket: &mut Socket,
-    wanted: &latido_config::Address,
-    places: &[Address],
-) -> Result<Link, String> {
+    socket: &mut NetlinkSocket,
+    wanted: &latido_config::AddressConfig,
+    places: &[IfAddress],
+) -> Result<Interface, String> {
     let ip = wanted.address;
     if let Some(name) = &wanted.interface {
         return match socket.link(name) {
@@ -199,11 +199,11 @@ fn find_link(
 }
 
 /// Whether the address belongs to a network of the interface.
-fn leads_to(socket: &mut Socket, ip: IpAddr, index: u32) -> bool {
+fn leads_to(socket: &mut NetlinkSocket, ip: IpAddr, index: u32) -> bool {
     socket.route_to(ip, Some(index)).is_ok_and(|found| found.is_some_and(|r| on_link(&r, index)))
 }
 
-pub(super) fn on_link(route: &latido_platform::netlink::Route, index: u32) -> bool {
+pub(super) fn on_link(route: &latido_platform::netlink::KernelRoute, index: u32) -> bool {
     route.index == index && route.gateway.is_none() && !route.local && route.prefix > 0
 }
 

@@ -26,11 +26,11 @@ const FRAME_MAX: usize = 128;
 /// # Errors
 /// The packet socket's.
 pub fn send(
-    socket: &packet::Socket,
+    socket: &packet::PacketSocket,
     index: u32,
     mac: [u8; 6],
     address: IpAddr,
-    kernel: &mut netlink::Socket,
+    kernel: &mut netlink::NetlinkSocket,
 ) -> io::Result<()> {
     let mac = EthernetAddress(mac);
     let mut buffer = [0; FRAME_MAX];
@@ -84,13 +84,13 @@ fn emit<'a>(
 
 /// Where an IPv4 address lives, for those that are asked with it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Asker {
+pub(super) struct ArpSender {
     pub(super) index: u32,
     pub(super) mac: [u8; 6],
     pub(super) address: Ipv4Addr,
 }
 
-impl Asker {
+impl ArpSender {
     /// Asks a neighbour for its Ethernet address: an ordinary ARP request, to it alone if it is
     /// known. Whoever is asked takes up where the asker lives (RFC 826), also one that ignores
     /// announcements.
@@ -99,7 +99,7 @@ impl Asker {
     /// The packet socket's.
     pub(super) fn ask(
         self,
-        socket: &packet::Socket,
+        socket: &packet::PacketSocket,
         neighbour: Ipv4Addr,
         known: Option<[u8; 6]>,
     ) -> io::Result<()> {
@@ -122,7 +122,7 @@ impl Asker {
     /// The packet socket's.
     pub(super) fn ping(
         self,
-        socket: &packet::Socket,
+        socket: &packet::PacketSocket,
         neighbour: (Ipv4Addr, [u8; 6]),
         number: (u16, u16),
     ) -> io::Result<()> {
@@ -202,13 +202,13 @@ mod tests {
     const NEIGHBOUR: Ipv4Addr = Ipv4Addr::new(192, 168, 0, 1);
     const NEIGHBOURS_MAC: [u8; 6] = [2, 0, 0, 0, 0, 1];
 
-    fn asker() -> Asker {
-        Asker { index: 2, mac: [2, 0, 0, 0, 0, 20], address: Ipv4Addr::new(192, 168, 0, 20) }
+    fn asker() -> ArpSender {
+        ArpSender { index: 2, mac: [2, 0, 0, 0, 0, 20], address: Ipv4Addr::new(192, 168, 0, 20) }
     }
 
     /// What the neighbour answers, to this Ethernet address.
     fn reply(to: [u8; 6]) -> Vec<u8> {
-        let theirs = Asker { index: 2, mac: NEIGHBOURS_MAC, address: NEIGHBOUR };
+        let theirs = ArpSender { index: 2, mac: NEIGHBOURS_MAC, address: NEIGHBOUR };
         let mut buffer = [0; FRAME_MAX];
         let mut frame = theirs.echo(&mut buffer, (asker().address, to), (7, 3)).to_vec();
         frame[ETHERNET_HEADER + 20] = 0;
@@ -222,7 +222,7 @@ mod tests {
         assert_eq!(asker().answer(&ours, 8), None, "of another question");
         let elsewhere = reply([2, 0, 0, 0, 0, 21]);
         assert_eq!(asker().answer(&elsewhere, 7), None, "to the former owner");
-        let other = Asker { address: Ipv4Addr::new(192, 168, 0, 22), ..asker() };
+        let other = ArpSender { address: Ipv4Addr::new(192, 168, 0, 22), ..asker() };
         assert_eq!(other.answer(&ours, 7), None, "of another address");
         let mut buffer = [0; FRAME_MAX];
         let question = asker().echo(&mut buffer, (NEIGHBOUR, NEIGHBOURS_MAC), (7, 3)).to_vec();

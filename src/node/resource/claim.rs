@@ -1,14 +1,14 @@
 //! What to do when another machine claims an address of ours (RFC 5227, section 2.4; RFC 4861).
-use super::address::Plan;
+use super::address::AddressPlan;
 use latido_config::Rule;
-use latido_platform::neighbour::{self, Holder};
+use latido_platform::neighbour::{self, AddressHolder};
 
 /// RFC 5227: an address is defended at most once in ten seconds. In microseconds.
 pub(super) const DEFEND_INTERVAL: u64 = 10_000_000;
 
 /// The claims of other machines to one address.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Claims {
+pub(super) struct AddressClaims {
     /// When a claim was answered last; how many there were since, and whose the last one was.
     defended: Option<u64>,
     unsaid: u32,
@@ -17,14 +17,14 @@ pub(super) struct Claims {
 
 /// Somebody else's claim that is to be answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Claim {
+pub(super) struct RivalClaim {
     /// The Ethernet address that the claimant says the address lives at.
     pub(super) mac: [u8; 6],
     /// Claims since the last one that was answered.
     pub(super) more: u32,
 }
 
-impl Claims {
+impl AddressClaims {
     /// When a claim is answered that had to wait.
     pub(super) fn next(&self) -> u64 {
         if self.unsaid > 0 { self.defend_at() } else { u64::MAX }
@@ -38,8 +38,8 @@ impl Claims {
     /// an Ethernet address is one of this machine's.
     pub(super) fn hear(
         &mut self,
-        plan: &Plan,
-        holder: Holder,
+        plan: &AddressPlan,
+        holder: AddressHolder,
         ours: impl FnMut([u8; 6]) -> bool,
     ) -> bool {
         let claim = is_claim(holder, plan, ours);
@@ -52,20 +52,24 @@ impl Claims {
 
     /// A claim that is to be answered now. What came too soon after the last one is answered later:
     /// it has misled neighbours.
-    pub(super) fn due(&mut self, now: u64) -> Option<Claim> {
+    pub(super) fn due(&mut self, now: u64) -> Option<RivalClaim> {
         if self.unsaid == 0 || now < self.defend_at() {
             return None;
         }
         self.defended = Some(now);
         let more = std::mem::take(&mut self.unsaid) - 1;
-        Some(Claim { mac: self.claimant, more })
+        Some(RivalClaim { mac: self.claimant, more })
     }
 }
 
 /// What this machine sends through its interfaces does not come back, except over a bridge of its
 /// own or a switch with a loop: then it is not the claim of another. A virtual MAC is that of the
 /// other node as well, and what arrives with it was sent by that.
-fn is_claim(holder: Holder, plan: &Plan, mut ours: impl FnMut([u8; 6]) -> bool) -> bool {
+fn is_claim(
+    holder: AddressHolder,
+    plan: &AddressPlan,
+    mut ours: impl FnMut([u8; 6]) -> bool,
+) -> bool {
     let virtual_mac = plan.wanted.virtual_mac;
     let mut own = |mac: [u8; 6]| Some(mac) != virtual_mac && ours(mac);
     holder.address == plan.address.address && !own(holder.mac) && !own(holder.sender)
@@ -73,7 +77,7 @@ fn is_claim(holder: Holder, plan: &Plan, mut ours: impl FnMut([u8; 6]) -> bool) 
 
 /// What such a claim means, for people.
 /// `heard`: the other node of a pair is, both ways.
-pub(super) fn meaning(claim: Claim, plan: &Plan, rule: Rule, heard: bool) -> String {
+pub(super) fn meaning(claim: RivalClaim, plan: &AddressPlan, rule: Rule, heard: bool) -> String {
     let mac = neighbour::show(claim.mac);
     let again = match claim.more {
         0 => String::new(),

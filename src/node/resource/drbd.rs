@@ -3,9 +3,9 @@
 mod state;
 
 use state::Ready;
-pub use state::{Data, Peer, Picture};
+pub use state::{DrbdPeer, DrbdResource, DrbdState};
 
-use super::native::{Done, Found, Limit};
+use super::native::{ActionDeadline, NativeResult, NativeState};
 use latido_platform::clock;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -31,7 +31,7 @@ const RESERVE: Duration = Duration::from_secs(1);
 /// For so long after the machine's start the peers may not have had the time to answer.
 const YOUNG: u64 = 120_000_000;
 
-pub(super) fn start(name: &str, limit: Limit) -> Done {
+pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
     let was_down = look(name)?.is_none();
     if was_down && let Err(why) = run("drbdadm", &["up", name]) {
         // Somebody else may have been quicker.
@@ -88,7 +88,7 @@ fn refusal(name: &str, why: &str) -> String {
     )
 }
 
-pub(super) fn stop(name: &str, limit: Limit) -> Done {
+pub(super) fn stop(name: &str, limit: ActionDeadline) -> NativeResult {
     let begun = Instant::now();
     loop {
         let Some(data) = look(name)?.filter(|data| data.primary) else { return Ok(()) };
@@ -108,9 +108,11 @@ fn unwritable(name: &str, why: &str) -> String {
     format!("{name} cannot be written here: {why}")
 }
 
-pub(super) fn status(name: &str, limit: Limit) -> Result<Found, String> {
+pub(super) fn status(name: &str, limit: ActionDeadline) -> Result<NativeState, String> {
     loop {
-        let Some(data) = look(name)?.filter(|data| data.primary) else { return Ok(Found::Stopped) };
+        let Some(data) = look(name)?.filter(|data| data.primary) else {
+            return Ok(NativeState::Stopped);
+        };
         // With `fencing resource-and-stonith` that is so until the fence-peer handler has answered.
         if data.suspended.as_deref() != Some("fencing") || limit.left() <= RESERVE {
             return judge(&data);
@@ -120,22 +122,22 @@ pub(super) fn status(name: &str, limit: Limit) -> Result<Found, String> {
 }
 
 /// Whether a primary works.
-fn judge(data: &Data) -> Result<Found, String> {
+fn judge(data: &DrbdResource) -> Result<NativeState, String> {
     let name = &data.name;
     if !data.is_usable() {
         return Err(format!("{name} has lost its disk, and no peer with its data answers"));
     }
-    data.obstacle().map_or(Ok(Found::Running), |why| Err(unwritable(name, &why)))
+    data.obstacle().map_or(Ok(NativeState::Running), |why| Err(unwritable(name, &why)))
 }
 
 /// A resource as it is now; `None`: it is down.
-fn look(name: &str) -> Result<Option<Data>, String> {
+fn look(name: &str) -> Result<Option<DrbdResource>, String> {
     Ok(picture()?.of(name))
 }
 
 /// Everything that is up.
-pub fn picture() -> Result<Picture, String> {
-    let mut picture = Picture::default();
+pub fn picture() -> Result<DrbdState, String> {
+    let mut picture = DrbdState::default();
     if is_loaded() {
         let text = run("drbdsetup", &["events2", "--now", "--statistics"])?;
         text.lines().for_each(|line| picture.read(line));

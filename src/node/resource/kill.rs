@@ -5,13 +5,13 @@
 //! that is still under way then is broken off, and all processes of the group are killed together:
 //! the lease has time for that, not for the longest stop.
 use super::JobResult;
-use super::script::{Program, State, unit_of};
-use super::watch::Watched;
-use super::worker::{Abort, Worker};
+use super::script::{ScriptKind, ScriptStatus, unit_of};
+use super::watch::WatchedResource;
+use super::worker::{ScriptAbort, Worker};
 use latido_config::{Resource, Rule};
 use latido_platform::clock;
-use latido_platform::family::Family;
 use latido_platform::process::printed_by;
+use latido_platform::process_tree::Family;
 use log::{info, warn};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -69,7 +69,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         let name = &self.group.name;
         warn!(target: "resource", "{name}: its lease is over: what is left of it is killed");
         self.killed = true;
-        self.watched.iter_mut().for_each(Watched::kill);
+        self.watched.iter_mut().for_each(WatchedResource::kill);
         let unit = |resource: &Resource| unit_of(&resource.kind);
         let units: Vec<Option<String>> = self.group.resources.iter().map(unit).collect();
         if units.iter().all(Option::is_none) {
@@ -105,13 +105,13 @@ impl<R: Fn(JobResult)> Worker<R> {
 
     /// Whether a script says that its resource runs although its processes were killed: others may
     /// do the work for it, such as a virtual machine's.
-    pub(super) fn runs_elsewhere(&mut self, label: &str, program: &Program) -> bool {
-        if matches!(program, Program::Unit(_)) {
+    pub(super) fn runs_elsewhere(&mut self, label: &str, program: &ScriptKind) -> bool {
+        if matches!(program, ScriptKind::Unit(_)) {
             return false;
         }
         let runs = matches!(
-            self.status(label, program, Instant::now() + SAID, Abort::Never),
-            Ok(State::Running | State::Unpromoted)
+            self.status(label, program, Instant::now() + SAID, ScriptAbort::Never),
+            Ok(ScriptStatus::Running | ScriptStatus::Unpromoted)
         );
         if runs {
             warn!(target: "resource", "{label}: its processes were killed, and its status says \

@@ -4,36 +4,36 @@
 //! A file lists it before it is started, so that it is not forgotten when the daemon dies; the next
 //! engine stops it. The group's own worker does that, so that the group counts as stopped here only
 //! afterwards. What does not stop is tried again with each stop of the group, and by each engine.
-use super::worker::{Abort, Worker};
+use super::worker::{ScriptAbort, Worker};
 use super::{JobResult, lock};
-use latido_config::{Group, Kind, Resource};
+use latido_config::{GroupConfig, Resource, ResourceSpec};
 use std::io;
 use std::sync::Mutex;
 
-type Keep = dyn Fn(&[Group]) -> io::Result<()> + Send + Sync;
+type SaveFn = dyn Fn(&[GroupConfig]) -> io::Result<()> + Send + Sync;
 
 /// What is to be stopped besides the groups' own resources.
 pub struct Leftovers {
-    lists: Mutex<Lists>,
+    lists: Mutex<LeftoverLists>,
     /// Writes it down.
-    keep: Box<Keep>,
+    keep: Box<SaveFn>,
 }
 
 #[derive(Default)]
-struct Lists {
+struct LeftoverLists {
     /// To be stopped.
-    left: Vec<Group>,
+    left: Vec<GroupConfig>,
     /// What a reload is starting: it is left behind if the engine dies before that is in force.
-    begun: Vec<Group>,
+    begun: Vec<GroupConfig>,
 }
 
 impl Leftovers {
     /// `left` is to be stopped; `keep` notes what the next engine must know.
     pub fn new(
-        left: Vec<Group>,
-        keep: impl Fn(&[Group]) -> io::Result<()> + Send + Sync + 'static,
+        left: Vec<GroupConfig>,
+        keep: impl Fn(&[GroupConfig]) -> io::Result<()> + Send + Sync + 'static,
     ) -> Leftovers {
-        let lists = Lists { left, begun: Vec::new() };
+        let lists = LeftoverLists { left, begun: Vec::new() };
         Leftovers { lists: lists.into(), keep: Box::new(keep) }
     }
 
@@ -41,7 +41,7 @@ impl Leftovers {
     ///
     /// # Errors
     /// It cannot be written down: then it must not be started.
-    pub fn begin(&self, groups: Vec<Group>) -> io::Result<()> {
+    pub fn begin(&self, groups: Vec<GroupConfig>) -> io::Result<()> {
         let mut lists = lock(&self.lists);
         if groups.is_empty() && lists.begun.is_empty() {
             return Ok(());
@@ -78,8 +78,8 @@ impl Leftovers {
         }
     }
 
-    fn write(&self, lists: &Lists) -> io::Result<()> {
-        let all: Vec<Group> = lists.left.iter().chain(&lists.begun).cloned().collect();
+    fn write(&self, lists: &LeftoverLists) -> io::Result<()> {
+        let all: Vec<GroupConfig> = lists.left.iter().chain(&lists.begun).cloned().collect();
         (self.keep)(&all)
     }
 
@@ -93,7 +93,7 @@ impl Leftovers {
 
 impl<R: Fn(JobResult)> Worker<R> {
     /// Stops what is left of the group, last first; false: some of it may still run.
-    pub(super) fn clear_up(&mut self, abort: Abort) -> bool {
+    pub(super) fn clear_up(&mut self, abort: ScriptAbort) -> bool {
         let Some(leftovers) = self.shared.leftovers.get().cloned() else { return true };
         let mut all = true;
         for resource in leftovers.of(&self.group.name).iter().rev() {
@@ -118,13 +118,15 @@ impl<R: Fn(JobResult)> Worker<R> {
 /// place: a disk that the one has mounted is not unmounted for the other.
 pub fn is_same(old: &Resource, new: &Resource) -> bool {
     match (&old.kind, &new.kind) {
-        (Kind::Address(old), Kind::Address(new)) => {
+        (ResourceSpec::Address(old), ResourceSpec::Address(new)) => {
             old.address == new.address && old.virtual_mac == new.virtual_mac
         }
-        (Kind::Service { name: old, .. }, Kind::Service { name: new, .. }) => old == new,
+        (ResourceSpec::Service { name: old, .. }, ResourceSpec::Service { name: new, .. }) => {
+            old == new
+        }
         (
-            Kind::Script { script: old, args: with, .. },
-            Kind::Script { script: new, args: without, .. },
+            ResourceSpec::Script { script: old, args: with, .. },
+            ResourceSpec::Script { script: new, args: without, .. },
         ) => old == new && with == without,
         (is, becomes) if is == becomes => true,
         _ => (old.replaces.is_some() || new.replaces.is_some()) && old.name == new.name,
@@ -139,13 +141,18 @@ mod tests {
     #[test]
     fn a_script_and_what_takes_its_place_are_the_same() {
         let args = ["/dev/drbd0", "/data"].map(str::to_owned).to_vec();
-        let script = Kind::Script { script: "Filesystem".into(), args, script_dirs: Vec::new() };
+        let script =
+            ResourceSpec::Script { script: "Filesystem".into(), args, script_dirs: Vec::new() };
         let script = Resource::new(script);
         let mount = |device: &str| {
             let mount =
                 Mount { device: device.into(), directory: "/data".into(), ..Mount::default() };
             let name = format!("Filesystem::{device}::/data");
-            Resource { replaces: Some(name.clone()), name, ..Resource::new(Kind::Mount(mount)) }
+            Resource {
+                replaces: Some(name.clone()),
+                name,
+                ..Resource::new(ResourceSpec::Mount(mount))
+            }
         };
         let (same, other) = (mount("/dev/drbd0"), mount("/dev/drbd1"));
         assert!(is_same(&script, &same) && is_same(&same, &script));

@@ -4,7 +4,7 @@
 //! Closing a packet socket takes the kernel 13 ms and more. So none is closed while the engine
 //! runs: one that is not needed lets no frame through, and is used again later.
 use latido_platform::neighbour::{
-    self, ADVERTISEMENT, ARP_SENDER_AT, ETHERTYPE_ARP, ETHERTYPE_IPV6, Holder, TARGET_END_AT,
+    self, ADVERTISEMENT, ARP_SENDER_AT, AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, TARGET_END_AT,
 };
 use latido_platform::packet;
 use std::io;
@@ -27,7 +27,7 @@ const IPV4_FROM_AT: u32 = 26;
 
 /// A kind of frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Kind {
+pub(super) enum FrameKind {
     /// ARP packets that name an address as their sender's.
     Arp,
     /// Neighbour advertisements of an address.
@@ -38,35 +38,35 @@ pub(super) enum Kind {
 
 /// What is to be heard: frames about this address on this interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Wanted {
-    place: (u32, Kind),
+pub(super) struct Subscription {
+    place: (u32, FrameKind),
     /// The address, or its last four bytes.
     value: u32,
 }
 
-impl Wanted {
+impl Subscription {
     /// Frames of machines that say to have `address`.
-    pub(super) fn holder(index: u32, address: IpAddr) -> Wanted {
+    pub(super) fn holder(index: u32, address: IpAddr) -> Subscription {
         match address {
-            IpAddr::V4(v4) => Wanted { place: (index, Kind::Arp), value: v4.into() },
+            IpAddr::V4(v4) => Subscription { place: (index, FrameKind::Arp), value: v4.into() },
             IpAddr::V6(v6) => {
                 let end = (u128::from(v6) & u128::from(u32::MAX)) as u32;
-                Wanted { place: (index, Kind::Advertisement), value: end }
+                Subscription { place: (index, FrameKind::Advertisement), value: end }
             }
         }
     }
 
     /// Answers to pings.
-    pub(super) fn echo(index: u32, from: std::net::Ipv4Addr) -> Wanted {
-        Wanted { place: (index, Kind::Echo), value: from.into() }
+    pub(super) fn echo(index: u32, from: std::net::Ipv4Addr) -> Subscription {
+        Subscription { place: (index, FrameKind::Echo), value: from.into() }
     }
 }
 
 /// What was heard on an interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Heard {
+pub(super) enum HeardFrame {
     /// A machine says to have an address.
-    Holder(u32, Holder),
+    Holder(u32, AddressHolder),
     /// A frame with the answer to a ping.
     Echo(u32, Vec<u8>),
 }
@@ -74,23 +74,23 @@ pub(super) enum Heard {
 /// The sockets that listen on all the interfaces.
 #[derive(Default)]
 pub(super) struct Listeners {
-    all: Vec<Listener>,
+    all: Vec<FrameListener>,
     /// When what could not be opened is tried again.
     again: Option<u64>,
 }
 
-struct Listener {
-    place: (u32, Kind),
+struct FrameListener {
+    place: (u32, FrameKind),
     /// The addresses that are listened for, sorted.
     values: Vec<u32>,
-    socket: Arc<packet::Socket>,
+    socket: Arc<packet::PacketSocket>,
     /// Nothing is read before this moment, in microseconds.
     deaf_until: u64,
 }
 
 impl Listeners {
     /// What has come.
-    pub(super) fn read(&mut self, now: u64) -> Vec<Heard> {
+    pub(super) fn read(&mut self, now: u64) -> Vec<HeardFrame> {
         let mut heard = Vec::new();
         for listener in self.all.iter().filter(|listener| listener.listens(now)) {
             listener.read(&mut heard);
@@ -100,16 +100,18 @@ impl Listeners {
 
     /// Does not listen on this interface for [`DEAF`]: another machine claims an address there.
     pub(super) fn rest(&mut self, index: u32, now: u64) {
-        let there =
-            |listener: &&mut Listener| listener.place.0 == index && listener.place.1 != Kind::Echo;
+        let there = |listener: &&mut FrameListener| {
+            listener.place.0 == index && listener.place.1 != FrameKind::Echo
+        };
         self.all.iter_mut().filter(there).for_each(|listener| listener.deaf_until = now + DEAF);
     }
 
     /// Hears this and nothing else from now on.
-    pub(super) fn listen(&mut self, mut wanted: Vec<Wanted>, now: u64) {
+    pub(super) fn listen(&mut self, mut wanted: Vec<Subscription>, now: u64) {
         wanted.sort_unstable();
         wanted.dedup();
-        let unwanted = |listener: &Listener| !wanted.iter().any(|one| one.place == listener.place);
+        let unwanted =
+            |listener: &FrameListener| !wanted.iter().any(|one| one.place == listener.place);
         for listener in &mut self.all {
             if unwanted(listener) && !listener.values.is_empty() {
                 listener.values.clear();
@@ -120,8 +122,9 @@ impl Listeners {
         for part in wanted.chunk_by(|a, b| a.place == b.place) {
             let Some(place) = part.first().map(|one| one.place) else { continue };
             let there = self.all.iter().position(|listener| listener.place == place);
-            let same =
-                |listener: &Listener| listener.values.iter().eq(part.iter().map(|one| &one.value));
+            let same = |listener: &FrameListener| {
+                listener.values.iter().eq(part.iter().map(|one| &one.value))
+            };
             if there.is_some_and(|at| same(&self.all[at])) || there.is_none() && !late {
                 continue;
             }
@@ -135,7 +138,7 @@ impl Listeners {
     }
 
     /// A socket for this place: one that is not needed elsewhere, or a new one.
-    fn open(&mut self, place: (u32, Kind), values: Vec<u32>) -> io::Result<()> {
+    fn open(&mut self, place: (u32, FrameKind), values: Vec<u32>) -> io::Result<()> {
         let idle = self
             .all
             .iter()
@@ -143,8 +146,8 @@ impl Listeners {
         let mut listener = match idle {
             Some(at) => self.all.swap_remove(at),
             None => {
-                let socket = Arc::new(packet::Socket::sender()?);
-                Listener { place, values: Vec::new(), socket, deaf_until: 0 }
+                let socket = Arc::new(packet::PacketSocket::sender()?);
+                FrameListener { place, values: Vec::new(), socket, deaf_until: 0 }
             }
         };
         (listener.place, listener.deaf_until) = (place, 0);
@@ -156,7 +159,7 @@ impl Listeners {
     }
 
     /// What to wait for.
-    pub(super) fn sockets(&self, now: u64) -> Vec<Arc<packet::Socket>> {
+    pub(super) fn sockets(&self, now: u64) -> Vec<Arc<packet::PacketSocket>> {
         self.all
             .iter()
             .filter(|listener| listener.listens(now))
@@ -171,17 +174,17 @@ impl Listeners {
     }
 }
 
-impl Kind {
+impl FrameKind {
     fn ethertype(self) -> u16 {
         match self {
-            Kind::Arp => ETHERTYPE_ARP,
-            Kind::Advertisement => ETHERTYPE_IPV6,
-            Kind::Echo => ETHERTYPE_IPV4,
+            FrameKind::Arp => ETHERTYPE_ARP,
+            FrameKind::Advertisement => ETHERTYPE_IPV6,
+            FrameKind::Echo => ETHERTYPE_IPV4,
         }
     }
 }
 
-impl Listener {
+impl FrameListener {
     fn listens(&self, now: u64) -> bool {
         !self.values.is_empty() && now >= self.deaf_until
     }
@@ -197,23 +200,23 @@ impl Listener {
 
     fn filter(&self) -> io::Result<()> {
         let (also, at) = match self.place.1 {
-            Kind::Arp => (&[][..], ARP_SENDER_AT),
-            Kind::Advertisement => (&ADVERTISEMENT[..], TARGET_END_AT),
-            Kind::Echo => (&ECHO_REPLY[..], IPV4_FROM_AT),
+            FrameKind::Arp => (&[][..], ARP_SENDER_AT),
+            FrameKind::Advertisement => (&ADVERTISEMENT[..], TARGET_END_AT),
+            FrameKind::Echo => (&ECHO_REPLY[..], IPV4_FROM_AT),
         };
         self.socket.only(also, at, &self.values)
     }
 
-    fn read(&self, heard: &mut Vec<Heard>) {
+    fn read(&self, heard: &mut Vec<HeardFrame>) {
         let mut buffer = [0; FRAME_MAX];
         let (index, kind) = self.place;
         for _ in 0..FRAMES_PER_TURN {
             // An error tells of an interface that was switched off; what comes later counts.
             let Ok(Some(frame)) = self.socket.receive(&mut buffer) else { break };
             match kind {
-                Kind::Echo => heard.push(Heard::Echo(index, frame.to_vec())),
-                Kind::Arp | Kind::Advertisement => {
-                    heard.extend(neighbour::holder(frame).map(|it| Heard::Holder(index, it)));
+                FrameKind::Echo => heard.push(HeardFrame::Echo(index, frame.to_vec())),
+                FrameKind::Arp | FrameKind::Advertisement => {
+                    heard.extend(neighbour::holder(frame).map(|it| HeardFrame::Holder(index, it)));
                 }
             }
         }

@@ -6,54 +6,54 @@
 //! engine no longer vouches for their group.
 mod action;
 mod address;
+mod address_upkeep;
 mod announce;
-mod board;
 mod claim;
-mod data;
 pub mod drbd;
 mod environment;
-mod held;
-mod keeper;
+mod held_address;
 mod kill;
-mod learn;
 mod leftover;
 mod listeners;
 mod mount;
 mod native;
+mod neighbour_check;
 mod ocf;
 mod orders;
+mod output_reader;
 mod pacemaker;
-mod part;
+mod partial_change;
+mod preflight;
 mod promotable;
-mod ran;
-mod reader;
 mod recover;
 mod route;
 mod run;
+mod run_markers;
 mod script;
 mod source;
-mod survey;
+mod status;
+mod sync_hooks;
 mod watch;
 mod worker;
 
 #[cfg(test)]
 mod tests;
 
+pub use address_upkeep::AddressConflict;
 pub use announce::send as announce;
-pub use board::{Board, Health, Known};
-pub use data::Moment;
 pub use environment::environment;
-pub use keeper::Contest;
 pub use leftover::{Leftovers, is_same};
 pub use native::act;
 pub use ocf::described;
 pub use orders::Orders;
-pub use pacemaker::{Seen, answer};
-pub use part::{Parts, Step};
+pub use output_reader::read_on;
+pub use pacemaker::{CrmView, answer};
+pub use partial_change::{GroupChange, GroupChanger};
+pub use preflight::{missing, own_address, processes_of, refuse_own, started_at_boot};
 pub use promotable::Roles;
-pub use reader::read_on;
-pub use recover::Trouble;
-pub use survey::{missing, own_address, processes_of, refuse_own, started_at_boot};
+pub use recover::RepeatedFailure;
+pub use status::{ResourceHealth, ResourceStatus, ResourceTable};
+pub use sync_hooks::DataPhase;
 
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
@@ -87,7 +87,7 @@ pub struct JobResult {
 
 /// Whose resources they are.
 #[derive(Clone, Copy, Debug)]
-pub struct Who<'a> {
+pub struct NodeContext<'a> {
     /// This node's name, for the scripts' environment.
     pub node: &'a str,
     /// Heartbeat's directory, for the same.
@@ -98,14 +98,14 @@ pub struct Who<'a> {
 
 /// Owns the threads that start, stop and probe the groups.
 pub struct Resources {
-    slots: Vec<Arc<Slots>>,
-    shared: Arc<keeper::Shared>,
+    slots: Vec<Arc<WorkerSlots>>,
+    shared: Arc<address_upkeep::ResourcesShared>,
     threads: Vec<JoinHandle<()>>,
 }
 
 /// A job of a group's worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Job {
+enum WorkerJob {
     Start(JobId),
     Stop(JobId),
     Probe(JobId),
@@ -113,26 +113,26 @@ enum Job {
 
 /// What the engine wants of a worker: a stop, and the newest start or probe. Written without
 /// locks, so that no worker can ever hold up the engine.
-struct Slots {
+struct WorkerSlots {
     stop: AtomicU64,
     next: AtomicU64,
     quit: AtomicBool,
     wake: Wake,
     /// How a reload changes the group.
-    part: part::Desk,
+    part: partial_change::ChangeSlot,
     /// What people and checks have to say of its resources.
-    orders: orders::Desk,
+    orders: orders::OrderQueue,
 }
 
-impl Slots {
+impl WorkerSlots {
     fn new() -> io::Result<Self> {
-        Ok(Slots {
+        Ok(WorkerSlots {
             stop: AtomicU64::new(0),
             next: AtomicU64::new(0),
             quit: AtomicBool::new(false),
             wake: Wake::new()?,
-            part: part::Desk::default(),
-            orders: orders::Desk::default(),
+            part: partial_change::ChangeSlot::default(),
+            orders: orders::OrderQueue::default(),
         })
     }
 
@@ -142,16 +142,16 @@ impl Slots {
     }
 
     /// The job to do next; a stop comes first.
-    fn take(&self) -> Option<Job> {
+    fn take(&self) -> Option<WorkerJob> {
         let job = |word: u64| JobId(word as u32);
         match self.stop.swap(0, Ordering::Acquire) {
             0 => {}
-            word => return Some(Job::Stop(job(word))),
+            word => return Some(WorkerJob::Stop(job(word))),
         }
         match self.next.swap(0, Ordering::Acquire) {
             0 => None,
-            word if word >> KIND_SHIFT & 1 == 0 => Some(Job::Start(job(word))),
-            word => Some(Job::Probe(job(word))),
+            word if word >> KIND_SHIFT & 1 == 0 => Some(WorkerJob::Start(job(word))),
+            word => Some(WorkerJob::Probe(job(word))),
         }
     }
 
@@ -176,8 +176,8 @@ impl Resources {
     /// # Errors
     /// No sockets, descriptors or threads to be had.
     pub fn new(
-        groups: &[latido_config::Group],
-        who: Who<'_>,
+        groups: &[latido_config::GroupConfig],
+        who: NodeContext<'_>,
         vouch: Arc<[AtomicU64]>,
         report: impl Fn(JobResult) + Send + Sync + Clone + 'static,
     ) -> io::Result<Self> {
@@ -190,8 +190,8 @@ impl Resources {
     /// # Errors
     /// As [`new`](Self::new).
     pub fn with_priority(
-        groups: &[latido_config::Group],
-        who: Who<'_>,
+        groups: &[latido_config::GroupConfig],
+        who: NodeContext<'_>,
         vouch: Arc<[AtomicU64]>,
         report: impl Fn(JobResult) + Send + Sync + Clone + 'static,
         priority: Option<u8>,
@@ -202,13 +202,13 @@ impl Resources {
                 format!("{} groups, but only {} vouchers", groups.len(), vouch.len()),
             ));
         }
-        let shared = Arc::new(keeper::Shared::new(groups, who.rule, vouch)?);
+        let shared = Arc::new(address_upkeep::ResourcesShared::new(groups, who.rule, vouch)?);
         let mut all =
             Resources { slots: Vec::new(), shared: Arc::clone(&shared), threads: Vec::new() };
-        let mut keeper = keeper::Keeper::new(shared)?;
+        let mut keeper = address_upkeep::AddressKeeper::new(shared)?;
         all.spawn("keeper".into(), priority, move || keeper.run())?;
         for (group, id) in groups.iter().zip(GroupId::all()) {
-            let slots = Arc::new(Slots::new()?);
+            let slots = Arc::new(WorkerSlots::new()?);
             let mut worker = worker::Worker::new(
                 group.clone(),
                 id,
@@ -279,7 +279,7 @@ impl Resources {
     }
 
     /// Whoever decides which of two machines keeps an address that both have is told from now on.
-    pub fn tell_contests(&self, referee: impl Fn(Contest) + Send + Sync + 'static) {
+    pub fn tell_contests(&self, referee: impl Fn(AddressConflict) + Send + Sync + 'static) {
         // The first one stays: an engine has one.
         let _ = self.shared.referee.set(Box::new(referee));
     }
@@ -307,7 +307,7 @@ impl Resources {
     }
 
     /// Whoever moves groups hears from now on of resources that fail again and again.
-    pub fn tell_troubles(&self, listener: impl Fn(Trouble) + Send + Sync + 'static) {
+    pub fn tell_troubles(&self, listener: impl Fn(RepeatedFailure) + Send + Sync + 'static) {
         // The first one stays: an engine has one core.
         let _ = self.shared.listener.set(Box::new(listener));
     }
@@ -319,7 +319,7 @@ impl Resources {
     }
 
     /// What people are told of each resource.
-    pub fn board(&self) -> Board {
+    pub fn board(&self) -> ResourceTable {
         self.shared.board.clone()
     }
 

@@ -6,8 +6,8 @@ mod options;
 mod removal;
 mod table;
 
-use super::native::{Done, Found, Limit, Setting};
-use disk::Device;
+use super::native::{ActionDeadline, MountContext, NativeResult, NativeState};
+use disk::MountSource;
 use latido_config::Mount;
 use rustix::io::Errno;
 use rustix::mount::MountFlags;
@@ -16,7 +16,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
-use table::{Mounted, Table};
+use table::{MountTable, Mounted};
 
 /// How long a disk may take to appear: udev gives it its names a moment after DRBD has promoted it.
 const APPEARS: Duration = Duration::from_secs(5);
@@ -37,10 +37,10 @@ const BROKEN: [Errno; 8] = [
     Errno::BADMSG,
 ];
 
-pub(super) fn start(it: &Mount, setting: &Setting, limit: Limit) -> Done {
+pub(super) fn start(it: &Mount, setting: &MountContext, limit: ActionDeadline) -> NativeResult {
     let device = wait_for(&it.device, limit)?;
-    let table = Table::read()?;
-    let place = Place::new(it, Some(device), &table);
+    let table = MountTable::read()?;
+    let place = MountTarget::new(it, Some(device), &table);
     if place.find(&table).is_some() {
         println!("{} is mounted on {} already", it.device, it.directory.display());
         return place.check(&table);
@@ -59,7 +59,7 @@ pub(super) fn start(it: &Mount, setting: &Setting, limit: Limit) -> Done {
         println!("made the directory {there}");
     }
     match &place.device {
-        Some(Device::Disk(disk)) => {
+        Some(MountSource::Disk(disk)) => {
             if !place.is_part_of_another(setting, &table) {
                 refuse_shared(disk, &table)?;
                 prepare(disk, it)?;
@@ -70,24 +70,24 @@ pub(super) fn start(it: &Mount, setting: &Setting, limit: Limit) -> Done {
     }
 }
 
-pub(super) fn stop(it: &Mount, setting: &Setting, limit: Limit) -> Done {
-    let table = Table::read()?;
-    let place = Place::new(it, disk::find(&it.device), &table);
+pub(super) fn stop(it: &Mount, setting: &MountContext, limit: ActionDeadline) -> NativeResult {
+    let table = MountTable::read()?;
+    let place = MountTarget::new(it, disk::find(&it.device), &table);
     let whole = place.whole(setting, &table);
     removal::Removal::new(place, whole, limit).run()
 }
 
-pub(super) fn status(it: &Mount, setting: &Setting) -> Result<Found, String> {
-    let table = Table::read()?;
+pub(super) fn status(it: &Mount, setting: &MountContext) -> Result<NativeState, String> {
+    let table = MountTable::read()?;
     if !setting.ran && table.at(&table.name(&it.directory)).next().is_none() {
-        return Ok(Found::Stopped);
+        return Ok(NativeState::Stopped);
     }
-    let place = Place::new(it, disk::find(&it.device), &table);
+    let place = MountTarget::new(it, disk::find(&it.device), &table);
     if place.find(&table).is_some() {
-        return place.check(&table).map(|()| Found::Running);
+        return place.check(&table).map(|()| NativeState::Running);
     }
     match place.whole(setting, &table) {
-        None => Ok(Found::Stopped),
+        None => Ok(NativeState::Stopped),
         Some(one) => Err(format!(
             "{} is still mounted on {}, here or in a container",
             it.device,
@@ -97,24 +97,24 @@ pub(super) fn status(it: &Mount, setting: &Setting) -> Result<Found, String> {
 }
 
 /// What is to be mounted, and where.
-struct Place<'a> {
+struct MountTarget<'a> {
     wanted: &'a Mount,
     /// Without links on the way, as the kernel lists it.
     directory: PathBuf,
     /// `None`: a disk that is not there.
-    device: Option<Device>,
+    device: Option<MountSource>,
 }
 
-impl<'a> Place<'a> {
-    fn new(wanted: &'a Mount, device: Option<Device>, table: &Table) -> Place<'a> {
-        Place { wanted, directory: table.name(&wanted.directory), device }
+impl<'a> MountTarget<'a> {
+    fn new(wanted: &'a Mount, device: Option<MountSource>, table: &MountTable) -> MountTarget<'a> {
+        MountTarget { wanted, directory: table.name(&wanted.directory), device }
     }
 
-    fn find<'t>(&self, table: &'t Table) -> Option<&'t Mounted> {
+    fn find<'t>(&self, table: &'t MountTable) -> Option<&'t Mounted> {
         table.iter().find(|one| self.is_it(one, table))
     }
 
-    fn is_it(&self, one: &Mounted, table: &Table) -> bool {
+    fn is_it(&self, one: &Mounted, table: &MountTable) -> bool {
         if one.directory != self.directory {
             return false;
         }
@@ -123,18 +123,18 @@ impl<'a> Place<'a> {
             return true;
         }
         match &self.device {
-            Some(Device::Disk(path)) => is_of(one, path),
-            Some(Device::File(path)) => {
+            Some(MountSource::Disk(path)) => is_of(one, path),
+            Some(MountSource::File(path)) => {
                 let (major, minor) = source_of(one).and_then(disk::number).unwrap_or(one.disk);
                 let file = format!("/sys/dev/block/{major}:{minor}/loop/backing_file");
                 let image = std::fs::read_to_string(file).unwrap_or_default();
                 std::fs::canonicalize(path).is_ok_and(|path| path == Path::new(image.trim_end()))
             }
-            Some(Device::Directory(path)) => {
+            Some(MountSource::Directory(path)) => {
                 part_shown_by(path, table) == Some((one.disk, one.root.clone()))
             }
             // Those show what their program likes.
-            Some(Device::Elsewhere) => one.fs.starts_with("fuse"),
+            Some(MountSource::Elsewhere) => one.fs.starts_with("fuse"),
             // It has gone while it was mounted.
             None => shown.starts_with("/dev") && !shown.exists(),
         }
@@ -142,8 +142,8 @@ impl<'a> Place<'a> {
 
     /// Whether its disk is mounted for the machine itself, or by an earlier mount of the group.
     /// Then this is one more part of it, such as a subvolume of btrfs, and the rest is not its own.
-    fn is_part_of_another(&self, setting: &Setting, table: &Table) -> bool {
-        let Some(Device::Disk(disk)) = &self.device else { return false };
+    fn is_part_of_another(&self, setting: &MountContext, table: &MountTable) -> bool {
+        let Some(MountSource::Disk(disk)) = &self.device else { return false };
         let earlier: Vec<PathBuf> = setting.before.iter().map(|dir| table.name(dir)).collect();
         table.iter().any(|one| {
             let system = one.is_anonymous() && one.directory == Path::new("/");
@@ -153,15 +153,15 @@ impl<'a> Place<'a> {
 
     /// A mount of the file system, if a stop must unmount all of them: the disk may belong to
     /// another node next. That still holds when its own directory is unmounted already.
-    fn whole(&self, setting: &Setting, table: &Table) -> Option<Mounted> {
+    fn whole(&self, setting: &MountContext, table: &MountTable) -> Option<Mounted> {
         if self.is_part_of_another(setting, table) {
             return None;
         }
         let one = match (self.find(table), &self.device) {
-            (_, Some(Device::Directory(_) | Device::Elsewhere)) => return None,
+            (_, Some(MountSource::Directory(_) | MountSource::Elsewhere)) => return None,
             (Some(one), _) => one.clone(),
-            (None, Some(Device::Disk(disk))) if setting.ran => {
-                let first = |table: &Table| table.iter().find(|one| is_of(one, disk)).cloned();
+            (None, Some(MountSource::Disk(disk))) if setting.ran => {
+                let first = |table: &MountTable| table.iter().find(|one| is_of(one, disk)).cloned();
                 first(table).or_else(|| first(&holders::elsewhere(|one| is_of(one, disk))?.1))?
             }
             (None, _) => return None,
@@ -172,7 +172,7 @@ impl<'a> Place<'a> {
     }
 
     /// Whether what is mounted there can be used.
-    fn check(&self, table: &Table) -> Done {
+    fn check(&self, table: &MountTable) -> NativeResult {
         let Some(one) = self.find(table) else { return Ok(()) };
         let (there, source) = (self.directory.display(), &one.source);
         if let Some(over) = table.at(&self.directory).find(|over| over.is_on(one)) {
@@ -223,7 +223,7 @@ fn is_of(one: &Mounted, path: &Path) -> bool {
 }
 
 /// Which part of which disk a directory is: a mount by `bind` shows the same.
-fn part_shown_by(path: &Path, table: &Table) -> Option<((u32, u32), PathBuf)> {
+fn part_shown_by(path: &Path, table: &MountTable) -> Option<((u32, u32), PathBuf)> {
     let path = std::fs::canonicalize(path).ok()?;
     let id = holders::mount_of(&path)?;
     let below = table.iter().find(|one| one.id == id)?;
@@ -231,7 +231,7 @@ fn part_shown_by(path: &Path, table: &Table) -> Option<((u32, u32), PathBuf)> {
     Some((below.disk, below.root.join(rest)))
 }
 
-fn wait_for(name: &str, limit: Limit) -> Result<Device, String> {
+fn wait_for(name: &str, limit: ActionDeadline) -> Result<MountSource, String> {
     let end = Instant::now() + APPEARS.min(limit.left() / 2);
     loop {
         if let Some(device) = disk::find(name) {
@@ -248,7 +248,7 @@ fn wait_for(name: &str, limit: Limit) -> Result<Device, String> {
 
 /// Two mounts of one disk would be two lives of it: the one that Latido does not know goes on when
 /// the disk belongs to another node.
-fn refuse_shared(disk: &Path, table: &Table) -> Done {
+fn refuse_shared(disk: &Path, table: &MountTable) -> NativeResult {
     match table.iter().find(|one| is_of(one, disk)) {
         None => Ok(()),
         Some(one) => Err(format!(
@@ -261,7 +261,7 @@ fn refuse_shared(disk: &Path, table: &Table) -> Done {
 }
 
 /// Checks the disk if that is wanted.
-fn prepare(disk: &Path, it: &Mount) -> Done {
+fn prepare(disk: &Path, it: &Mount) -> NativeResult {
     if it.fsck {
         return disk::check(disk, it.fs.as_deref());
     }
@@ -274,7 +274,7 @@ fn prepare(disk: &Path, it: &Mount) -> Done {
     Ok(())
 }
 
-fn mount_disk(disk: &Path, it: &Mount, directory: &Path) -> Done {
+fn mount_disk(disk: &Path, it: &Mount, directory: &Path) -> NativeResult {
     let found = match &it.fs {
         Some(fs) => Some(fs.as_str()),
         None => disk::type_of(disk).map_err(|error| refusal(disk, "file system", &error))?,
@@ -334,7 +334,7 @@ fn refusal(disk: &Path, fs: &str, error: &io::Error) -> String {
 fn is_mounted_soon(directory: &Path) -> Result<bool, String> {
     let end = Instant::now() + SHOWS;
     loop {
-        let table = Table::read()?;
+        let table = MountTable::read()?;
         // An automount point is not the file system itself.
         let mounted = table.at(&table.name(directory)).any(|one| one.fs != "autofs");
         if mounted || Instant::now() >= end {
@@ -345,7 +345,7 @@ fn is_mounted_soon(directory: &Path) -> Result<bool, String> {
 }
 
 /// For servers, images, directories, and types with a program of their own.
-fn mount_by_program(it: &Mount, directory: &Path) -> Done {
+fn mount_by_program(it: &Mount, directory: &Path) -> NativeResult {
     let mut command = Command::new("mount");
     if let Some(fs) = &it.fs {
         command.args(["-t", fs]);

@@ -4,7 +4,7 @@
 //! a disk that hangs must not hold up the worker, which has to notice that the time is over. So to
 //! the worker they are programs like any other, and what they print goes to the log.
 use super::{drbd, mount, route, source};
-use latido_config::{Kind, Mount, Route};
+use latido_config::{Mount, ResourceSpec, Route};
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ const STOPPED: u8 = 3;
 /// What the process is about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Native {
-    Mount(Mount, Setting),
+    Mount(Mount, MountContext),
     Drbd(String),
     Route(Route),
     Source(IpAddr),
@@ -29,7 +29,7 @@ pub(super) enum Native {
 
 /// What a mount must know besides its own keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Setting {
+pub(super) struct MountContext {
     /// The directories of the mounts that stand before it in its group.
     pub(super) before: Vec<PathBuf>,
     /// It was mounted here, and no stop has succeeded since.
@@ -38,22 +38,22 @@ pub(super) struct Setting {
 
 /// Whether it is there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Found {
+pub(super) enum NativeState {
     Running,
     Stopped,
 }
 
 /// What came of an action; the text says what is wrong, and what to do.
-pub(super) type Done = Result<(), String>;
+pub(super) type NativeResult = Result<(), String>;
 
 /// When an action must have ended.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Limit(Instant);
+pub(super) struct ActionDeadline(Instant);
 
-impl Limit {
+impl ActionDeadline {
     /// So long from now.
-    pub(super) fn within(span: Duration) -> Limit {
-        Limit(Instant::now() + span)
+    pub(super) fn within(span: Duration) -> ActionDeadline {
+        ActionDeadline(Instant::now() + span)
     }
 
     /// What is left until then.
@@ -64,12 +64,12 @@ impl Limit {
 
 impl Native {
     /// Of a kind that needs no script.
-    pub(super) fn of(kind: &Kind) -> Option<Native> {
+    pub(super) fn of(kind: &ResourceSpec) -> Option<Native> {
         Some(match kind {
-            Kind::Mount(mount) => Native::Mount(mount.clone(), Setting::default()),
-            Kind::Drbd(name) => Native::Drbd(name.clone()),
-            Kind::Route(route) => Native::Route(route.clone()),
-            Kind::Source(address) => Native::Source(*address),
+            ResourceSpec::Mount(mount) => Native::Mount(mount.clone(), MountContext::default()),
+            ResourceSpec::Drbd(name) => Native::Drbd(name.clone()),
+            ResourceSpec::Route(route) => Native::Route(route.clone()),
+            ResourceSpec::Source(address) => Native::Source(*address),
             _ => return None,
         })
     }
@@ -83,8 +83,8 @@ impl Native {
         command
     }
 
-    fn act(&self, action: &str, limit: Limit) -> Result<u8, String> {
-        let done = |done: Done| done.map(|()| DONE);
+    fn act(&self, action: &str, limit: ActionDeadline) -> Result<u8, String> {
+        let done = |done: NativeResult| done.map(|()| DONE);
         match (action, self) {
             ("start", Native::Mount(it, setting)) => done(mount::start(it, setting, limit)),
             ("start", Native::Drbd(name)) => done(drbd::start(name, limit)),
@@ -101,7 +101,7 @@ impl Native {
                     Native::Route(route) => route::status(route),
                     Native::Source(address) => source::status(*address),
                 };
-                found.map(|found| if found == Found::Running { DONE } else { STOPPED })
+                found.map(|found| if found == NativeState::Running { DONE } else { STOPPED })
             }
             (other, _) => Err(format!("there is no action {other}")),
         }
@@ -113,7 +113,7 @@ impl Native {
 pub fn act(action: &str) -> u8 {
     let text = std::env::var(VARIABLE).unwrap_or_default();
     let seconds = std::env::var("LATIDO_TIMEOUT").ok().and_then(|text| text.parse().ok());
-    let limit = Limit::within(Duration::from_secs(seconds.unwrap_or(60)));
+    let limit = ActionDeadline::within(Duration::from_secs(seconds.unwrap_or(60)));
     let native: Result<Native, String> = serde_json::from_str(&text)
         .map_err(|_| "this command is for Latido's own use: see `latido --help`".to_owned());
     match native.and_then(|native| native.act(action, limit)) {

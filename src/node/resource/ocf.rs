@@ -3,10 +3,10 @@
 //! The resource agent API 1.1 (github.com/ClusterLabs/OCF-spec), and what Pacemaker tells agents
 //! besides: those of Debian's `resource-agents` rely on both.
 use super::JobResult;
-use super::script::{Program, State};
+use super::script::{ScriptKind, ScriptStatus};
 use super::worker::Worker;
 use latido_config::{Ocf, name_hash, suggest};
-use latido_platform::process::{End, printed_by};
+use latido_platform::process::{ChildExit, printed_by};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -90,13 +90,13 @@ impl Agent {
 
     /// What a status means. Only 7 says that it is stopped. An agent that misses a tool ends with 5
     /// without looking at its resource.
-    pub(super) fn state(&self, end: End) -> State {
+    pub(super) fn state(&self, end: ChildExit) -> ScriptStatus {
         match end {
-            End::Exited(0 | DEGRADED) if self.ocf.promotable => State::Unpromoted,
-            End::Exited(0 | DEGRADED | PROMOTED | DEGRADED_PROMOTED) => State::Running,
-            End::Exited(NOT_RUNNING) => State::Stopped,
-            End::Exited(NOT_INSTALLED) => State::Unknown,
-            End::Exited(_) | End::Signalled(_) => State::Failed,
+            ChildExit::Exited(0 | DEGRADED) if self.ocf.promotable => ScriptStatus::Unpromoted,
+            ChildExit::Exited(0 | DEGRADED | PROMOTED | DEGRADED_PROMOTED) => ScriptStatus::Running,
+            ChildExit::Exited(NOT_RUNNING) => ScriptStatus::Stopped,
+            ChildExit::Exited(NOT_INSTALLED) => ScriptStatus::Unknown,
+            ChildExit::Exited(_) | ChildExit::Signalled(_) => ScriptStatus::Failed,
         }
     }
 
@@ -114,8 +114,8 @@ impl Agent {
 }
 
 /// The end of an agent in words, and what it printed last.
-pub(super) fn explain(end: End, last: &str) -> String {
-    let End::Exited(code) = end else { return last.to_owned() };
+pub(super) fn explain(end: ChildExit, last: &str) -> String {
+    let ChildExit::Exited(code) = end else { return last.to_owned() };
     let words = match code {
         2 => "its parameters make no sense to it",
         3 => "it does not know this action",
@@ -147,11 +147,11 @@ impl<R: Fn(JobResult)> Worker<R> {
     pub(super) fn tell_agent(
         &self,
         mut command: Command,
-        program: &Program,
+        program: &ScriptKind,
         watched: Option<usize>,
         limit: Duration,
     ) -> Command {
-        let Program::Agent(agent) = program else { return command };
+        let ScriptKind::Agent(agent) = program else { return command };
         // It is there since the boot, except where the agents were installed just now.
         let _ = std::fs::create_dir_all(STATE);
         let instance = agent.instance(&self.group.name);
@@ -202,21 +202,21 @@ mod tests {
     fn an_exit_code_says_how_it_is() {
         let (plain, promotable) = (agent(&[], false), agent(&[], true));
         for (code, alone, promoted) in [
-            (0, State::Running, State::Unpromoted),
-            (8, State::Running, State::Running),
-            (9, State::Failed, State::Failed),
-            (7, State::Stopped, State::Stopped),
-            (5, State::Unknown, State::Unknown),
-            (1, State::Failed, State::Failed),
-            (190, State::Running, State::Unpromoted),
-            (191, State::Running, State::Running),
+            (0, ScriptStatus::Running, ScriptStatus::Unpromoted),
+            (8, ScriptStatus::Running, ScriptStatus::Running),
+            (9, ScriptStatus::Failed, ScriptStatus::Failed),
+            (7, ScriptStatus::Stopped, ScriptStatus::Stopped),
+            (5, ScriptStatus::Unknown, ScriptStatus::Unknown),
+            (1, ScriptStatus::Failed, ScriptStatus::Failed),
+            (190, ScriptStatus::Running, ScriptStatus::Unpromoted),
+            (191, ScriptStatus::Running, ScriptStatus::Running),
         ] {
-            assert_eq!(plain.state(End::Exited(code)), alone, "{code}");
-            assert_eq!(promotable.state(End::Exited(code)), promoted, "{code}, promotable");
+            assert_eq!(plain.state(ChildExit::Exited(code)), alone, "{code}");
+            assert_eq!(promotable.state(ChildExit::Exited(code)), promoted, "{code}, promotable");
         }
-        let why = explain(End::Exited(5), "ERROR: couldn't find command: nginx");
+        let why = explain(ChildExit::Exited(5), "ERROR: couldn't find command: nginx");
         assert!(why.contains("not installed") && why.ends_with("couldn't find command: nginx"));
-        assert_eq!(explain(End::Exited(1), "ERROR: no"), "no");
+        assert_eq!(explain(ChildExit::Exited(1), "ERROR: no"), "no");
     }
 
     #[test]

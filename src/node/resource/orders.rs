@@ -1,8 +1,8 @@
 //! What people and checks have to say of single resources, handed to the group's worker.
-use super::board::Health;
-use super::keeper::Shared;
+use super::address_upkeep::ResourcesShared;
+use super::status::ResourceHealth;
 use super::worker::Worker;
-use super::{JobResult, Resources, Slots};
+use super::{JobResult, Resources, WorkerSlots};
 use latido_core::id::GroupId;
 use latido_platform::thread::lock;
 use std::collections::VecDeque;
@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 const WAITING_MAX: usize = 64;
 
 /// One of them. The numbers are those of resources in their group.
-pub(super) enum Order {
+pub(super) enum ResourceOrder {
     Restart(usize),
     Clear(usize),
     /// A check has failed, for this reason, or is well again.
@@ -27,13 +27,13 @@ pub(super) enum Order {
 }
 
 /// Where a worker finds them. The engine never looks here, so a lock will do.
-pub(super) type Desk = Mutex<VecDeque<Order>>;
+pub(super) type OrderQueue = Mutex<VecDeque<ResourceOrder>>;
 
 /// Hands them over; not for the engine's thread.
 #[derive(Clone)]
 pub struct Orders {
-    slots: Vec<Arc<Slots>>,
-    shared: Arc<Shared>,
+    slots: Vec<Arc<WorkerSlots>>,
+    shared: Arc<ResourcesShared>,
 }
 
 impl std::fmt::Debug for Orders {
@@ -52,12 +52,12 @@ impl Resources {
 impl Orders {
     /// Stops a resource that runs here, with what depends on it, and starts it again.
     pub fn restart(&self, group: GroupId, resource: usize) {
-        self.give(group, Order::Restart(resource));
+        self.give(group, ResourceOrder::Restart(resource));
     }
 
     /// Forgets how often it has failed.
     pub fn clear(&self, group: GroupId, resource: usize) {
-        self.give(group, Order::Clear(resource));
+        self.give(group, ResourceOrder::Clear(resource));
     }
 
     /// A check of a resource has failed so often that it counts, for this reason; or is well again.
@@ -69,7 +69,7 @@ impl Orders {
         check: usize,
         failed: Option<String>,
     ) {
-        self.give(group, Order::Checked { resource, run, check, failed });
+        self.give(group, ResourceOrder::Checked { resource, run, check, failed });
     }
 
     /// Whether nothing is to be done about what fails.
@@ -78,7 +78,7 @@ impl Orders {
         self.slots.iter().for_each(|slots| slots.wake.set());
     }
 
-    pub(super) fn give(&self, group: GroupId, order: Order) {
+    pub(super) fn give(&self, group: GroupId, order: ResourceOrder) {
         let Some(slots) = self.slots.get(group.index()) else { return };
         let mut waiting = lock(&slots.orders);
         if waiting.len() >= WAITING_MAX {
@@ -97,7 +97,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             let order = lock(&self.slots.orders).pop_front();
             let Some(order) = order else { return };
             match order {
-                Order::Restart(index) if self.up && index < self.watched.len() => {
+                ResourceOrder::Restart(index) if self.up && index < self.watched.len() => {
                     let label = self.label(&self.group.resources[index]);
                     log::info!(target: "resource", "{label}: somebody wants it started again");
                     let first = self.waits(index).unwrap_or(index);
@@ -108,25 +108,27 @@ impl<R: Fn(JobResult)> Worker<R> {
                         Err(why) => self.failed(first, &why),
                     }
                 }
-                Order::Clear(index) if index < self.watched.len() => {
+                ResourceOrder::Clear(index) if index < self.watched.len() => {
                     self.watched[index].restarts = Default::default();
                     self.shared.board.clear((self.id.index(), index));
                     if self.up && self.waits(index).is_none() {
                         // What stands behind it was not watched, either, while it had failed.
                         for place in index..self.watched.len() {
                             self.watched[place].begin(&self.group.resources[place].monitoring);
-                            self.board(place, Health::Runs);
+                            self.board(place, ResourceHealth::Runs);
                         }
                     }
                 }
-                Order::Checked { resource, run, check, failed }
+                ResourceOrder::Checked { resource, run, check, failed }
                     if self.watched.get(resource).is_some_and(|watched| watched.run == run) =>
                 {
                     self.take_check(resource, check, failed);
                 }
-                Order::Roles(roles) => self.take_roles(roles),
+                ResourceOrder::Roles(roles) => self.take_roles(roles),
                 // It does not run here, is not there any more, or was started anew meanwhile.
-                Order::Restart(_) | Order::Clear(_) | Order::Checked { .. } => {}
+                ResourceOrder::Restart(_)
+                | ResourceOrder::Clear(_)
+                | ResourceOrder::Checked { .. } => {}
             }
         }
     }
@@ -145,7 +147,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         match failed {
             Some(why) => self.failed(index, &why),
             // It was left alone because of a maintenance, and has recovered.
-            None if before.is_some() && answers => self.board(index, Health::Runs),
+            None if before.is_some() && answers => self.board(index, ResourceHealth::Runs),
             None => {}
         }
     }

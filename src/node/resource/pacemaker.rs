@@ -4,9 +4,9 @@
 //! called it acts like `crm_attribute`, `crm_mon` and the others, as far as the agents of Debian's
 //! `resource-agents` and DRBD's need it. What they note stays on this node; where the groups run
 //! the engine has written down, so nobody waits for it here.
-use super::keeper::Shared;
+use super::address_upkeep::ResourcesShared;
 use super::lock;
-use latido_config::{NewFile, Outlives, replace_file};
+use latido_config::{Durability, NewFile, replace_file};
 use rustix::system::uname;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
@@ -35,14 +35,14 @@ const NO_SUCH: u8 = 105;
 
 /// Where everything runs, as agents are told it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Seen {
+pub struct CrmView {
     /// The nodes, and whether each is there.
     pub nodes: Vec<(String, bool)>,
     /// The groups that run, each with the node where it does.
     pub groups: Vec<(String, String)>,
 }
 
-impl Seen {
+impl CrmView {
     /// Writes it down for the agents of this runtime directory.
     ///
     /// # Errors
@@ -51,10 +51,10 @@ impl Seen {
         let place = place(runtime);
         std::fs::create_dir_all(&place)?;
         let text = serde_json::to_vec(self)?;
-        replace_file(&place.join(CLUSTER), &text, 0o644, Outlives::Process)
+        replace_file(&place.join(CLUSTER), &text, 0o644, Durability::Process)
     }
 
-    fn read(place: &Path) -> Seen {
+    fn read(place: &Path) -> CrmView {
         // Before the engine has written it nobody knows anything.
         let text = std::fs::read(place.join(CLUSTER)).unwrap_or_default();
         serde_json::from_slice(&text).unwrap_or_default()
@@ -70,7 +70,7 @@ fn place(runtime: &Path) -> PathBuf {
     runtime.join("agents")
 }
 
-impl Shared {
+impl ResourcesShared {
     /// The directory with Pacemaker's names for this program, made if it is not there, and the
     /// variable by which they find the rest; `None`: there is no runtime directory.
     pub(super) fn tools(&self) -> Option<(PathBuf, (&'static str, PathBuf))> {
@@ -114,12 +114,12 @@ pub fn answer(called: &str, args: &[String]) -> Option<u8> {
         name if name.is_empty() => uname().nodename().to_string_lossy().into_owned(),
         name => name,
     };
-    let call = Call {
+    let call = CrmCall {
         tool,
-        given: Given::read(tool, args),
+        given: CrmArgs::read(tool, args),
         group: variable("LATIDO_GROUP"),
         instance: variable("OCF_RESOURCE_INSTANCE"),
-        seen: Seen::read(Path::new(&place)),
+        seen: CrmView::read(Path::new(&place)),
         notes: Path::new(&place).join("attributes"),
         me,
     };
@@ -137,15 +137,15 @@ pub fn answer(called: &str, args: &[String]) -> Option<u8> {
 
 /// What was asked for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Given {
+struct CrmArgs {
     /// Options without a value, by their letters.
     flags: Vec<char>,
     /// The others.
     values: Vec<(char, String)>,
 }
 
-impl Given {
-    fn read(tool: &str, args: &[String]) -> Given {
+impl CrmArgs {
+    fn read(tool: &str, args: &[String]) -> CrmArgs {
         // Long names: the same letters in all of them, but for the query of attrd_updater.
         const LONG: [(&str, char); 24] = [
             ("name", 'n'),
@@ -180,7 +180,7 @@ impl Given {
             "crm_resource" => "rNU",
             _ => "",
         };
-        let mut given = Given::default();
+        let mut given = CrmArgs::default();
         let mut args = args.iter();
         while let Some(arg) = args.next() {
             if let Some(long) = arg.strip_prefix("--") {
@@ -223,22 +223,22 @@ impl Given {
 }
 
 /// One call of such a command.
-struct Call {
+struct CrmCall {
     tool: &'static str,
-    given: Given,
+    given: CrmArgs,
     group: String,
     instance: String,
-    seen: Seen,
+    seen: CrmView,
     /// A file for each attribute.
     notes: PathBuf,
     me: String,
 }
 
 /// What it prints, or its exit code and why.
-type Answer = Result<String, (u8, String)>;
+type CrmResult = Result<String, (u8, String)>;
 
-impl Call {
-    fn answer(&self) -> Answer {
+impl CrmCall {
+    fn answer(&self) -> CrmResult {
         match self.tool {
             "crm_attribute" | "crm_master" | "attrd_updater" => self.attribute(),
             "crm_node" => Ok(self.nodes()),
@@ -250,7 +250,7 @@ impl Call {
         }
     }
 
-    fn attribute(&self) -> Answer {
+    fn attribute(&self) -> CrmResult {
         let given = &self.given;
         let master = self.tool == "crm_master" || self.tool == "crm_attribute" && given.has('p');
         let name = match given.value('n') {
@@ -285,7 +285,7 @@ impl Call {
             std::fs::create_dir_all(&self.notes).map_err(failed)?;
             // Two agents may be at work at the same time.
             let new = NewFile::write(&file, value.as_bytes(), 0o644).map_err(failed)?;
-            new.replace(Outlives::Process).map_err(failed)?;
+            new.replace(Durability::Process).map_err(failed)?;
             return Ok(String::new());
         }
         let noted = std::fs::read_to_string(&file).ok();
@@ -377,15 +377,15 @@ mod tests {
     use super::*;
 
     /// Calls of one agent, which has its own directory.
-    struct Agent(PathBuf, Seen);
+    struct Agent(PathBuf, CrmView);
 
     impl Agent {
-        fn ask(&self, line: &str) -> Answer {
+        fn ask(&self, line: &str) -> CrmResult {
             let mut words = line.split(' ').map(str::to_owned);
             let tool = words.next().expect("a command");
             let tool = TOOLS.into_iter().find(|known| *known == tool).expect("one of them");
-            let given = Given::read(tool, &words.collect::<Vec<_>>());
-            let call = Call {
+            let given = CrmArgs::read(tool, &words.collect::<Vec<_>>());
+            let call = CrmCall {
                 tool,
                 given,
                 group: "db".into(),
@@ -406,8 +406,8 @@ mod tests {
     #[test]
     fn agents_find_what_they_look_for() {
         let dir = std::env::temp_dir().join(format!("latido-pacemaker-{}", std::process::id()));
-        let mut agent = Agent(dir.clone(), Seen::default());
-        let missing = |answer: Answer| matches!(answer, Err((NO_SUCH, _)));
+        let mut agent = Agent(dir.clone(), CrmView::default());
+        let missing = |answer: CrmResult| matches!(answer, Err((NO_SUCH, _)));
         // Stateful, by way of ocf_promotion_score.
         assert_eq!(agent.says("crm_attribute -p -v 10"), "");
         // redis, and DRBD's.
@@ -433,7 +433,7 @@ mod tests {
         let line = "crm_attribute --type crm_config --name redis_REPL_INFO -s redis_replication";
         agent.says(&format!("{line} -v pi -q"));
         assert_eq!(agent.says(&format!("{line} --query -q")), "pi\n");
-        agent.1 = Seen {
+        agent.1 = CrmView {
             nodes: vec![("pi".into(), true), ("laptop".into(), true)],
             groups: vec![("db".into(), "laptop".into())],
         };

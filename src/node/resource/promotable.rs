@@ -5,15 +5,15 @@
 //! goes on. This file keeps it running on the nodes without the group, and stops it there when the
 //! daemon ends in order, or the group is stopped on all nodes.
 use super::JobResult;
-use super::action::Broken;
-use super::board::Health;
-use super::orders::{Order, Orders};
-use super::script::{Program, State};
-use super::watch::News;
-use super::worker::{Abort, Worker};
-use latido_config::{Kind, Resource};
+use super::action::ActionError;
+use super::orders::{Orders, ResourceOrder};
+use super::script::{ScriptKind, ScriptStatus};
+use super::status::ResourceHealth;
+use super::watch::StatusResult;
+use super::worker::{ScriptAbort, Worker};
+use latido_config::{Resource, ResourceSpec};
 use latido_core::id::GroupId;
-use latido_platform::process::End;
+use latido_platform::process::ChildExit;
 use log::{error, info, warn};
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -58,7 +58,7 @@ impl Unpromoted {
 impl Orders {
     /// Where the promotable resources of a group run.
     pub fn tell_roles(&self, group: GroupId, roles: Roles) {
-        self.give(group, Order::Roles(roles));
+        self.give(group, ResourceOrder::Roles(roles));
     }
 }
 
@@ -78,14 +78,14 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         index: usize,
-        program: &Program,
+        program: &ScriptKind,
         end: Instant,
     ) -> Result<(), String> {
         if !program.is_promotable() {
             return Ok(());
         }
-        match self.act(label, Some(index), program, "promote", end, Abort::OnStop) {
-            Ok(ran) if ran.end == End::Exited(0) => {
+        match self.act(label, Some(index), program, "promote", end, ScriptAbort::OnStop) {
+            Ok(ran) if ran.end == ChildExit::Exited(0) => {
                 info!(target: "resource", "{label}: promoted");
                 Ok(())
             }
@@ -99,13 +99,15 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         index: Option<usize>,
-        program: &Program,
+        program: &ScriptKind,
         end: Instant,
-        abort: Abort,
+        abort: ScriptAbort,
     ) -> bool {
         match self.act(label, index, program, "demote", end, abort) {
-            Ok(ran) if ran.end == End::Exited(0) => info!(target: "resource", "{label}: demoted"),
-            Ok(ran) if ran.end == End::Exited(NOT_RUNNING) => {}
+            Ok(ran) if ran.end == ChildExit::Exited(0) => {
+                info!(target: "resource", "{label}: demoted")
+            }
+            Ok(ran) if ran.end == ChildExit::Exited(NOT_RUNNING) => {}
             Ok(ran) => {
                 warn!(target: "resource", "{label}: is stopped: its demotion {ran}");
                 return false;
@@ -170,17 +172,17 @@ impl<R: Fn(JobResult)> Worker<R> {
     fn notify(&mut self, index: usize, node: &str) {
         let resource = self.group.resources[index].clone();
         let label = self.label(&resource);
-        let Ok(program) = Program::locate(&resource.kind) else { return };
+        let Ok(program) = ScriptKind::locate(&resource.kind) else { return };
         let end = Instant::now() + resource.start_timeout;
         self.unpromoted.notice = Some(node.to_owned());
-        let ran = self.act(&label, Some(index), &program, "notify", end, Abort::OnJob);
+        let ran = self.act(&label, Some(index), &program, "notify", end, ScriptAbort::OnJob);
         self.unpromoted.notice = None;
         match ran {
-            Ok(ran) if ran.end == End::Exited(0) => {}
-            Ok(ran) if ran.end == End::Exited(UNKNOWN_ACTION) => {
+            Ok(ran) if ran.end == ChildExit::Exited(0) => {}
+            Ok(ran) if ran.end == ChildExit::Exited(UNKNOWN_ACTION) => {
                 self.unpromoted.deaf.insert(index);
             }
-            Err(Broken::Aborted) => {}
+            Err(ActionError::Aborted) => {}
             Ok(ran) => warn!(target: "resource", "{label}: told that {node} has it: {ran}"),
             Err(why) => warn!(target: "resource", "{label}: told that {node} has it: {why}"),
         }
@@ -188,7 +190,7 @@ impl<R: Fn(JobResult)> Worker<R> {
 
     pub(super) fn is_promotable(&self, index: usize) -> bool {
         let kind = self.group.resources.get(index).map(|resource| &resource.kind);
-        matches!(kind, Some(Kind::Ocf(ocf)) if ocf.promotable)
+        matches!(kind, Some(ResourceSpec::Ocf(ocf)) if ocf.promotable)
     }
 
     /// Looks after one while its group does not run here.
@@ -209,13 +211,15 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         let why = match self.news(index) {
             None => return,
-            Some(News::Unpromoted) => {
+            Some(StatusResult::Unpromoted) => {
                 self.watched[index].restarts.settle();
                 self.look_for_heads(index);
-                return self.board(index, Health::Unpromoted);
+                return self.board(index, ResourceHealth::Unpromoted);
             }
-            Some(News::Runs) => "it is promoted, and its group does not run here".to_owned(),
-            Some(News::Stopped(why) | News::Failed(why)) => why,
+            Some(StatusResult::Runs) => {
+                "it is promoted, and its group does not run here".to_owned()
+            }
+            Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why,
         };
         self.unpromoted_failed(index, &why);
     }
@@ -227,7 +231,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         self.unpromoted.settled.remove(&index);
         self.watched[index].rest();
         self.watched[index].restarts.next(&monitoring, Instant::now());
-        self.board(index, Health::Failed(why.to_owned()));
+        self.board(index, ResourceHealth::Failed(why.to_owned()));
     }
 
     /// Has it run here, or not.
@@ -237,7 +241,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         let done = if wanted {
             self.start_unpromoted(&label, index, &resource)
         } else {
-            self.stop_unpromoted(&label, index, &resource, Abort::OnJob)
+            self.stop_unpromoted(&label, index, &resource, ScriptAbort::OnJob)
         };
         match done {
             Ok(()) => {
@@ -245,10 +249,10 @@ impl<R: Fn(JobResult)> Worker<R> {
                 self.watched[index].restarts.succeeded();
                 if !wanted {
                     self.watched[index].rest();
-                    return self.board(index, Health::Stopped);
+                    return self.board(index, ResourceHealth::Stopped);
                 }
                 self.watched[index].begin(&resource.monitoring);
-                self.board(index, Health::Unpromoted);
+                self.board(index, ResourceHealth::Unpromoted);
                 let promoted = self.unpromoted.told.as_ref().and_then(|it| it.promoted.clone());
                 if let Some(node) = promoted {
                     self.notify(index, &node);
@@ -266,17 +270,17 @@ impl<R: Fn(JobResult)> Worker<R> {
         index: usize,
         resource: &Resource,
     ) -> Result<(), String> {
-        let program = Program::locate(&resource.kind)?;
+        let program = ScriptKind::locate(&resource.kind)?;
         let end = Instant::now() + resource.start_timeout;
         match self.unpromoted_state(label, &program)? {
-            State::Unpromoted => return Ok(()),
-            State::Running | State::Failed => {
-                self.stop_unpromoted(label, index, resource, Abort::OnJob)?;
+            ScriptStatus::Unpromoted => return Ok(()),
+            ScriptStatus::Running | ScriptStatus::Failed => {
+                self.stop_unpromoted(label, index, resource, ScriptAbort::OnJob)?;
             }
-            State::Stopped | State::Unknown => {}
+            ScriptStatus::Stopped | ScriptStatus::Unknown => {}
         }
-        match self.act(label, Some(index), &program, "start", end, Abort::OnJob) {
-            Ok(ran) if ran.end == End::Exited(0) => {
+        match self.act(label, Some(index), &program, "start", end, ScriptAbort::OnJob) {
+            Ok(ran) if ran.end == ChildExit::Exited(0) => {
                 info!(target: "resource", "{label}: started, and waits for its promotion");
                 Ok(())
             }
@@ -290,19 +294,20 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         index: usize,
         resource: &Resource,
-        abort: Abort,
+        abort: ScriptAbort,
     ) -> Result<(), String> {
-        let program = Program::locate(&resource.kind)?;
+        let program = ScriptKind::locate(&resource.kind)?;
         let end = Instant::now() + resource.stop_timeout;
         let state = self.status(label, &program, Instant::now() + STATUS_LIMIT, abort);
         match state {
-            Ok(State::Stopped) => return Ok(()),
-            Ok(State::Unknown) if !self.has_run(resource) => return Ok(()),
-            Ok(State::Running) => _ = self.demote(label, None, &program, end, abort),
-            Ok(State::Unpromoted | State::Failed | State::Unknown) | Err(_) => {}
+            Ok(ScriptStatus::Stopped) => return Ok(()),
+            Ok(ScriptStatus::Unknown) if !self.has_run(resource) => return Ok(()),
+            Ok(ScriptStatus::Running) => _ = self.demote(label, None, &program, end, abort),
+            Ok(ScriptStatus::Unpromoted | ScriptStatus::Failed | ScriptStatus::Unknown)
+            | Err(_) => {}
         }
         match self.act(label, Some(index), &program, "stop", end, abort) {
-            Ok(ran) if ran.end == End::Exited(0) => {
+            Ok(ran) if ran.end == ChildExit::Exited(0) => {
                 info!(target: "resource", "{label}: stopped");
                 Ok(())
             }
@@ -311,9 +316,14 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
     }
 
-    fn unpromoted_state(&mut self, label: &str, program: &Program) -> Result<State, String> {
+    fn unpromoted_state(
+        &mut self,
+        label: &str,
+        program: &ScriptKind,
+    ) -> Result<ScriptStatus, String> {
         let limit = Instant::now() + STATUS_LIMIT;
-        self.status(label, program, limit, Abort::OnJob).map_err(|why| format!("its status {why}"))
+        self.status(label, program, limit, ScriptAbort::OnJob)
+            .map_err(|why| format!("its status {why}"))
     }
 
     /// The daemon ends in order: nobody would look after them any more.
@@ -325,7 +335,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             let resource = self.group.resources[index].clone();
             let label = self.label(&resource);
             if self.is_promotable(index)
-                && let Err(why) = self.stop_unpromoted(&label, index, &resource, Abort::Never)
+                && let Err(why) = self.stop_unpromoted(&label, index, &resource, ScriptAbort::Never)
             {
                 error!(target: "resource", "{label}: may go on here without Latido: {why}");
             }

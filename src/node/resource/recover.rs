@@ -2,9 +2,9 @@
 //! that happens too often, its group goes to another node that is able, or stays and is tried
 //! again.
 use super::JobResult;
-use super::board::{Health, Known};
-use super::watch::Watched;
-use super::worker::{Abort, Worker};
+use super::status::{ResourceHealth, ResourceStatus};
+use super::watch::WatchedResource;
+use super::worker::{ScriptAbort, Worker};
 use latido_config::{Monitoring, format_duration};
 use latido_core::id::GroupId;
 use log::{error, info, warn};
@@ -20,7 +20,7 @@ const STOP_LIMIT: Duration = Duration::from_secs(10);
 
 /// A resource of a group fails again and again, or does not any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Trouble {
+pub struct RepeatedFailure {
     /// Whose.
     pub group: GroupId,
     /// `Some`: no restart is left; if the group goes to another node, this one does not take it
@@ -100,15 +100,16 @@ impl<R: Fn(JobResult)> Worker<R> {
         let (label, monitoring) = (self.label(resource), resource.monitoring.clone());
         if self.shared.is_maintained() {
             let known = self.shared.board.of(self.id.index());
-            let is_told = |known: &Known| matches!(known.health, Health::LeftAlone(_));
+            let is_told =
+                |known: &ResourceStatus| matches!(known.health, ResourceHealth::LeftAlone(_));
             if !known.get(index).is_some_and(is_told) {
                 warn!(target: "resource", "{label}: {why}; left alone, because of `latido \
                     maintenance on`");
             }
-            return self.board(index, Health::LeftAlone(why.to_owned()));
+            return self.board(index, ResourceHealth::LeftAlone(why.to_owned()));
         }
         // Until it runs again there is no news of it, nor of what is started again after it.
-        self.watched.iter_mut().skip(index).for_each(Watched::rest);
+        self.watched.iter_mut().skip(index).for_each(WatchedResource::rest);
         self.watched.iter_mut().skip(index + 1).for_each(|one| one.restarts.succeeded());
         let left = self.watched[index].restarts.next(&monitoring, Instant::now());
         let count = self.watched[index].restarts.count();
@@ -119,9 +120,12 @@ impl<R: Fn(JobResult)> Worker<R> {
             error!(target: "resource", "{label}: {why}; it was started again {count} times within \
                 {} already: the group goes to another node that is able, and is tried again here \
                 if there is none", format_duration(monitoring.window));
-            self.shared.tell(Trouble { group: self.id, failing: Some(monitoring.failure_timeout) });
+            self.shared.tell(RepeatedFailure {
+                group: self.id,
+                failing: Some(monitoring.failure_timeout),
+            });
         }
-        self.board(index, Health::Failed(why.to_owned()));
+        self.board(index, ResourceHealth::Failed(why.to_owned()));
         if self.watched[index].restarts.is_due() {
             self.try_again(index);
         }
@@ -164,8 +168,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         error!(target: "resource", "{}: {why}; it is left as it is", self.group.name);
         let monitoring = self.group.resources[place].monitoring.clone();
         self.watched[place].begin(&monitoring);
-        self.board(place, Health::Failed(why));
-        self.board(place, Health::Runs);
+        self.board(place, ResourceHealth::Failed(why));
+        self.board(place, ResourceHealth::Runs);
         self.start_from(place + 1, index)
     }
 
@@ -187,7 +191,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             }
             self.watched[place].rest();
             let started = self.started[place];
-            self.stop_resource(&label, Some(place), &resource, started, Abort::OnStop)
+            self.stop_resource(&label, Some(place), &resource, started, ScriptAbort::OnStop)
                 .map_err(|why| (place, format!("{label} could not be stopped: {why}")))?;
         }
         Ok(())
@@ -207,10 +211,10 @@ impl<R: Fn(JobResult)> Worker<R> {
             })?;
             self.watched[place].begin(&resource.monitoring);
             self.watched[place].restarts.succeeded();
-            self.board(place, Health::Runs);
+            self.board(place, ResourceHealth::Runs);
         }
         if std::mem::take(&mut self.failing) {
-            self.shared.tell(Trouble { group: self.id, failing: None });
+            self.shared.tell(RepeatedFailure { group: self.id, failing: None });
         }
         Ok(())
     }

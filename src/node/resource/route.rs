@@ -1,12 +1,12 @@
 //! Routes that exist where their group is.
-use super::native::{Done, Found};
+use super::native::{NativeResult, NativeState};
 use latido_config::Route;
-use latido_platform::netlink::{Socket, TableRoute};
+use latido_platform::netlink::{NetlinkSocket, TableRoute};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-pub(super) fn start(it: &Route) -> Done {
-    let mut socket = Socket::open().map_err(|error| error.to_string())?;
+pub(super) fn start(it: &Route) -> NativeResult {
+    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
     let text = it.text();
     let wanted = build(&mut socket, it).map_err(|why| format!("{text}: {why}"))?;
     let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
@@ -32,8 +32,8 @@ pub(super) fn start(it: &Route) -> Done {
     }
 }
 
-pub(super) fn stop(it: &Route) -> Done {
-    let mut socket = Socket::open().map_err(|error| error.to_string())?;
+pub(super) fn stop(it: &Route) -> NativeResult {
+    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
     // With its interface the route has gone, too.
     let Ok(wanted) = build(&mut socket, it) else { return Ok(()) };
     let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
@@ -46,12 +46,12 @@ pub(super) fn stop(it: &Route) -> Done {
     Ok(())
 }
 
-pub(super) fn status(it: &Route) -> Result<Found, String> {
-    let mut socket = Socket::open().map_err(|error| error.to_string())?;
-    let Ok(wanted) = build(&mut socket, it) else { return Ok(Found::Stopped) };
+pub(super) fn status(it: &Route) -> Result<NativeState, String> {
+    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+    let Ok(wanted) = build(&mut socket, it) else { return Ok(NativeState::Stopped) };
     let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
     let found = routes.iter().any(|route| is_it(route, &wanted));
-    Ok(if found { Found::Running } else { Found::Stopped })
+    Ok(if found { NativeState::Running } else { NativeState::Stopped })
 }
 
 fn is_ipv4(it: &Route) -> bool {
@@ -59,7 +59,7 @@ fn is_ipv4(it: &Route) -> bool {
 }
 
 /// The route as the kernel gets it. An error: its interface is not there.
-fn build(socket: &mut Socket, it: &Route) -> Result<TableRoute, String> {
+fn build(socket: &mut NetlinkSocket, it: &Route) -> Result<TableRoute, String> {
     let any: IpAddr = match is_ipv4(it) {
         true => Ipv4Addr::UNSPECIFIED.into(),
         false => Ipv6Addr::UNSPECIFIED.into(),
@@ -97,7 +97,7 @@ fn is_it(route: &TableRoute, wanted: &TableRoute) -> bool {
 }
 
 /// Where another route leads.
-fn describe(socket: &mut Socket, route: &TableRoute) -> String {
+fn describe(socket: &mut NetlinkSocket, route: &TableRoute) -> String {
     let link = route.index().and_then(|index| socket.link_by_index(index).ok().flatten());
     let via = route.gateway().map(|via| format!(" via {via}")).unwrap_or_default();
     let dev = link.map(|link| format!(" dev {}", link.name)).unwrap_or_default();

@@ -1,10 +1,10 @@
 //! Programs in the foreground: started, watched and ended without a script.
 use super::JobResult;
-use super::reader::OutputReader;
-use super::worker::{Abort, Worker};
-use latido_config::{Resource, Run};
-use latido_platform::output::Output;
-use latido_platform::process::{Child, End, Launch, spawn_as, wait_readable};
+use super::output_reader::OutputReader;
+use super::worker::{ScriptAbort, Worker};
+use latido_config::{Resource, RunSpec};
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{Child, ChildExit, Launch, spawn_as, wait_readable};
 use latido_platform::user::User;
 use log::{Level, info, warn};
 use std::process::Command;
@@ -38,7 +38,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         index: usize,
-        run: &Run,
+        run: &RunSpec,
     ) -> Result<(), String> {
         self.started[index] = true;
         if !self.watched[index].family.is_empty() {
@@ -49,7 +49,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         self.watched[index].family.begins_with(child.id());
         // It reads on when this process has ended.
         let reader = self.reader(label, &pipe);
-        let mut output = Output::new(pipe, "resource", label.to_owned(), Level::Info);
+        let mut output = ScriptOutput::new(pipe, "resource", label.to_owned(), Level::Info);
         let end = Instant::now() + SETTLED;
         while child.ended().is_none() && !self.slots.stop_waits() {
             let left = end.saturating_duration_since(Instant::now());
@@ -64,7 +64,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         if ended.is_some() {
             self.watched[index].family.begins_with(0);
         }
-        let background = ended == Some(End::Exited(0)) && !self.watched[index].family.is_empty();
+        let background =
+            ended == Some(ChildExit::Exited(0)) && !self.watched[index].family.is_empty();
         if background {
             warn!(target: "resource", "{label}: it has gone into the background; its end is \
                 noticed sooner, and with its exit code, if it is told to stay in the foreground");
@@ -83,7 +84,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     fn spawn_program(
         &self,
         index: usize,
-        run: &Run,
+        run: &RunSpec,
     ) -> Result<(Child, rustix::fd::OwnedFd), String> {
         let user = match (&run.user, &run.group) {
             (None, None) => None,
@@ -122,9 +123,9 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         index: Option<usize>,
         resource: &Resource,
-        abort: Abort,
+        abort: ScriptAbort,
     ) -> Result<(), String> {
-        let own = || super::watch::Watched::new(self.shared.tag(), resource).family;
+        let own = || super::watch::WatchedResource::new(self.shared.tag(), resource).family;
         let family = match index.and_then(|index| self.watched.get(index)) {
             Some(watched) => watched.family.clone(),
             None => own(),
@@ -134,7 +135,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         while !family.is_empty() {
             let now = Instant::now();
             let due = self.kill_due().is_some_and(|at| now >= at);
-            if !due && abort == Abort::OnStop && abort.is_due(&self.slots) {
+            if !due && abort == ScriptAbort::OnStop && abort.is_due(&self.slots) {
                 // That one waits for its end.
                 return Err("a stop of the whole group is wanted".to_owned());
             }
@@ -156,7 +157,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             // Reaped.
             watched.family.begins_with(0);
             watched.main.take().iter_mut().for_each(|main| _ = main.ended());
-            watched.output.take().iter_mut().for_each(Output::finish);
+            watched.output.take().iter_mut().for_each(ScriptOutput::finish);
             self.readers.extend(watched.reader.take().map(OutputReader::take_over));
         }
         family.leave();
@@ -169,15 +170,15 @@ impl<R: Fn(JobResult)> Worker<R> {
         self.pump();
         let watched = &mut self.watched[index];
         let end = watched.main.as_mut()?.ended()?;
-        let last = watched.output.as_ref().map_or("", Output::last).to_owned();
+        let last = watched.output.as_ref().map_or("", ScriptOutput::last).to_owned();
         Some(describe(end, &last))
     }
 }
 
-fn describe(end: End, last: &str) -> String {
+fn describe(end: ChildExit, last: &str) -> String {
     let how = match end {
-        End::Exited(code) => format!("it ended with exit code {code}"),
-        End::Signalled(signal) => format!("it was killed by signal {signal}"),
+        ChildExit::Exited(code) => format!("it ended with exit code {code}"),
+        ChildExit::Signalled(signal) => format!("it was killed by signal {signal}"),
     };
     if last.is_empty() { how } else { format!("{how}; it had printed last: {last}") }
 }

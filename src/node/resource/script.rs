@@ -1,9 +1,9 @@
 //! Which program stands for a service or script, how it is called and what its answer means.
 use super::native::Native;
 use super::ocf::Agent;
-use latido_config::Kind;
+use latido_config::ResourceSpec;
 use latido_platform::permissions::refuse_strangers;
-use latido_platform::process::{End, printed_by};
+use latido_platform::process::{ChildExit, printed_by};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -17,7 +17,7 @@ pub(super) const LOOK_UP: Duration = Duration::from_secs(2);
 
 /// What is called.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Program {
+pub(super) enum ScriptKind {
     /// A script, called as `script args… action`.
     Script {
         path: PathBuf,
@@ -35,7 +35,7 @@ pub(super) enum Program {
 
 /// What a status says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum State {
+pub(super) enum ScriptStatus {
     Running,
     /// It runs, and waits for its promotion: to its group it is stopped.
     Unpromoted,
@@ -48,13 +48,13 @@ pub(super) enum State {
 
 /// The service manager's unit behind a resource: also behind an init script, which hands over to
 /// it.
-pub(super) fn unit_of(kind: &Kind) -> Option<String> {
+pub(super) fn unit_of(kind: &ResourceSpec) -> Option<String> {
     match kind {
-        Kind::Service { .. } => match Program::locate(kind) {
-            Ok(Program::Unit(name)) => Some(name),
+        ResourceSpec::Service { .. } => match ScriptKind::locate(kind) {
+            Ok(ScriptKind::Unit(name)) => Some(name),
             _ => None,
         },
-        Kind::Script { script, .. } => {
+        ResourceSpec::Script { script, .. } => {
             let name = script.strip_prefix(INIT_D).ok()?.to_str()?;
             Path::new(SYSTEMD_RUNS).exists().then(|| name.to_owned())
         }
@@ -62,32 +62,39 @@ pub(super) fn unit_of(kind: &Kind) -> Option<String> {
     }
 }
 
-impl Program {
+impl ScriptKind {
     /// Finds the program of a service or script.
-    pub(super) fn locate(kind: &Kind) -> Result<Program, String> {
+    pub(super) fn locate(kind: &ResourceSpec) -> Result<ScriptKind, String> {
         Self::locate_with(kind, Path::new(SYSTEMD_RUNS), Path::new(INIT_D))
     }
 
-    fn locate_with(kind: &Kind, systemd: &Path, init_d: &Path) -> Result<Program, String> {
+    fn locate_with(
+        kind: &ResourceSpec,
+        systemd: &Path,
+        init_d: &Path,
+    ) -> Result<ScriptKind, String> {
         match kind {
-            Kind::Address(_) | Kind::Run(_) => Err("it has no script".into()),
-            Kind::Ocf(ocf) => Agent::locate(ocf).map(Program::Agent),
-            Kind::Mount(_) | Kind::Drbd(_) | Kind::Route(_) | Kind::Source(_) => {
-                Native::of(kind).map(Program::Native).ok_or_else(|| "it has no program".into())
+            ResourceSpec::Address(_) | ResourceSpec::Run(_) => Err("it has no script".into()),
+            ResourceSpec::Ocf(ocf) => Agent::locate(ocf).map(ScriptKind::Agent),
+            ResourceSpec::Mount(_)
+            | ResourceSpec::Drbd(_)
+            | ResourceSpec::Route(_)
+            | ResourceSpec::Source(_) => {
+                Native::of(kind).map(ScriptKind::Native).ok_or_else(|| "it has no program".into())
             }
-            Kind::Service { name, script_dirs } => {
+            ResourceSpec::Service { name, script_dirs } => {
                 if let Some(path) = search(Path::new(name), script_dirs)? {
-                    return Ok(Program::script(path, &[]));
+                    return Ok(ScriptKind::script(path, &[]));
                 }
                 if systemd.exists() {
-                    return Ok(Program::Unit(name.clone()));
+                    return Ok(ScriptKind::Unit(name.clone()));
                 }
                 let mut dirs = script_dirs.clone();
                 if !dirs.iter().any(|dir| dir == init_d) {
                     dirs.push(init_d.into());
                 }
                 match search(Path::new(name), &dirs)? {
-                    Some(path) => Ok(Program::script(path, &[])),
+                    Some(path) => Ok(ScriptKind::script(path, &[])),
                     None => Err(format!(
                         "there is no service {name}: no executable of that name in {}, and systemd \
                          does not run here",
@@ -95,15 +102,15 @@ impl Program {
                     )),
                 }
             }
-            Kind::Script { script, args, script_dirs } => {
+            ResourceSpec::Script { script, args, script_dirs } => {
                 if script.components().count() > 1 || script.is_absolute() {
                     return match executable(script) {
-                        Ok(()) => Ok(Program::script(script.clone(), args)),
+                        Ok(()) => Ok(ScriptKind::script(script.clone(), args)),
                         Err(why) => Err(format!("the script {} {why}", script.display())),
                     };
                 }
                 match search(script, script_dirs)? {
-                    Some(path) => Ok(Program::script(path, args)),
+                    Some(path) => Ok(ScriptKind::script(path, args)),
                     None => Err(format!(
                         "there is no executable script {} in {}",
                         script.display(),
@@ -116,56 +123,56 @@ impl Program {
 
     fn script(path: PathBuf, args: &[String]) -> Self {
         let heartbeat = path.parent().is_some_and(|dir| dir.ends_with("resource.d"));
-        Program::Script { path, args: args.to_vec(), heartbeat }
+        ScriptKind::Script { path, args: args.to_vec(), heartbeat }
     }
 
     /// The command for an action (`start`, `stop`, `status`).
     pub(super) fn command(&self, action: &str) -> Command {
         match self {
-            Program::Script { path, args, .. } => {
+            ScriptKind::Script { path, args, .. } => {
                 let mut command = Command::new(path);
                 command.args(args).arg(action);
                 command
             }
-            Program::Unit(name) => {
+            ScriptKind::Unit(name) => {
                 let mut command = Command::new("systemctl");
                 let action = if action == "status" { "is-active" } else { action };
                 command.args([action, "--", name]);
                 command
             }
-            Program::Agent(agent) => agent.command(action),
-            Program::Native(native) => native.command(action),
+            ScriptKind::Agent(agent) => agent.command(action),
+            ScriptKind::Native(native) => native.command(action),
         }
     }
 
     /// The command of a script without a `#!` line: a shell runs it.
     pub(super) fn shell_command(&self, action: &str) -> Option<Command> {
         match self {
-            Program::Script { path, args, .. } => {
+            ScriptKind::Script { path, args, .. } => {
                 let mut command = Command::new("/bin/sh");
                 command.arg(path).args(args).arg(action);
                 Some(command)
             }
-            Program::Unit(_) | Program::Agent(_) | Program::Native(_) => None,
+            ScriptKind::Unit(_) | ScriptKind::Agent(_) | ScriptKind::Native(_) => None,
         }
     }
 
     /// Whether it runs on every node, and is promoted on the group's owner.
     pub(super) fn is_promotable(&self) -> bool {
-        matches!(self, Program::Agent(agent) if agent.is_promotable())
+        matches!(self, ScriptKind::Agent(agent) if agent.is_promotable())
     }
 
     /// What it printed last, with what its end means.
-    pub(super) fn explain(&self, end: End, last: &str) -> String {
+    pub(super) fn explain(&self, end: ChildExit, last: &str) -> String {
         match self {
-            Program::Agent(_) => super::ocf::explain(end, last),
+            ScriptKind::Agent(_) => super::ocf::explain(end, last),
             _ => last.to_owned(),
         }
     }
 
     /// After a start that has done its work: why nothing runs all the same, if that is certain.
     pub(super) fn skipped(&self) -> Option<String> {
-        let Program::Unit(name) = self else { return None };
+        let ScriptKind::Unit(name) = self else { return None };
         let mut command = Command::new("systemctl");
         command.args(["show", "--property=ConditionResult", "--value", "--", name]);
         // systemd calls it a success.
@@ -180,7 +187,7 @@ impl Program {
     /// What is said when its status is that it does not run.
     pub(super) fn denial(&self) -> String {
         match self {
-            Program::Unit(name) => {
+            ScriptKind::Unit(name) => {
                 format!("systemd says that it does not run; `journalctl -u {name}` tells why")
             }
             _ => "its status says that it does not run".to_owned(),
@@ -193,43 +200,50 @@ impl Program {
     /// have an exit code (LSB): 3 is stopped whatever they print — some print a journal, where any
     /// word may occur — and 0 is running unless they say `stopped`. A script that says none of
     /// these words and has itself failed ([`cannot_tell`]) has not said that it is stopped.
-    pub(super) fn state(&self, end: End, printed: &[u8]) -> State {
+    pub(super) fn state(&self, end: ChildExit, printed: &[u8]) -> ScriptStatus {
         let has = |word: &str| printed.windows(word.len()).any(|part| part == word.as_bytes());
         match self {
-            Program::Unit(_) => {
+            ScriptKind::Unit(_) => {
                 // Warnings may come first. Without a state it has not reached the service manager.
                 let state = |line: &str| match line.trim() {
                     "active" | "activating" | "reloading" | "deactivating" | "refreshing" => {
-                        Some(State::Running)
+                        Some(ScriptStatus::Running)
                     }
-                    "inactive" | "failed" | "maintenance" | "unknown" => Some(State::Stopped),
+                    "inactive" | "failed" | "maintenance" | "unknown" => {
+                        Some(ScriptStatus::Stopped)
+                    }
                     _ => None,
                 };
-                String::from_utf8_lossy(printed).lines().find_map(state).unwrap_or(State::Unknown)
+                String::from_utf8_lossy(printed)
+                    .lines()
+                    .find_map(state)
+                    .unwrap_or(ScriptStatus::Unknown)
             }
-            Program::Agent(agent) => agent.state(end),
-            Program::Native(_) => match end {
-                End::Exited(0) => State::Running,
-                End::Exited(3) => State::Stopped,
-                End::Exited(_) | End::Signalled(_) => State::Failed,
+            ScriptKind::Agent(agent) => agent.state(end),
+            ScriptKind::Native(_) => match end {
+                ChildExit::Exited(0) => ScriptStatus::Running,
+                ChildExit::Exited(3) => ScriptStatus::Stopped,
+                ChildExit::Exited(_) | ChildExit::Signalled(_) => ScriptStatus::Failed,
             },
-            Program::Script { heartbeat: false, .. } if end == End::Exited(3) => State::Stopped,
-            Program::Script { heartbeat, .. } => {
+            ScriptKind::Script { heartbeat: false, .. } if end == ChildExit::Exited(3) => {
+                ScriptStatus::Stopped
+            }
+            ScriptKind::Script { heartbeat, .. } => {
                 // Of other scripts only the words side by side: some print a whole report.
                 let beside = ["not running", "Not running", "not Running", "Not Running"];
                 let denied = *heartbeat && denies(printed) || beside.iter().any(|words| has(words));
                 if denied {
-                    State::Stopped
+                    ScriptStatus::Stopped
                 } else if has("running") || has("Running") || has("OK") {
-                    State::Running
+                    ScriptStatus::Running
                 } else if has("stopped") || has("Stopped") {
-                    State::Stopped
+                    ScriptStatus::Stopped
                 } else if cannot_tell(end, *heartbeat && has("ERROR:")) {
-                    State::Unknown
-                } else if *heartbeat || end != End::Exited(0) {
-                    State::Stopped
+                    ScriptStatus::Unknown
+                } else if *heartbeat || end != ChildExit::Exited(0) {
+                    ScriptStatus::Stopped
                 } else {
-                    State::Running
+                    ScriptStatus::Running
                 }
             }
         }
@@ -240,11 +254,11 @@ impl Program {
 /// of "not running" and 4 is "unknown"; the shell ends with 126 and 127 when a command is missing.
 /// Heartbeat's scripts pass on the codes of OCF agents, where 7 is "not running", and print
 /// `ERROR:` (`error`) with the others.
-fn cannot_tell(end: End, error: bool) -> bool {
+fn cannot_tell(end: ChildExit, error: bool) -> bool {
     match end {
-        End::Exited(0 | 7) => false,
-        End::Exited(1..=3) => error,
-        End::Exited(_) | End::Signalled(_) => true,
+        ChildExit::Exited(0 | 7) => false,
+        ChildExit::Exited(1..=3) => error,
+        ChildExit::Exited(_) | ChildExit::Signalled(_) => true,
     }
 }
 
@@ -287,31 +301,35 @@ fn list(dirs: &[PathBuf]) -> String {
 mod tests {
     use super::*;
 
-    fn program(path: &str) -> Program {
-        Program::script(path.into(), &[])
+    fn program(path: &str) -> ScriptKind {
+        ScriptKind::script(path.into(), &[])
     }
 
     #[test]
     fn heartbeat_scripts_are_judged_by_their_words_alone() {
         let script = program("/etc/ha.d/resource.d/apache");
         for (printed, code, state) in [
-            ("INFO:  Running OK", 7, State::Running),
-            ("apache is not running", 0, State::Stopped),
-            ("apache is Not Running (OK)", 0, State::Stopped),
-            ("apache is NOT running", 0, State::Stopped),
-            ("apache is not currently\nrunning", 0, State::Stopped),
-            ("apache is NOT RUNNING", 0, State::Stopped),
-            ("notably, it is running", 0, State::Running),
-            ("OK", 1, State::Running),
-            ("running (Primary)", 3, State::Running),
-            ("", 0, State::Stopped),
-            ("stopped", 0, State::Stopped),
-            ("INFO:  Resource is stopped", 7, State::Stopped),
-            ("", 1, State::Stopped),
-            ("ERROR:  Program is not installed", 5, State::Unknown),
-            ("ERROR:  Generic error", 1, State::Unknown),
+            ("INFO:  Running OK", 7, ScriptStatus::Running),
+            ("apache is not running", 0, ScriptStatus::Stopped),
+            ("apache is Not Running (OK)", 0, ScriptStatus::Stopped),
+            ("apache is NOT running", 0, ScriptStatus::Stopped),
+            ("apache is not currently\nrunning", 0, ScriptStatus::Stopped),
+            ("apache is NOT RUNNING", 0, ScriptStatus::Stopped),
+            ("notably, it is running", 0, ScriptStatus::Running),
+            ("OK", 1, ScriptStatus::Running),
+            ("running (Primary)", 3, ScriptStatus::Running),
+            ("", 0, ScriptStatus::Stopped),
+            ("stopped", 0, ScriptStatus::Stopped),
+            ("INFO:  Resource is stopped", 7, ScriptStatus::Stopped),
+            ("", 1, ScriptStatus::Stopped),
+            ("ERROR:  Program is not installed", 5, ScriptStatus::Unknown),
+            ("ERROR:  Generic error", 1, ScriptStatus::Unknown),
         ] {
-            assert_eq!(script.state(End::Exited(code), printed.as_bytes()), state, "{printed}");
+            assert_eq!(
+                script.state(ChildExit::Exited(code), printed.as_bytes()),
+                state,
+                "{printed}"
+            );
         }
     }
 
@@ -319,33 +337,41 @@ mod tests {
     fn other_scripts_have_an_exit_code_too() {
         let script = program("/etc/init.d/vsftpd");
         for (printed, code, state) in [
-            ("", 0, State::Running),
-            ("", 3, State::Stopped),
-            ("", 1, State::Stopped),
-            ("journal: everything OK, running", 3, State::Stopped),
-            ("vsftpd is not running", 0, State::Stopped),
-            ("vsftpd is running", 0, State::Running),
-            ("stopped", 0, State::Stopped),
-            ("vsftpd is up", 0, State::Running),
-            ("could not access PID file for vsftpd", 4, State::Unknown),
-            ("vsftpd is not running", 4, State::Stopped),
-            ("pidof: not found", 127, State::Unknown),
-            ("nfsd is running, replication not set up, mountd is running", 0, State::Running),
+            ("", 0, ScriptStatus::Running),
+            ("", 3, ScriptStatus::Stopped),
+            ("", 1, ScriptStatus::Stopped),
+            ("journal: everything OK, running", 3, ScriptStatus::Stopped),
+            ("vsftpd is not running", 0, ScriptStatus::Stopped),
+            ("vsftpd is running", 0, ScriptStatus::Running),
+            ("stopped", 0, ScriptStatus::Stopped),
+            ("vsftpd is up", 0, ScriptStatus::Running),
+            ("could not access PID file for vsftpd", 4, ScriptStatus::Unknown),
+            ("vsftpd is not running", 4, ScriptStatus::Stopped),
+            ("pidof: not found", 127, ScriptStatus::Unknown),
+            (
+                "nfsd is running, replication not set up, mountd is running",
+                0,
+                ScriptStatus::Running,
+            ),
         ] {
-            assert_eq!(script.state(End::Exited(code), printed.as_bytes()), state, "{printed}");
+            assert_eq!(
+                script.state(ChildExit::Exited(code), printed.as_bytes()),
+                state,
+                "{printed}"
+            );
         }
-        assert_eq!(script.state(End::Signalled(9), b""), State::Unknown);
+        assert_eq!(script.state(ChildExit::Signalled(9), b""), ScriptStatus::Unknown);
     }
 
     #[test]
     fn units_are_asked_whether_they_are_active() {
-        let unit = Program::Unit("vsftpd".into());
-        assert_eq!(unit.state(End::Exited(0), b"active\n"), State::Running);
-        assert_eq!(unit.state(End::Exited(3), b"activating\n"), State::Running);
-        assert_eq!(unit.state(End::Exited(3), b"inactive\n"), State::Stopped);
-        assert_eq!(unit.state(End::Exited(3), b"failed\n"), State::Stopped);
+        let unit = ScriptKind::Unit("vsftpd".into());
+        assert_eq!(unit.state(ChildExit::Exited(0), b"active\n"), ScriptStatus::Running);
+        assert_eq!(unit.state(ChildExit::Exited(3), b"activating\n"), ScriptStatus::Running);
+        assert_eq!(unit.state(ChildExit::Exited(3), b"inactive\n"), ScriptStatus::Stopped);
+        assert_eq!(unit.state(ChildExit::Exited(3), b"failed\n"), ScriptStatus::Stopped);
         let lost = b"Failed to connect to bus: Connection refused\n";
-        assert_eq!(unit.state(End::Exited(1), lost), State::Unknown);
+        assert_eq!(unit.state(ChildExit::Exited(1), lost), ScriptStatus::Unknown);
         let command = unit.command("status");
         let args: Vec<_> = command.get_args().collect();
         assert_eq!(args, ["is-active", "--", "vsftpd"]);
@@ -365,20 +391,21 @@ mod tests {
         put(&first.join("web"), 0o644);
         put(&second.join("web"), 0o755);
         let none = root.join("none");
-        let kind = |name: &str| Kind::Service {
+        let kind = |name: &str| ResourceSpec::Service {
             name: name.into(),
             script_dirs: vec![first.clone(), second.clone()],
         };
-        let found = Program::locate_with(&kind("web"), &root, &none);
+        let found = ScriptKind::locate_with(&kind("web"), &root, &none);
         assert_eq!(found, Ok(program(second.join("web").to_str().expect("text"))));
-        let found = Program::locate_with(&kind("mail"), &root, &none);
-        assert_eq!(found, Ok(Program::Unit("mail".into())), "systemd runs");
-        let why = Program::locate_with(&kind("mail"), &none, &none).expect_err("nothing there");
+        let found = ScriptKind::locate_with(&kind("mail"), &root, &none);
+        assert_eq!(found, Ok(ScriptKind::Unit("mail".into())), "systemd runs");
+        let why = ScriptKind::locate_with(&kind("mail"), &none, &none).expect_err("nothing there");
         for words in ["mail", "resource.d", "init.d", "systemd"] {
             assert!(why.contains(words), "{why}");
         }
-        let kind = Kind::Script { script: first.join("web"), args: vec![], script_dirs: vec![] };
-        let why = Program::locate_with(&kind, &none, &none).expect_err("not executable");
+        let kind =
+            ResourceSpec::Script { script: first.join("web"), args: vec![], script_dirs: vec![] };
+        let why = ScriptKind::locate_with(&kind, &none, &none).expect_err("not executable");
         assert!(why.contains("chmod +x"), "{why}");
         std::fs::remove_dir_all(&root).expect("removed");
     }

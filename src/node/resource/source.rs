@@ -4,8 +4,8 @@
 //! kernel removes the IPv4 routes that prefer it, also when the lease ends or Latido is killed. So
 //! the route as it was stays behind ours, with a metric that nothing else has: it takes over at
 //! once, and a stop knows what to put back.
-use super::native::{Done, Found};
-use latido_platform::netlink::{Socket, TableRoute};
+use super::native::{NativeResult, NativeState};
+use latido_platform::netlink::{NetlinkSocket, TableRoute};
 use rustix::io::Errno;
 use std::net::IpAddr;
 
@@ -13,15 +13,15 @@ use std::net::IpAddr;
 const BEHIND: u32 = 1 << 30;
 
 /// The default routes of the main table.
-struct Defaults {
+struct DefaultRoutes {
     /// What is used now.
     best: Option<TableRoute>,
     /// What was used before the start, with its old metric.
     former: Option<TableRoute>,
 }
 
-impl Defaults {
-    fn read(socket: &mut Socket, address: IpAddr) -> Result<Defaults, String> {
+impl DefaultRoutes {
+    fn read(socket: &mut NetlinkSocket, address: IpAddr) -> Result<DefaultRoutes, String> {
         let routes = socket.routes(address.is_ipv4()).map_err(|error| error.to_string())?;
         let is_default =
             |route: &TableRoute| route.to().1 == 0 && route.table() == TableRoute::MAIN;
@@ -31,7 +31,7 @@ impl Defaults {
             route.set_metric(route.metric() - BEHIND);
             route
         });
-        Ok(Defaults { best: before.into_iter().min_by_key(TableRoute::metric), former })
+        Ok(DefaultRoutes { best: before.into_iter().min_by_key(TableRoute::metric), former })
     }
 
     fn has(&self, address: IpAddr) -> bool {
@@ -60,14 +60,14 @@ fn behind(former: &TableRoute) -> TableRoute {
     route
 }
 
-pub(super) fn start(it: IpAddr) -> Done {
-    let mut socket = Socket::open().map_err(|error| error.to_string())?;
-    let defaults = Defaults::read(&mut socket, it)?;
+pub(super) fn start(it: IpAddr) -> NativeResult {
+    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+    let defaults = DefaultRoutes::read(&mut socket, it)?;
     if defaults.has(it) && defaults.former.is_some() {
         println!("the default route comes from {it} already");
         return Ok(());
     }
-    let text = |error: latido_platform::netlink::Error| error.to_string();
+    let text = |error: latido_platform::netlink::NetlinkError| error.to_string();
     let Some(best) = defaults.best.or(defaults.former.clone()) else {
         let family = if it.is_ipv4() { "IPv4" } else { "IPv6" };
         return Err(format!(
@@ -103,10 +103,10 @@ pub(super) fn start(it: IpAddr) -> Done {
     Ok(())
 }
 
-pub(super) fn stop(it: IpAddr) -> Done {
-    let mut socket = Socket::open().map_err(|error| error.to_string())?;
-    let text = |error: latido_platform::netlink::Error| error.to_string();
-    let defaults = Defaults::read(&mut socket, it)?;
+pub(super) fn stop(it: IpAddr) -> NativeResult {
+    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+    let text = |error: latido_platform::netlink::NetlinkError| error.to_string();
+    let defaults = DefaultRoutes::read(&mut socket, it)?;
     if let Some(mut back) = defaults.to_put_back(it) {
         if let Err(error) = socket.replace_route(&back) {
             if back.source().is_none() {
@@ -124,12 +124,12 @@ pub(super) fn stop(it: IpAddr) -> Done {
     Ok(())
 }
 
-pub(super) fn status(it: IpAddr) -> Result<Found, String> {
-    let mut socket = Socket::open().map_err(|error| error.to_string())?;
-    let defaults = Defaults::read(&mut socket, it)?;
+pub(super) fn status(it: IpAddr) -> Result<NativeState, String> {
+    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+    let defaults = DefaultRoutes::read(&mut socket, it)?;
     match (defaults.has(it), defaults.former) {
-        (true, _) => Ok(Found::Running),
-        (false, None) => Ok(Found::Stopped),
+        (true, _) => Ok(NativeState::Running),
+        (false, None) => Ok(NativeState::Stopped),
         (false, Some(_)) => Err(format!(
             "the default route does not come from {it} any more: the address has gone, or another \
              program, such as a DHCP client, has set the route anew"

@@ -4,17 +4,17 @@
 //! Nothing here waits: the worker sleeps until a process ends, an answer comes, or something is
 //! due, and a job of the engine's always comes first.
 use super::JobResult;
-use super::board::Health;
-use super::reader::OutputReader;
+use super::output_reader::OutputReader;
+use super::preflight::family_name;
 use super::recover::Restarts;
-use super::script::{LOOK_UP, Program, State, unit_of};
-use super::survey::family_name;
-use super::worker::{Abort, Worker};
-use latido_config::{Kind, Monitoring, Resource, Stray};
+use super::script::{LOOK_UP, ScriptKind, ScriptStatus, unit_of};
+use super::status::ResourceHealth;
+use super::worker::{ScriptAbort, Worker};
+use latido_config::{Monitoring, Resource, ResourceSpec, Stray};
 use latido_platform::clock;
-use latido_platform::family::{Family, Head};
-use latido_platform::output::Output;
-use latido_platform::process::{Child, End, printed_by};
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{Child, ChildExit, printed_by};
+use latido_platform::process_tree::{Family, WatchedProcess};
 use log::{Level, warn};
 use rustix::fd::{AsFd, BorrowedFd};
 use std::process::Command;
@@ -31,18 +31,18 @@ const EARLY_AGAIN: u32 = 6;
 const STRAYS: Duration = Duration::from_secs(60);
 
 /// What is known of a resource while its group runs here.
-pub(super) struct Watched {
+pub(super) struct WatchedResource {
     /// What its start has started.
     pub(super) family: Family,
     /// The processes of its unit; they are the service manager's.
     pub(super) unit: Option<Family>,
     /// Processes whose end is news.
-    heads: Vec<Head>,
+    heads: Vec<WatchedProcess>,
     /// It has said that it runs, and none of its processes was found.
     headless: bool,
     /// When it is asked next.
     next: Option<Instant>,
-    asking: Option<Asking>,
+    asking: Option<PendingStatus>,
     /// Its status has said that it runs, since its group was started here.
     spoke: bool,
     /// The same, since its own last start.
@@ -58,7 +58,7 @@ pub(super) struct Watched {
     pub(super) restarts: Restarts,
     /// The program in the foreground, and what it prints.
     pub(super) main: Option<Child>,
-    pub(super) output: Option<Output>,
+    pub(super) output: Option<ScriptOutput>,
     /// Goes on reading that when this process has ended.
     pub(super) reader: Option<OutputReader>,
     /// It had processes when its group was killed.
@@ -70,16 +70,16 @@ pub(super) struct Watched {
 }
 
 /// A status that was asked for and has not come yet.
-struct Asking {
+struct PendingStatus {
     child: Child,
-    output: Output,
-    program: Program,
+    output: ScriptOutput,
+    program: ScriptKind,
     deadline: Instant,
 }
 
-impl Watched {
-    pub(super) fn new(tag: &str, resource: &Resource) -> Watched {
-        Watched {
+impl WatchedResource {
+    pub(super) fn new(tag: &str, resource: &Resource) -> WatchedResource {
+        WatchedResource {
             family: Family::new(tag, &family_name(resource)),
             unit: None,
             heads: Vec::new(),
@@ -150,7 +150,7 @@ impl Watched {
     /// Descriptors that become readable when there is news.
     pub(super) fn fds(&self) -> impl Iterator<Item = Option<BorrowedFd<'_>>> {
         let asking = self.asking.iter().flat_map(|it| [it.child.fd(), it.output.fd()]);
-        let printed = self.output.as_ref().map(Output::fd);
+        let printed = self.output.as_ref().map(ScriptOutput::fd);
         self.heads.iter().map(|head| Some(head.as_fd())).chain(asking).chain(printed)
     }
 
@@ -187,7 +187,7 @@ impl Watched {
 }
 
 /// What was found out.
-pub(super) enum News {
+pub(super) enum StatusResult {
     Runs,
     /// It runs, and waits for its promotion.
     Unpromoted,
@@ -219,7 +219,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             }
         }
         let lease = self.kill_due().filter(|_| self.up);
-        let due = self.watched.iter().filter_map(Watched::due).chain(lease).min()?;
+        let due = self.watched.iter().filter_map(WatchedResource::due).chain(lease).min()?;
         Some(due.saturating_duration_since(Instant::now()))
     }
 
@@ -234,44 +234,46 @@ impl<R: Fn(JobResult)> Worker<R> {
             // It is down, and waits for its next start.
             return;
         }
-        let Watched { spoke, ready, silent, .. } = self.watched[index];
-        let is_program = matches!(self.group.resources[index].kind, Kind::Run(_));
+        let WatchedResource { spoke, ready, silent, .. } = self.watched[index];
+        let is_program = matches!(self.group.resources[index].kind, ResourceSpec::Run(_));
         let starting = !ready && !is_program && (!spoke || silent < EARLY_AGAIN);
         let why = match self.news(index) {
             None => return,
-            Some(News::Runs) => {
+            Some(StatusResult::Runs) => {
                 let watched = &mut self.watched[index];
                 (watched.spoke, watched.ready, watched.doubtful) = (true, true, false);
                 watched.restarts.settle();
                 let answers = watched.answers();
                 self.look_for_heads(index);
                 if answers {
-                    self.board(index, Health::Runs);
+                    self.board(index, ResourceHealth::Runs);
                 }
                 return;
             }
             // Some never say that it runs: then nothing follows from it.
-            Some(News::Stopped(_) | News::Failed(_) | News::Unpromoted) if starting => {
+            Some(StatusResult::Stopped(_) | StatusResult::Failed(_) | StatusResult::Unpromoted)
+                if starting =>
+            {
                 let watched = &mut self.watched[index];
                 if watched.silent < EARLY.0 {
                     watched.next = Some(Instant::now() + EARLY.1 * (1 << watched.silent));
                     watched.silent += 1;
                     if watched.silent == EARLY.0 {
                         // People are told that nothing watches it.
-                        self.board(index, Health::Runs);
+                        self.board(index, ResourceHealth::Runs);
                     }
                 }
                 return;
             }
-            Some(News::Stopped(why) | News::Failed(why)) => why,
-            Some(News::Unpromoted) => "it runs, and is not promoted any more".to_owned(),
+            Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why,
+            Some(StatusResult::Unpromoted) => "it runs, and is not promoted any more".to_owned(),
         };
         if self.puts_back(index) {
             return;
         }
         // Ours alone: nobody else can be restarting it.
         let kind = &self.group.resources[index].kind;
-        let certain = matches!(kind, Kind::Run(_) | Kind::Ocf(_));
+        let certain = matches!(kind, ResourceSpec::Run(_) | ResourceSpec::Ocf(_));
         let watched = &mut self.watched[index];
         if certain || std::mem::take(&mut watched.doubtful) {
             self.failed(index, &why);
@@ -284,7 +286,8 @@ impl<R: Fn(JobResult)> Worker<R> {
     /// behind it goes on, as it does with an address. False: it is something else, or cannot be.
     fn puts_back(&mut self, index: usize) -> bool {
         let resource = self.group.resources[index].clone();
-        if !matches!(resource.kind, Kind::Route(_) | Kind::Source(_)) || self.shared.is_maintained()
+        if !matches!(resource.kind, ResourceSpec::Route(_) | ResourceSpec::Source(_))
+            || self.shared.is_maintained()
         {
             return false;
         }
@@ -298,13 +301,13 @@ impl<R: Fn(JobResult)> Worker<R> {
     }
 
     /// What has come in of one resource; asks it if that is due.
-    pub(super) fn news(&mut self, index: usize) -> Option<News> {
+    pub(super) fn news(&mut self, index: usize) -> Option<StatusResult> {
         let monitoring = &self.group.resources[index].monitoring;
         let (every, limit) = (monitoring.every?, monitoring.timeout);
         let every =
             if self.up || self.unpromoted.stands(index) { every } else { every.max(STRAYS) };
         let watched = &mut self.watched[index];
-        if watched.heads.iter().any(Head::has_ended) {
+        if watched.heads.iter().any(WatchedProcess::has_ended) {
             watched.heads.retain(|head| !head.has_ended());
             watched.next = Some(Instant::now());
         }
@@ -318,16 +321,16 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         watched.next = Some(now + every);
         match &self.group.resources[index].kind {
-            Kind::Address(address) if address.spare && self.up => {
+            ResourceSpec::Address(address) if address.spare && self.up => {
                 let address = address.clone();
                 self.bring(index, &address);
                 None
             }
-            Kind::Address(_) => None,
-            Kind::Run(_) => Some(self.look_at_program(index)),
+            ResourceSpec::Address(_) => None,
+            ResourceSpec::Run(_) => Some(self.look_at_program(index)),
             // The service manager has nothing to say that its processes do not.
-            Kind::Service { .. } if !watched.heads.is_empty() && watched.unit.is_some() => {
-                Some(News::Runs)
+            ResourceSpec::Service { .. } if !watched.heads.is_empty() && watched.unit.is_some() => {
+                Some(StatusResult::Runs)
             }
             _ => {
                 self.ask(index, limit);
@@ -337,7 +340,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     }
 
     /// The program that runs in the foreground, or what is left of it.
-    fn look_at_program(&mut self, index: usize) -> News {
+    fn look_at_program(&mut self, index: usize) -> StatusResult {
         let watched = &mut self.watched[index];
         let end = watched.main.as_mut().and_then(Child::ended);
         if end.is_some() {
@@ -345,35 +348,35 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         // One that has gone into the background has ended well. What another one has left behind
         // may hold its port and answers nobody.
-        if !watched.family.is_empty() && end.is_none_or(|end| end == End::Exited(0)) {
-            return News::Runs;
+        if !watched.family.is_empty() && end.is_none_or(|end| end == ChildExit::Exited(0)) {
+            return StatusResult::Runs;
         }
-        News::Stopped(self.how_it_ended(index).unwrap_or_else(|| "it has ended".to_owned()))
+        StatusResult::Stopped(self.how_it_ended(index).unwrap_or_else(|| "it has ended".to_owned()))
     }
 
     /// Asks for the status of a resource.
     fn ask(&mut self, index: usize, limit: Duration) {
         let resource = &self.group.resources[index];
         let label = self.label(resource);
-        let asked = Program::locate(&resource.kind).and_then(|program| {
+        let asked = ScriptKind::locate(&resource.kind).and_then(|program| {
             let (child, pipe) = self
                 .launch(Some(index), &program, "status", limit)
                 .map_err(|error| format!("its status could not be asked: {error}"))?;
-            let output = Output::new(pipe, "resource", label.clone(), Level::Debug);
-            Ok(Asking { child, output, program, deadline: Instant::now() + limit })
+            let output = ScriptOutput::new(pipe, "resource", label.clone(), Level::Debug);
+            Ok(PendingStatus { child, output, program, deadline: Instant::now() + limit })
         });
         match asked {
             Ok(asking) => self.watched[index].asking = Some(asking),
             // It may run all the same: nothing is done about it.
             Err(why) => {
                 warn!(target: "resource", "{label}: {why}");
-                self.board(index, Health::Unknown(why));
+                self.board(index, ResourceHealth::Unknown(why));
             }
         }
     }
 
     /// The answer to such a question, if it has come, or its time is over.
-    fn answer(&mut self, index: usize) -> Option<News> {
+    fn answer(&mut self, index: usize) -> Option<StatusResult> {
         let watched = &mut self.watched[index];
         let asking = watched.asking.as_mut()?;
         let end = asking.child.ended();
@@ -384,24 +387,26 @@ impl<R: Fn(JobResult)> Worker<R> {
         let mut asking = watched.asking.take()?;
         let Some(end) = end else {
             asking.child.kill(Duration::ZERO);
-            return Some(News::Failed("its status does not answer in time".to_owned()));
+            return Some(StatusResult::Failed("its status does not answer in time".to_owned()));
         };
         asking.output.finish();
         let last = asking.program.explain(end, asking.output.last());
         Some(match asking.program.state(end, asking.output.head()) {
-            State::Running => News::Runs,
-            State::Unpromoted => News::Unpromoted,
-            State::Stopped => News::Stopped(asking.program.denial()),
-            State::Unknown if last.is_empty() => {
-                News::Failed("its status cannot tell whether it runs".to_owned())
+            ScriptStatus::Running => StatusResult::Runs,
+            ScriptStatus::Unpromoted => StatusResult::Unpromoted,
+            ScriptStatus::Stopped => StatusResult::Stopped(asking.program.denial()),
+            ScriptStatus::Unknown if last.is_empty() => {
+                StatusResult::Failed("its status cannot tell whether it runs".to_owned())
             }
-            State::Unknown => {
-                News::Failed(format!("its status cannot tell whether it runs: {last}"))
+            ScriptStatus::Unknown => {
+                StatusResult::Failed(format!("its status cannot tell whether it runs: {last}"))
             }
-            State::Failed if last.is_empty() => {
-                News::Failed("its status says that it does not work".to_owned())
+            ScriptStatus::Failed if last.is_empty() => {
+                StatusResult::Failed("its status says that it does not work".to_owned())
             }
-            State::Failed => News::Failed(format!("its status says that it does not work: {last}")),
+            ScriptStatus::Failed => {
+                StatusResult::Failed(format!("its status says that it does not work: {last}"))
+            }
         })
     }
 
@@ -438,16 +443,16 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         match self.news(index) {
             // What does not work may run all the same: nobody knows.
-            None | Some(News::Failed(_) | News::Unpromoted) => {}
-            Some(News::Stopped(_)) => {
+            None | Some(StatusResult::Failed(_) | StatusResult::Unpromoted) => {}
+            Some(StatusResult::Stopped(_)) => {
                 self.watched[index].denied = true;
                 if std::mem::take(&mut self.watched[index].stray) {
-                    self.board(index, Health::Stopped);
+                    self.board(index, ResourceHealth::Stopped);
                 }
             }
             // What always says that it runs says nothing.
-            Some(News::Runs) if self.watched[index].denied => self.found_stray(index),
-            Some(News::Runs) => {}
+            Some(StatusResult::Runs) if self.watched[index].denied => self.found_stray(index),
+            Some(StatusResult::Runs) => {}
         }
     }
 
@@ -456,7 +461,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         let label = self.label(&resource);
         if resource.monitoring.stray == Stray::Stop && !self.shared.is_maintained() {
             warn!(target: "resource", "{label}: runs here although its group does not: stopped");
-            let stopped = self.stop_resource(&label, Some(index), &resource, false, Abort::OnStop);
+            let stopped =
+                self.stop_resource(&label, Some(index), &resource, false, ScriptAbort::OnStop);
             if stopped.is_ok() {
                 return;
             }
@@ -464,7 +470,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         if !std::mem::replace(&mut self.watched[index].stray, true) {
             warn!(target: "resource", "{label}: runs here although its group does not. Only Latido \
                 may start it: `systemctl disable` it, if it starts with the machine");
-            self.board(index, Health::Stray);
+            self.board(index, ResourceHealth::Stray);
         }
     }
 
@@ -485,7 +491,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     pub(super) fn begin_watching(&mut self) {
         for index in 0..self.watched.len() {
             self.watched[index].begin(&self.group.resources[index].monitoring);
-            self.board(index, Health::Runs);
+            self.board(index, ResourceHealth::Runs);
         }
     }
 
@@ -494,13 +500,13 @@ impl<R: Fn(JobResult)> Worker<R> {
         for index in 0..self.watched.len() {
             self.watched[index].end(&self.group.resources[index].monitoring);
             if stopped {
-                self.board(index, Health::Stopped);
+                self.board(index, ResourceHealth::Stopped);
             }
         }
     }
 
     /// Tells people about it.
-    pub(super) fn board(&self, index: usize, health: Health) {
+    pub(super) fn board(&self, index: usize, health: ResourceHealth) {
         let Some(resource) = self.group.resources.get(index) else { return };
         let Some(watched) = self.watched.get(index) else { return };
         let counts = (watched.run, watched.restarts.count());

@@ -1,16 +1,16 @@
 //! The thread of one group: does its jobs, one after the other.
 use super::address::{among, machines, own, places, resolve};
-use super::board::Health;
-use super::held::Held;
-use super::keeper::{Shared, give_way};
+use super::address_upkeep::{ResourcesShared, give_way};
+use super::held_address::HeldAddress;
 use super::promotable::Unpromoted;
-use super::script::State;
-use super::watch::Watched;
-use super::{Job, JobResult, Slots, announce};
-use latido_config::{Group, Kind, Resource};
+use super::script::ScriptStatus;
+use super::status::ResourceHealth;
+use super::watch::WatchedResource;
+use super::{JobResult, WorkerJob, WorkerSlots, announce};
+use latido_config::{GroupConfig, Resource, ResourceSpec};
 use latido_core::id::GroupId;
 use latido_core::io::Outcome;
-use latido_platform::netlink::{Address, Socket};
+use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use latido_platform::process::{Child, wait_readable};
 use latido_platform::thread::lock;
 use latido_platform::virtual_mac;
@@ -26,7 +26,7 @@ const GATE_WAIT: Duration = Duration::from_secs(2);
 
 /// What may break off a script.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Abort {
+pub(super) enum ScriptAbort {
     /// A waiting stop.
     OnStop,
     /// Only the end of the daemon.
@@ -37,27 +37,27 @@ pub(super) enum Abort {
     Never,
 }
 
-impl Abort {
+impl ScriptAbort {
     /// Whether it does so now.
-    pub(super) fn is_due(self, slots: &Slots) -> bool {
+    pub(super) fn is_due(self, slots: &WorkerSlots) -> bool {
         match self {
-            Abort::OnStop => slots.stop_waits(),
-            Abort::OnQuit => slots.quits(),
-            Abort::OnJob => slots.job_waits() || slots.quits(),
-            Abort::Never => false,
+            ScriptAbort::OnStop => slots.stop_waits(),
+            ScriptAbort::OnQuit => slots.quits(),
+            ScriptAbort::OnJob => slots.job_waits() || slots.quits(),
+            ScriptAbort::Never => false,
         }
     }
 }
 
 /// A group's worker.
 pub(super) struct Worker<R> {
-    pub(super) group: Group,
+    pub(super) group: GroupConfig,
     pub(super) id: GroupId,
     pub(super) node: String,
     pub(super) ha_dir: Option<PathBuf>,
-    pub(super) slots: Arc<Slots>,
-    pub(super) shared: Arc<Shared>,
-    socket: Socket,
+    pub(super) slots: Arc<WorkerSlots>,
+    pub(super) shared: Arc<ResourcesShared>,
+    socket: NetlinkSocket,
     /// Processes that read what services go on printing.
     pub(super) readers: Vec<Child>,
     /// Which resources were started by us and not stopped since.
@@ -68,7 +68,7 @@ pub(super) struct Worker<R> {
     /// stopped: then the engine orders a start or a stop next.
     settled: bool,
     /// What is known of each resource while it is watched.
-    pub(super) watched: Vec<Watched>,
+    pub(super) watched: Vec<WatchedResource>,
     /// What runs here without the group.
     pub(super) unpromoted: Unpromoted,
     /// A resource fails again and again, and the engine was told.
@@ -76,17 +76,17 @@ pub(super) struct Worker<R> {
     /// The lease was over before the group was stopped: its processes were killed.
     pub(super) killed: bool,
     /// The last change of what belongs to the group.
-    pub(super) changed: Option<super::part::Done>,
+    pub(super) changed: Option<super::partial_change::UndoLog>,
     report: R,
 }
 
 impl<R: Fn(JobResult)> Worker<R> {
     pub(super) fn new(
-        group: Group,
+        group: GroupConfig,
         id: GroupId,
         (node, ha_dir): (&str, Option<&Path>),
-        slots: Arc<Slots>,
-        shared: Arc<Shared>,
+        slots: Arc<WorkerSlots>,
+        shared: Arc<ResourcesShared>,
         report: R,
     ) -> io::Result<Self> {
         Ok(Worker {
@@ -104,7 +104,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             ha_dir: ha_dir.map(Into::into),
             slots,
             shared,
-            socket: Socket::open()?,
+            socket: NetlinkSocket::open()?,
             readers: Vec::new(),
             report,
         })
@@ -121,7 +121,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                 self.unsettle();
             }
             let (job, outcome) = match job {
-                Some(Job::Start(job)) => {
+                Some(WorkerJob::Start(job)) => {
                     self.begin();
                     self.data_begins();
                     let outcome = self.start();
@@ -131,21 +131,21 @@ impl<R: Fn(JobResult)> Worker<R> {
                     }
                     (job, outcome)
                 }
-                Some(Job::Stop(job)) => {
+                Some(WorkerJob::Stop(job)) => {
                     let ran = std::mem::take(&mut self.up);
                     let outcome = self.stop();
                     self.data_ended(ran);
                     self.end_watching(outcome == Outcome::Stopped);
                     (job, outcome)
                 }
-                Some(Job::Probe(job)) => {
+                Some(WorkerJob::Probe(job)) => {
                     self.begin();
                     let outcome = self.probe();
                     // Else a start or a stop follows.
                     self.settled = outcome == Outcome::Stopped;
                     if self.settled {
                         self.end_watching(true);
-                        self.watched.iter_mut().for_each(Watched::deny);
+                        self.watched.iter_mut().for_each(WatchedResource::deny);
                     }
                     (self.report)(JobResult { group: self.id, job, outcome });
                     continue;
@@ -176,7 +176,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     /// Finds the processes of each resource, also those that an earlier engine has started.
     fn meet_families(&mut self) {
         if self.watched.len() != self.group.resources.len() {
-            let watched = |one: &Resource| Watched::new(self.shared.tag(), one);
+            let watched = |one: &Resource| WatchedResource::new(self.shared.tag(), one);
             self.watched = self.group.resources.iter().map(watched).collect();
             self.shared.board.resize(self.id.index(), self.watched.len());
         }
@@ -186,7 +186,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     pub(super) fn wait(&mut self, limit: Option<Duration>) {
         let mut fds = vec![Some(self.slots.wake.as_fd())];
         fds.extend(self.readers.iter().map(Child::fd));
-        fds.extend(self.watched.iter().flat_map(Watched::fds));
+        fds.extend(self.watched.iter().flat_map(WatchedResource::fds));
         wait_readable(&fds, limit);
         self.slots.wake.clear();
         self.readers.retain_mut(|reader| reader.ended().is_none());
@@ -215,7 +215,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             }
             if let Err(why) = self.start_resource(&label, index, resource) {
                 error!(target: "resource", "{label}: start failed: {why}");
-                self.board(index, Health::Failed(why));
+                self.board(index, ResourceHealth::Failed(why));
                 return Outcome::Failed;
             }
         }
@@ -229,15 +229,15 @@ impl<R: Fn(JobResult)> Worker<R> {
         resource: &Resource,
     ) -> Result<(), String> {
         match &resource.kind {
-            Kind::Address(address) if address.spare => {
+            ResourceSpec::Address(address) if address.spare => {
                 if let Err(why) = self.start_address(label, address) {
                     warn!(target: "resource", "{label}: left out: {why}; it comes as soon as it \
                         can");
                 }
                 Ok(())
             }
-            Kind::Address(address) => self.start_address(label, address),
-            Kind::Run(run) => self.start_program(label, index, run),
+            ResourceSpec::Address(address) => self.start_address(label, address),
+            ResourceSpec::Run(run) => self.start_program(label, index, run),
             _ => self.start_script(label, index, resource),
         }
     }
@@ -245,7 +245,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     fn start_address(
         &mut self,
         label: &str,
-        wanted: &latido_config::Address,
+        wanted: &latido_config::AddressConfig,
     ) -> Result<(), String> {
         let there = places(&mut self.socket, wanted)?;
         if let Some(place) = machines(&there) {
@@ -261,7 +261,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         let (index, ip, prefix) = (plan.address.index, wanted.address, plan.address.prefix);
         let same = |a: &&_| {
-            let a: &Address = a;
+            let a: &IfAddress = a;
             a.index == index && a.prefix == prefix
         };
         let adopted = there.iter().any(|place| same(&place));
@@ -277,7 +277,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                 }
             }
             held.retain(|held| held.plan.address.address != ip);
-            let mut new = Held::new(plan.clone(), announced);
+            let mut new = HeldAddress::new(plan.clone(), announced);
             // Who has it already has told its neighbours.
             new.check_wanted = !adopted;
             held.push(new);
@@ -300,13 +300,13 @@ impl<R: Fn(JobResult)> Worker<R> {
     }
 
     /// Brings an address that could not come when its group started.
-    pub(super) fn bring(&mut self, index: usize, address: &latido_config::Address) {
+    pub(super) fn bring(&mut self, index: usize, address: &latido_config::AddressConfig) {
         let held = lock(&self.shared.groups[self.id.index()]);
         let is_here = held.iter().any(|held| held.plan.address.address == address.address);
         drop(held);
         let label = self.label(&self.group.resources[index]);
         let came = is_here || self.start_address(&label, address).is_ok();
-        self.board(index, if came { Health::Runs } else { Health::Stopped });
+        self.board(index, if came { ResourceHealth::Runs } else { ResourceHealth::Stopped });
     }
 
     fn stop(&mut self) -> Outcome {
@@ -316,7 +316,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             give_way();
             let label = self.label(resource);
             let started = self.started[index];
-            match self.stop_resource(&label, Some(index), resource, started, Abort::OnQuit) {
+            match self.stop_resource(&label, Some(index), resource, started, ScriptAbort::OnQuit) {
                 Ok(()) => self.started[index] = false,
                 Err(why) => {
                     error!(target: "resource", "{label}: stop failed: {why}");
@@ -325,7 +325,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                 }
             }
         }
-        if self.clear_up(Abort::OnQuit) { outcome } else { Outcome::Failed }
+        if self.clear_up(ScriptAbort::OnQuit) { outcome } else { Outcome::Failed }
     }
 
     /// `started`: it certainly was, so a script that is not there is a failure. `index`: its place
@@ -336,16 +336,20 @@ impl<R: Fn(JobResult)> Worker<R> {
         index: Option<usize>,
         resource: &Resource,
         started: bool,
-        abort: Abort,
+        abort: ScriptAbort,
     ) -> Result<(), String> {
         match &resource.kind {
-            Kind::Address(address) => self.stop_address(label, address),
-            Kind::Run(_) => self.stop_program(label, index, resource, abort),
+            ResourceSpec::Address(address) => self.stop_address(label, address),
+            ResourceSpec::Run(_) => self.stop_program(label, index, resource, abort),
             _ => self.stop_script(label, index, resource, started, abort),
         }
     }
 
-    fn stop_address(&mut self, label: &str, wanted: &latido_config::Address) -> Result<(), String> {
+    fn stop_address(
+        &mut self,
+        label: &str,
+        wanted: &latido_config::AddressConfig,
+    ) -> Result<(), String> {
         let mut held = lock(&self.shared.groups[self.id.index()]);
         let known = held.iter().find(|held| held.plan.address.address == wanted.address);
         let known = known.map(|held| held.plan.link.clone()).filter(virtual_mac::is_ours);
@@ -384,26 +388,31 @@ impl<R: Fn(JobResult)> Worker<R> {
         // short lease.
         let all = self.socket.addresses().map_err(|error| error.to_string());
         for resource in &resources {
-            if let Kind::Address(address) = &resource.kind {
+            if let ResourceSpec::Address(address) = &resource.kind {
                 give_way();
                 let label = self.label(resource);
                 let there = all.as_ref().map(|all| among(all, address)).map_err(Clone::clone);
                 let state = there.and_then(|there| self.probe_address(&label, address, there));
-                spare += usize::from(address.spare && state == Ok(State::Stopped));
+                spare += usize::from(address.spare && state == Ok(ScriptStatus::Stopped));
                 states.push((label, state));
             }
         }
         // A script with other arguments may say that it runs when the former one does.
-        let cleared = self.clear_up(Abort::OnStop);
+        let cleared = self.clear_up(ScriptAbort::OnStop);
         for (index, resource) in resources.iter().enumerate() {
             let state = match &resource.kind {
-                Kind::Address(_) => continue,
-                Kind::Run(_) if self.watched[index].family.is_empty() => Ok(State::Stopped),
-                Kind::Run(_) => Ok(State::Running),
+                ResourceSpec::Address(_) => continue,
+                ResourceSpec::Run(_) if self.watched[index].family.is_empty() => {
+                    Ok(ScriptStatus::Stopped)
+                }
+                ResourceSpec::Run(_) => Ok(ScriptStatus::Running),
                 _ => self.probe_script(&self.label(resource), resource),
             };
             give_way();
-            found[index] = matches!(state, Ok(State::Running | State::Failed | State::Unknown));
+            found[index] = matches!(
+                state,
+                Ok(ScriptStatus::Running | ScriptStatus::Failed | ScriptStatus::Unknown)
+            );
             states.push((self.label(resource), state));
         }
         // Not before all were asked: a lease that is over ends them, and the questions with them.
@@ -412,10 +421,10 @@ impl<R: Fn(JobResult)> Worker<R> {
         for (label, state) in states {
             debug!(target: "resource", "{label}: probe: {state:?}");
             match state {
-                Ok(State::Running) => running += 1,
-                Ok(State::Stopped | State::Unpromoted) => stopped += 1,
-                Ok(State::Failed) => warn!(target: "resource", "{label}: does not work"),
-                Ok(State::Unknown) => {
+                Ok(ScriptStatus::Running) => running += 1,
+                Ok(ScriptStatus::Stopped | ScriptStatus::Unpromoted) => stopped += 1,
+                Ok(ScriptStatus::Failed) => warn!(target: "resource", "{label}: does not work"),
+                Ok(ScriptStatus::Unknown) => {
                     warn!(target: "resource", "{label}: its status cannot tell whether it runs")
                 }
                 Err(why) => {
@@ -436,9 +445,9 @@ impl<R: Fn(JobResult)> Worker<R> {
     fn probe_address(
         &mut self,
         label: &str,
-        wanted: &latido_config::Address,
-        mut there: Vec<Address>,
-    ) -> Result<State, String> {
+        wanted: &latido_config::AddressConfig,
+        mut there: Vec<IfAddress>,
+    ) -> Result<ScriptStatus, String> {
         if let Some(place) = machines(&there) {
             warn!(target: "resource", "{label}: left alone: {}", own(&mut self.socket, place));
             there.retain(|place| !place.is_the_machines());
@@ -450,7 +459,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             {
                 info!(target: "resource", "{label}: removed the virtual MAC that was left");
             }
-            return Ok(State::Stopped);
+            return Ok(ScriptStatus::Stopped);
         }
         if self.shared.vouched(self.id.index()) {
             match resolve(&mut self.socket, wanted, &there) {
@@ -458,7 +467,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                     let mut held = lock(&self.shared.groups[self.id.index()]);
                     if !held.iter().any(|held| held.plan.address.address == wanted.address) {
                         match self.socket.replace_address(&plan.address) {
-                            Ok(()) => held.push(Held::new(plan, false)),
+                            Ok(()) => held.push(HeldAddress::new(plan, false)),
                             Err(error) => warn!(target: "resource", "{label}: {error}"),
                         }
                     }
@@ -467,14 +476,14 @@ impl<R: Fn(JobResult)> Worker<R> {
             }
             self.shared.kick();
         }
-        Ok(State::Running)
+        Ok(ScriptStatus::Running)
     }
 }
 
 /// Removes an address, and the interface that was made for it: also one of a former configuration.
 /// False: it was not there any more.
-fn remove(socket: &mut Socket, place: &Address) -> Result<bool, String> {
-    let text = |error: latido_platform::netlink::Error| error.to_string();
+fn remove(socket: &mut NetlinkSocket, place: &IfAddress) -> Result<bool, String> {
+    let text = |error: latido_platform::netlink::NetlinkError| error.to_string();
     let link = socket.link_by_index(place.index).map_err(text)?;
     let removed = socket.delete_address(place).map_err(text)?;
     if let Some(link) = link.filter(virtual_mac::is_ours) {

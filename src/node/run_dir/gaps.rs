@@ -1,6 +1,6 @@
 //! Counts that outlive the engine's process: how long the peers were silent between two heartbeats.
-use super::{BootId, Error, RuntimeDir, create};
-use latido_platform::words::Words;
+use super::{BootId, RunDirError, RuntimeDir, create};
+use latido_platform::mapped_words::MappedWords;
 
 /// The words in front: two of the boot id, one of the layout.
 const HEADER: usize = 3;
@@ -8,7 +8,7 @@ const HEADER: usize = 3;
 /// Words in a mapped file; every thread may read them while one writes.
 #[derive(Debug)]
 pub struct Gaps {
-    words: Words,
+    words: MappedWords,
 }
 
 impl RuntimeDir {
@@ -17,17 +17,17 @@ impl RuntimeDir {
     ///
     /// # Errors
     /// The file cannot be made or mapped.
-    pub fn gaps(&self, layout: u64, words: usize) -> Result<Gaps, Error> {
+    pub fn gaps(&self, layout: u64, words: usize) -> Result<Gaps, RunDirError> {
         let path = self.path.join("gaps");
         create(&path)
-            .and_then(|file| Words::map(&file, HEADER + words))
+            .and_then(|file| MappedWords::map(&file, HEADER + words))
             .map(|mapped| Gaps::of(mapped, self.boot, layout, words))
-            .map_err(|error| Error::new(&path, error, "make the runtime directory writable"))
+            .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
     }
 }
 
 impl Gaps {
-    fn of(mapped: Words, boot: BootId, layout: u64, words: usize) -> Gaps {
+    fn of(mapped: MappedWords, boot: BootId, layout: u64, words: usize) -> Gaps {
         let boot = u128::from_be_bytes(boot.0);
         let header = [boot as u64, (boot >> 64) as u64, layout];
         if (0..HEADER).any(|index| mapped.get(index) != header[index]) {

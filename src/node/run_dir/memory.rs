@@ -18,15 +18,15 @@ const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISO_HDLC);
 /// A write is one `pwrite` on an open descriptor: no allocation, no fsync. The page cache outlives
 /// the process, and a power cut ends the boot, after which the content is void anyway.
 #[derive(Debug)]
-pub struct Memory {
+pub struct MemoryFile {
     file: OwnedFd,
     boot: BootId,
     generation: u64,
     buffer: Box<[u8; SLOT]>,
 }
 
-impl Memory {
-    pub(super) fn open(file: OwnedFd, boot: BootId) -> io::Result<(Memory, Option<Vec<u8>>)> {
+impl MemoryFile {
+    pub(super) fn open(file: OwnedFd, boot: BootId) -> io::Result<(MemoryFile, Option<Vec<u8>>)> {
         let mut buffer = Box::new([0u8; SLOT]);
         let mut newest: Option<(u64, Vec<u8>)> = None;
         for slot in 0..2u64 {
@@ -37,7 +37,7 @@ impl Memory {
             }
         }
         let generation = newest.as_ref().map_or(0, |(generation, _)| *generation);
-        Ok((Memory { file, boot, generation, buffer }, newest.map(|(_, content)| content)))
+        Ok((MemoryFile { file, boot, generation, buffer }, newest.map(|(_, content)| content)))
     }
 
     /// Replaces what is remembered. On an error the former content is still there.

@@ -5,8 +5,8 @@
 //! |---|---|
 //! | `lock` | held by the running engine: one daemon for each directory |
 //! | `control.sock` | where the `latido` commands ask |
-//! | `memory` | the core's memory ([`Memory`]) |
-//! | `vouch` | words that outlive SIGKILL ([`Vouch`]) |
+//! | `memory` | the core's memory ([`MemoryFile`]) |
+//! | `vouch` | words that outlive SIGKILL ([`SharedDeadlines`]) |
 //! | `supervisor` | process and start time of the engine's supervisor ([`supervisor`]) |
 //! | `not-stopped` | what the last engine left running ([`not_stopped`]) |
 //! | `uncopied-GROUP` | which files a group's last stop left behind |
@@ -22,21 +22,21 @@
 mod gaps;
 mod memory;
 mod notes;
-mod others;
+mod other_daemons;
 mod services;
 
 pub use gaps::Gaps;
-pub use memory::{MEMORY_FILE_MAX, Memory};
+pub use memory::{MEMORY_FILE_MAX, MemoryFile};
 pub use notes::{not_stopped, supervisor};
 pub use notes::{take_uncopied, uncopied_file};
-pub use others::{Running, occupied, others, rival, running};
-pub use services::{NotedService, Whose, noted_services};
+pub use other_daemons::{RunningDaemon, occupied, others, rival, running};
+pub use services::{NotedService, ProcessOwner, noted_services};
 
 use latido_api::socket_path;
-use latido_config::{Outlives, replace_file};
+use latido_config::{Durability, replace_file};
 use latido_core::id::Incarnation;
 use latido_platform::clock;
-use latido_platform::words::Words;
+use latido_platform::mapped_words::MappedWords;
 use rustix::fs::{FlockOperation, Mode, OFlags};
 use rustix::rand::{GetRandomFlags, getrandom};
 use std::net::IpAddr;
@@ -63,12 +63,12 @@ impl BootId {
     ///
     /// # Errors
     /// `/proc` is not mounted, or holds something else.
-    pub fn current() -> Result<BootId, Error> {
+    pub fn current() -> Result<BootId, RunDirError> {
         let path = Path::new(clock::BOOT_ID);
-        let text = clock::boot().map_err(|error| Error::new(path, error, "mount /proc"))?;
+        let text = clock::boot().map_err(|error| RunDirError::new(path, error, "mount /proc"))?;
         BootId::parse(&text).ok_or_else(|| {
             let error = io::Error::new(io::ErrorKind::InvalidData, "not a boot id");
-            Error::new(path, error, "mount the real /proc")
+            RunDirError::new(path, error, "mount the real /proc")
         })
     }
 
@@ -84,14 +84,14 @@ impl BootId {
 
 /// Something in the runtime directory cannot be used. Nothing was started.
 #[derive(Debug)]
-pub struct Error {
+pub struct RunDirError {
     path: PathBuf,
     error: io::Error,
     cure: String,
 }
 
-impl Error {
-    fn new(path: &Path, error: io::Error, cure: impl Into<String>) -> Error {
+impl RunDirError {
+    fn new(path: &Path, error: io::Error, cure: impl Into<String>) -> RunDirError {
         let cure = match error.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
                 "its file system is full: make room there (`df`), or choose another directory with \
@@ -100,7 +100,7 @@ impl Error {
             }
             _ => cure.into(),
         };
-        Error { path: path.to_owned(), error, cure }
+        RunDirError { path: path.to_owned(), error, cure }
     }
 
     /// Whether another daemon runs on this directory.
@@ -109,7 +109,7 @@ impl Error {
     }
 }
 
-impl fmt::Display for Error {
+impl fmt::Display for RunDirError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.busy() {
             let path = self.path.parent().unwrap_or(&self.path).display();
@@ -119,7 +119,7 @@ impl fmt::Display for Error {
     }
 }
 
-impl std::error::Error for Error {}
+impl std::error::Error for RunDirError {}
 
 /// A runtime directory that this process has locked for itself.
 #[derive(Debug)]
@@ -135,18 +135,18 @@ impl RuntimeDir {
     ///
     /// # Errors
     /// It cannot be made or written, or another daemon holds it ([`Error::busy`]).
-    pub fn open(path: &Path) -> Result<RuntimeDir, Error> {
+    pub fn open(path: &Path) -> Result<RuntimeDir, RunDirError> {
         let cure = "run as root, or choose a directory you may write with --runtime-dir";
         std::fs::DirBuilder::new()
             .recursive(true)
             .mode(0o755)
             .create(path)
-            .map_err(|error| Error::new(path, error, cure))?;
+            .map_err(|error| RunDirError::new(path, error, cure))?;
         let lock_path = path.join("lock");
-        let lock = create(&lock_path).map_err(|error| Error::new(&lock_path, error, cure))?;
+        let lock = create(&lock_path).map_err(|error| RunDirError::new(&lock_path, error, cure))?;
         lock_within(&lock, LOCK_PATIENCE).map_err(|error| {
             let cure = "stop it first (`latido stop`), or give this one its own --runtime-dir";
-            Error::new(&lock_path, error, cure)
+            RunDirError::new(&lock_path, error, cure)
         })?;
         Ok(RuntimeDir { path: path.to_owned(), boot: BootId::current()?, _lock: lock })
     }
@@ -164,7 +164,7 @@ impl RuntimeDir {
     ///
     /// # Errors
     /// Those of [`RuntimeDir::open`]; [`Error::busy`]: another daemon was quicker.
-    pub fn restore(&mut self) -> Result<bool, Error> {
+    pub fn restore(&mut self) -> Result<bool, RunDirError> {
         let mine = rustix::fs::fstat(&self._lock);
         let there = rustix::fs::stat(self.path.join("lock"));
         if let (Ok(mine), Ok(there)) = (mine, there)
@@ -190,29 +190,29 @@ impl RuntimeDir {
     ///
     /// # Errors
     /// The file cannot be made or read.
-    pub fn memory(&self) -> Result<(Memory, Option<Vec<u8>>), Error> {
+    pub fn memory(&self) -> Result<(MemoryFile, Option<Vec<u8>>), RunDirError> {
         let path = self.path.join("memory");
         create(&path)
-            .and_then(|file| Memory::open(file, self.boot))
-            .map_err(|error| Error::new(&path, error, "make the runtime directory writable"))
+            .and_then(|file| MemoryFile::open(file, self.boot))
+            .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
     }
 
     /// Opens the vouch words; those of another boot are cleared.
     ///
     /// # Errors
     /// The file cannot be made or mapped.
-    pub fn vouch(&self) -> Result<Vouch, Error> {
+    pub fn vouch(&self) -> Result<SharedDeadlines, RunDirError> {
         let path = self.path.join("vouch");
         create(&path)
-            .and_then(|file| Vouch::open(&file, self.boot))
-            .map_err(|error| Error::new(&path, error, "make the runtime directory writable"))
+            .and_then(|file| SharedDeadlines::open(&file, self.boot))
+            .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
     }
 
     /// Notes the addresses of all groups, for [`noted_addresses`]. Not for the real-time loop.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn note_addresses(&self, addresses: &[NotedAddress]) -> Result<(), Error> {
+    pub fn note_addresses(&self, addresses: &[NotedAddress]) -> Result<(), RunDirError> {
         let path = self.path.join("addresses");
         let text: String = addresses
             .iter()
@@ -223,8 +223,8 @@ impl RuntimeDir {
         if std::fs::read_to_string(&path).is_ok_and(|noted| noted == text) {
             return Ok(());
         }
-        replace_file(&path, text.as_bytes(), 0o644, Outlives::Process)
-            .map_err(|error| Error::new(&path, error, "make the runtime directory writable"))
+        replace_file(&path, text.as_bytes(), 0o644, Durability::Process)
+            .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
     }
 }
 
@@ -273,18 +273,18 @@ pub fn draw_incarnation() -> io::Result<Incarnation> {
 
 /// 32 words that outlive the engine, even when it is killed: a store is one instruction.
 #[derive(Debug)]
-pub struct Vouch {
-    words: Words,
+pub struct SharedDeadlines {
+    words: MappedWords,
 }
 
-impl Vouch {
+impl SharedDeadlines {
     /// How many words there are.
     pub const WORDS: usize = 32;
     /// The words in front: two of the boot id.
     const HEADER: usize = 2;
 
-    fn open(file: &rustix::fd::OwnedFd, boot: BootId) -> io::Result<Vouch> {
-        let words = Words::map(file, Self::HEADER + Self::WORDS)?;
+    fn open(file: &rustix::fd::OwnedFd, boot: BootId) -> io::Result<SharedDeadlines> {
+        let words = MappedWords::map(file, Self::HEADER + Self::WORDS)?;
         let boot = u128::from_be_bytes(boot.0);
         let halves = [boot as u64, (boot >> 64) as u64];
         if [words.get(0), words.get(1)] != halves {
@@ -295,25 +295,25 @@ impl Vouch {
             words.set(1, halves[1]);
             words.set(0, halves[0]);
         }
-        Ok(Vouch { words })
+        Ok(SharedDeadlines { words })
     }
 
     /// Those of the engine on this runtime directory; `None`: it has none of this boot.
-    pub fn of(dir: &Path) -> Option<Vouch> {
+    pub fn of(dir: &Path) -> Option<SharedDeadlines> {
         let flags = OFlags::RDWR | OFlags::CLOEXEC | OFlags::NOFOLLOW;
         let file = rustix::fs::open(dir.join("vouch"), flags, Mode::empty()).ok()?;
         let boot = u128::from_be_bytes(BootId::current().ok()?.0);
-        let words = Words::map(&file, Self::HEADER + Self::WORDS).ok()?;
+        let words = MappedWords::map(&file, Self::HEADER + Self::WORDS).ok()?;
         let same = [words.get(0), words.get(1)] == [boot as u64, (boot >> 64) as u64];
-        same.then_some(Vouch { words })
+        same.then_some(SharedDeadlines { words })
     }
 
-    /// The word at `index` (below [`Vouch::WORDS`]; else 0).
+    /// The word at `index` (below [`SharedDeadlines::WORDS`]; else 0).
     pub fn get(&self, index: usize) -> u64 {
         if index < Self::WORDS { self.words.get(Self::HEADER + index) } else { 0 }
     }
 
-    /// Stores a word; an `index` of [`Vouch::WORDS`] or more is ignored.
+    /// Stores a word; an `index` of [`SharedDeadlines::WORDS`] or more is ignored.
     pub fn set(&self, index: usize, value: u64) {
         if index < Self::WORDS {
             self.words.set(Self::HEADER + index, value);

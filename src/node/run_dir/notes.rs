@@ -1,6 +1,6 @@
 //! Short notes of the engine for the commands.
 use super::RuntimeDir;
-use latido_config::{Outlives, replace_file};
+use latido_config::{Durability, replace_file};
 use rustix::fd::OwnedFd;
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
 use std::io;
@@ -36,7 +36,7 @@ impl RuntimeDir {
     }
 
     fn note(&self, name: &str, text: &str) -> io::Result<()> {
-        replace_file(&self.path().join(name), text.as_bytes(), 0o644, Outlives::Process)
+        replace_file(&self.path().join(name), text.as_bytes(), 0o644, Durability::Process)
     }
 }
 

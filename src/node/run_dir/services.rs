@@ -1,7 +1,7 @@
 //! What the supervisor ends when a lease is over and the engine hangs. The engine notes it, because
 //! the supervisor reads no configuration.
-use super::{Error, RuntimeDir, Vouch};
-use latido_config::{Outlives, replace_file};
+use super::{RunDirError, RuntimeDir, SharedDeadlines};
+use latido_config::{Durability, replace_file};
 use std::path::Path;
 use std::time::Duration;
 
@@ -10,19 +10,19 @@ const FILE: &str = "services";
 /// A service of a group that runs only during its lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotedService {
-    /// The place of its group: that of its word in [`Vouch`].
+    /// The place of its group: that of its word in [`SharedDeadlines`].
     pub group: usize,
     /// How long its group's lease is.
     pub lease: Duration,
     /// So long before the end of the lease it is killed.
     pub ahead: Duration,
     /// Whose processes those are.
-    pub whose: Whose,
+    pub whose: ProcessOwner,
 }
 
 /// Whose processes a service has.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Whose {
+pub enum ProcessOwner {
     /// Ours: the family with this name ([`latido_platform::family`]).
     Family(String),
     /// The service manager's: the unit with this name.
@@ -35,18 +35,18 @@ impl RuntimeDir {
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn note_services(&self, services: &[NotedService]) -> Result<(), Error> {
+    pub fn note_services(&self, services: &[NotedService]) -> Result<(), RunDirError> {
         let line = |service: &NotedService| {
             let (kind, name) = match &service.whose {
-                Whose::Family(name) => ("family", name),
-                Whose::Unit(name) => ("unit", name),
+                ProcessOwner::Family(name) => ("family", name),
+                ProcessOwner::Unit(name) => ("unit", name),
             };
             let (lease, ahead) = (service.lease.as_micros(), service.ahead.as_micros());
             format!("{} {lease} {ahead} {kind} {name}\n", service.group)
         };
         let (path, text) = (self.path().join(FILE), services.iter().map(line).collect::<String>());
-        replace_file(&path, text.as_bytes(), 0o644, Outlives::Process)
-            .map_err(|error| Error::new(&path, error, "make the runtime directory writable"))
+        replace_file(&path, text.as_bytes(), 0o644, Durability::Process)
+            .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
     }
 }
 
@@ -55,13 +55,13 @@ pub fn noted_services(dir: &Path) -> Vec<NotedService> {
     let text = std::fs::read_to_string(dir.join(FILE)).unwrap_or_default();
     let read = |line: &str| {
         let mut words = line.splitn(5, ' ');
-        let group = words.next()?.parse().ok().filter(|group| *group < Vouch::WORDS)?;
+        let group = words.next()?.parse().ok().filter(|group| *group < SharedDeadlines::WORDS)?;
         let mut span = || Some(Duration::from_micros(words.next()?.parse().ok()?));
         let (lease, ahead) = (span()?, span()?);
         let (kind, name) = (words.next()?, words.next()?.to_owned());
         let whose = match kind {
-            "family" => Whose::Family(name),
-            "unit" => Whose::Unit(name),
+            "family" => ProcessOwner::Family(name),
+            "unit" => ProcessOwner::Unit(name),
             _ => return None,
         };
         Some(NotedService { group, lease, ahead, whose })
@@ -81,8 +81,8 @@ mod tests {
         let (lease, ahead) = (Duration::from_secs(3), Duration::from_millis(250));
         let noted = |group, whose| NotedService { group, lease, ahead, whose };
         let services = [
-            noted(0, Whose::Family("web.my own server".into())),
-            noted(31, Whose::Unit("nginx".into())),
+            noted(0, ProcessOwner::Family("web.my own server".into())),
+            noted(31, ProcessOwner::Unit("nginx".into())),
         ];
         runtime.note_services(&services).expect("noted");
         assert_eq!(noted_services(&dir), services);

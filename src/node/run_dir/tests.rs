@@ -20,9 +20,9 @@ impl Drop for Scratch {
     }
 }
 
-fn reopen(scratch: &Scratch, boot: BootId) -> (Memory, Option<Vec<u8>>) {
+fn reopen(scratch: &Scratch, boot: BootId) -> (MemoryFile, Option<Vec<u8>>) {
     let file = create(&scratch.0.join("memory")).expect("file");
-    Memory::open(file, boot).expect("memory")
+    MemoryFile::open(file, boot).expect("memory")
 }
 
 const BOOT: BootId = BootId([7; 16]);
@@ -117,7 +117,9 @@ proptest! {
 #[test]
 fn vouch_words_outlive_the_mapping_but_not_the_boot() {
     let scratch = Scratch::new();
-    let open = |boot| Vouch::open(&create(&scratch.0.join("vouch")).expect("file"), boot).unwrap();
+    let open = |boot| {
+        SharedDeadlines::open(&create(&scratch.0.join("vouch")).expect("file"), boot).unwrap()
+    };
     let vouch = open(BOOT);
     vouch.set(0, 41);
     vouch.set(31, u64::MAX);
@@ -163,7 +165,7 @@ fn the_space_of_the_vouch_words_is_set_aside() {
     use std::os::unix::fs::MetadataExt;
     let scratch = Scratch::new();
     let path = scratch.0.join("vouch");
-    let _vouch = Vouch::open(&create(&path).expect("file"), BOOT).expect("vouch");
+    let _vouch = SharedDeadlines::open(&create(&path).expect("file"), BOOT).expect("vouch");
     let known = std::fs::metadata(&path).expect("metadata");
     // A hole in a full file system would be SIGBUS at the first store.
     assert!(known.blocks() > 0);
@@ -172,7 +174,7 @@ fn the_space_of_the_vouch_words_is_set_aside() {
 #[test]
 fn a_full_file_system_has_its_own_cure() {
     let full = io::Error::from(io::ErrorKind::StorageFull);
-    let text = Error::new(Path::new("/run/x/vouch"), full, "something else").to_string();
+    let text = RunDirError::new(Path::new("/run/x/vouch"), full, "something else").to_string();
     assert!(text.contains("make room") && !text.contains("something else"), "{text}");
 }
 

@@ -3,7 +3,7 @@
 //! An event names a directory by a file handle, and an entry in it. The handle is turned into the
 //! path that the directory has now, and what lies elsewhere is dropped. No descriptor of a watched
 //! file system stays open, so that it can be unmounted.
-use super::{Coverage, Means, Seen, Watcher, What};
+use super::{Coverage, FsBackend, FsChangeKind, FsChanges, Means};
 use rustix::fs::{Mode, OFlags, major, minor, open, stat, statvfs};
 use rustix::io::{Errno, read};
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,7 +31,7 @@ const CHANGES: u64 = libc::FAN_CREATE
 const RENAMES: [u64; 2] = [libc::FAN_RENAME, libc::FAN_MOVED_FROM | libc::FAN_MOVED_TO];
 
 /// A place, by its name and by its real path.
-struct Place {
+struct MarkedDir {
     path: PathBuf,
     real: PathBuf,
     /// Its file system, as events name it.
@@ -43,7 +43,7 @@ struct Place {
 /// The watch.
 pub(super) struct Fanotify {
     fd: OwnedFd,
-    places: Vec<Place>,
+    places: Vec<MarkedDir>,
     /// Where the directories of recent events are; empty: elsewhere.
     known: BTreeMap<Vec<u8>, Vec<PathBuf>>,
     /// Places that are open while events are read.
@@ -99,9 +99,9 @@ impl Fanotify {
         marks.filter_map(|mark| mark.split(' ').next()).map(str::to_owned).collect()
     }
 
-    fn events(&mut self, buffer: &[u8], seen: &mut Seen) {
+    fn events(&mut self, buffer: &[u8], seen: &mut FsChanges) {
         let mut rest = buffer;
-        while let Some(event) = Event::first(rest) {
+        while let Some(event) = FanotifyEvent::first(rest) {
             rest = rest.get(event.length..).unwrap_or_default();
             if event.mask & libc::FAN_Q_OVERFLOW != 0 {
                 seen.lost = true;
@@ -112,9 +112,9 @@ impl Fanotify {
         }
     }
 
-    fn event(&mut self, event: &Event<'_>, seen: &mut Seen) {
+    fn event(&mut self, event: &FanotifyEvent<'_>, seen: &mut FsChanges) {
         let is_directory = event.mask & libc::FAN_ONDIR != 0;
-        let appeared = if is_directory { What::Tree } else { What::Entry };
+        let appeared = if is_directory { FsChangeKind::Tree } else { FsChangeKind::Entry };
         let (mut old, mut new) = (Vec::new(), Vec::new());
         for record in event.records() {
             let paths = self.paths(&record);
@@ -123,16 +123,16 @@ impl Fanotify {
                 libc::FAN_EVENT_INFO_TYPE_NEW_DFID_NAME => new = paths,
                 libc::FAN_EVENT_INFO_TYPE_DFID_NAME => {
                     let appears = event.mask & (libc::FAN_CREATE | libc::FAN_MOVED_TO) != 0;
-                    let what = if appears { &appeared } else { &What::Entry };
+                    let what = if appears { &appeared } else { &FsChangeKind::Entry };
                     paths.into_iter().for_each(|path| seen.push(path, what.clone()));
                 }
                 _ => {}
             }
         }
         if let ([from], [to]) = (&old[..], &new[..]) {
-            seen.push(to.clone(), What::Moved { from: from.clone() });
+            seen.push(to.clone(), FsChangeKind::Moved { from: from.clone() });
         } else {
-            old.into_iter().for_each(|path| seen.push(path, What::Entry));
+            old.into_iter().for_each(|path| seen.push(path, FsChangeKind::Entry));
             new.into_iter().for_each(|path| seen.push(path, appeared.clone()));
         }
         if is_directory && event.mask & (libc::FAN_RENAME | RENAMES[1]) != 0 {
@@ -141,7 +141,7 @@ impl Fanotify {
     }
 
     /// Every path of an entry below the places: more than one, if its directory is mounted twice.
-    fn paths(&mut self, record: &Record<'_>) -> Vec<PathBuf> {
+    fn paths(&mut self, record: &FidRecord<'_>) -> Vec<PathBuf> {
         let key = record.handle;
         if !self.known.contains_key(key) {
             if self.known.len() >= KNOWN_MAX {
@@ -160,7 +160,7 @@ impl Fanotify {
     }
 
     /// Where a directory is now, below the places.
-    fn find(&mut self, record: &Record<'_>) -> Vec<PathBuf> {
+    fn find(&mut self, record: &FidRecord<'_>) -> Vec<PathBuf> {
         let mut found = BTreeSet::new();
         let mut mounts: Vec<&Path> = Vec::new();
         for place in self.places.iter().filter(|place| Some(place.system) == record.system()) {
@@ -185,7 +185,7 @@ impl Fanotify {
     }
 }
 
-impl Watcher for Fanotify {
+impl FsBackend for Fanotify {
     fn fd(&self) -> BorrowedFd<'_> {
         self.fd.as_fd()
     }
@@ -195,7 +195,7 @@ impl Watcher for Fanotify {
         self.mark(path)?;
         let found = stat(path)?;
         let device = format!("{:x}", major(found.st_dev) << 20 | minor(found.st_dev));
-        let place = Place {
+        let place = MarkedDir {
             path: path.to_owned(),
             real: std::fs::canonicalize(path)?,
             system: statvfs(path)?.f_fsid,
@@ -211,7 +211,7 @@ impl Watcher for Fanotify {
         self.known.clear();
     }
 
-    fn read(&mut self, seen: &mut Seen) -> io::Result<()> {
+    fn read(&mut self, seen: &mut FsChanges) -> io::Result<()> {
         let mut buffer = std::mem::take(&mut self.buffer);
         let mut result = Ok(());
         for _ in 0..READS_MAX {
@@ -232,11 +232,12 @@ impl Watcher for Fanotify {
 
     fn blind(&mut self) -> Vec<PathBuf> {
         let devices = self.devices();
-        let gone = |place: &&Place| place.device.as_ref().is_some_and(|it| !devices.contains(it));
+        let gone =
+            |place: &&MarkedDir| place.device.as_ref().is_some_and(|it| !devices.contains(it));
         self.places.iter().filter(gone).map(|place| place.path.clone()).collect()
     }
 
-    fn look(&mut self, _seen: &mut Seen) {}
+    fn look(&mut self, _seen: &mut FsChanges) {}
 
     fn coverage(&self) -> Coverage {
         Coverage { means: Means::Fanotify, directories: 0, unwatched: 0 }
@@ -244,26 +245,26 @@ impl Watcher for Fanotify {
 }
 
 /// One event: `struct fanotify_event_metadata` and the records that follow it.
-struct Event<'a> {
+struct FanotifyEvent<'a> {
     length: usize,
     mask: u64,
     records: &'a [u8],
 }
 
-impl<'a> Event<'a> {
-    fn first(buffer: &'a [u8]) -> Option<Event<'a>> {
+impl<'a> FanotifyEvent<'a> {
+    fn first(buffer: &'a [u8]) -> Option<FanotifyEvent<'a>> {
         let length = usize::try_from(u32::from_ne_bytes(*buffer.first_chunk()?)).ok()?;
         let event = buffer.get(..length)?;
         let header = usize::from(u16::from_ne_bytes(*event.get(6..)?.first_chunk()?));
         let mask = u64::from_ne_bytes(*event.get(8..)?.first_chunk()?);
-        Some(Event { length, mask, records: event.get(header..)? })
+        Some(FanotifyEvent { length, mask, records: event.get(header..)? })
     }
 
-    fn records(&self) -> impl Iterator<Item = Record<'a>> + use<'a> {
+    fn records(&self) -> impl Iterator<Item = FidRecord<'a>> + use<'a> {
         let mut rest = self.records;
         std::iter::from_fn(move || {
             let length = usize::from(u16::from_ne_bytes(*rest.get(2..)?.first_chunk()?));
-            let record = Record::read(rest.get(..length)?)?;
+            let record = FidRecord::read(rest.get(..length)?)?;
             rest = &rest[length..];
             Some(record)
         })
@@ -271,7 +272,7 @@ impl<'a> Event<'a> {
 }
 
 /// `struct fanotify_event_info_fid`: a directory, and the name of an entry in it.
-struct Record<'a> {
+struct FidRecord<'a> {
     kind: u8,
     /// The file system's number and the `struct file_handle`.
     handle: &'a [u8],
@@ -283,12 +284,12 @@ const HEADER: usize = 4;
 const SYSTEM: usize = 8;
 const HANDLE: usize = 8;
 
-impl<'a> Record<'a> {
-    fn read(record: &'a [u8]) -> Option<Record<'a>> {
+impl<'a> FidRecord<'a> {
+    fn read(record: &'a [u8]) -> Option<FidRecord<'a>> {
         let size = u32::from_ne_bytes(*record.get(HEADER + SYSTEM..)?.first_chunk()?);
         let end = HEADER + SYSTEM + HANDLE + usize::try_from(size).ok()?;
         let name = record.get(end..)?.split(|byte| *byte == 0).next()?;
-        Some(Record { kind: record[0], handle: record.get(HEADER..end)?, name })
+        Some(FidRecord { kind: record[0], handle: record.get(HEADER..end)?, name })
     }
 
     fn system(&self) -> Option<u64> {
@@ -302,20 +303,20 @@ impl<'a> Record<'a> {
 
 /// `struct file_handle`, with room for each.
 #[repr(C)]
-struct Handle {
+struct FileHandle {
     length: u32,
     kind: i32,
     bytes: [u8; HANDLE_MAX],
 }
 
-impl Handle {
-    fn of(record: &Record<'_>) -> Option<Handle> {
+impl FileHandle {
+    fn of(record: &FidRecord<'_>) -> Option<FileHandle> {
         let handle = record.handle.get(SYSTEM..)?;
         let mut bytes = [0; HANDLE_MAX];
         let given = &handle[HANDLE..];
         bytes.get_mut(..given.len())?.copy_from_slice(given);
         let kind = i32::from_ne_bytes(*handle[4..].first_chunk()?);
-        Some(Handle { length: u32::try_from(given.len()).ok()?, kind, bytes })
+        Some(FileHandle { length: u32::try_from(given.len()).ok()?, kind, bytes })
     }
 
     /// Opens it: `place` lies on its file system.
@@ -339,8 +340,8 @@ fn open_place(path: &Path) -> io::Result<OwnedFd> {
 }
 
 /// The path of a directory, as it is reached from a place on the same file system.
-fn real_path(place: BorrowedFd<'_>, record: &Record<'_>) -> Option<PathBuf> {
-    let directory = Handle::of(record)?.open(place).ok()?;
+fn real_path(place: BorrowedFd<'_>, record: &FidRecord<'_>) -> Option<PathBuf> {
+    let directory = FileHandle::of(record)?.open(place).ok()?;
     let path = std::fs::read_link(format!("/proc/self/fd/{}", directory.as_raw_fd())).ok()?;
     let is_removed = path.as_os_str().as_bytes().ends_with(b" (deleted)") && !path.exists();
     (!is_removed).then_some(path)
@@ -350,7 +351,7 @@ fn real_path(place: BorrowedFd<'_>, record: &Record<'_>) -> Option<PathBuf> {
 #[allow(unsafe_code)]
 fn check_handles(path: &Path) -> io::Result<()> {
     let place = open_place(path)?;
-    let mut handle = Handle { length: HANDLE_MAX as u32, kind: 0, bytes: [0; HANDLE_MAX] };
+    let mut handle = FileHandle { length: HANDLE_MAX as u32, kind: 0, bytes: [0; HANDLE_MAX] };
     let (fd, out, mut mount) = (place.as_raw_fd(), std::ptr::from_mut(&mut handle).cast(), 0);
     // SAFETY: the structure is laid out as the kernel's and has as much room as it says. The name
     // is empty, so that it is the descriptor's own handle.

@@ -3,7 +3,7 @@
 //! The directories are kept as a tree, so that a renamed one keeps its watches and those below it,
 //! with their new paths.
 use super::unwatched::Unwatched;
-use super::{Coverage, Means, Seen, Watcher, What, is_readable};
+use super::{Coverage, FsBackend, FsChangeKind, FsChanges, Means, is_readable};
 use rustix::fs::inotify::{
     CreateFlags, ReadFlags, Reader, WatchFlags, add_watch, init, remove_watch,
 };
@@ -29,10 +29,10 @@ const HALF: Duration = Duration::from_millis(10);
 const DEPTH_MAX: usize = 4096;
 
 /// A directory's place: the watch of the one that it is in, and its name there.
-type Place = (i32, Arc<OsStr>);
+type DirEntryKey = (i32, Arc<OsStr>);
 
 /// An event, taken out of the kernel's buffer.
-struct Event {
+struct InotifyEvent {
     watch: i32,
     what: ReadFlags,
     cookie: u32,
@@ -40,7 +40,7 @@ struct Event {
 }
 
 /// The first half of a rename.
-struct Left {
+struct MovedFrom {
     cookie: u32,
     from: PathBuf,
     /// The watch of the directory that was renamed.
@@ -52,12 +52,12 @@ pub(super) struct Inotify {
     fd: OwnedFd,
     /// The directories themselves. They are in -1, -2 …
     roots: Vec<PathBuf>,
-    watches: BTreeMap<i32, Place>,
+    watches: BTreeMap<i32, DirEntryKey>,
     /// The same, the other way round.
-    entries: BTreeMap<Place, i32>,
-    left: Vec<Left>,
+    entries: BTreeMap<DirEntryKey, i32>,
+    left: Vec<MovedFrom>,
     /// Where a directory has come that may not be watched yet.
-    new: BTreeSet<Place>,
+    new: BTreeSet<DirEntryKey>,
     /// Where another file system begins, and the directories themselves.
     places: BTreeSet<PathBuf>,
     blind: Vec<PathBuf>,
@@ -101,7 +101,7 @@ impl Inotify {
     }
 
     /// Where a path is.
-    fn find(&self, path: &Path) -> Option<Place> {
+    fn find(&self, path: &Path) -> Option<DirEntryKey> {
         let root = self.roots.iter().position(|root| path.starts_with(root))?;
         let mut at = root_place(root);
         for name in path.strip_prefix(&self.roots[root]).ok()? {
@@ -149,7 +149,7 @@ impl Inotify {
     }
 
     /// Watches an entry of an open directory. Returns its watch if it is new.
-    fn watch_entry(&mut self, path: &Path, directory: &OwnedFd, place: Place) -> Option<i32> {
+    fn watch_entry(&mut self, path: &Path, directory: &OwnedFd, place: DirEntryKey) -> Option<i32> {
         let name = place.1.clone();
         match add_watch(&self.fd, own(directory).join(&*name), flags()) {
             Ok(watch) => {
@@ -169,7 +169,7 @@ impl Inotify {
 
     /// Notes the place of a watch. False: this directory is watched already by another path that is
     /// still right, because it is mounted twice.
-    fn put(&mut self, watch: i32, place: Place, path: &Path) -> bool {
+    fn put(&mut self, watch: i32, place: DirEntryKey, path: &Path) -> bool {
         if let Some((other, before)) = self.watches.get(&watch) {
             let other = self.path(*other, before).filter(|other| other != path);
             let identity = |path: &Path| {
@@ -257,12 +257,12 @@ impl Inotify {
     }
 
     /// Takes a bufferful of events; none: there are no more.
-    fn take(&self, buffer: &mut [MaybeUninit<u8>]) -> io::Result<Vec<Event>> {
+    fn take(&self, buffer: &mut [MaybeUninit<u8>]) -> io::Result<Vec<InotifyEvent>> {
         let mut events = Vec::new();
         let mut reader = Reader::new(&self.fd, buffer);
         loop {
             match reader.next() {
-                Ok(event) => events.push(Event {
+                Ok(event) => events.push(InotifyEvent {
                     watch: event.wd(),
                     what: event.events(),
                     cookie: event.cookie(),
@@ -278,8 +278,8 @@ impl Inotify {
         }
     }
 
-    fn event(&mut self, event: Event, seen: &mut Seen) {
-        let Event { watch, what, cookie, name } = event;
+    fn event(&mut self, event: InotifyEvent, seen: &mut FsChanges) {
+        let InotifyEvent { watch, what, cookie, name } = event;
         if what.intersects(ReadFlags::IGNORED | ReadFlags::UNMOUNT) {
             return self.ended(watch);
         }
@@ -289,7 +289,7 @@ impl Inotify {
         if what.contains(ReadFlags::MOVED_FROM) {
             // Another entry of that name may come before the second half.
             let watch = self.entries.remove(&(watch, name));
-            return self.left.push(Left { cookie, from: path, watch });
+            return self.left.push(MovedFrom { cookie, from: path, watch });
         }
         let appears = what.intersects(ReadFlags::CREATE | ReadFlags::MOVED_TO);
         if is_directory && appears {
@@ -297,19 +297,20 @@ impl Inotify {
         }
         let left = self.left.iter().position(|left| left.cookie == cookie);
         if what.contains(ReadFlags::MOVED_TO)
-            && let Some(Left { from, watch: renamed, .. }) = left.map(|left| self.left.remove(left))
+            && let Some(MovedFrom { from, watch: renamed, .. }) =
+                left.map(|left| self.left.remove(left))
         {
             if let Some(renamed) = renamed {
                 // It keeps its watches under another name.
                 self.entries.insert((watch, name.clone()), renamed);
                 self.watches.insert(renamed, (watch, name));
             }
-            return seen.push(path, What::Moved { from });
+            return seen.push(path, FsChangeKind::Moved { from });
         }
         if is_directory && appears {
-            return seen.push(path, What::Tree);
+            return seen.push(path, FsChangeKind::Tree);
         }
-        seen.push(path, What::Entry);
+        seen.push(path, FsChangeKind::Entry);
     }
 
     /// The kernel has ended a watch.
@@ -320,9 +321,9 @@ impl Inotify {
     }
 
     /// Renames without a second half: those entries went out of what is watched.
-    fn give_up(&mut self, seen: &mut Seen) {
+    fn give_up(&mut self, seen: &mut FsChanges) {
         for left in std::mem::take(&mut self.left) {
-            seen.push(left.from, What::Entry);
+            seen.push(left.from, FsChangeKind::Entry);
             if let Some(watch) = left.watch {
                 self.forget(watch);
             }
@@ -330,7 +331,7 @@ impl Inotify {
     }
 }
 
-impl Watcher for Inotify {
+impl FsBackend for Inotify {
     fn fd(&self) -> BorrowedFd<'_> {
         self.fd.as_fd()
     }
@@ -361,7 +362,7 @@ impl Watcher for Inotify {
         }
     }
 
-    fn read(&mut self, seen: &mut Seen) -> io::Result<()> {
+    fn read(&mut self, seen: &mut FsChanges) -> io::Result<()> {
         let mut buffer = vec![MaybeUninit::uninit(); BUFFER];
         for _ in 0..READS_MAX {
             let events = self.take(&mut buffer)?;
@@ -383,7 +384,7 @@ impl Watcher for Inotify {
         std::mem::take(&mut self.blind)
     }
 
-    fn look(&mut self, seen: &mut Seen) {
+    fn look(&mut self, seen: &mut FsChanges) {
         if !self.unwatched.is_due() {
             return;
         }
@@ -416,7 +417,7 @@ fn flags() -> WatchFlags {
 }
 
 /// The place of one of the directories.
-fn root_place(root: usize) -> Place {
+fn root_place(root: usize) -> DirEntryKey {
     (i32::try_from(root).map_or(i32::MIN, |root| -1 - root), Arc::from(OsStr::new("")))
 }
 

@@ -32,16 +32,16 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// Something that has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change {
+pub struct FsChange {
     /// Where, below one of the directories as they were named.
     pub path: PathBuf,
     /// What.
-    pub what: What,
+    pub what: FsChangeKind,
 }
 
 /// What has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum FsChangeKind {
     /// The content or the attributes of this entry, or it is new, or gone.
     Entry,
     /// A directory that appeared with what is in it.
@@ -55,9 +55,9 @@ pub enum What {
 
 /// Everything that was noticed at one look.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Seen {
+pub struct FsChanges {
     /// In the order in which it happened.
-    pub changes: Vec<Change>,
+    pub changes: Vec<FsChange>,
     /// Changes were missed, because there were too many at once: everything is to be compared.
     pub lost: bool,
     /// One of the directories is another one now, or a disk was mounted below it. Nobody has
@@ -65,10 +65,10 @@ pub struct Seen {
     pub replaced: bool,
 }
 
-impl Seen {
+impl FsChanges {
     /// Adds one, unless it says the same as the one before.
-    fn push(&mut self, path: PathBuf, what: What) {
-        let change = Change { path, what };
+    fn push(&mut self, path: PathBuf, what: FsChangeKind) {
+        let change = FsChange { path, what };
         if self.changes.last() != Some(&change) {
             self.changes.push(change);
         }
@@ -101,19 +101,19 @@ pub struct Coverage {
 }
 
 /// One of the two ways. A place is one of the directories, or a file system mounted below one.
-trait Watcher: Send {
+trait FsBackend: Send {
     fn fd(&self) -> BorrowedFd<'_>;
     /// Watches a place with all below it, anew if it does already.
     fn add(&mut self, place: &Path) -> io::Result<()>;
     /// A place is not there any more.
     fn remove(&mut self, place: &Path);
     /// Takes what the kernel has noticed, without waiting for more.
-    fn read(&mut self, seen: &mut Seen) -> io::Result<()>;
+    fn read(&mut self, seen: &mut FsChanges) -> io::Result<()>;
     /// Places that the kernel has ceased to watch because they were unmounted, though something
     /// may be mounted there again. Each is named once.
     fn blind(&mut self) -> Vec<PathBuf>;
     /// Looks where nothing is watched, if it is time for that.
-    fn look(&mut self, seen: &mut Seen);
+    fn look(&mut self, seen: &mut FsChanges);
     fn coverage(&self) -> Coverage;
 }
 
@@ -132,35 +132,35 @@ impl Root {
 }
 
 /// Notices changes.
-pub struct Changes {
+pub struct FsWatcher {
     roots: Vec<Root>,
     /// Where other file systems are mounted below them.
     mounted: BTreeSet<PathBuf>,
     mounts: mounts::Mounts,
-    watcher: Box<dyn Watcher>,
+    watcher: Box<dyn FsBackend>,
     wake: Arc<Wake>,
     next_look: Instant,
 }
 
-impl Changes {
+impl FsWatcher {
     /// Begins to watch these directories with all that is below them. One that does not exist is
     /// watched as soon as it does; one that is replaced, or whose file system is mounted later, is
-    /// told as a [`What::Tree`] within a second. A directory that is a symbolic link is followed,
-    /// links below it are not.
+    /// told as a [`FsChangeKind::Tree`] within a second. A directory that is a symbolic link is
+    /// followed, links below it are not.
     ///
     /// # Errors
     /// The kernel lets this process watch nothing: too many programs watch something already
     /// (fs.inotify.max_user_instances), or no descriptor is left.
-    pub fn watch(roots: &[PathBuf]) -> io::Result<Changes> {
+    pub fn watch(roots: &[PathBuf]) -> io::Result<FsWatcher> {
         match Self::by(Means::Fanotify, roots) {
             Ok(changes) => Ok(changes),
             Err(_) => Self::by(Means::Inotify, roots),
         }
     }
 
-    fn by(means: Means, roots: &[PathBuf]) -> io::Result<Changes> {
+    fn by(means: Means, roots: &[PathBuf]) -> io::Result<FsWatcher> {
         let root = |path: &PathBuf| Root { path: path.clone(), identity: None };
-        let mut changes = Changes {
+        let mut changes = FsWatcher {
             roots: roots.iter().map(root).collect(),
             mounted: BTreeSet::new(),
             mounts: mounts::Mounts::open(),
@@ -197,9 +197,9 @@ impl Changes {
     ///
     /// # Errors
     /// The kernel's: it ends the watch. Begin anew, and compare everything.
-    pub fn read(&mut self, limit: Duration) -> io::Result<Seen> {
+    pub fn read(&mut self, limit: Duration) -> io::Result<FsChanges> {
         let mut end = Instant::now().checked_add(limit);
-        let mut seen = Seen::default();
+        let mut seen = FsChanges::default();
         loop {
             if is_readable(self.wake.as_fd(), Duration::ZERO) {
                 self.wake.clear();
@@ -236,7 +236,7 @@ impl Changes {
     }
 
     /// Whether the directories are those that are watched, and what is mounted below them.
-    fn look(&mut self, seen: &mut Seen) -> io::Result<()> {
+    fn look(&mut self, seen: &mut FsChanges) -> io::Result<()> {
         let result = self.look_at_roots(seen);
         if result.is_err() && self.coverage().means == Means::Fanotify {
             // A file system that has come refuses it.
@@ -248,7 +248,7 @@ impl Changes {
         result
     }
 
-    fn look_at_roots(&mut self, seen: &mut Seen) -> io::Result<()> {
+    fn look_at_roots(&mut self, seen: &mut FsChanges) -> io::Result<()> {
         let changed = self.mounts.changed();
         let blind = self.watcher.blind();
         for root in &mut self.roots {
@@ -261,9 +261,9 @@ impl Changes {
             seen.replaced = true;
             if now.is_some() {
                 self.watcher.add(&root.path)?;
-                seen.push(root.path.clone(), What::Tree);
+                seen.push(root.path.clone(), FsChangeKind::Tree);
             } else {
-                seen.push(root.path.clone(), What::Entry);
+                seen.push(root.path.clone(), FsChangeKind::Entry);
             }
         }
         if !changed && blind.is_empty() {
@@ -283,7 +283,7 @@ impl Changes {
             }
             if now {
                 seen.replaced = true;
-                seen.push(place.clone(), What::Tree);
+                seen.push(place.clone(), FsChangeKind::Tree);
             }
         }
         self.mounted = mounted;

@@ -4,16 +4,16 @@ use latido_testing::{TempDir, on_own_disk, with_own_mounts};
 use std::fs;
 
 /// Does a test with each of the two ways. fanotify is left out only where the kernel refuses it.
-fn both(test: impl Fn(&TempDir, &dyn Fn() -> Changes) + Sync) {
+fn both(test: impl Fn(&TempDir, &dyn Fn() -> FsWatcher) + Sync) {
     let with = |means: Means| {
         let ground = TempDir::new();
         fs::create_dir(ground.path("www")).expect("created");
         let roots = [ground.path("www")];
-        match Changes::by(means, &roots) {
-            Ok(_) => test(&ground, &|| Changes::by(means, &roots).expect("it worked before")),
+        match FsWatcher::by(means, &roots) {
+            Ok(_) => test(&ground, &|| FsWatcher::by(means, &roots).expect("it worked before")),
             Err(error) if means == Means::Fanotify => {
                 println!("fanotify is left out: the kernel refuses it: {error}");
-                let changes = Changes::watch(&roots).expect("inotify");
+                let changes = FsWatcher::watch(&roots).expect("inotify");
                 assert_eq!(changes.coverage().means, Means::Inotify);
             }
             Err(error) => panic!("inotify: {error}"),
@@ -25,7 +25,7 @@ fn both(test: impl Fn(&TempDir, &dyn Fn() -> Changes) + Sync) {
 }
 
 /// Reads until a change fulfils the condition. Returns all changes up to then.
-fn until(changes: &mut Changes, done: impl Fn(&Change) -> bool) -> Vec<Change> {
+fn until(changes: &mut FsWatcher, done: impl Fn(&FsChange) -> bool) -> Vec<FsChange> {
     let start = Instant::now();
     let mut all = Vec::new();
     while !all.iter().any(&done) {
@@ -37,7 +37,7 @@ fn until(changes: &mut Changes, done: impl Fn(&Change) -> bool) -> Vec<Change> {
     all
 }
 
-fn is(path: PathBuf, what: What) -> impl Fn(&Change) -> bool {
+fn is(path: PathBuf, what: FsChangeKind) -> impl Fn(&FsChange) -> bool {
     move |change| change.path == path && change.what == what
 }
 
@@ -49,25 +49,25 @@ fn every_kind_of_change_is_noticed() {
         fs::write(www.join("old/deep/file"), "1").expect("written");
         let mut changes = begin();
         fs::write(www.join("old/deep/file"), "22").expect("written");
-        until(&mut changes, is(www.join("old/deep/file"), What::Entry));
+        until(&mut changes, is(www.join("old/deep/file"), FsChangeKind::Entry));
         fs::write(www.join("new"), "").expect("written");
-        until(&mut changes, is(www.join("new"), What::Entry));
+        until(&mut changes, is(www.join("new"), FsChangeKind::Entry));
         let mode = std::os::unix::fs::PermissionsExt::from_mode(0o600);
         fs::set_permissions(www.join("old/deep/file"), mode).expect("changed");
-        until(&mut changes, is(www.join("old/deep/file"), What::Entry));
+        until(&mut changes, is(www.join("old/deep/file"), FsChangeKind::Entry));
         fs::remove_file(www.join("old/deep/file")).expect("removed");
-        until(&mut changes, is(www.join("old/deep/file"), What::Entry));
+        until(&mut changes, is(www.join("old/deep/file"), FsChangeKind::Entry));
         std::os::unix::fs::symlink("/nowhere", www.join("link")).expect("linked");
-        until(&mut changes, is(www.join("link"), What::Entry));
+        until(&mut changes, is(www.join("link"), FsChangeKind::Entry));
         // A tree that appears is told as one, and watched from then on.
         fs::create_dir_all(www.join("a/b/c")).expect("created");
-        until(&mut changes, is(www.join("a"), What::Tree));
+        until(&mut changes, is(www.join("a"), FsChangeKind::Tree));
         fs::write(www.join("a/b/c/file"), "").expect("written");
-        until(&mut changes, is(www.join("a/b/c/file"), What::Entry));
+        until(&mut changes, is(www.join("a/b/c/file"), FsChangeKind::Entry));
         // Nothing of what lies elsewhere.
         fs::write(ground.path("beside"), "").expect("written");
         fs::write(www.join("last"), "").expect("written");
-        let all = until(&mut changes, is(www.join("last"), What::Entry));
+        let all = until(&mut changes, is(www.join("last"), FsChangeKind::Entry));
         assert!(all.iter().all(|change| change.path.starts_with(&www)), "{all:?}");
     });
 }
@@ -81,9 +81,9 @@ fn names_of_any_bytes_come_through() {
         for name in [&b"a\nb"[..], b"\xff\xfe \\", b" (deleted)", b"-rf *", &long] {
             let directory = ground.path("www").join(std::ffi::OsString::from_vec(name.to_vec()));
             fs::create_dir(&directory).expect("created");
-            until(&mut changes, is(directory.clone(), What::Tree));
+            until(&mut changes, is(directory.clone(), FsChangeKind::Tree));
             fs::write(directory.join("file"), "").expect("written");
-            until(&mut changes, is(directory.join("file"), What::Entry));
+            until(&mut changes, is(directory.join("file"), FsChangeKind::Entry));
         }
     });
 }
@@ -98,12 +98,12 @@ fn ten_thousand_files_that_are_renamed_with_their_directory_are_one_change() {
         }
         let mut changes = begin();
         fs::rename(www.join("many"), www.join("moved")).expect("renamed");
-        let moved = What::Moved { from: www.join("many") };
+        let moved = FsChangeKind::Moved { from: www.join("many") };
         let seen = until(&mut changes, is(www.join("moved"), moved));
         assert_eq!(seen.len(), 1, "{seen:?}");
         // What is below has its new path, also in directories that were there before.
         fs::write(www.join("moved/below/7"), "new").expect("written");
-        let seen = until(&mut changes, is(www.join("moved/below/7"), What::Entry));
+        let seen = until(&mut changes, is(www.join("moved/below/7"), FsChangeKind::Entry));
         assert!(seen.iter().all(|change| change.path.starts_with(www.join("moved"))), "{seen:?}");
     });
 }
@@ -169,13 +169,13 @@ fn what_leaves_is_gone_and_what_comes_is_new() {
         fs::create_dir_all(www.join("a/b")).expect("created");
         let mut changes = begin();
         fs::rename(www.join("a"), &beside).expect("renamed");
-        until(&mut changes, is(www.join("a"), What::Entry));
+        until(&mut changes, is(www.join("a"), FsChangeKind::Entry));
         fs::write(beside.join("b/file"), "").expect("written");
         fs::rename(&beside, www.join("c")).expect("renamed");
-        let seen = until(&mut changes, is(www.join("c"), What::Tree));
+        let seen = until(&mut changes, is(www.join("c"), FsChangeKind::Tree));
         assert!(seen.iter().all(|change| change.path.starts_with(www.join("c"))), "{seen:?}");
         fs::write(www.join("c/b/file"), "2").expect("written");
-        until(&mut changes, is(www.join("c/b/file"), What::Entry));
+        until(&mut changes, is(www.join("c/b/file"), FsChangeKind::Entry));
     });
 }
 
@@ -186,21 +186,21 @@ fn a_directory_that_is_missing_replaced_or_removed_blinds_nobody() {
         fs::remove_dir(&www).expect("removed");
         let mut changes = begin();
         fs::create_dir(&www).expect("created");
-        until(&mut changes, is(www.clone(), What::Tree));
+        until(&mut changes, is(www.clone(), FsChangeKind::Tree));
         fs::write(www.join("1"), "").expect("written");
-        until(&mut changes, is(www.join("1"), What::Entry));
+        until(&mut changes, is(www.join("1"), FsChangeKind::Entry));
         fs::create_dir_all(ground.path("www.new/x")).expect("created");
         fs::rename(&www, ground.path("www.old")).expect("renamed");
         fs::rename(ground.path("www.new"), &www).expect("renamed");
-        until(&mut changes, is(www.clone(), What::Tree));
+        until(&mut changes, is(www.clone(), FsChangeKind::Tree));
         fs::write(www.join("x/2"), "").expect("written");
-        until(&mut changes, is(www.join("x/2"), What::Entry));
+        until(&mut changes, is(www.join("x/2"), FsChangeKind::Entry));
         fs::remove_dir_all(&www).expect("removed");
-        until(&mut changes, is(www.clone(), What::Entry));
+        until(&mut changes, is(www.clone(), FsChangeKind::Entry));
         fs::create_dir(&www).expect("created");
-        until(&mut changes, is(www.clone(), What::Tree));
+        until(&mut changes, is(www.clone(), FsChangeKind::Tree));
         fs::write(www.join("3"), "").expect("written");
-        until(&mut changes, is(www.join("3"), What::Entry));
+        until(&mut changes, is(www.join("3"), FsChangeKind::Entry));
     });
 }
 
@@ -216,7 +216,7 @@ fn a_directory_that_is_a_link_is_followed_and_named_as_it_was() {
         let mut changes = begin();
         fs::write(ground.path("elsewhere/file"), "").expect("written");
         fs::write(real.join("a/file"), "").expect("written");
-        let seen = until(&mut changes, is(www.join("a/file"), What::Entry));
+        let seen = until(&mut changes, is(www.join("a/file"), FsChangeKind::Entry));
         assert!(seen.iter().all(|change| change.path == www.join("a/file")), "{seen:?}");
     });
 }
@@ -234,24 +234,24 @@ fn a_disk_below_comes_and_goes() {
             fs::create_dir(&disk).expect("created");
             let mut changes = begin();
             mount(&disk).expect("mounted");
-            until(&mut changes, is(disk.clone(), What::Tree));
+            until(&mut changes, is(disk.clone(), FsChangeKind::Tree));
             for name in ["1", "2"] {
                 fs::write(disk.join(name), "").expect("written");
-                until(&mut changes, is(disk.join(name), What::Entry));
+                until(&mut changes, is(disk.join(name), FsChangeKind::Entry));
                 // Gone and back before anybody looks.
                 unmount(&disk);
                 mount(&disk).expect("mounted");
-                until(&mut changes, is(disk.clone(), What::Tree));
+                until(&mut changes, is(disk.clone(), FsChangeKind::Tree));
             }
             // That it goes removes no files.
             unmount(&disk);
             fs::write(www.join("file"), "").expect("written");
-            let mut seen = until(&mut changes, is(www.join("file"), What::Entry));
+            let mut seen = until(&mut changes, is(www.join("file"), FsChangeKind::Entry));
             changes.waker().set();
             seen.extend(changes.read(Duration::ZERO).expect("read").changes);
             assert!(seen.iter().all(|change| change.path == www.join("file")), "{seen:?}");
             fs::write(disk.join("below"), "").expect("written");
-            until(&mut changes, is(disk.join("below"), What::Entry));
+            until(&mut changes, is(disk.join("below"), FsChangeKind::Entry));
         });
         both(|ground, begin| {
             let www = ground.path("www");
@@ -260,9 +260,9 @@ fn a_disk_below_comes_and_goes() {
             let mut changes = begin();
             unmount(&www);
             mount(&www).expect("mounted");
-            until(&mut changes, is(www.clone(), What::Tree));
+            until(&mut changes, is(www.clone(), FsChangeKind::Tree));
             fs::write(www.join("file"), "").expect("written");
-            until(&mut changes, is(www.join("file"), What::Entry));
+            until(&mut changes, is(www.join("file"), FsChangeKind::Entry));
             unmount(&www);
         });
     });
@@ -287,7 +287,7 @@ fn more_changes_than_the_kernel_keeps_are_told_as_lost() {
         }
         // It goes on, also with what came meanwhile.
         fs::write(www.join("burst/after"), "").expect("written");
-        until(&mut changes, is(www.join("burst/after"), What::Entry));
+        until(&mut changes, is(www.join("burst/after"), FsChangeKind::Entry));
     });
 }
 
@@ -299,7 +299,7 @@ fn a_waker_ends_a_wait() {
         let start = Instant::now();
         std::thread::scope(|scope| {
             scope.spawn(|| waker.set());
-            assert_eq!(changes.read(Duration::from_secs(30)).expect("read"), Seen::default());
+            assert_eq!(changes.read(Duration::from_secs(30)).expect("read"), FsChanges::default());
         });
         assert!(start.elapsed() < Duration::from_secs(10));
     });
@@ -329,7 +329,7 @@ fn directories_without_a_watch_are_looked_at() {
     }
     // What changed shortly before is told, too.
     std::thread::sleep(Duration::from_secs(3));
-    let mut changes = Changes::watch(std::slice::from_ref(&www)).expect("watched");
+    let mut changes = FsWatcher::watch(std::slice::from_ref(&www)).expect("watched");
     let Coverage { means, directories, unwatched } = changes.coverage();
     assert_eq!((means, directories), (Means::Inotify, 101));
     assert!((81..101).contains(&unwatched), "{unwatched}");
@@ -340,14 +340,14 @@ fn directories_without_a_watch_are_looked_at() {
     while !files.iter().all(|file| seen.contains(file)) {
         assert!(start.elapsed() < Duration::from_secs(20), "{seen:?}");
         let more = changes.read(Duration::from_secs(1)).expect("read");
-        assert!(more.changes.iter().all(|change| change.what == What::Entry), "{more:?}");
+        assert!(more.changes.iter().all(|change| change.what == FsChangeKind::Entry), "{more:?}");
         seen.extend(more.changes.into_iter().map(|change| change.path));
     }
     fs::remove_file(&files[0]).expect("removed");
     fs::remove_file(&files[49]).expect("removed");
     for file in [&files[0], &files[49]] {
         let directory = file.parent().expect("has one").to_owned();
-        let gone = |change: &Change| change.path == *file || change.path == directory;
+        let gone = |change: &FsChange| change.path == *file || change.path == directory;
         until(&mut changes, gone);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Whatever happens to a file or in a directory sets its change time (ctime), which nobody can set
 //! back. So nothing has to be remembered of them.
-use super::{Seen, What};
+use super::{FsChangeKind, FsChanges};
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -46,7 +46,7 @@ impl Unwatched {
     }
 
     /// Tells what has changed since the last look.
-    pub(super) fn look(&mut self, seen: &mut Seen) {
+    pub(super) fn look(&mut self, seen: &mut FsChanges) {
         let (start, now) = (Instant::now(), clock());
         if now < self.last {
             // The clock was set back: the times tell nothing.
@@ -56,7 +56,7 @@ impl Unwatched {
             for (top, itself) in &self.tops {
                 let changed = |top: &Path| top.metadata().is_ok_and(|top| top.ctime() >= since);
                 if *itself && changed(top) {
-                    seen.push(top.clone(), What::Tree);
+                    seen.push(top.clone(), FsChangeKind::Tree);
                 } else {
                     look_below(top, since, seen);
                 }
@@ -68,7 +68,7 @@ impl Unwatched {
 }
 
 /// Everything below a directory that has changed since then.
-fn look_below(top: &Path, since: i64, seen: &mut Seen) {
+fn look_below(top: &Path, since: i64, seen: &mut FsChanges) {
     let mut directories = vec![top.to_owned()];
     while let Some(directory) = directories.pop() {
         let Ok(entries) = std::fs::read_dir(&directory) else { continue };
@@ -77,7 +77,7 @@ fn look_below(top: &Path, since: i64, seen: &mut Seen) {
             let is_new = found.ctime() >= since;
             if is_new {
                 // In a directory that has changed something may be gone: it is told as a whole.
-                let what = if found.is_dir() { What::Tree } else { What::Entry };
+                let what = if found.is_dir() { FsChangeKind::Tree } else { FsChangeKind::Entry };
                 seen.push(entry.path(), what);
             } else if found.is_dir() {
                 directories.push(entry.path());

@@ -7,8 +7,8 @@
 //!
 //! Ports of a bridge, bond or Open vSwitch are left alone: what is for this machine passes the
 //! master as well, and what a bridge only carries for others is not our business.
-use crate::bpf::{self, Direction, Program};
-use crate::netlink::{Filter, Hook, Link, Socket};
+use crate::bpf::{self, BpfDirection, BpfProgram};
+use crate::netlink::{Hook, Interface, NetlinkSocket, TcFilter};
 use rustix::thread::CapabilitySet;
 use std::{fmt, io};
 
@@ -22,24 +22,24 @@ const PRIORITIES: std::ops::RangeInclusive<u16> = 1..=1000;
 
 /// How programs are attached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Way {
+pub(super) enum AttachMethod {
     /// Linux 6.6 and newer.
     Tcx,
     /// Older kernels.
     Clsact,
 }
 
-impl Way {
+impl AttachMethod {
     /// The best one that this kernel has. Which of the programs in a tcx list is ours takes
     /// CAP_SYS_ADMIN to find out; without it the filters of clsact do, which have names.
-    pub(super) fn of_this_kernel() -> Way {
+    pub(super) fn of_this_kernel() -> AttachMethod {
         const LOOPBACK: u32 = 1;
         let set = rustix::thread::capabilities(None).map(|sets| sets.effective);
         let may_look = set.is_ok_and(|set| set.contains(CapabilitySet::SYS_ADMIN));
-        if may_look && bpf::attached(LOOPBACK, Direction::Ingress).is_ok() {
-            Way::Tcx
+        if may_look && bpf::attached(LOOPBACK, BpfDirection::Ingress).is_ok() {
+            AttachMethod::Tcx
         } else {
-            Way::Clsact
+            AttachMethod::Clsact
         }
     }
 }
@@ -85,19 +85,19 @@ impl fmt::Display for Tag {
 /// Puts the programs where they belong, and keeps them there.
 pub(super) struct Attacher {
     pub(super) tag: Tag,
-    pub(super) way: Way,
-    pub(super) ingress: Program,
-    pub(super) egress: Program,
-    pub(super) socket: Socket,
+    pub(super) way: AttachMethod,
+    pub(super) ingress: BpfProgram,
+    pub(super) egress: BpfProgram,
+    pub(super) socket: NetlinkSocket,
     /// Programs that a predecessor has noted ([`super::noted`]).
     pub(super) left: Vec<u32>,
 }
 
 impl Attacher {
-    fn program(&self, direction: Direction) -> &Program {
+    fn program(&self, direction: BpfDirection) -> &BpfProgram {
         match direction {
-            Direction::Ingress => &self.ingress,
-            Direction::Egress => &self.egress,
+            BpfDirection::Ingress => &self.ingress,
+            BpfDirection::Egress => &self.egress,
         }
     }
 
@@ -127,13 +127,13 @@ impl Attacher {
     /// let a packet pass, and nobody renews the old one.
     fn attach_to(&mut self, index: u32) -> io::Result<()> {
         match self.way {
-            Way::Tcx => {
-                for direction in Direction::BOTH {
+            AttachMethod::Tcx => {
+                for direction in BpfDirection::BOTH {
                     self.attach_tcx(index, direction)?;
                 }
                 take_off_filters(&mut self.socket, self.tag, index)
             }
-            Way::Clsact => {
+            AttachMethod::Clsact => {
                 self.attach_clsact(index)?;
                 take_off_tcx(self.tag, &self.left, index)
             }
@@ -143,12 +143,12 @@ impl Attacher {
     /// The numbers that are noted for a successor that is not permitted to look at programs.
     pub(super) fn to_note(&self) -> io::Result<Vec<u32>> {
         match self.way {
-            Way::Tcx => Ok(vec![self.ingress.id()?, self.egress.id()?]),
-            Way::Clsact => Ok(Vec::new()),
+            AttachMethod::Tcx => Ok(vec![self.ingress.id()?, self.egress.id()?]),
+            AttachMethod::Clsact => Ok(Vec::new()),
         }
     }
 
-    fn attach_tcx(&self, index: u32, direction: Direction) -> io::Result<()> {
+    fn attach_tcx(&self, index: u32, direction: BpfDirection) -> io::Result<()> {
         let program = self.program(direction);
         let present = bpf::attached(index, direction)?;
         if present.contains(&program.id()?) {
@@ -161,7 +161,7 @@ impl Attacher {
     fn attach_clsact(&mut self, index: u32) -> io::Result<()> {
         let hooks = [false, true].map(|egress| Hook { index, egress });
         let mut present = [self.socket.filters(hooks[0])?, self.socket.filters(hooks[1])?];
-        let ours = |filters: &[Filter]| filters.iter().find(|f| is_ours(f, self.tag)).cloned();
+        let ours = |filters: &[TcFilter]| filters.iter().find(|f| is_ours(f, self.tag)).cloned();
         let old = [ours(&present[0]), ours(&present[1])];
         let ids = [self.ingress.id()?, self.egress.id()?];
         if old.iter().zip(ids).all(|(f, id)| f.as_ref().is_some_and(|f| f.program == Some(id))) {
@@ -186,20 +186,20 @@ impl Attacher {
 }
 
 /// Linux answers for its addresses on every interface, whichever they were given to.
-fn is_gated(link: &Link, all: &[Link]) -> bool {
+fn is_gated(link: &Interface, all: &[Interface]) -> bool {
     let master = link.master.and_then(|index| all.iter().find(|other| other.index == index));
     // A routing domain (VRF) is the one master whose members are interfaces of their own.
     let port = master.is_some_and(|master| master.kind.as_deref() != Some("vrf"));
     link.mac.is_some() && !link.loopback && !port
 }
 
-fn is_ours(filter: &Filter, tag: Tag) -> bool {
+fn is_ours(filter: &TcFilter, tag: Tag) -> bool {
     filter.kind == "bpf" && filter.handle == tag.0 && (filter.name == GUEST || filter.name == OWNER)
 }
 
 /// The first priority where a `bpf` filter for all protocols may stand. In one that holds such
 /// filters already the newest runs first.
-fn free_priority(filters: &[Filter]) -> io::Result<u16> {
+fn free_priority(filters: &[TcFilter]) -> io::Result<u16> {
     let fits = |priority: &u16| {
         let mut there = filters.iter().filter(|filter| filter.priority == *priority);
         there.all(|filter| filter.kind == "bpf" && filter.all_protocols)
@@ -209,9 +209,9 @@ fn free_priority(filters: &[Filter]) -> io::Result<u16> {
 }
 
 /// The first of these programs that has the tag's name; none if we may not look at them.
-fn named(ids: &[u32], tag: Tag) -> io::Result<Option<Program>> {
+fn named(ids: &[u32], tag: Tag) -> io::Result<Option<BpfProgram>> {
     for id in ids {
-        let program = match Program::find(*id) {
+        let program = match BpfProgram::find(*id) {
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return Ok(None),
             program => program?,
         };
@@ -229,11 +229,11 @@ fn named(ids: &[u32], tag: Tag) -> io::Result<Option<Program>> {
 ///
 /// # Errors
 /// The kernel's.
-pub(super) fn predecessor(socket: &mut Socket, tag: Tag) -> io::Result<Option<Program>> {
+pub(super) fn predecessor(socket: &mut NetlinkSocket, tag: Tag) -> io::Result<Option<BpfProgram>> {
     for link in socket.links()? {
-        for direction in Direction::BOTH {
+        for direction in BpfDirection::BOTH {
             let mut ids = bpf::attached(link.index, direction).unwrap_or_default();
-            let hook = Hook { index: link.index, egress: direction == Direction::Egress };
+            let hook = Hook { index: link.index, egress: direction == BpfDirection::Egress };
             let filters = socket.filters(hook)?;
             ids.extend(filters.iter().filter(|f| is_ours(f, tag)).filter_map(|f| f.program));
             if let Some(program) = named(&ids, tag)? {
@@ -245,37 +245,41 @@ pub(super) fn predecessor(socket: &mut Socket, tag: Tag) -> io::Result<Option<Pr
 }
 
 /// What a gate of another runtime directory has on one interface.
-pub(super) struct Stranger {
+pub(super) struct ForeignProgram {
     pub(super) tag: Tag,
     pub(super) interface: String,
     /// If it may be looked at.
-    pub(super) program: Option<Program>,
+    pub(super) program: Option<BpfProgram>,
 }
 
 /// Gates of other runtime directories; without CAP_SYS_ADMIN only those that are filters.
 ///
 /// # Errors
 /// The kernel's.
-pub(super) fn strangers(socket: &mut Socket, tag: Tag) -> io::Result<Vec<Stranger>> {
-    let mut found: Vec<Stranger> = Vec::new();
+pub(super) fn strangers(socket: &mut NetlinkSocket, tag: Tag) -> io::Result<Vec<ForeignProgram>> {
+    let mut found: Vec<ForeignProgram> = Vec::new();
     for link in socket.links()? {
-        for direction in Direction::BOTH {
-            let hook = Hook { index: link.index, egress: direction == Direction::Egress };
+        for direction in BpfDirection::BOTH {
+            let hook = Hook { index: link.index, egress: direction == BpfDirection::Egress };
             let named = bpf::attached(link.index, direction).unwrap_or_default();
             let named = named.into_iter().filter_map(|id| {
-                let program = Program::find(id).ok()??;
+                let program = BpfProgram::find(id).ok()??;
                 Some((Tag::parse(&program.name().ok()?)?, Some(program)))
             });
             let filters = socket.filters(hook)?;
             let filters = filters.iter().filter_map(|filter| {
                 let theirs = Tag(filter.handle);
-                let program = || Program::find(filter.program?).ok().flatten();
+                let program = || BpfProgram::find(filter.program?).ok().flatten();
                 is_ours(filter, theirs).then(|| (theirs, program()))
             });
             for (theirs, program) in named.chain(filters) {
-                let known = |it: &Stranger| it.tag == theirs && it.interface == link.name;
+                let known = |it: &ForeignProgram| it.tag == theirs && it.interface == link.name;
                 if theirs != tag && !found.iter().any(known) {
-                    found.push(Stranger { tag: theirs, interface: link.name.clone(), program });
+                    found.push(ForeignProgram {
+                        tag: theirs,
+                        interface: link.name.clone(),
+                        program,
+                    });
                 }
             }
         }
@@ -288,7 +292,7 @@ pub(super) fn strangers(socket: &mut Socket, tag: Tag) -> io::Result<Vec<Strange
 ///
 /// # Errors
 /// The kernel's; the other interfaces are done all the same.
-pub(super) fn sweep(socket: &mut Socket, tag: Tag, left: &[u32]) -> io::Result<()> {
+pub(super) fn sweep(socket: &mut NetlinkSocket, tag: Tag, left: &[u32]) -> io::Result<()> {
     let mut result = Ok(());
     for link in socket.links()? {
         if let Err(error) = take_off(socket, tag, left, link.index) {
@@ -298,13 +302,13 @@ pub(super) fn sweep(socket: &mut Socket, tag: Tag, left: &[u32]) -> io::Result<(
     result
 }
 
-fn take_off(socket: &mut Socket, tag: Tag, left: &[u32], index: u32) -> io::Result<()> {
+fn take_off(socket: &mut NetlinkSocket, tag: Tag, left: &[u32], index: u32) -> io::Result<()> {
     take_off_tcx(tag, left, index)?;
     take_off_filters(socket, tag, index)
 }
 
 fn take_off_tcx(tag: Tag, left: &[u32], index: u32) -> io::Result<()> {
-    for direction in Direction::BOTH {
+    for direction in BpfDirection::BOTH {
         // An older kernel has none.
         let present = bpf::attached(index, direction).unwrap_or_default();
         if let Some(program) = named(&present, tag)? {
@@ -317,7 +321,7 @@ fn take_off_tcx(tag: Tag, left: &[u32], index: u32) -> io::Result<()> {
     Ok(())
 }
 
-fn take_off_filters(socket: &mut Socket, tag: Tag, index: u32) -> io::Result<()> {
+fn take_off_filters(socket: &mut NetlinkSocket, tag: Tag, index: u32) -> io::Result<()> {
     let hooks = [false, true].map(|egress| Hook { index, egress });
     let mut added_by_us = false;
     let mut others = false;

@@ -14,24 +14,24 @@
 //! calls [`Gate::open`].
 mod assembler;
 mod attach;
-mod cover;
+mod attach_wait;
 mod deadline;
-mod noted;
-mod others;
+mod other_gates;
 mod program;
+mod program_ids;
 
 pub use attach::Tag;
-pub use cover::Cover;
-pub use others::{Others, look_after_others};
+pub use attach_wait::Cover;
+pub use other_gates::{Others, look_after_others};
 
-use super::bpf::{Direction, Map, Program, SharedWords};
+use super::bpf::{BpfDirection, BpfProgram, Map, SharedWords};
 use super::clock;
-use super::netlink::{self, Monitor, Socket};
+use super::netlink::{self, NetlinkMonitor, NetlinkSocket};
 use super::process::{Wake, wait_readable};
-use attach::{Attacher, Way};
+use attach::{AttachMethod, Attacher};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
-use noted::Note;
+use program_ids::GateNote;
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -98,7 +98,7 @@ pub struct Gate {
     cover: Cover,
     thread: Option<JoinHandle<()>>,
     ungated: Ungated,
-    others: Arc<others::Watch>,
+    others: Arc<other_gates::GateScanner>,
     /// Nanoseconds by which our clock is ahead of the kernel's.
     clock_ahead: i64,
 }
@@ -134,7 +134,7 @@ impl Gate {
     /// # Errors
     /// Why the kernel does not give it. Nothing is left in it then, not even a predecessor's.
     pub fn open(tag: Tag, groups: &[Vec<IpAddr>]) -> Result<Gate, Unavailable> {
-        Gate::open_by(Way::of_this_kernel(), (tag, &Note::default()), groups)
+        Gate::open_by(AttachMethod::of_this_kernel(), (tag, &GateNote::default()), groups)
     }
 
     /// The same for whoever works on this runtime directory. A successor with fewer rights finds
@@ -143,11 +143,15 @@ impl Gate {
     /// # Errors
     /// As [`Gate::open`].
     pub fn open_in(dir: &Path, groups: &[Vec<IpAddr>]) -> Result<Gate, Unavailable> {
-        let whose = (Tag::of_directory(dir), &Note::of_directory(dir));
-        Gate::open_by(Way::of_this_kernel(), whose, groups)
+        let whose = (Tag::of_directory(dir), &GateNote::of_directory(dir));
+        Gate::open_by(AttachMethod::of_this_kernel(), whose, groups)
     }
 
-    fn open_by(way: Way, whose: (Tag, &Note), groups: &[Vec<IpAddr>]) -> Result<Gate, Unavailable> {
+    fn open_by(
+        way: AttachMethod,
+        whose: (Tag, &GateNote),
+        groups: &[Vec<IpAddr>],
+    ) -> Result<Gate, Unavailable> {
         Gate::put(way, whose, groups).inspect_err(|_| {
             // A closed gate of a predecessor would silence addresses that nobody can vouch for.
             let _ = sweep_noted(whose.0, whose.1);
@@ -155,8 +159,8 @@ impl Gate {
     }
 
     fn put(
-        way: Way,
-        (tag, note): (Tag, &Note),
+        way: AttachMethod,
+        (tag, note): (Tag, &GateNote),
         groups: &[Vec<IpAddr>],
     ) -> Result<Gate, Unavailable> {
         let failed = |what: &'static str| move |error| Unavailable::new(what, &error, "");
@@ -167,8 +171,9 @@ impl Gate {
             )));
         }
         let (maps, deadlines) = make_maps(groups).map_err(failed("make the lease gate's maps"))?;
-        let mut socket = Socket::open().map_err(failed("open a netlink socket"))?;
-        let mut spared = Spared { groups: groups.to_vec(), map: maps.groups, held: Vec::new() };
+        let mut socket = NetlinkSocket::open().map_err(failed("open a netlink socket"))?;
+        let mut spared =
+            ExemptAddresses { groups: groups.to_vec(), map: maps.groups, held: Vec::new() };
         spared.look(&mut socket).map_err(failed("look for addresses on the loopback"))?;
         let old = attach::predecessor(&mut socket, tag)
             .map_err(failed("look for a lease gate of before"))?;
@@ -176,13 +181,13 @@ impl Gate {
             carry_over(&old, groups, &deadlines)
                 .map_err(failed("read the lease gate of before"))?;
         }
-        let monitor = Monitor::links_only().map_err(failed("watch the interfaces"))?;
+        let monitor = NetlinkMonitor::links_only().map_err(failed("watch the interfaces"))?;
         let clock_ahead = deadline::clock_ahead();
         let before = clock::now();
-        let ingress = load(tag, Direction::Ingress, &spared.map, &maps.deadlines)?;
+        let ingress = load(tag, BpfDirection::Ingress, &spared.map, &maps.deadlines)?;
         let loaded = ingress.loaded_at().map_err(failed("look at the lease gate's program"))?;
         check_clock(before, loaded.saturating_add_signed(clock_ahead), clock::now())?;
-        let egress = load(tag, Direction::Egress, &spared.map, &maps.deadlines)?;
+        let egress = load(tag, BpfDirection::Egress, &spared.map, &maps.deadlines)?;
         let left = note.read();
         let mut attacher = Attacher { tag, way, ingress, egress, socket, left };
         // Before they are anywhere: this may be killed at any moment.
@@ -196,7 +201,7 @@ impl Gate {
             note.write(&ids).map_err(failed("note the lease gate's programs"))?;
         }
         ungated.set(troubles);
-        let others = Arc::new(others::Watch::new(tag, groups));
+        let others = Arc::new(other_gates::GateScanner::new(tag, groups));
         let wake = Wake::new().map_err(failed("make an event"))?;
         let quit = Arc::new(Quit { wanted: AtomicBool::new(false), wake });
         let cover = Cover::new(Arc::clone(&quit));
@@ -254,7 +259,7 @@ impl Gate {
     /// without it the address would answer.
     pub fn remove(mut self) -> io::Result<()> {
         self.stop_watching();
-        let mut socket = Socket::open()?;
+        let mut socket = NetlinkSocket::open()?;
         let mut present = socket.addresses()?;
         present.retain(|left| !is_spared(left));
         if let Some(left) = present.iter().find(|left| self.addresses.contains(&left.address)) {
@@ -292,11 +297,11 @@ pub fn try_out() -> Result<(), Unavailable> {
     let (maps, _words) = make_maps(&[]).map_err(failed)?;
     let clock_ahead = deadline::clock_ahead();
     let before = clock::now();
-    let ingress = load(Tag::of(b"try"), Direction::Ingress, &maps.groups, &maps.deadlines)?;
+    let ingress = load(Tag::of(b"try"), BpfDirection::Ingress, &maps.groups, &maps.deadlines)?;
     let look = |error| Unavailable::new("look at the lease gate's program", &error, "");
     let loaded = ingress.loaded_at().map_err(look)?;
     check_clock(before, loaded.saturating_add_signed(clock_ahead), clock::now())?;
-    load(Tag::of(b"try"), Direction::Egress, &maps.groups, &maps.deadlines).map(|_| ())
+    load(Tag::of(b"try"), BpfDirection::Egress, &maps.groups, &maps.deadlines).map(|_| ())
 }
 
 /// Takes away what an engine with this tag left in the kernel, for those who have removed its
@@ -305,7 +310,7 @@ pub fn try_out() -> Result<(), Unavailable> {
 /// # Errors
 /// The kernel's.
 pub fn sweep(tag: Tag) -> io::Result<()> {
-    sweep_noted(tag, &Note::default())
+    sweep_noted(tag, &GateNote::default())
 }
 
 /// The same for an engine that worked on this runtime directory, whatever rights it had.
@@ -313,11 +318,11 @@ pub fn sweep(tag: Tag) -> io::Result<()> {
 /// # Errors
 /// The kernel's.
 pub fn sweep_directory(dir: &Path) -> io::Result<()> {
-    sweep_noted(Tag::of_directory(dir), &Note::of_directory(dir))
+    sweep_noted(Tag::of_directory(dir), &GateNote::of_directory(dir))
 }
 
-fn sweep_noted(tag: Tag, note: &Note) -> io::Result<()> {
-    attach::sweep(&mut Socket::open()?, tag, &note.read())?;
+fn sweep_noted(tag: Tag, note: &GateNote) -> io::Result<()> {
+    attach::sweep(&mut NetlinkSocket::open()?, tag, &note.read())?;
     note.write(&[])
 }
 
@@ -327,7 +332,7 @@ fn sweep_noted(tag: Tag, note: &Note) -> io::Result<()> {
 /// # Errors
 /// The kernel's.
 pub fn strangers(tag: Tag) -> io::Result<Vec<String>> {
-    let found = attach::strangers(&mut Socket::open()?, tag)?;
+    let found = attach::strangers(&mut NetlinkSocket::open()?, tag)?;
     Ok(found.iter().map(|it| format!("{} ({})", it.interface, it.tag)).collect())
 }
 
@@ -337,17 +342,17 @@ pub fn strangers(tag: Tag) -> io::Result<Vec<String>> {
 /// The kernel's.
 pub fn places(tag: Tag) -> io::Result<Vec<String>> {
     // Nobody has an empty name, so that all of them are strangers.
-    let all = attach::strangers(&mut Socket::open()?, Tag::of(b""))?;
+    let all = attach::strangers(&mut NetlinkSocket::open()?, Tag::of(b""))?;
     Ok(all.into_iter().filter(|it| it.tag == tag).map(|it| it.interface).collect())
 }
 
 /// Attaches to interfaces that appear, and again where somebody has taken a program off.
 fn watch(
-    (mut attacher, mut monitor): (Attacher, Monitor),
-    mut spared: Spared,
+    (mut attacher, mut monitor): (Attacher, NetlinkMonitor),
+    mut spared: ExemptAddresses,
     cover: &Cover,
     ungated: &Ungated,
-    others: &others::Watch,
+    others: &other_gates::GateScanner,
 ) {
     use rustix::fd::AsFd;
     let quit = cover.quit();
@@ -375,20 +380,20 @@ fn watch(
 
 /// Addresses that the machine itself has on its loopback interface: a real server behind a load
 /// balancer (LVS, direct routing) answers with the address that the balancer has.
-struct Spared {
+struct ExemptAddresses {
     groups: Vec<Vec<IpAddr>>,
     map: Map,
     held: Vec<IpAddr>,
 }
 
 /// Whether an address stays open for packets. One that Latido has put there does not.
-fn is_spared(address: &netlink::Address) -> bool {
+fn is_spared(address: &netlink::IfAddress) -> bool {
     address.index == LOOPBACK && address.is_the_machines()
 }
 
-impl Spared {
+impl ExemptAddresses {
     /// Tells the programs what has changed.
-    fn look(&mut self, socket: &mut Socket) -> io::Result<()> {
+    fn look(&mut self, socket: &mut NetlinkSocket) -> io::Result<()> {
         let held = socket.addresses()?;
         let held: Vec<IpAddr> =
             held.iter().filter(|it| is_spared(it)).map(|it| it.address).collect();
@@ -421,15 +426,15 @@ fn check_clock(before: Instant, loaded: u64, after: Instant) -> Result<(), Unava
     )))
 }
 
-struct Maps {
+struct GateMaps {
     groups: Map,
     deadlines: Map,
 }
 
-fn make_maps(groups: &[Vec<IpAddr>]) -> io::Result<(Maps, SharedWords)> {
+fn make_maps(groups: &[Vec<IpAddr>]) -> io::Result<(GateMaps, SharedWords)> {
     let entries = groups.iter().map(Vec::len).sum::<usize>().max(ADDRESSES_MIN);
     let entries = u32::try_from(entries).map_err(io::Error::other)?;
-    let maps = Maps {
+    let maps = GateMaps {
         groups: Map::hash(GROUPS_MAP, entries)?,
         deadlines: Map::shared(DEADLINES_MAP, BYTES as u32)?,
     };
@@ -452,22 +457,22 @@ fn key(address: IpAddr) -> [u8; 16] {
 
 fn load(
     tag: Tag,
-    direction: Direction,
+    direction: BpfDirection,
     groups: &Map,
     deadlines: &Map,
-) -> Result<Program, Unavailable> {
+) -> Result<BpfProgram, Unavailable> {
     use rustix::fd::AsFd;
     let what = "load the lease gate's program";
-    let maps = program::Maps { groups: groups.as_fd(), deadlines: deadlines.as_fd() };
+    let maps = program::ProgramMaps { groups: groups.as_fd(), deadlines: deadlines.as_fd() };
     let code = program::program(direction, maps)
         .ok_or_else(|| Unavailable(format!("cannot {what}: a jump in it goes nowhere")))?;
-    Program::load(&tag.program_name(), &code, program::LICENCE)
+    BpfProgram::load(&tag.program_name(), &code, program::LICENCE)
         .map_err(|refused| Unavailable::new(what, &refused.error, &refused.log))
 }
 
 /// Goes on with the deadlines of the predecessor's program. A group's is the nearest of those that
 /// its addresses had; an address that was not gated before had none.
-fn carry_over(old: &Program, groups: &[Vec<IpAddr>], deadlines: &SharedWords) -> io::Result<()> {
+fn carry_over(old: &BpfProgram, groups: &[Vec<IpAddr>], deadlines: &SharedWords) -> io::Result<()> {
     let (mut numbers, mut dues) = (None, None);
     for map in old.maps()? {
         match map.name()?.as_str() {

@@ -32,7 +32,7 @@
 //! is two words of 32 bits that overlap, so that no machine can tear it (`deadline`).
 use super::assembler::{Assembler, If, Label, Reg, Size};
 use super::deadline;
-use crate::bpf::Direction;
+use crate::bpf::BpfDirection;
 use Reg::{Fp, R0, R1, R2, R3, R4, R6, R7, R8, R9};
 use latido_core::limits::GROUPS_MAX;
 use std::ffi::CStr;
@@ -98,7 +98,7 @@ const fn word(bytes: [u8; 4]) -> i32 {
 
 /// The maps that the program works with.
 #[derive(Clone, Copy)]
-pub(super) struct Maps<'a> {
+pub(super) struct ProgramMaps<'a> {
     /// Address → number of its group, and [`HELD`].
     pub(super) groups: BorrowedFd<'a>,
     /// The deadline of each group.
@@ -106,8 +106,8 @@ pub(super) struct Maps<'a> {
 }
 
 /// The program for one direction. `R6`: the packet; `R7`: where in it we are.
-pub(super) fn program(direction: Direction, maps: Maps<'_>) -> Option<Vec<[u8; 8]>> {
-    let mut build = Build::new(direction, maps);
+pub(super) fn program(direction: BpfDirection, maps: ProgramMaps<'_>) -> Option<Vec<[u8; 8]>> {
+    let mut build = GateBuilder::new(direction, maps);
     let (arp, ipv4, ipv6) = (build.code.label(), build.code.label(), build.code.label());
     build.code.copy(R6, R1);
     build.code.set(R7, ETHERTYPE_AT);
@@ -122,19 +122,19 @@ pub(super) fn program(direction: Direction, maps: Maps<'_>) -> Option<Vec<[u8; 8
     build.code.finish()
 }
 
-struct Build<'a> {
+struct GateBuilder<'a> {
     code: Assembler,
-    direction: Direction,
-    maps: Maps<'a>,
+    direction: BpfDirection,
+    maps: ProgramMaps<'a>,
     pass: Label,
     drop: Label,
 }
 
-impl<'a> Build<'a> {
-    fn new(direction: Direction, maps: Maps<'a>) -> Self {
+impl<'a> GateBuilder<'a> {
+    fn new(direction: BpfDirection, maps: ProgramMaps<'a>) -> Self {
         let mut code = Assembler::new();
         let (pass, drop) = (code.label(), code.label());
-        Build { code, direction, maps, pass, drop }
+        GateBuilder { code, direction, maps, pass, drop }
     }
 
     /// Reads the EtherType and what follows it, behind all tags, and goes to what it is.
@@ -159,8 +159,8 @@ impl<'a> Build<'a> {
     fn ipv4(&mut self, start: Label) {
         let closed = self.code.label();
         let at = match self.direction {
-            Direction::Ingress => 16,
-            Direction::Egress => 12,
+            BpfDirection::Ingress => 16,
+            BpfDirection::Egress => 12,
         };
         self.code.here(start);
         self.code.load(Size::Word, R1, Fp, HEAD_L3 + at);
@@ -187,7 +187,7 @@ impl<'a> Build<'a> {
         }
         self.code.load(Size::Half, R9, Fp, OPERATION);
         self.read(SENDER_AT, KEY_V4, 4);
-        if self.direction == Direction::Ingress {
+        if self.direction == BpfDirection::Ingress {
             self.code.jump_if(R9, If::NotEqual, half([0, 1]), self.pass);
             self.code.load(Size::Word, R8, Fp, KEY_V4);
             self.read(TARGET_AT, KEY_V4, 4);
@@ -205,8 +205,8 @@ impl<'a> Build<'a> {
         const NEXT: i16 = HEAD_L3 + 6;
         let (closed, payload) = (self.code.label(), self.code.label());
         let at = match self.direction {
-            Direction::Ingress => 24,
-            Direction::Egress => 8,
+            BpfDirection::Ingress => 24,
+            BpfDirection::Egress => 8,
         };
         self.code.here(start);
         self.code.load(Size::Byte, R8, Fp, NEXT);
@@ -248,8 +248,8 @@ impl<'a> Build<'a> {
         self.read(0, HEAD, 1);
         self.code.load(Size::Byte, R1, Fp, HEAD);
         let kind = match self.direction {
-            Direction::Ingress => SOLICITATION,
-            Direction::Egress => ADVERTISEMENT,
+            BpfDirection::Ingress => SOLICITATION,
+            BpfDirection::Egress => ADVERTISEMENT,
         };
         self.code.jump_if(R1, If::NotEqual, kind, self.pass);
         self.read(TARGET_AT, KEY, 16);
@@ -319,8 +319,8 @@ impl<'a> Build<'a> {
     fn unless_only_forwarded(&mut self, family: i32, put_address: impl FnOnce(&mut Assembler)) {
         // The interface by which it came; none: it was made here.
         let came_by = match self.direction {
-            Direction::Ingress => SKB_INDEX,
-            Direction::Egress => SKB_INGRESS_INDEX,
+            BpfDirection::Ingress => SKB_INDEX,
+            BpfDirection::Egress => SKB_INGRESS_INDEX,
         };
         self.code.load(Size::Word, R7, R6, came_by);
         self.code.jump_if(R7, If::Equal, 0, self.drop);

@@ -5,7 +5,7 @@ use crate::namespace::new_network;
 use rustix::fd::AsFd;
 
 mod frames;
-mod living;
+mod interfaces;
 
 const V4: &str = "192.0.2.20";
 const V6: &str = "2001:db8::20";

@@ -1,5 +1,5 @@
 //! The kernel's character device (`/dev/gpiochip*`, uAPI v2).
-use super::{Input, Line, Output, Pin, Rest};
+use super::{GpioInput, GpioLine, GpioOutput, Pin, Rest};
 use gpiocdev::Request;
 use gpiocdev::line::{Bias, Value};
 use gpiocdev::request::Builder;
@@ -13,36 +13,36 @@ const FIRST: &str = "/dev/gpiochip0";
 /// first chip with every kernel.
 const HEADER: &str = "pinctrl-rp1";
 
-struct Requested {
+struct RequestedLine {
     request: Request,
     line: u32,
 }
 
-impl Output for Requested {
+impl GpioOutput for RequestedLine {
     fn set(&mut self, active: bool) -> io::Result<()> {
         let value = if active { Value::Active } else { Value::Inactive };
         self.request.set_value(self.line, value).map(drop).map_err(os_error)
     }
 }
 
-impl Input for Requested {
+impl GpioInput for RequestedLine {
     fn is_active(&mut self) -> io::Result<bool> {
         let value = self.request.value(self.line).map_err(os_error)?;
         Ok(value == Value::Active)
     }
 }
 
-pub(super) fn output(pin: &Pin) -> io::Result<Box<dyn Output>> {
+pub(super) fn output(pin: &Pin) -> io::Result<Box<dyn GpioOutput>> {
     Ok(Box::new(request(pin, |builder| _ = builder.as_output(Value::Inactive))?))
 }
 
-pub(super) fn input(pin: &Pin, rest: Rest) -> io::Result<Box<dyn Input>> {
+pub(super) fn input(pin: &Pin, rest: Rest) -> io::Result<Box<dyn GpioInput>> {
     let bias = if (rest == Rest::Active) != pin.active_low { Bias::PullUp } else { Bias::PullDown };
     // A chip without pull resistors ignores it: whoever wires that brings some.
     Ok(Box::new(request(pin, |builder| _ = builder.as_input().with_bias(bias))?))
 }
 
-fn request(pin: &Pin, direct: impl Fn(&mut Builder)) -> io::Result<Requested> {
+fn request(pin: &Pin, direct: impl Fn(&mut Builder)) -> io::Result<RequestedLine> {
     let (chip, line) = find(pin)?;
     let mut builder = Request::builder();
     builder.on_chip(&chip).with_consumer(CONSUMER).with_line(line);
@@ -51,7 +51,7 @@ fn request(pin: &Pin, direct: impl Fn(&mut Builder)) -> io::Result<Requested> {
         builder.as_active_low();
     }
     let request = builder.request().map_err(os_error)?;
-    Ok(Requested { request, line })
+    Ok(RequestedLine { request, line })
 }
 
 /// The chip's device and the line's number on it.
@@ -62,17 +62,17 @@ fn find(pin: &Pin) -> io::Result<(PathBuf, u32)> {
         false => Path::new("/dev").join(chip),
     };
     match (&pin.chip, &pin.line) {
-        (None, Line::Name(name)) => {
+        (None, GpioLine::Name(name)) => {
             let found = gpiocdev::find_named_line(name).ok_or_else(missing)?;
             Ok((found.chip, found.info.offset))
         }
-        (Some(chip), Line::Name(name)) => {
+        (Some(chip), GpioLine::Name(name)) => {
             let path = device(chip);
             let open = gpiocdev::Chip::from_path(&path).map_err(os_error)?;
             let line = open.find_line_info(name).ok_or_else(missing)?;
             Ok((path, line.offset))
         }
-        (chip, Line::Number(number)) => {
+        (chip, GpioLine::Number(number)) => {
             let path = chip.as_deref().map_or_else(first, device);
             // The crate's own error for this has no kind.
             std::fs::metadata(&path)?;

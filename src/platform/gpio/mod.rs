@@ -13,12 +13,12 @@ use std::{fmt, io};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pin {
     chip: Option<String>,
-    line: Line,
+    line: GpioLine,
     active_low: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Line {
+enum GpioLine {
     Number(u32),
     Name(String),
 }
@@ -41,7 +41,7 @@ impl Pin {
             return None;
         }
         let number = line.parse().ok().filter(|_| line.bytes().all(|byte| byte.is_ascii_digit()));
-        let line = number.map_or_else(|| Line::Name(line.to_owned()), Line::Number);
+        let line = number.map_or_else(|| GpioLine::Name(line.to_owned()), GpioLine::Number);
         Some(Pin { chip: chip.map(str::to_owned), line, active_low })
     }
 }
@@ -55,14 +55,14 @@ impl fmt::Display for Pin {
             write!(f, "{chip}:")?;
         }
         match &self.line {
-            Line::Number(number) => write!(f, "{number}"),
-            Line::Name(name) => f.write_str(name),
+            GpioLine::Number(number) => write!(f, "{number}"),
+            GpioLine::Name(name) => f.write_str(name),
         }
     }
 }
 
 /// A pin that this machine drives. Active and inactive, whatever the level is.
-pub trait Output: Send {
+pub trait GpioOutput: Send {
     /// Drives it.
     ///
     /// # Errors
@@ -71,7 +71,7 @@ pub trait Output: Send {
 }
 
 /// A pin that something else drives.
-pub trait Input: Send {
+pub trait GpioInput: Send {
     /// Whether it is active.
     ///
     /// # Errors
@@ -92,7 +92,7 @@ pub enum Rest {
 ///
 /// # Errors
 /// There is no such pin, or somebody else drives it.
-pub fn output(pin: &Pin) -> io::Result<Box<dyn Output>> {
+pub fn output(pin: &Pin) -> io::Result<Box<dyn GpioOutput>> {
     match registers(pin) {
         Some(gpio) => pi::output(&gpio, pin),
         None => kernel::output(pin),
@@ -104,7 +104,7 @@ pub fn output(pin: &Pin) -> io::Result<Box<dyn Output>> {
 ///
 /// # Errors
 /// There is no such pin, or somebody else has it.
-pub fn input(pin: &Pin, rest: Rest) -> io::Result<Box<dyn Input>> {
+pub fn input(pin: &Pin, rest: Rest) -> io::Result<Box<dyn GpioInput>> {
     match registers(pin) {
         Some(gpio) => pi::input(&gpio, pin, rest),
         None => kernel::input(pin, rest),
@@ -116,7 +116,7 @@ pub fn input(pin: &Pin, rest: Rest) -> io::Result<Box<dyn Input>> {
 /// pin. That is so for every other notation, on other machines, on models that the library does not
 /// know, and with kernels that do not give the registers out (no `/dev/gpiomem`).
 fn registers(pin: &Pin) -> Option<rppal::gpio::Gpio> {
-    let bare = pin.chip.is_none() && matches!(pin.line, Line::Number(_));
+    let bare = pin.chip.is_none() && matches!(pin.line, GpioLine::Number(_));
     if bare { rppal::gpio::Gpio::new().ok() } else { None }
 }
 

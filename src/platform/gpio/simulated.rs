@@ -1,5 +1,5 @@
 //! Pins that are wires in memory, for tests.
-use super::{Input, Output};
+use super::{GpioInput, GpioOutput};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -39,7 +39,7 @@ impl SimulatedPin {
     }
 }
 
-impl Output for SimulatedPin {
+impl GpioOutput for SimulatedPin {
     fn set(&mut self, active: bool) -> io::Result<()> {
         self.check()?;
         self.drive(active);
@@ -50,7 +50,7 @@ impl Output for SimulatedPin {
     }
 }
 
-impl Input for SimulatedPin {
+impl GpioInput for SimulatedPin {
     fn is_active(&mut self) -> io::Result<bool> {
         self.check()?;
         Ok(SimulatedPin::is_active(self))

@@ -1,6 +1,6 @@
 //! IP addresses of interfaces: `RTM_*ADDR`.
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
-use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, Result, Socket};
+use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NetlinkResult, NetlinkSocket};
 use rustix::io::Errno;
 use std::fmt;
 use std::net::IpAddr;
@@ -19,7 +19,7 @@ pub(super) const IFADDRMSG: usize = 8;
 
 /// An IP address on an interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Address {
+pub struct IfAddress {
     /// Index of the interface.
     pub index: u32,
     /// The address.
@@ -90,10 +90,10 @@ impl Lifetime {
     pub const FOREVER: Lifetime = Lifetime { preferred: u32::MAX, valid: u32::MAX };
 }
 
-impl Address {
+impl IfAddress {
     /// An address of global scope without an end.
     pub fn new(index: u32, address: IpAddr, prefix: u8) -> Self {
-        Address {
+        IfAddress {
             index,
             address,
             prefix,
@@ -106,7 +106,7 @@ impl Address {
     }
 }
 
-impl Address {
+impl IfAddress {
     /// In seconds. Latido gives a group's address a lifetime of one second and renews it: one with
     /// a longer lifetime than this was set by somebody else.
     const RENEWED: u32 = 5;
@@ -118,18 +118,18 @@ impl Address {
     }
 }
 
-impl fmt::Display for Address {
+impl fmt::Display for IfAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{} on interface {}", self.address, self.prefix, self.index)
     }
 }
 
-impl Socket {
+impl NetlinkSocket {
     /// Adds an address.
     ///
     /// # Errors
     /// The kernel's: `EXIST` if it is there already, `NODEV` without the interface.
-    pub fn add_address(&mut self, address: &Address) -> Result<()> {
+    pub fn add_address(&mut self, address: &IfAddress) -> NetlinkResult<()> {
         self.put_address(address, NLM_F_CREATE | NLM_F_EXCL)
     }
 
@@ -138,11 +138,11 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn replace_address(&mut self, address: &Address) -> Result<()> {
+    pub fn replace_address(&mut self, address: &IfAddress) -> NetlinkResult<()> {
         self.put_address(address, NLM_F_CREATE | NLM_F_REPLACE)
     }
 
-    fn put_address(&mut self, address: &Address, flags: u16) -> Result<()> {
+    fn put_address(&mut self, address: &IfAddress, flags: u16) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_NEWADDR, NLM_F_ACK | flags);
         put_identity(&mut request, address);
         if let Some(IpAddr::V4(broadcast)) = address.broadcast {
@@ -165,7 +165,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn delete_address(&mut self, address: &Address) -> Result<bool> {
+    pub fn delete_address(&mut self, address: &IfAddress) -> NetlinkResult<bool> {
         let mut request = NetlinkRequest::new(RTM_DELADDR, NLM_F_ACK);
         put_identity(&mut request, address);
         match self.exchange(&mut request, |_, _| ()) {
@@ -183,13 +183,13 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn addresses(&mut self) -> Result<Vec<Address>> {
+    pub fn addresses(&mut self) -> NetlinkResult<Vec<IfAddress>> {
         self.dump(RTM_GETADDR, &[0; IFADDRMSG], "list the IP addresses", parse)
     }
 }
 
 /// The header and the address itself: what both adding and removing need.
-fn put_identity(request: &mut NetlinkRequest, address: &Address) {
+fn put_identity(request: &mut NetlinkRequest, address: &IfAddress) {
     let mut octets = [0; 16];
     let (family, octets) = match address.address {
         IpAddr::V4(v4) => {
@@ -213,11 +213,11 @@ fn put_identity(request: &mut NetlinkRequest, address: &Address) {
     request.attribute(IFA_ADDRESS, octets);
 }
 
-fn parse(kind: u16, payload: &[u8]) -> Option<Address> {
+fn parse(kind: u16, payload: &[u8]) -> Option<IfAddress> {
     if kind != RTM_NEWADDR {
         return None;
     }
-    let mut result = Address::new(u32_at(payload, 4)?, identity(payload)?, *payload.get(1)?);
+    let mut result = IfAddress::new(u32_at(payload, 4)?, identity(payload)?, *payload.get(1)?);
     result.flags = Flags(u32::from(*payload.get(2)?));
     result.scope = match *payload.get(3)? {
         libc::RT_SCOPE_UNIVERSE => Scope::Global,

@@ -93,7 +93,7 @@ impl NetlinkRequest {
 
 /// One message of a datagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Message<'a> {
+pub(super) struct NetlinkMessage<'a> {
     pub(super) kind: u16,
     pub(super) flags: u16,
     pub(super) sequence: u32,
@@ -103,12 +103,12 @@ pub(super) struct Message<'a> {
 }
 
 /// The first message of `bytes` and what follows it.
-pub(super) fn message(bytes: &[u8]) -> Option<(Message<'_>, &[u8])> {
+pub(super) fn message(bytes: &[u8]) -> Option<(NetlinkMessage<'_>, &[u8])> {
     let length = u32_at(bytes, 0)? as usize;
     if length < HEADER {
         return None;
     }
-    let message = Message {
+    let message = NetlinkMessage {
         kind: u16_at(bytes, 4)?,
         flags: u16_at(bytes, 6)?,
         sequence: u32_at(bytes, 8)?,

@@ -3,7 +3,7 @@
 //! For kernels without tcx (before Linux 6.6). A filter belongs to the interface: it stays when
 //! the process that put it there ends.
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
-use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, Result, Socket};
+use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NetlinkResult, NetlinkSocket};
 use rustix::fd::{AsFd, AsRawFd};
 use rustix::io::Errno;
 
@@ -36,7 +36,7 @@ pub struct Hook {
 
 /// A filter on a [`Hook`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Filter {
+pub struct TcFilter {
     /// Lower ones run first.
     pub priority: u16,
     /// It sees every protocol.
@@ -61,12 +61,12 @@ impl Hook {
     }
 }
 
-impl Socket {
+impl NetlinkSocket {
     /// Gives an interface a `clsact`; false if it has one.
     ///
     /// # Errors
     /// The kernel's: `NOENT` or `NOTSUP` without `CONFIG_NET_SCH_INGRESS`.
-    pub fn add_clsact(&mut self, index: u32) -> Result<bool> {
+    pub fn add_clsact(&mut self, index: u32) -> NetlinkResult<bool> {
         let flags = NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL;
         let mut request = NetlinkRequest::new(RTM_NEWQDISC, flags);
         request.put(&header(index, CLSACT_HANDLE, TC_H_CLSACT, 0));
@@ -82,7 +82,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn delete_clsact(&mut self, index: u32) -> Result<()> {
+    pub fn delete_clsact(&mut self, index: u32) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_DELQDISC, NLM_F_ACK);
         request.put(&header(index, CLSACT_HANDLE, TC_H_CLSACT, 0));
         request.text(TCA_KIND, "clsact");
@@ -93,7 +93,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn filters(&mut self, hook: Hook) -> Result<Vec<Filter>> {
+    pub fn filters(&mut self, hook: Hook) -> NetlinkResult<Vec<TcFilter>> {
         let what = "list the filters of an interface";
         let header = header(hook.index, 0, hook.parent(), 0);
         let mut found = match self.dump(RTM_GETTFILTER, &header, what, parse) {
@@ -116,7 +116,7 @@ impl Socket {
         (priority, handle): (u16, u32),
         name: &str,
         program: impl AsFd,
-    ) -> Result<()> {
+    ) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_NEWTFILTER, NLM_F_ACK | NLM_F_CREATE);
         request.put(&header(hook.index, handle, hook.parent(), info(priority)));
         request.text(TCA_KIND, "bpf");
@@ -132,7 +132,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn delete_filter(&mut self, hook: Hook, priority: u16, handle: u32) -> Result<()> {
+    pub fn delete_filter(&mut self, hook: Hook, priority: u16, handle: u32) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_DELTFILTER, NLM_F_ACK);
         request.put(&header(hook.index, handle, hook.parent(), info(priority)));
         request.text(TCA_KIND, "bpf");
@@ -160,12 +160,12 @@ fn header(index: u32, handle: u32, parent: u32, info: u32) -> [u8; TCMSG] {
     bytes
 }
 
-fn parse(kind: u16, payload: &[u8]) -> Option<Filter> {
+fn parse(kind: u16, payload: &[u8]) -> Option<TcFilter> {
     if kind != RTM_NEWTFILTER {
         return None;
     }
     let info = u32_at(payload, 16)?;
-    let mut filter = Filter {
+    let mut filter = TcFilter {
         priority: (info >> 16) as u16, // the upper half
         all_protocols: info as u16 == ETH_P_ALL.to_be(),
         kind: String::new(),

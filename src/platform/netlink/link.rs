@@ -1,6 +1,6 @@
 //! Network interfaces: `RTM_*LINK`.
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
-use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, Result, Socket};
+use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NetlinkResult, NetlinkSocket};
 use rustix::fd::{AsRawFd, BorrowedFd};
 use rustix::io::Errno;
 
@@ -39,7 +39,7 @@ pub(super) const NAME_MAX: usize = 15;
 
 /// A network interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Link {
+pub struct Interface {
     /// Its index, unique in its network namespace.
     pub index: u32,
     /// Its name.
@@ -117,7 +117,7 @@ pub enum LinkKind<'a> {
         /// Name of the other end.
         peer: &'a str,
         /// Where the other end goes; `None`: it stays here.
-        peer_namespace: Option<Namespace<'a>>,
+        peer_namespace: Option<NamespaceRef<'a>>,
     },
     /// A further Ethernet address on another interface (bridge mode).
     Macvlan {
@@ -128,19 +128,19 @@ pub enum LinkKind<'a> {
 
 /// A network namespace.
 #[derive(Clone, Copy, Debug)]
-pub enum Namespace<'a> {
+pub enum NamespaceRef<'a> {
     /// By an open `/proc/PID/ns/net` or bind mount of one.
     Fd(BorrowedFd<'a>),
     /// That of a process.
     Pid(u32),
 }
 
-impl Socket {
+impl NetlinkSocket {
     /// Every interface.
     ///
     /// # Errors
     /// The kernel's.
-    pub fn links(&mut self) -> Result<Vec<Link>> {
+    pub fn links(&mut self) -> NetlinkResult<Vec<Interface>> {
         self.dump(RTM_GETLINK, &header(0, 0, 0), "list the network interfaces", parse)
     }
 
@@ -148,7 +148,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn link(&mut self, name: &str) -> Result<Option<Link>> {
+    pub fn link(&mut self, name: &str) -> NetlinkResult<Option<Interface>> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(0, 0, 0));
         request.text(IFLA_IFNAME, name);
@@ -159,7 +159,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn link_by_index(&mut self, index: u32) -> Result<Option<Link>> {
+    pub fn link_by_index(&mut self, index: u32) -> NetlinkResult<Option<Interface>> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
         self.one_link(request, || format!("look up the interface with index {index}"))
@@ -169,7 +169,7 @@ impl Socket {
         &mut self,
         mut request: NetlinkRequest,
         what: impl FnOnce() -> String,
-    ) -> Result<Option<Link>> {
+    ) -> NetlinkResult<Option<Interface>> {
         let mut found = None;
         match self.exchange(&mut request, |kind, payload| found = parse(kind, payload)) {
             Ok(_) => Ok(found),
@@ -183,7 +183,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn set_up(&mut self, index: u32, up: bool) -> Result<()> {
+    pub fn set_up(&mut self, index: u32, up: bool) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_NEWLINK, NLM_F_ACK);
         request.put(&header(index, if up { IFF_UP } else { 0 }, IFF_UP));
         self.command(request, || {
@@ -195,7 +195,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's; names have 1 to 15 bytes.
-    pub fn rename(&mut self, index: u32, name: &str) -> Result<()> {
+    pub fn rename(&mut self, index: u32, name: &str) -> NetlinkResult<()> {
         let mut request = change(index);
         request.text(IFLA_IFNAME, name);
         self.command(request, || format!("rename interface {index} to {name}"))
@@ -205,7 +205,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn set_mac(&mut self, index: u32, mac: [u8; 6]) -> Result<()> {
+    pub fn set_mac(&mut self, index: u32, mac: [u8; 6]) -> NetlinkResult<()> {
         let mut request = change(index);
         request.attribute(IFLA_ADDRESS, &mac);
         self.command(request, || format!("set the Ethernet address of interface {index}"))
@@ -215,7 +215,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn set_alias(&mut self, index: u32, alias: &str) -> Result<()> {
+    pub fn set_alias(&mut self, index: u32, alias: &str) -> NetlinkResult<()> {
         let mut request = change(index);
         request.attribute(IFLA_IFALIAS, alias.as_bytes());
         self.command(request, || format!("note something about interface {index}"))
@@ -225,7 +225,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's; `NODEV` without the interface.
-    pub fn ipv4_setting(&mut self, index: u32, setting: Ipv4Setting) -> Result<Option<u32>> {
+    pub fn ipv4_setting(&mut self, index: u32, setting: Ipv4Setting) -> NetlinkResult<Option<u32>> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
         let mut found = None;
@@ -245,7 +245,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's; `NODEV` without the interface.
-    pub fn routes_ipv6(&mut self, index: u32) -> Result<bool> {
+    pub fn routes_ipv6(&mut self, index: u32) -> NetlinkResult<bool> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
         let mut routes = false;
@@ -266,7 +266,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn set_ipv4(&mut self, index: u32, settings: &[(Ipv4Setting, u32)]) -> Result<()> {
+    pub fn set_ipv4(&mut self, index: u32, settings: &[(Ipv4Setting, u32)]) -> NetlinkResult<()> {
         let mut request = change(index);
         let families = request.nest(IFLA_AF_SPEC);
         let family = request.nest(libc::AF_INET as u16);
@@ -285,7 +285,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn move_to(&mut self, index: u32, namespace: Namespace<'_>) -> Result<()> {
+    pub fn move_to(&mut self, index: u32, namespace: NamespaceRef<'_>) -> NetlinkResult<()> {
         let mut request = change(index);
         put_namespace(&mut request, namespace);
         self.command(request, || format!("move interface {index} to {namespace:?}"))
@@ -295,7 +295,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's: `EXIST` for a name that is taken, `NOTSUP` for a kind it does not know.
-    pub fn add_link(&mut self, name: &str, kind: LinkKind<'_>) -> Result<u32> {
+    pub fn add_link(&mut self, name: &str, kind: LinkKind<'_>) -> NetlinkResult<u32> {
         let what = || format!("make the interface {name} ({kind:?})");
         let mut request = NetlinkRequest::new(RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
         request.put(&header(0, 0, 0));
@@ -330,7 +330,7 @@ impl Socket {
         self.command(request, what)?;
         match self.link(name)? {
             Some(link) => Ok(link.index),
-            None => Err(super::Failure::from(Errno::NODEV).of(what())),
+            None => Err(super::KernelError::from(Errno::NODEV).of(what())),
         }
     }
 
@@ -338,7 +338,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn set_master(&mut self, index: u32, master: Option<u32>) -> Result<()> {
+    pub fn set_master(&mut self, index: u32, master: Option<u32>) -> NetlinkResult<()> {
         let mut request = change(index);
         request.number(IFLA_MASTER, master.unwrap_or(0));
         self.command(request, || format!("put interface {index} under {master:?}"))
@@ -348,7 +348,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn set_isolated(&mut self, index: u32, isolated: bool) -> Result<()> {
+    pub fn set_isolated(&mut self, index: u32, isolated: bool) -> NetlinkResult<()> {
         let mut request = change(index);
         let info = request.nest(IFLA_LINKINFO);
         request.text(IFLA_INFO_SLAVE_KIND, "bridge");
@@ -363,7 +363,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn delete_link(&mut self, index: u32) -> Result<()> {
+    pub fn delete_link(&mut self, index: u32) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_DELLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
         self.command(request, || format!("delete interface {index}"))
@@ -391,10 +391,10 @@ fn change(index: u32) -> NetlinkRequest {
     request
 }
 
-fn put_namespace(request: &mut NetlinkRequest, namespace: Namespace<'_>) {
+fn put_namespace(request: &mut NetlinkRequest, namespace: NamespaceRef<'_>) {
     match namespace {
-        Namespace::Fd(fd) => request.attribute(IFLA_NET_NS_FD, &fd.as_raw_fd().to_ne_bytes()),
-        Namespace::Pid(pid) => request.number(IFLA_NET_NS_PID, pid),
+        NamespaceRef::Fd(fd) => request.attribute(IFLA_NET_NS_FD, &fd.as_raw_fd().to_ne_bytes()),
+        NamespaceRef::Pid(pid) => request.number(IFLA_NET_NS_PID, pid),
     }
 }
 
@@ -407,12 +407,12 @@ fn header(index: u32, flags: u32, mask: u32) -> [u8; IFINFOMSG] {
     bytes
 }
 
-fn parse(kind: u16, payload: &[u8]) -> Option<Link> {
+fn parse(kind: u16, payload: &[u8]) -> Option<Interface> {
     if kind != RTM_NEWLINK || *payload.first()? != 0 {
         return None;
     }
     let flags = u32_at(payload, 8)?;
-    let mut link = Link {
+    let mut link = Interface {
         index: u32_at(payload, 4)?,
         name: String::new(),
         mac: None,

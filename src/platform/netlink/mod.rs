@@ -1,8 +1,8 @@
 //! Links, addresses and routes of the network namespace in which the socket was opened.
 //!
-//! Our own small codec for rtnetlink(7): the daemon needs a dozen messages of it. [`Socket`] asks
-//! and waits for the kernel's answer (microseconds; the kernel answers before `sendto` returns),
-//! [`Monitor`] listens.
+//! Our own small codec for rtnetlink(7): the daemon needs a dozen messages of it. [`NetlinkSocket`]
+//! asks and waits for the kernel's answer (microseconds; the kernel answers before `sendto`
+//! returns), [`NetlinkMonitor`] listens.
 mod address;
 mod codec;
 mod filter;
@@ -12,12 +12,12 @@ mod route;
 mod rule;
 mod table;
 
-pub use address::{Address, Flags, Lifetime, Scope};
-pub use filter::{Filter, Hook};
-pub use link::{Ipv4Setting, Link, LinkKind, Namespace, OperState};
-pub use monitor::{Change, Monitor, Name};
-pub use route::Route;
-pub use rule::Rule;
+pub use address::{Flags, IfAddress, Lifetime, Scope};
+pub use filter::{Hook, TcFilter};
+pub use link::{Interface, Ipv4Setting, LinkKind, NamespaceRef, OperState};
+pub use monitor::{IfName, NetChange, NetlinkMonitor};
+pub use route::KernelRoute;
+pub use rule::RoutingRule;
 pub use table::TableRoute;
 
 use codec::{NetlinkRequest, attributes, message, text, u32_at};
@@ -50,23 +50,23 @@ const DUMP_ATTEMPTS: usize = 5;
 
 /// A request that the kernel refused, or that never reached it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Error {
+pub struct NetlinkError {
     what: String,
     errno: Errno,
     kernel: String,
 }
 
 /// The result of a request.
-pub type Result<T> = std::result::Result<T, Error>;
+pub type NetlinkResult<T> = std::result::Result<T, NetlinkError>;
 
-impl Error {
+impl NetlinkError {
     /// The error number, for decisions.
     pub fn errno(&self) -> Errno {
         self.errno
     }
 }
 
-impl fmt::Display for Error {
+impl fmt::Display for NetlinkError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "cannot {}: {}", self.what, io::Error::from(self.errno))?;
         if !self.kernel.is_empty() {
@@ -79,40 +79,40 @@ impl fmt::Display for Error {
     }
 }
 
-impl std::error::Error for Error {}
+impl std::error::Error for NetlinkError {}
 
-impl From<Error> for io::Error {
-    fn from(error: Error) -> Self {
+impl From<NetlinkError> for io::Error {
+    fn from(error: NetlinkError) -> Self {
         io::Error::new(io::Error::from(error.errno).kind(), error)
     }
 }
 
 /// Why an exchange failed: the error number and the kernel's own words.
-struct Failure {
+struct KernelError {
     errno: Errno,
     kernel: String,
 }
 
-impl From<Errno> for Failure {
+impl From<Errno> for KernelError {
     fn from(errno: Errno) -> Self {
-        Failure { errno, kernel: String::new() }
+        KernelError { errno, kernel: String::new() }
     }
 }
 
-impl Failure {
-    fn of(self, what: impl Into<String>) -> Error {
-        Error { what: what.into(), errno: self.errno, kernel: self.kernel }
+impl KernelError {
+    fn of(self, what: impl Into<String>) -> NetlinkError {
+        NetlinkError { what: what.into(), errno: self.errno, kernel: self.kernel }
     }
 }
 
 /// A socket for requests: one at a time, each answered before the call returns.
-pub struct Socket {
+pub struct NetlinkSocket {
     fd: OwnedFd,
     sequence: u32,
     buffer: Box<[u8; BUFFER]>,
 }
 
-impl Socket {
+impl NetlinkSocket {
     /// Opens a socket in the calling thread's network namespace; it stays there.
     ///
     /// # Errors
@@ -124,7 +124,7 @@ impl Socket {
             rustix::net::sockopt::Timeout::Recv,
             Some(ANSWER_TIMEOUT),
         )?;
-        Ok(Socket { fd, sequence: 0, buffer: Box::new([0; BUFFER]) })
+        Ok(NetlinkSocket { fd, sequence: 0, buffer: Box::new([0; BUFFER]) })
     }
 
     /// Sends a request and gives every message of the answer to `each`, until the kernel has
@@ -133,7 +133,7 @@ impl Socket {
         &mut self,
         request: &mut NetlinkRequest,
         mut each: impl FnMut(u16, &[u8]),
-    ) -> std::result::Result<bool, Failure> {
+    ) -> std::result::Result<bool, KernelError> {
         self.sequence = self.sequence.wrapping_add(1);
         let bytes = request.finish(self.sequence).ok_or(Errno::MSGSIZE)?;
         let kernel = SocketAddrNetlink::new(0, 0);
@@ -163,7 +163,7 @@ impl Socket {
         &mut self,
         mut request: NetlinkRequest,
         what: impl FnOnce() -> String,
-    ) -> Result<()> {
+    ) -> NetlinkResult<()> {
         self.exchange(&mut request, |_, _| ()).map(|_| ()).map_err(|failure| failure.of(what()))
     }
 
@@ -174,7 +174,7 @@ impl Socket {
         header: &[u8],
         what: &str,
         read: impl Fn(u16, &[u8]) -> Option<T>,
-    ) -> Result<Vec<T>> {
+    ) -> NetlinkResult<Vec<T>> {
         for _ in 0..DUMP_ATTEMPTS {
             let mut found = Vec::new();
             let mut request = NetlinkRequest::new(kind, NLM_F_DUMP);
@@ -186,18 +186,18 @@ impl Socket {
                 return Ok(found);
             }
         }
-        Err(Failure::from(Errno::AGAIN).of(what))
+        Err(KernelError::from(Errno::AGAIN).of(what))
     }
 }
 
-impl AsFd for Socket {
+impl AsFd for NetlinkSocket {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.fd.as_fd()
     }
 }
 
 /// What an error or done message says.
-fn verdict(message: &codec::Message<'_>) -> std::result::Result<(), Failure> {
+fn verdict(message: &codec::NetlinkMessage<'_>) -> std::result::Result<(), KernelError> {
     let code = u32_at(message.payload, 0).unwrap_or(0) as i32;
     if code == 0 {
         return Ok(());
@@ -212,7 +212,7 @@ fn verdict(message: &codec::Message<'_>) -> std::result::Result<(), Failure> {
             .map(|(_, words)| text(words))
             .unwrap_or_default();
     }
-    Err(Failure { errno: Errno::from_raw_os_error(code.wrapping_neg()), kernel })
+    Err(KernelError { errno: Errno::from_raw_os_error(code.wrapping_neg()), kernel })
 }
 
 /// Calls again after an interruption by a signal.

@@ -1,6 +1,6 @@
 //! Changes of interfaces and addresses, as the kernel tells them.
 use super::address::{IFADDRMSG, RTM_DELADDR, RTM_NEWADDR, identity};
-use super::codec::{Message, attributes, message, u32_at};
+use super::codec::{NetlinkMessage, attributes, message, u32_at};
 use super::link::{
     IFF_LOWER_UP, IFF_UP, IFINFOMSG, IFLA_IFNAME, NAME_MAX, RTM_DELLINK, RTM_NEWLINK,
 };
@@ -18,13 +18,13 @@ const ADDRESSES: u32 = 0x10 | 0x100;
 
 /// Something that changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum NetChange {
     /// An interface: its present state, whatever of it changed.
     Link {
         /// Its index.
         index: u32,
         /// Its name.
-        name: Name,
+        name: IfName,
         /// Has a carrier; see [`Link::carrier`](super::Link::carrier).
         carrier: bool,
         /// Switched on.
@@ -53,14 +53,14 @@ pub enum Change {
 
 /// Name of an interface.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub struct Name {
+pub struct IfName {
     bytes: [u8; NAME_MAX],
     len: u8,
 }
 
-impl Name {
+impl IfName {
     fn new(bytes: &[u8]) -> Self {
-        let mut name = Name::default();
+        let mut name = IfName::default();
         let end = bytes.iter().position(|byte| *byte == 0).unwrap_or(bytes.len()).min(NAME_MAX);
         name.bytes[..end].copy_from_slice(&bytes[..end]);
         name.len = end as u8;
@@ -73,20 +73,20 @@ impl Name {
     }
 }
 
-impl fmt::Debug for Name {
+impl fmt::Debug for IfName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.as_str().fmt(f)
     }
 }
 
-impl fmt::Display for Name {
+impl fmt::Display for IfName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
     }
 }
 
 /// A non-blocking socket that hears every change of links and addresses in its namespace.
-pub struct Monitor {
+pub struct NetlinkMonitor {
     fd: OwnedFd,
     buffer: Box<[u8; BUFFER]>,
     /// The part of the buffer that was not read yet.
@@ -94,7 +94,7 @@ pub struct Monitor {
     end: usize,
 }
 
-impl Monitor {
+impl NetlinkMonitor {
     /// Starts listening in the calling thread's network namespace. List the present state *after*
     /// this, so that no change falls between.
     ///
@@ -104,7 +104,7 @@ impl Monitor {
         Self::of(LINKS | ADDRESSES)
     }
 
-    /// As [`Monitor::open`], but of links alone.
+    /// As [`NetlinkMonitor::open`], but of links alone.
     ///
     /// # Errors
     /// The kernel's.
@@ -114,7 +114,7 @@ impl Monitor {
 
     fn of(groups: u32) -> io::Result<Self> {
         let fd = open_socket(SocketFlags::CLOEXEC | SocketFlags::NONBLOCK, groups)?;
-        Ok(Monitor { fd, buffer: Box::new([0; BUFFER]), at: 0, end: 0 })
+        Ok(NetlinkMonitor { fd, buffer: Box::new([0; BUFFER]), at: 0, end: 0 })
     }
 
     /// Readable when there is something to read.
@@ -124,7 +124,7 @@ impl Monitor {
 
     /// The next change; `None` when there is none now. Allocates nothing, never blocks.
     #[allow(clippy::should_implement_trait)] // it may have more later: not an ended iterator
-    pub fn next(&mut self) -> Option<Change> {
+    pub fn next(&mut self) -> Option<NetChange> {
         loop {
             while let Some((message, rest)) = message(&self.buffer[self.at..self.end]) {
                 self.at = self.end - rest.len();
@@ -134,17 +134,17 @@ impl Monitor {
             }
             (self.at, self.end) = (0, 0);
             match rustix::net::recv(&self.fd, &mut self.buffer[..], RecvFlags::TRUNC) {
-                Ok((_, length)) if length > BUFFER => return Some(Change::Overrun),
+                Ok((_, length)) if length > BUFFER => return Some(NetChange::Overrun),
                 Ok((_, length)) => self.end = length,
                 Err(Errno::INTR) => {}
-                Err(Errno::NOBUFS) => return Some(Change::Overrun),
+                Err(Errno::NOBUFS) => return Some(NetChange::Overrun),
                 Err(_) => return None,
             }
         }
     }
 }
 
-fn parse(message: &Message<'_>) -> Option<Change> {
+fn parse(message: &NetlinkMessage<'_>) -> Option<NetChange> {
     let payload = message.payload;
     match message.kind {
         // Other families speak of ports (a bridge's "gone" is no end of the interface).
@@ -152,9 +152,9 @@ fn parse(message: &Message<'_>) -> Option<Change> {
             let flags = u32_at(payload, 8)?;
             let name = attributes(payload.get(IFINFOMSG..)?)
                 .find(|(kind, _)| *kind == IFLA_IFNAME)
-                .map_or_else(Name::default, |(_, name)| Name::new(name));
+                .map_or_else(IfName::default, |(_, name)| IfName::new(name));
             let gone = message.kind == RTM_DELLINK;
-            Some(Change::Link {
+            Some(NetChange::Link {
                 index: u32_at(payload, 4)?,
                 name,
                 carrier: !gone && flags & IFF_LOWER_UP != 0,
@@ -162,7 +162,7 @@ fn parse(message: &Message<'_>) -> Option<Change> {
                 gone,
             })
         }
-        RTM_NEWADDR | RTM_DELADDR if payload.len() >= IFADDRMSG => Some(Change::Address {
+        RTM_NEWADDR | RTM_DELADDR if payload.len() >= IFADDRMSG => Some(NetChange::Address {
             index: u32_at(payload, 4)?,
             address: identity(payload)?,
             prefix: *payload.get(1)?,

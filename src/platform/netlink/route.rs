@@ -1,7 +1,7 @@
 //! Routes: `RTM_*ROUTE`.
 use super::address::ip;
 use super::codec::{NetlinkRequest, attributes, u32_at};
-use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, Result, Socket};
+use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NetlinkResult, NetlinkSocket};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -21,7 +21,7 @@ pub(super) const RTNEXTHOP: usize = 8;
 
 /// The route that the kernel takes to an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Route {
+pub struct KernelRoute {
     /// Index of the interface; the first one of several.
     pub index: u32,
     /// Prefix length of the route; 0 is the default route. Kernels before 4.17 (IPv4) give that
@@ -35,7 +35,7 @@ pub struct Route {
     pub local: bool,
 }
 
-impl Socket {
+impl NetlinkSocket {
     /// Where what is meant for other networks goes.
     pub fn gateways(&mut self) -> Vec<IpAddr> {
         // Addresses of documentation, which nobody has: they go where everything goes.
@@ -52,7 +52,11 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn route_to(&mut self, address: IpAddr, through: Option<u32>) -> Result<Option<Route>> {
+    pub fn route_to(
+        &mut self,
+        address: IpAddr,
+        through: Option<u32>,
+    ) -> NetlinkResult<Option<KernelRoute>> {
         self.look_up(address, through, None)
     }
 
@@ -61,7 +65,11 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn route_from(&mut self, source: IpAddr, address: IpAddr) -> Result<Option<Route>> {
+    pub fn route_from(
+        &mut self,
+        source: IpAddr,
+        address: IpAddr,
+    ) -> NetlinkResult<Option<KernelRoute>> {
         self.look_up(address, None, Some(source))
     }
 
@@ -70,7 +78,7 @@ impl Socket {
         address: IpAddr,
         through: Option<u32>,
         source: Option<IpAddr>,
-    ) -> Result<Option<Route>> {
+    ) -> NetlinkResult<Option<KernelRoute>> {
         let mut request = NetlinkRequest::new(RTM_GETROUTE, NLM_F_ACK);
         let bits = if address.is_ipv4() { 32 } else { 128 };
         let mut header = header(address, bits, 0, 0, 0, RTM_F_FIB_MATCH);
@@ -107,7 +115,7 @@ impl Socket {
         destination: (IpAddr, u8),
         gateway: Option<IpAddr>,
         index: u32,
-    ) -> Result<()> {
+    ) -> NetlinkResult<()> {
         let (address, prefix) = destination;
         let scope = if gateway.is_none() && address.is_ipv4() {
             libc::RT_SCOPE_LINK
@@ -130,7 +138,7 @@ impl Socket {
     ///
     /// # Errors
     /// As [`add_route`](Self::add_route).
-    pub fn add_default_route(&mut self, gateway: IpAddr, index: u32) -> Result<()> {
+    pub fn add_default_route(&mut self, gateway: IpAddr, index: u32) -> NetlinkResult<()> {
         let any: IpAddr = match gateway {
             IpAddr::V4(_) => std::net::Ipv4Addr::UNSPECIFIED.into(),
             IpAddr::V6(_) => std::net::Ipv6Addr::UNSPECIFIED.into(),
@@ -166,11 +174,11 @@ fn put_ip(request: &mut NetlinkRequest, kind: u16, address: IpAddr) {
     }
 }
 
-fn parse(kind: u16, payload: &[u8]) -> Option<Route> {
+fn parse(kind: u16, payload: &[u8]) -> Option<KernelRoute> {
     if kind != RTM_NEWROUTE {
         return None;
     }
-    let mut route = Route {
+    let mut route = KernelRoute {
         index: 0,
         prefix: *payload.get(1)?,
         gateway: None,

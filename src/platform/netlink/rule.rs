@@ -1,7 +1,7 @@
 //! Rules that say which routing table a packet is looked up in: ip-rule(8), `RTM_*RULE`. IPv4.
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
 use super::table::RTPROT_LATIDO;
-use super::{NLM_F_ACK, NLM_F_CREATE, Result, Socket};
+use super::{NLM_F_ACK, NLM_F_CREATE, NetlinkResult, NetlinkSocket};
 use rustix::io::Errno;
 use std::net::Ipv4Addr;
 
@@ -26,7 +26,7 @@ const LOOPBACK: &str = "lo";
 
 /// Packets for which all of this is so are looked up in a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rule {
+pub struct RoutingRule {
     /// The rules with the lowest number come first; of equal ones, the one that was added first.
     pub priority: u32,
     /// They come from this network (address, prefix length).
@@ -43,10 +43,18 @@ pub struct Rule {
     pub longer_than: Option<u32>,
 }
 
-impl Rule {
+impl RoutingRule {
     /// For every packet.
-    pub fn new(priority: u32, table: u32) -> Rule {
-        Rule { priority, from: None, to: None, mark: None, own: false, table, longer_than: None }
+    pub fn new(priority: u32, table: u32) -> RoutingRule {
+        RoutingRule {
+            priority,
+            from: None,
+            to: None,
+            mark: None,
+            own: false,
+            table,
+            longer_than: None,
+        }
     }
 
     fn request(&self, kind: u16, flags: u16) -> NetlinkRequest {
@@ -81,12 +89,12 @@ impl Rule {
 
     /// `None`: it is no rule for a table, or somebody else's. Kernels before 4.17 do not know whose
     /// one is.
-    fn parse(kind: u16, payload: &[u8]) -> Option<Rule> {
+    fn parse(kind: u16, payload: &[u8]) -> Option<RoutingRule> {
         let header = payload.first_chunk::<HEADER>()?;
         if kind != RTM_NEWRULE || header[0] != libc::AF_INET as u8 || header[7] != TO_TABLE {
             return None;
         }
-        let mut rule = Rule::new(0, u32::from(header[4]));
+        let mut rule = RoutingRule::new(0, u32::from(header[4]));
         let network = |value: &[u8], bits| Some((<[u8; 4]>::try_from(value).ok()?.into(), bits));
         for (kind, value) in attributes(payload.get(HEADER..)?) {
             match kind {
@@ -107,22 +115,22 @@ impl Rule {
     }
 }
 
-impl Socket {
+impl NetlinkSocket {
     /// The rules that this program has made, in the order in which they count.
     ///
     /// # Errors
     /// The kernel's.
-    pub fn own_rules(&mut self) -> Result<Vec<Rule>> {
+    pub fn own_rules(&mut self) -> NetlinkResult<Vec<RoutingRule>> {
         let mut header = [0; HEADER];
         header[0] = libc::AF_INET as u8;
-        self.dump(RTM_GETRULE, &header, "list the routing rules", Rule::parse)
+        self.dump(RTM_GETRULE, &header, "list the routing rules", RoutingRule::parse)
     }
 
     /// Adds a rule, behind those of the same priority; even if there is one like it.
     ///
     /// # Errors
     /// The kernel's.
-    pub fn add_rule(&mut self, rule: &Rule) -> Result<()> {
+    pub fn add_rule(&mut self, rule: &RoutingRule) -> NetlinkResult<()> {
         let request = rule.request(RTM_NEWRULE, NLM_F_CREATE);
         self.command(request, || format!("add a routing rule for table {}", rule.table))
     }
@@ -131,7 +139,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn delete_rule(&mut self, rule: &Rule) -> Result<bool> {
+    pub fn delete_rule(&mut self, rule: &RoutingRule) -> NetlinkResult<bool> {
         let what = || format!("remove a routing rule for table {}", rule.table);
         match self.command(rule.request(RTM_DELRULE, 0), what) {
             Ok(()) => Ok(true),

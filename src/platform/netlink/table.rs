@@ -6,7 +6,7 @@ use super::route::{
     RTA_DST, RTA_GATEWAY, RTA_MULTIPATH, RTA_OIF, RTA_PREFSRC, RTM_GETROUTE, RTM_NEWROUTE, RTMSG,
     RTNEXTHOP, family,
 };
-use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, Result, Socket};
+use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NetlinkResult, NetlinkSocket};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -236,12 +236,12 @@ fn masked(address: IpAddr, prefix: u8) -> IpAddr {
     }
 }
 
-impl Socket {
+impl NetlinkSocket {
     /// All routes of one address family to other machines, in all tables.
     ///
     /// # Errors
     /// The kernel's.
-    pub fn routes(&mut self, ipv4: bool) -> Result<Vec<TableRoute>> {
+    pub fn routes(&mut self, ipv4: bool) -> NetlinkResult<Vec<TableRoute>> {
         let mut header = [0; RTMSG];
         header[0] = if ipv4 { libc::AF_INET } else { libc::AF_INET6 } as u8;
         let routes = self.dump(RTM_GETROUTE, &header, "list the routes", TableRoute::parse)?;
@@ -253,7 +253,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's: `EXIST` if there is one to the same network with the same metric.
-    pub fn add_table_route(&mut self, route: &TableRoute) -> Result<()> {
+    pub fn add_table_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL);
         self.command(request, || format!("add {}", route.title()))
     }
@@ -263,7 +263,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn replace_route(&mut self, route: &TableRoute) -> Result<()> {
+    pub fn replace_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE);
         match self.command(request, || format!("change {}", route.title())) {
             // It is there, just so.
@@ -276,7 +276,7 @@ impl Socket {
     ///
     /// # Errors
     /// The kernel's.
-    pub fn delete_route(&mut self, route: &TableRoute) -> Result<bool> {
+    pub fn delete_route(&mut self, route: &TableRoute) -> NetlinkResult<bool> {
         match self.command(route.request(RTM_DELROUTE, 0), || format!("remove {}", route.title())) {
             Ok(()) => Ok(true),
             Err(error) if matches!(error.errno(), Errno::SRCH | Errno::NODEV) => Ok(false),

@@ -6,13 +6,13 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Instant;
 
 /// A socket in a new, empty network namespace; the test thread stays in it.
-fn lab() -> Socket {
+fn lab() -> NetlinkSocket {
     new_network().expect("these tests need root: run them as root");
-    Socket::open().expect("netlink works")
+    NetlinkSocket::open().expect("netlink works")
 }
 
 /// An interface of this name (its other end is named after it); its index.
-fn cable(socket: &mut Socket, name: &str) -> u32 {
+fn cable(socket: &mut NetlinkSocket, name: &str) -> u32 {
     let peer = format!("{name}-peer");
     let kind = LinkKind::Veth { peer: &peer, peer_namespace: None };
     socket.add_link(name, kind).expect("a pair")
@@ -22,14 +22,14 @@ fn ip(text: &str) -> IpAddr {
     text.parse().expect("an address")
 }
 
-fn up(socket: &mut Socket, name: &str) -> u32 {
+fn up(socket: &mut NetlinkSocket, name: &str) -> u32 {
     let index = socket.link(name).expect("asked").expect("it is there").index;
     socket.set_up(index, true).expect("switched on");
     index
 }
 
 /// The next change that `wanted` accepts, within two seconds.
-fn wait_for(monitor: &mut Monitor, wanted: impl Fn(&Change) -> bool) -> Change {
+fn wait_for(monitor: &mut NetlinkMonitor, wanted: impl Fn(&NetChange) -> bool) -> NetChange {
     let start = Instant::now();
     loop {
         while let Some(change) = monitor.next() {
@@ -118,16 +118,16 @@ fn a_link_moves_to_another_namespace() {
     let (mut there, namespace) = std::thread::spawn(|| {
         new_network().expect("root");
         let file = std::fs::File::open("/proc/thread-self/ns/net").expect("/proc");
-        (Socket::open().expect("netlink"), file)
+        (NetlinkSocket::open().expect("netlink"), file)
     })
     .join()
     .expect("no panic");
     let peer = socket.link("peer0").expect("asked").expect("there").index;
-    socket.move_to(peer, Namespace::Fd(namespace.as_fd())).expect("moved");
+    socket.move_to(peer, NamespaceRef::Fd(namespace.as_fd())).expect("moved");
     assert_eq!(socket.link("peer0").expect("asked"), None);
     assert!(there.link("peer0").expect("asked").is_some());
     let kind =
-        LinkKind::Veth { peer: "far0", peer_namespace: Some(Namespace::Fd(namespace.as_fd())) };
+        LinkKind::Veth { peer: "far0", peer_namespace: Some(NamespaceRef::Fd(namespace.as_fd())) };
     socket.add_link("near0", kind).expect("a pair across");
     assert!(there.link("far0").expect("asked").is_some());
 }
@@ -140,7 +140,7 @@ fn refusals_carry_the_errno_and_what_was_tried() {
     assert_eq!(error.errno(), Errno::EXIST);
     assert!(error.to_string().contains("dummy0"), "{error}");
     let lo = up(&mut socket, "lo");
-    let error = socket.add_address(&Address::new(lo, ip("10.0.0.1"), 77)).expect_err("77 bits");
+    let error = socket.add_address(&IfAddress::new(lo, ip("10.0.0.1"), 77)).expect_err("77 bits");
     assert!(error.to_string().contains("10.0.0.1/77"), "{error}");
     // The kernel explains this one in its own words (extended acknowledgement).
     assert!(error.to_string().to_lowercase().contains("prefix"), "{error}");
@@ -151,13 +151,13 @@ fn addresses_are_added_listed_refreshed_and_removed() {
     let mut socket = lab();
     cable(&mut socket, "dummy0");
     let index = up(&mut socket, "dummy0");
-    let mut v4 = Address::new(index, ip("192.168.7.20"), 24);
+    let mut v4 = IfAddress::new(index, ip("192.168.7.20"), 24);
     v4.label = Some("dummy0:0".into());
     v4.broadcast = Some(ip("192.168.7.255"));
     v4.lifetime = Lifetime { preferred: 60, valid: 60 };
     socket.add_address(&v4).expect("added");
     assert_eq!(socket.add_address(&v4).expect_err("twice").errno(), Errno::EXIST);
-    let mut v6 = Address::new(index, ip("fd00::20"), 64);
+    let mut v6 = IfAddress::new(index, ip("fd00::20"), 64);
     v6.flags = Flags::NODAD;
     v6.lifetime = Lifetime { preferred: 0, valid: 60 };
     socket.add_address(&v6).expect("added");
@@ -182,7 +182,9 @@ fn addresses_are_added_listed_refreshed_and_removed() {
         assert!(socket.delete_address(address).expect("removed"));
         assert!(!socket.delete_address(address).expect("removed"), "it was gone already");
     }
-    assert!(!socket.delete_address(&Address::new(4711, ip("10.1.1.1"), 32)).expect("no interface"));
+    assert!(
+        !socket.delete_address(&IfAddress::new(4711, ip("10.1.1.1"), 32)).expect("no interface")
+    );
 }
 
 #[test]
@@ -192,8 +194,8 @@ fn routes_tell_interface_and_prefix() {
     cable(&mut socket, "dummy1");
     let (first, second) = (up(&mut socket, "dummy0"), up(&mut socket, "dummy1"));
     assert_eq!(socket.route_to(ip("192.168.7.20"), None).expect("asked"), None);
-    socket.add_address(&Address::new(first, ip("192.168.7.1"), 24)).expect("added");
-    let mut v6 = Address::new(second, ip("fd00:1::1"), 48);
+    socket.add_address(&IfAddress::new(first, ip("192.168.7.1"), 24)).expect("added");
+    let mut v6 = IfAddress::new(second, ip("fd00:1::1"), 48);
     v6.flags = Flags::NODAD;
     socket.add_address(&v6).expect("added");
 
@@ -214,27 +216,28 @@ fn routes_tell_interface_and_prefix() {
 #[test]
 fn the_monitor_hears_carrier_addresses_and_the_end() {
     let mut socket = lab();
-    let mut monitor = Monitor::open().expect("a monitor");
+    let mut monitor = NetlinkMonitor::open().expect("a monitor");
     assert_eq!(monitor.next(), None);
     let kind = LinkKind::Veth { peer: "peer0", peer_namespace: None };
     let index = socket.add_link("veth0", kind).expect("a pair");
     up(&mut socket, "veth0");
     let peer = up(&mut socket, "peer0");
-    let ours = |change: &Change| matches!(change, Change::Link { index: i, .. } if *i == index);
+    let ours =
+        |change: &NetChange| matches!(change, NetChange::Link { index: i, .. } if *i == index);
     let change =
-        wait_for(&mut monitor, |c| matches!(c, Change::Link { carrier: true, .. }) && ours(c));
-    assert!(matches!(change, Change::Link { name, up: true, .. } if name.as_str() == "veth0"));
+        wait_for(&mut monitor, |c| matches!(c, NetChange::Link { carrier: true, .. }) && ours(c));
+    assert!(matches!(change, NetChange::Link { name, up: true, .. } if name.as_str() == "veth0"));
     socket.set_up(peer, false).expect("the other end is switched off");
     wait_for(&mut monitor, |c| {
-        matches!(c, Change::Link { carrier: false, up: true, .. }) && ours(c)
+        matches!(c, NetChange::Link { carrier: false, up: true, .. }) && ours(c)
     });
 
-    let address = Address::new(index, ip("192.168.7.20"), 24);
+    let address = IfAddress::new(index, ip("192.168.7.20"), 24);
     socket.add_address(&address).expect("added");
     let of = |is_added: bool| {
-        move |change: &Change| {
+        move |change: &NetChange| {
             let (wanted, prefix) = (ip("192.168.7.20"), 24);
-            matches!(*change, Change::Address { index: i, address: a, prefix: p, added, by }
+            matches!(*change, NetChange::Address { index: i, address: a, prefix: p, added, by }
                 if (i, a, p, added) == (index, wanted, prefix, is_added) && by != 0)
         }
     };
@@ -242,7 +245,7 @@ fn the_monitor_hears_carrier_addresses_and_the_end() {
     socket.delete_address(&address).expect("removed");
     wait_for(&mut monitor, of(false));
     socket.delete_link(index).expect("deleted");
-    wait_for(&mut monitor, |c| matches!(c, Change::Link { gone: true, .. }) && ours(c));
+    wait_for(&mut monitor, |c| matches!(c, NetChange::Link { gone: true, .. }) && ours(c));
 }
 
 #[test]
@@ -251,10 +254,10 @@ fn leaving_a_bridge_is_not_taken_for_the_end_of_an_interface() {
     let bridge = socket.add_link("bridge0", LinkKind::Bridge).expect("a bridge");
     let port = cable(&mut socket, "dummy0");
     socket.set_master(port, Some(bridge)).expect("a port");
-    let mut monitor = Monitor::open().expect("a monitor");
+    let mut monitor = NetlinkMonitor::open().expect("a monitor");
     socket.set_master(port, None).expect("free again");
     while let Some(change) = monitor.next() {
-        assert!(!matches!(change, Change::Link { gone: true, .. }), "{change:?}");
+        assert!(!matches!(change, NetChange::Link { gone: true, .. }), "{change:?}");
     }
     assert!(socket.link_by_index(port).expect("asked").is_some());
 }
@@ -262,13 +265,13 @@ fn leaving_a_bridge_is_not_taken_for_the_end_of_an_interface() {
 #[test]
 fn a_monitor_that_was_not_read_says_that_it_lost_changes() {
     let mut socket = lab();
-    let mut monitor = Monitor::open().expect("a monitor");
+    let mut monitor = NetlinkMonitor::open().expect("a monitor");
     let index = cable(&mut socket, "dummy0");
     rustix::net::sockopt::set_socket_recv_buffer_size(monitor.fd(), 4096).expect("a small buffer");
     for turn in 0..200 {
         socket.set_up(index, turn % 2 == 0).expect("switched");
     }
-    wait_for(&mut monitor, |change| *change == Change::Overrun);
+    wait_for(&mut monitor, |change| *change == NetChange::Overrun);
 }
 
 #[test]
@@ -277,16 +280,16 @@ fn rules_count_in_their_order_and_those_of_others_are_not_listed() {
     let index = cable(&mut socket, "eth0");
     up(&mut socket, "eth0-peer");
     up(&mut socket, "eth0");
-    let own = Address::new(index, ip("192.0.2.10"), 24);
+    let own = IfAddress::new(index, ip("192.0.2.10"), 24);
     socket.add_address(&own).expect("an address");
     assert_eq!(socket.own_rules().expect("a list"), [], "the kernel's own are not ours");
     let from = Some((Ipv4Addr::new(192, 0, 2, 0), 24));
     let to = Some((Ipv4Addr::new(198, 51, 100, 1), 32));
     let rules = [
-        Rule { mark: Some(7), ..Rule::new(32765, 7001) },
-        Rule { longer_than: Some(0), ..Rule::new(32765, TableRoute::MAIN) },
-        Rule { from, to, own: true, ..Rule::new(32765, 7002) },
-        Rule::new(32765, 7003),
+        RoutingRule { mark: Some(7), ..RoutingRule::new(32765, 7001) },
+        RoutingRule { longer_than: Some(0), ..RoutingRule::new(32765, TableRoute::MAIN) },
+        RoutingRule { from, to, own: true, ..RoutingRule::new(32765, 7002) },
+        RoutingRule::new(32765, 7003),
     ];
     rules.iter().for_each(|rule| socket.add_rule(rule).expect("a rule"));
     assert_eq!(socket.own_rules().expect("a list"), rules);
@@ -297,7 +300,7 @@ fn rules_count_in_their_order_and_those_of_others_are_not_listed() {
         route.set_gateway(ip(gateway));
         socket.replace_route(&route.moved(table)).expect("a route");
     }
-    let by = |route: Option<Route>| route.and_then(|route| route.gateway);
+    let by = |route: Option<KernelRoute>| route.and_then(|route| route.gateway);
     let anywhere = socket.route_to(ip("198.51.100.1"), None).expect("a route");
     assert_eq!(by(anywhere), Some(ip("192.0.2.3")));
     let from = socket.route_from(own.address, ip("198.51.100.1")).expect("a route");

@@ -8,21 +8,21 @@ use std::time::Duration;
 
 /// A process.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Holder {
+pub struct WatchdogHolder {
     /// Its number.
     pub pid: u32,
     /// Its name.
     pub name: String,
 }
 
-impl Holder {
+impl WatchdogHolder {
     /// Whether it is the init system.
     pub fn is_init(&self) -> bool {
         self.pid == 1
     }
 }
 
-impl fmt::Display for Holder {
+impl fmt::Display for WatchdogHolder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_init() {
             write!(f, "the init system ({}, process 1; RuntimeWatchdogSec=)", self.name)
@@ -34,7 +34,7 @@ impl fmt::Display for Holder {
 
 /// Who has this device open, as far as this process may see. `/dev/watchdog` and `/dev/watchdog0`
 /// are the same device.
-pub fn holder(device: &Path) -> Option<Holder> {
+pub fn holder(device: &Path) -> Option<WatchdogHolder> {
     let wanted = number(device)?;
     let processes = std::fs::read_dir("/proc").ok()?.flatten();
     let mut pids: Vec<u32> =
@@ -45,7 +45,7 @@ pub fn holder(device: &Path) -> Option<Holder> {
         open.map(|entry| entry.path()).any(|path| number(&path) == Some(wanted))
     })?;
     let name = std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
-    Some(Holder { pid, name: name.trim().to_owned() })
+    Some(WatchdogHolder { pid, name: name.trim().to_owned() })
 }
 
 /// How long the init system lets the device wait, where the kernel does not tell: Raspberry Pi OS
@@ -120,6 +120,10 @@ mod tests {
         assert_eq!(found.pid, std::process::id());
         assert!(found.to_string().contains(&format!("process {}", found.pid)), "{found}");
         assert_eq!(holder(Path::new("/nowhere")), None);
-        assert!(Holder { pid: 1, name: "systemd".into() }.to_string().contains("RuntimeWatchdog"));
+        assert!(
+            WatchdogHolder { pid: 1, name: "systemd".into() }
+                .to_string()
+                .contains("RuntimeWatchdog")
+        );
     }
 }

@@ -1,6 +1,6 @@
 //! The kernel's watchdog devices: `ioctl(2)`, and what sysfs tells without opening one.
-use super::habits::Habit;
-use super::{Driver, Refused, SOFTDOG, Support, holder};
+use super::quirks::DriverQuirk;
+use super::{Driver, SOFTDOG, Support, WatchdogError, holder};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
@@ -44,10 +44,10 @@ impl AsFd for Kernel {
 
 impl Kernel {
     /// Opens it, which starts it.
-    pub(super) fn open(device: &Path) -> Result<Kernel, Refused> {
+    pub(super) fn open(device: &Path) -> Result<Kernel, WatchdogError> {
         let shown = device.display();
         let refused = |why: String, cure: &str, holder| {
-            Err(Refused { why: format!("{shown} {why}"), cure: cure.into(), holder })
+            Err(WatchdogError { why: format!("{shown} {why}"), cure: cure.into(), holder })
         };
         match rustix::fs::open(device, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty()) {
             Ok(fd) => Ok(Kernel(fd)),
@@ -135,7 +135,7 @@ impl Driver for Kernel {
 
 /// What is known of a device without opening it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Known {
+pub struct SysfsInfo {
     /// How it calls itself.
     pub identity: Option<String>,
     /// Its timeout, in seconds, as it is now.
@@ -144,28 +144,28 @@ pub struct Known {
     pub nowayout: Option<bool>,
 }
 
-impl Known {
+impl SysfsInfo {
     /// The longest time from the last pet to the reset, if its timeout is known.
     pub fn bound(&self) -> Option<Duration> {
-        let habit = Habit::of(self.identity.as_deref().unwrap_or_default());
+        let habit = DriverQuirk::of(self.identity.as_deref().unwrap_or_default());
         Some(habit.bound(Duration::from_secs(self.timeout?.into())))
     }
 }
 
 /// How long a device may take that is asked for this timeout, by what is known of its driver.
 pub fn expected(device: &Path, timeout: Duration) -> Duration {
-    let habit = Habit::of(known(device).identity.as_deref().unwrap_or_default());
+    let habit = DriverQuirk::of(known(device).identity.as_deref().unwrap_or_default());
     habit.bound(timeout.min(Duration::from_secs(habit.longest.into())))
 }
 
 /// What sysfs tells of a device.
-pub fn known(device: &Path) -> Known {
-    let Some(name) = sysfs_name(device) else { return Known::default() };
+pub fn known(device: &Path) -> SysfsInfo {
+    let Some(name) = sysfs_name(device) else { return SysfsInfo::default() };
     let read = |file: &str| {
         let text = std::fs::read_to_string(Path::new(CLASS).join(&name).join(file)).ok()?;
         Some(text.trim().to_owned())
     };
-    Known {
+    SysfsInfo {
         identity: read("identity"),
         timeout: read("timeout").and_then(|text| text.parse().ok()),
         nowayout: read("nowayout").map(|text| text == "1"),

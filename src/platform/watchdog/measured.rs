@@ -1,6 +1,6 @@
 //! How long a watchdog took when it was tested: `latido watchdog test` writes marks until the
 //! machine is reset, and the last one that reached the disk tells.
-use super::Info;
+use super::ArmedInfo;
 use crate::clock;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
@@ -22,24 +22,24 @@ fn file(state_dir: &Path, identity: &str) -> PathBuf {
 
 /// A test that is under way.
 #[derive(Debug)]
-pub struct Marks {
+pub struct ResetTest {
     file: File,
     begun: Instant,
 }
 
-impl Marks {
+impl ResetTest {
     /// Begins a test of this device, whose timeout counts from now.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn begin(state_dir: &Path, identity: &str, timeout: Duration) -> io::Result<Marks> {
+    pub fn begin(state_dir: &Path, identity: &str, timeout: Duration) -> io::Result<ResetTest> {
         let begun = Instant::now();
         std::fs::create_dir_all(state_dir)?;
         let path = file(state_dir, identity);
         let mut file = OpenOptions::new().write(true).create(true).truncate(true).open(path)?;
         writeln!(file, "{}\n{}", timeout.as_secs(), clock::boot()?)?;
         file.sync_all()?;
-        Ok(Marks { file, begun })
+        Ok(ResetTest { file, begun })
     }
 
     /// The machine is still there.
@@ -63,7 +63,7 @@ impl Marks {
 
 /// What the last test of a device showed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Measured {
+pub enum ResetResult {
     /// It reset the machine. The three times: the timeout that it had, how long the machine was
     /// still seen to run, and by when it had certainly been reset.
     Resets(Duration, Duration, Duration),
@@ -72,7 +72,7 @@ pub enum Measured {
 }
 
 /// What is known of a device by a test; `None`: nothing, or the machine has not started since.
-pub fn measured(state_dir: &Path, identity: &str) -> Option<Measured> {
+pub fn measured(state_dir: &Path, identity: &str) -> Option<ResetResult> {
     let path = file(state_dir, identity);
     let text = std::fs::read_to_string(&path).ok()?;
     let mut lines = text.lines();
@@ -80,7 +80,7 @@ pub fn measured(state_dir: &Path, identity: &str) -> Option<Measured> {
     let then = lines.next()?;
     let marks: Vec<&str> = lines.collect();
     if marks.last() == Some(&NEVER) {
-        return Some(Measured::Never(path));
+        return Some(ResetResult::Never(path));
     }
     let marks: Vec<u64> = marks.iter().filter_map(|mark| mark.parse().ok()).collect();
     let now = clock::boot().ok()?;
@@ -90,14 +90,14 @@ pub fn measured(state_dir: &Path, identity: &str) -> Option<Measured> {
     let gap = gaps.max().unwrap_or(0).max(APART.as_millis() as u64);
     let ms = Duration::from_millis;
     // The engine may have petted it for the last time an eighth of the timeout before.
-    Some(Measured::Resets(timeout, ms(last), ms(last + 2 * gap) + timeout / 8))
+    Some(ResetResult::Resets(timeout, ms(last), ms(last + 2 * gap) + timeout / 8))
 }
 
-impl Info {
+impl ArmedInfo {
     /// Counts with what was measured, where that says something: a test that was broken off, or
     /// that ended by somebody's hand, has its last mark long before the device's time.
-    pub fn count(&mut self, measured: &Measured) {
-        let Measured::Resets(timeout, least, most) = measured else { return };
+    pub fn count(&mut self, measured: &ResetResult) {
+        let ResetResult::Resets(timeout, least, most) = measured else { return };
         if *timeout != self.said || *least < self.said * 3 / 4 {
             return;
         }
@@ -122,7 +122,7 @@ mod tests {
         std::fs::create_dir_all(&dir).expect("a directory");
         let text = format!("10\n{boot}\n{}\n", marks.join("\n"));
         std::fs::write(file(&dir, "iTCO_wdt"), text).expect("written");
-        let mut info = Info { timeout: SAID * 2, said: SAID, ..Info::default() };
+        let mut info = ArmedInfo { timeout: SAID * 2, said: SAID, ..ArmedInfo::default() };
         measured(&dir, "iTCO_wdt").inspect(|found| info.count(found));
         assert_eq!(measured(&dir, "Software Watchdog"), None, "another device");
         std::fs::remove_dir_all(&dir).expect("removed");
@@ -144,12 +144,12 @@ mod tests {
     #[test]
     fn a_device_that_did_not_bite_is_remembered_whatever_is_tested_next() {
         let dir = std::env::temp_dir().join(format!("latido-never-{}", std::process::id()));
-        let mut marks = Marks::begin(&dir, "iTCO_wdt", SAID).expect("begun");
+        let mut marks = ResetTest::begin(&dir, "iTCO_wdt", SAID).expect("begun");
         marks.mark().expect("marked");
         assert_eq!(measured(&dir, "iTCO_wdt"), None, "under way");
         marks.never().expect("noted");
-        drop(Marks::begin(&dir, "Software Watchdog", SAID).expect("begun"));
-        assert_eq!(measured(&dir, "iTCO_wdt"), Some(Measured::Never(file(&dir, "iTCO_wdt"))));
+        drop(ResetTest::begin(&dir, "Software Watchdog", SAID).expect("begun"));
+        assert_eq!(measured(&dir, "iTCO_wdt"), Some(ResetResult::Never(file(&dir, "iTCO_wdt"))));
         std::fs::remove_dir_all(&dir).expect("removed");
     }
 }

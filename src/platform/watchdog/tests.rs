@@ -80,8 +80,8 @@ impl Driver for Shim {
     }
 }
 
-fn wanted(seconds: u64, pretimeout: Option<u64>) -> Wanted {
-    Wanted {
+fn wanted(seconds: u64, pretimeout: Option<u64>) -> WatchdogRequest {
+    WatchdogRequest {
         device: "/dev/watchdog9".into(),
         timeout: Duration::from_secs(seconds),
         pretimeout: pretimeout.map(Duration::from_secs),
@@ -204,11 +204,11 @@ fn a_pretimeout_is_asked_for_only_where_there_is_one() {
 
 #[test]
 fn what_is_no_watchdog_says_what_it_takes() {
-    let wanted = Wanted { device: "/dev/no-such-watchdog".into(), ..wanted(10, None) };
+    let wanted = WatchdogRequest { device: "/dev/no-such-watchdog".into(), ..wanted(10, None) };
     let why = open(&wanted).err().expect("refused").to_string();
     assert!(why.contains("is not there") && why.contains("modprobe softdog"), "{why}");
     // A terminal takes no part in this protocol, and is not harmed.
     let (_ours, device) = terminal();
-    let why = open(&Wanted { device, ..wanted }).err().expect("refused").to_string();
+    let why = open(&WatchdogRequest { device, ..wanted }).err().expect("refused").to_string();
     assert!(why.contains("does not say when it resets"), "{why}");
 }

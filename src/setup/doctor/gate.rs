@@ -1,8 +1,8 @@
 //! Lease gates whose daemon is gone: they silence addresses on this machine for good.
-use super::{Level, Patient};
+use super::{Diagnosis, FindingLevel};
 use latido_node::run_dir::DEFAULT_DIR;
 use latido_platform::gate::{Tag, places};
-use latido_platform::presence;
+use latido_platform::other_daemons;
 use std::path::Path;
 
 /// What takes one away.
@@ -12,13 +12,13 @@ pub(crate) const CURE: &str = "To take it away: start Latido and stop it again (
 /// Interfaces where the gate of this runtime directory stands although nobody works on that any
 /// more; none where the kernel does not say.
 pub(crate) fn left_by(tag: Tag) -> Vec<String> {
-    if presence::is_there(tag) {
+    if other_daemons::is_there(tag) {
         return Vec::new();
     }
     places(tag).unwrap_or_default()
 }
 
-pub(super) fn look(patient: &mut Patient<'_>) {
+pub(super) fn look(patient: &mut Diagnosis<'_>) {
     if !patient.running() {
         return;
     }
@@ -29,6 +29,6 @@ pub(super) fn look(patient: &mut Patient<'_>) {
              are silent on this machine",
             places.join(", ")
         );
-        patient.say("gate", Level::Warning, what, CURE);
+        patient.say("gate", FindingLevel::Warning, what, CURE);
     }
 }

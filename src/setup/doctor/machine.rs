@@ -1,6 +1,6 @@
 //! Watchdog, clock, scheduling, power, sleep.
-use super::{Level, Patient};
-use latido_platform::health::Senses;
+use super::{Diagnosis, FindingLevel};
+use latido_platform::health::HealthSensors;
 use latido_platform::{gate, sched, slew};
 
 /// Clocks that run evenly; others jump or cost too much.
@@ -13,7 +13,7 @@ const THROTTLED: [(u32, &str); 4] = [
     (3, "it is near its temperature limit"),
 ];
 
-pub(super) fn look(patient: &mut Patient<'_>) {
+pub(super) fn look(patient: &mut Diagnosis<'_>) {
     watchdog(patient);
     clock(patient);
     scheduling(patient);
@@ -22,14 +22,14 @@ pub(super) fn look(patient: &mut Patient<'_>) {
     kernel(patient);
 }
 
-fn watchdog(patient: &mut Patient<'_>) {
+fn watchdog(patient: &mut Diagnosis<'_>) {
     let devices = patient.names("sys/class/watchdog");
     let driver = patient.profile.map(|profile| profile.watchdog.driver.clone());
     if devices.is_empty() {
         let driver = driver.unwrap_or_else(|| "softdog".into());
         patient.say(
             "watchdog",
-            Level::Warning,
+            FindingLevel::Warning,
             "no watchdog: a hung kernel keeps its resources until somebody comes",
             format!(
                 "modprobe {driver} (or softdog), and name it in /etc/modules-load.d/latido.conf"
@@ -47,13 +47,13 @@ fn watchdog(patient: &mut Patient<'_>) {
         match holder {
             Some((1, _)) => patient.say(
                 "watchdog",
-                Level::Warning,
+                FindingLevel::Warning,
                 format!("{device} ({identity}) is held by init (RuntimeWatchdogSec)"),
                 "`latido watchdog setup` prints the drop-in that hands it over",
             ),
             Some((pid, program)) => patient.say(
                 "watchdog",
-                Level::Warning,
+                FindingLevel::Warning,
                 format!("{device} ({identity}) is held by {program}, process {pid}"),
                 format!("stop and disable {program}: a watchdog serves one program"),
             ),
@@ -62,7 +62,7 @@ fn watchdog(patient: &mut Patient<'_>) {
         if patient.word(&format!("{at}/nowayout")).as_deref() == Some("1") {
             patient.say(
                 "watchdog",
-                Level::Note,
+                FindingLevel::Note,
                 format!("{device} cannot be stopped once it runs (nowayout)"),
                 "stopping Latido for longer than its timeout resets the machine",
             );
@@ -70,7 +70,7 @@ fn watchdog(patient: &mut Patient<'_>) {
     }
 }
 
-fn clock(patient: &mut Patient<'_>) {
+fn clock(patient: &mut Diagnosis<'_>) {
     let at = "sys/devices/system/clocksource/clocksource0/current_clocksource";
     match patient.word(at) {
         Some(clock) if GOOD_CLOCKS.contains(&clock.as_str()) => {
@@ -78,7 +78,7 @@ fn clock(patient: &mut Patient<'_>) {
         }
         Some(clock) => patient.say(
             "clock",
-            Level::Note,
+            FindingLevel::Note,
             format!("the clock is {clock}"),
             "slower to read than others, and some of its kind jump: watch for late heartbeats",
         ),
@@ -87,7 +87,7 @@ fn clock(patient: &mut Patient<'_>) {
     if patient.names("sys/class/rtc").is_empty() {
         patient.say(
             "clock",
-            Level::Note,
+            FindingLevel::Note,
             "no clock of the day: after a start the time is wrong until NTP answers",
             "nothing to do: nothing is decided by it; early log lines carry the uptime",
         );
@@ -96,7 +96,7 @@ fn clock(patient: &mut Patient<'_>) {
         match slew::look() {
             Ok(slew) if slew.ppm > 10_000 => patient.say(
                 "clock",
-                Level::Fault,
+                FindingLevel::Fault,
                 format!("the clock is made to run {} ppm wrong; leases allow 10000", slew.ppm),
                 "chrony: `maxslewrate 5000`; wait until the time is right",
             ),
@@ -105,11 +105,11 @@ fn clock(patient: &mut Patient<'_>) {
     }
 }
 
-fn scheduling(patient: &mut Patient<'_>) {
+fn scheduling(patient: &mut Diagnosis<'_>) {
     if patient.word("proc/sys/kernel/sched_rt_runtime_us").as_deref() == Some("0") {
         patient.say(
             "realtime",
-            Level::Fault,
+            FindingLevel::Fault,
             "the kernel lends no time to realtime threads (sched_rt_runtime_us is 0)",
             "sysctl kernel.sched_rt_runtime_us=950000",
         );
@@ -124,14 +124,14 @@ fn scheduling(patient: &mut Patient<'_>) {
         Ok(Ok(())) => patient.good("realtime", "realtime scheduling is permitted"),
         Ok(Err(refused)) => {
             let what = format!("{}: {}", refused.what, refused.why);
-            patient.say("realtime", Level::Warning, what, refused.cure);
+            patient.say("realtime", FindingLevel::Warning, what, refused.cure);
         }
         Err(_) => {}
     }
 }
 
-fn power(patient: &mut Patient<'_>) {
-    if let Some(bits) = Senses::at(patient.root).throttled() {
+fn power(patient: &mut Diagnosis<'_>) {
+    if let Some(bits) = HealthSensors::at(patient.root).throttled() {
         let told = |shift: u32| -> Vec<&str> {
             let set = THROTTLED.iter().filter(|(bit, _)| bits >> (bit + shift) & 1 == 1);
             set.map(|(_, what)| *what).collect()
@@ -139,10 +139,10 @@ fn power(patient: &mut Patient<'_>) {
         let (now, once) = (told(0), told(16));
         let cure = "a stronger supply, a shorter and thicker cable, a heat sink";
         if !now.is_empty() {
-            patient.say("power", Level::Fault, format!("now {}", now.join(", ")), cure);
+            patient.say("power", FindingLevel::Fault, format!("now {}", now.join(", ")), cure);
         } else if !once.is_empty() {
             let what = format!("since the start {}", once.join(", ").replace("is ", "was "));
-            patient.say("power", Level::Warning, what, cure);
+            patient.say("power", FindingLevel::Warning, what, cure);
         } else {
             patient.good("power", "no under-voltage and no throttling since the start");
         }
@@ -153,7 +153,7 @@ fn power(patient: &mut Patient<'_>) {
             let state = patient.word(&format!("{at}/status")).unwrap_or_default();
             if state == "Discharging" {
                 let what = format!("{name} discharges: this machine runs on its battery");
-                patient.say("power", Level::Warning, what, "plug it in");
+                patient.say("power", FindingLevel::Warning, what, "plug it in");
             } else {
                 patient.good("power", format!("{name} ({}): a built-in UPS", state.to_lowercase()));
             }
@@ -161,7 +161,7 @@ fn power(patient: &mut Patient<'_>) {
     }
 }
 
-fn sleep(patient: &mut Patient<'_>) {
+fn sleep(patient: &mut Diagnosis<'_>) {
     let lids = patient.names("proc/acpi/button/lid");
     if lids.is_empty() {
         return;
@@ -178,7 +178,7 @@ fn sleep(patient: &mut Patient<'_>) {
     } else {
         patient.say(
             "sleep",
-            Level::Fault,
+            FindingLevel::Fault,
             "closing the lid suspends this machine: to its peer it is dead",
             "HandleLidSwitch=ignore in /etc/systemd/logind.conf, then \
              `systemctl restart systemd-logind`",
@@ -186,7 +186,7 @@ fn sleep(patient: &mut Patient<'_>) {
     }
 }
 
-fn kernel(patient: &mut Patient<'_>) {
+fn kernel(patient: &mut Diagnosis<'_>) {
     if !patient.running() {
         return;
     }
@@ -194,7 +194,7 @@ fn kernel(patient: &mut Patient<'_>) {
         Ok(()) => patient.good("gate", "the kernel can silence addresses whose lease is over"),
         Err(why) => patient.say(
             "gate",
-            Level::Warning,
+            FindingLevel::Warning,
             format!("no lease gate: {why}"),
             "addresses have a kernel lifetime instead, and leases are longer: docs/gate.md",
         ),

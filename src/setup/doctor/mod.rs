@@ -4,19 +4,19 @@
 //! can show any machine. Nothing is changed, and nothing is opened that could disturb a device.
 mod firewall;
 pub(crate) mod gate;
-mod line;
 mod machine;
 mod network;
+mod serial;
 mod storage;
 
 use super::{Profile, detect, read};
-use latido_config::{Config, Medium};
+use latido_config::{Medium, NodeConfig};
 use std::fs;
 use std::path::Path;
 
 /// How grave a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Level {
+pub enum FindingLevel {
     /// As it should be.
     Good,
     /// Worth knowing.
@@ -27,14 +27,14 @@ pub enum Level {
     Fault,
 }
 
-impl Level {
+impl FindingLevel {
     /// The word that is shown.
     pub fn word(self) -> &'static str {
         match self {
-            Level::Good => "good",
-            Level::Note => "note",
-            Level::Warning => "warning",
-            Level::Fault => "fault",
+            FindingLevel::Good => "good",
+            FindingLevel::Note => "note",
+            FindingLevel::Warning => "warning",
+            FindingLevel::Fault => "fault",
         }
     }
 }
@@ -45,7 +45,7 @@ pub struct Finding {
     /// What it is about, in one word.
     pub topic: &'static str,
     /// How grave.
-    pub level: Level,
+    pub level: FindingLevel,
     /// What was seen.
     pub what: String,
     /// What to do about it; empty if nothing.
@@ -53,27 +53,27 @@ pub struct Finding {
 }
 
 /// The machine, and what is wanted of it.
-struct Patient<'a> {
+struct Diagnosis<'a> {
     root: &'a Path,
     profile: Option<&'a Profile>,
-    config: Option<&'a Config>,
+    config: Option<&'a NodeConfig>,
     found: Vec<Finding>,
 }
 
 /// Looks at everything below `root`. `config`: what this node is to run, if it is known.
-pub fn look(root: &Path, profile: Option<&Profile>, config: Option<&Config>) -> Vec<Finding> {
-    let mut patient = Patient { root, profile, config, found: Vec::new() };
+pub fn look(root: &Path, profile: Option<&Profile>, config: Option<&NodeConfig>) -> Vec<Finding> {
+    let mut patient = Diagnosis { root, profile, config, found: Vec::new() };
     if patient.names("proc").is_empty() && patient.names("sys").is_empty() {
         // A mounted card: only what its files tell.
         if patient.profile.is_none() {
             let what = "a card does not say what machine it is for";
-            patient.say("board", Level::Note, what, "name that: --board NAME");
+            patient.say("board", FindingLevel::Note, what, "name that: --board NAME");
         }
-        line::card(&mut patient);
+        serial::card(&mut patient);
         return patient.found;
     }
     patient.board();
-    line::look(&mut patient);
+    serial::look(&mut patient);
     machine::look(&mut patient);
     network::look(&mut patient);
     firewall::look(&mut patient);
@@ -82,11 +82,11 @@ pub fn look(root: &Path, profile: Option<&Profile>, config: Option<&Config>) -> 
     patient.found
 }
 
-impl Patient<'_> {
+impl Diagnosis<'_> {
     fn say(
         &mut self,
         topic: &'static str,
-        level: Level,
+        level: FindingLevel,
         what: impl Into<String>,
         cure: impl Into<String>,
     ) {
@@ -94,7 +94,7 @@ impl Patient<'_> {
     }
 
     fn good(&mut self, topic: &'static str, what: impl Into<String>) {
-        self.say(topic, Level::Good, what, "");
+        self.say(topic, FindingLevel::Good, what, "");
     }
 
     fn read(&self, path: &str) -> Option<String> {
@@ -130,14 +130,14 @@ impl Patient<'_> {
         match (self.profile, found) {
             (Some(wanted), Some(found)) if wanted.name != found.name => self.say(
                 "board",
-                Level::Warning,
+                FindingLevel::Warning,
                 format!("{said}: taken for {}, not for {}", found.name, wanted.name),
                 "leave --board away, or name the right one",
             ),
             (Some(profile), _) => self.good("board", format!("{said}: {}", profile.title)),
             (None, _) => self.say(
                 "board",
-                Level::Note,
+                FindingLevel::Note,
                 format!("{said}: no profile"),
                 "what holds for every machine is looked at; --board NAME takes a similar one",
             ),

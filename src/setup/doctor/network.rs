@@ -1,16 +1,16 @@
 //! Names, interfaces, and programs that think addresses are theirs.
-use super::{Level, Patient};
+use super::{Diagnosis, FindingLevel};
 
 /// The name that a card has before somebody gives it one.
 const DEFAULT_NAMES: [&str; 3] = ["raspberrypi", "localhost", "debian"];
 
-pub(super) fn look(patient: &mut Patient<'_>) {
+pub(super) fn look(patient: &mut Diagnosis<'_>) {
     name(patient);
     interfaces(patient);
     manager(patient);
 }
 
-fn name(patient: &mut Patient<'_>) {
+fn name(patient: &mut Diagnosis<'_>) {
     let Some(name) = patient.word("proc/sys/kernel/hostname") else { return };
     let bare = name.split('.').next().unwrap_or(&name).to_ascii_lowercase();
     if let Some(config) = patient.config {
@@ -20,19 +20,19 @@ fn name(patient: &mut Patient<'_>) {
         } else {
             let what = format!("{name} is no node of the configuration");
             let cure = format!("it has: {}; set it with hostnamectl", config.nodes.join(", "));
-            patient.say("name", Level::Fault, what, cure);
+            patient.say("name", FindingLevel::Fault, what, cure);
         }
     } else if DEFAULT_NAMES.contains(&bare.as_str()) {
         patient.say(
             "name",
-            Level::Warning,
+            FindingLevel::Warning,
             format!("{name} is what many machines are called: two nodes need two names"),
             "hostnamectl set-hostname NAME",
         );
     }
 }
 
-fn interfaces(patient: &mut Patient<'_>) {
+fn interfaces(patient: &mut Diagnosis<'_>) {
     let wanted: Vec<String> = match patient.config {
         Some(config) => {
             let used = config.links.iter().filter_map(|link| link.medium.interface());
@@ -45,7 +45,7 @@ fn interfaces(patient: &mut Patient<'_>) {
         if !there.contains(name) {
             let what = format!("interface {name} is not there");
             let cure = format!("there are: {}", there.join(", "));
-            patient.say("network", Level::Fault, what, cure);
+            patient.say("network", FindingLevel::Fault, what, cure);
         }
     }
     for name in there {
@@ -53,7 +53,7 @@ fn interfaces(patient: &mut Patient<'_>) {
         if used && patient.exists(&format!("sys/class/net/{name}/wireless")) {
             patient.say(
                 "network",
-                Level::Warning,
+                FindingLevel::Warning,
                 format!("{name} is Wi-Fi: it sleeps between frames and loses broadcasts"),
                 format!(
                     "iw dev {name} set power_save off; never as the only link, a serial cable or \
@@ -65,12 +65,12 @@ fn interfaces(patient: &mut Patient<'_>) {
             && patient.word(&format!("sys/class/net/{name}/carrier")).as_deref() == Some("0")
         {
             let what = format!("{name} has no carrier");
-            patient.say("network", Level::Fault, what, "plug the cable in, at both ends");
+            patient.say("network", FindingLevel::Fault, what, "plug the cable in, at both ends");
         }
     }
 }
 
-fn manager(patient: &mut Patient<'_>) {
+fn manager(patient: &mut Diagnosis<'_>) {
     for (file, program) in [
         ("run/NetworkManager", "NetworkManager"),
         ("run/dhcpcd", "dhcpcd"),
@@ -79,7 +79,7 @@ fn manager(patient: &mut Patient<'_>) {
         if patient.exists(file) {
             patient.say(
                 "network",
-                Level::Note,
+                FindingLevel::Note,
                 format!("{program} manages interfaces here"),
                 "if it takes an owned address away, Latido puts it back and names it in an event",
             );

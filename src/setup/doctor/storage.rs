@@ -1,7 +1,7 @@
 //! Cards and disks: read-only, worn, failing.
-use super::{Level, Patient};
+use super::{Diagnosis, FindingLevel};
 
-pub(super) fn look(patient: &mut Patient<'_>) {
+pub(super) fn look(patient: &mut Diagnosis<'_>) {
     root(patient);
     errors(patient);
     wear(patient);
@@ -9,7 +9,7 @@ pub(super) fn look(patient: &mut Patient<'_>) {
 }
 
 /// The mount of `/`: device and options.
-fn root(patient: &mut Patient<'_>) {
+fn root(patient: &mut Diagnosis<'_>) {
     let Some(mounts) = patient.read("proc/mounts") else { return };
     let last = mounts.lines().rev().find(|line| line.split(' ').nth(1) == Some("/"));
     let Some(line) = last else { return };
@@ -21,7 +21,7 @@ fn root(patient: &mut Patient<'_>) {
     if remounted {
         patient.say(
             "storage",
-            Level::Fault,
+            FindingLevel::Fault,
             format!("{device} is mounted read-only: the kernel met errors on it, or wants none"),
             "dmesg says why; replace the card; an overlay on purpose is fine",
         );
@@ -32,25 +32,30 @@ fn root(patient: &mut Patient<'_>) {
     if card && !has("ro") && !has("noatime") {
         patient.say(
             "storage",
-            Level::Note,
+            FindingLevel::Note,
             "reading writes: the card is mounted without noatime",
             "add noatime to its line in /etc/fstab",
         );
     }
 }
 
-fn errors(patient: &mut Patient<'_>) {
+fn errors(patient: &mut Diagnosis<'_>) {
     for name in patient.names("sys/fs/ext4") {
         let count = patient.word(&format!("sys/fs/ext4/{name}/errors_count"));
         if let Some(count) = count.filter(|count| count != "0") {
             let what = format!("{name}: the file system has met {count} errors");
-            patient.say("storage", Level::Fault, what, "check it (fsck), and replace the card");
+            patient.say(
+                "storage",
+                FindingLevel::Fault,
+                what,
+                "check it (fsck), and replace the card",
+            );
         }
     }
 }
 
 /// Cards and eMMC that say how worn they are: tenths of their life, and their reserve.
-fn wear(patient: &mut Patient<'_>) {
+fn wear(patient: &mut Diagnosis<'_>) {
     for name in patient.names("sys/block").iter().filter(|name| name.starts_with("mmcblk")) {
         let at = format!("sys/block/{name}/device");
         if let Some(text) = patient.word(&format!("{at}/life_time")) {
@@ -60,7 +65,7 @@ fn wear(patient: &mut Patient<'_>) {
             match tenths.max() {
                 Some(tenths @ 8..) => {
                     let what = format!("{name} has used {} % of its life", (tenths * 10).min(100));
-                    patient.say("storage", Level::Warning, what, "replace it soon");
+                    patient.say("storage", FindingLevel::Warning, what, "replace it soon");
                 }
                 Some(tenths) if tenths > 0 => {
                     patient
@@ -71,17 +76,17 @@ fn wear(patient: &mut Patient<'_>) {
         }
         if let Some("0x02" | "0x03") = patient.word(&format!("{at}/pre_eol_info")).as_deref() {
             let what = format!("{name}: its reserve of blocks is almost used up");
-            patient.say("storage", Level::Fault, what, "replace it now");
+            patient.say("storage", FindingLevel::Fault, what, "replace it now");
         }
     }
 }
 
-fn journal(patient: &mut Patient<'_>) {
+fn journal(patient: &mut Diagnosis<'_>) {
     let card = patient.names("sys/block").iter().any(|name| name.starts_with("mmcblk"));
     if card && patient.exists("var/log/journal") {
         patient.say(
             "storage",
-            Level::Note,
+            FindingLevel::Note,
             "the journal is written to the card",
             "Storage=volatile in /etc/systemd/journald.conf spares it; logs end with a reboot",
         );

@@ -3,29 +3,31 @@
 //! Before anything is overwritten or deleted that the owner has never had, it is saved as a
 //! conflict copy. What is deleted is deleted here, and not by rsync: so that is true of every file.
 //! What the owner has had is saved, too, if it may have lost it rather than changed it.
-mod afresh;
 mod compare;
-mod doubt;
+mod first_copy;
+mod loss_detection;
 mod save;
 
-pub(super) use compare::Comparing;
-pub(super) use doubt::Doubt;
+pub(super) use compare::CompareHooks;
+pub(super) use loss_detection::OwnerTrust;
 
-use super::complaints::fault_of;
+use super::conflict_store::{ConflictStore, walk};
 use super::differences::Differences;
 use super::duplicate::flush_disk;
-use super::kept::{Shelf, walk};
-use super::known::{Known, version};
-use super::meddling::Meddling;
-use super::record::Recorder;
-use super::rsync::{Change, Fault, Item, Lane, OWN, Rsync, Scope, item, make_place};
-use super::survey::{Found, Survey};
-use super::words::{Amount, BIG, ENTRIES_MAX, Entry, Held};
+use super::error_messages::fault_of;
+use super::known_versions::{KnownVersions, version};
+use super::local_changes::LocalWatcher;
+use super::protocol::{Amount, BIG, ChangeEntry, ENTRIES_MAX, HeldFiles};
+use super::record::RecordWriter;
+use super::rsync::{
+    ItemChange, Lane, OWN, Rsync, RsyncError, RsyncItem, RsyncScope, item, make_place,
+};
+use super::scan::{DiffListReader, DiffListWriter};
 use latido_api::replica::Sample;
 use latido_platform::changes::{disks_below, missing_mount, mount_of};
 use latido_platform::thread::lock;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
-use save::{Reason, Saving};
+use save::{SaveReason, StepCopies};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
@@ -37,42 +39,42 @@ use std::sync::Mutex;
 /// Makes the files here the same as the owner's.
 pub(super) struct Applier<'a> {
     pub(super) rsync: Rsync<'a>,
-    pub(super) known: &'a Known,
-    pub(super) shelf: &'a Shelf,
+    pub(super) known: &'a KnownVersions,
+    pub(super) shelf: &'a ConflictStore,
     pub(super) differences: &'a Differences,
-    pub(super) recorder: &'a Recorder,
+    pub(super) recorder: &'a RecordWriter,
     /// Where lists are written.
     pub(super) place: &'a Path,
     /// Hears of conflict copies.
     pub(super) told: &'a dyn Fn(&str),
-    pub(super) doubt: &'a Mutex<Doubt>,
+    pub(super) doubt: &'a Mutex<OwnerTrust>,
     /// What waits for a person's decision.
-    pub(super) held: &'a Mutex<Held>,
+    pub(super) held: &'a Mutex<HeldFiles>,
     /// Files that are as the owner has them, for the record.
     pub(super) sample: &'a Mutex<Sample>,
     /// The comparison that is under way saves all that it takes away; it compares contents.
     pub(super) wary: Cell<bool>,
     pub(super) by_content: Cell<bool>,
     /// Big files that news have named, and that are still to be fetched.
-    pub(super) deferred: RefCell<Vec<Entry>>,
+    pub(super) deferred: RefCell<Vec<ChangeEntry>>,
     /// During a comparison: the paths that news have settled since it began, each with whether that
     /// holds for all below it. What the comparison has found of them is out of date.
     pub(super) overtaken: RefCell<Option<BTreeMap<PathBuf, bool>>>,
     /// Is told beforehand of everything that is changed here.
-    pub(super) meddling: &'a Meddling,
+    pub(super) meddling: &'a LocalWatcher,
 }
 
 /// What news say of one of the directories.
 #[derive(Default)]
-struct Wanted {
+struct FetchList {
     names: BTreeSet<PathBuf>,
     trees: Vec<PathBuf>,
 }
 
 /// Goes on after files that could not be had, and keeps the first reason.
-fn some(left_out: &mut Option<String>, outcome: Result<(), Fault>) -> Result<(), Fault> {
+fn some(left_out: &mut Option<String>, outcome: Result<(), RsyncError>) -> Result<(), RsyncError> {
     match outcome {
-        Err(Fault::Some(text)) => {
+        Err(RsyncError::Some(text)) => {
             left_out.get_or_insert(text);
             Ok(())
         }
@@ -82,9 +84,9 @@ fn some(left_out: &mut Option<String>, outcome: Result<(), Fault>) -> Result<(),
 
 impl Applier<'_> {
     /// Does what the owner's news say. `exact`: files of the same size and time are compared, too.
-    pub(super) fn take(&self, entries: &[Entry], exact: bool) -> Result<(), Fault> {
+    pub(super) fn take(&self, entries: &[ChangeEntry], exact: bool) -> Result<(), RsyncError> {
         let roots = &self.rsync.sync.paths;
-        let mut wanted: Vec<Wanted> = roots.iter().map(|_| Wanted::default()).collect();
+        let mut wanted: Vec<FetchList> = roots.iter().map(|_| FetchList::default()).collect();
         for entry in entries {
             if let Some(overtaken) = self.overtaken.borrow_mut().as_mut() {
                 *overtaken.entry(entry.path.0.clone()).or_default() |= entry.tree;
@@ -98,7 +100,7 @@ impl Applier<'_> {
                 wanted[other].names.insert(old);
             }
             if self.puts_off(entry).is_some() {
-                self.deferred.borrow_mut().push(Entry { from: None, ..entry.clone() });
+                self.deferred.borrow_mut().push(ChangeEntry { from: None, ..entry.clone() });
             } else if is_tree {
                 wanted[index].trees.push(name);
             } else {
@@ -111,11 +113,11 @@ impl Applier<'_> {
                 some(&mut left_out, self.take_root(root, wanted, exact))?;
             }
         }
-        left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
+        left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)))
     }
 
     /// The bytes of an entry's file, if it is not fetched with the others.
-    pub(super) fn puts_off(&self, entry: &Entry) -> Option<u64> {
+    pub(super) fn puts_off(&self, entry: &ChangeEntry) -> Option<u64> {
         (entry.bytes > BIG && self.defers()).then_some(entry.bytes)
     }
 
@@ -135,11 +137,11 @@ impl Applier<'_> {
         self.rsync.sync.paths.iter().enumerate().find_map(within)
     }
 
-    fn take_root(&self, root: &Path, mut wanted: Wanted, exact: bool) -> Result<(), Fault> {
+    fn take_root(&self, root: &Path, mut wanted: FetchList, exact: bool) -> Result<(), RsyncError> {
         prepare(root, self.rsync.lane)?;
         let mut left_out = None;
         if !wanted.trees.is_empty() {
-            let trees = Scope::Trees(&wanted.trees);
+            let trees = RsyncScope::Trees(&wanted.trees);
             some(&mut left_out, self.settle_differences(root, trees, exact, &|_| true))?;
             // A tree that is gone again is removed as a file is.
             wanted.names.extend(wanted.trees);
@@ -160,23 +162,23 @@ impl Applier<'_> {
         if left_out.is_none() {
             some(&mut left_out, self.remove_gone(root, &names, &listed, exact))?;
         }
-        left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
+        left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)))
     }
 
     /// Saves what the owner has never had and would be overwritten with these files.
     fn save_strangers(
         &self,
-        saving: &mut Saving<'_>,
+        saving: &mut StepCopies<'_>,
         root: &Path,
         names: &[PathBuf],
         exact: bool,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), RsyncError> {
         let strange: BTreeSet<PathBuf> =
             names.iter().filter_map(|name| self.stranger(root, name)).collect();
         let listed: Vec<PathBuf> = strange.iter().cloned().collect();
         let differing = self.differing(root, &listed, exact)?;
         let mut replaced = differing.intersection(&strange);
-        replaced.try_for_each(|name| self.save(saving, &root.join(name), Reason::Own))
+        replaced.try_for_each(|name| self.save(saving, &root.join(name), SaveReason::Own))
     }
 
     /// What is in the place of a file, or of a directory above it, and the owner has never had.
@@ -189,25 +191,25 @@ impl Applier<'_> {
     /// Returns what of these the owner has.
     fn fetch(
         &self,
-        saving: &mut Saving<'_>,
+        saving: &mut StepCopies<'_>,
         root: &Path,
         names: &[PathBuf],
         exact: bool,
-    ) -> Result<BTreeSet<PathBuf>, Fault> {
+    ) -> Result<BTreeSet<PathBuf>, RsyncError> {
         let (mut listed, mut written) = (BTreeSet::new(), Vec::new());
         let done = self.rsync.fetch(root, names, exact, &mut |line| {
             let Some(item) = item(line) else { return };
-            written.extend((item.change == Change::Content).then(|| root.join(&item.name)));
+            written.extend((item.change == ItemChange::Content).then(|| root.join(&item.name)));
             listed.insert(item.name);
         });
         if done.is_ok() {
             self.meddling.arrived(written);
         }
-        if let Err(Fault::Some(_)) = &done {
+        if let Err(RsyncError::Some(_)) = &done {
             // The others have arrived.
             listed.clear();
-            self.rsync.look(root, Scope::These(names), exact, &mut |line| {
-                let same = item(line).filter(|item| item.change == Change::None);
+            self.rsync.look(root, RsyncScope::These(names), exact, &mut |line| {
+                let same = item(line).filter(|item| item.change == ItemChange::None);
                 listed.extend(same.map(|item| item.name));
             })?;
         }
@@ -234,7 +236,7 @@ impl Applier<'_> {
         names: &[PathBuf],
         listed: &BTreeSet<PathBuf>,
         exact: bool,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), RsyncError> {
         let mut unclear = BTreeSet::new();
         // What is in a directory before the directory.
         for name in names.iter().rev().filter(|name| !listed.contains(*name)) {
@@ -252,22 +254,22 @@ impl Applier<'_> {
         let above = unclear.iter().flat_map(|name| name.ancestors().skip(1));
         let above: BTreeSet<PathBuf> = above.map(Path::to_owned).collect();
         let above: Vec<PathBuf> = above.into_iter().collect();
-        let concerned = |item: &Item| item.name.ancestors().any(|name| unclear.contains(name));
-        self.settle_differences(root, Scope::Inside(&above), exact, &concerned)
+        let concerned = |item: &RsyncItem| item.name.ancestors().any(|name| unclear.contains(name));
+        self.settle_differences(root, RsyncScope::Inside(&above), exact, &concerned)
     }
 
     /// Looks at the owner's files, and does what follows from it.
     fn settle_differences(
         &self,
         root: &Path,
-        scope: Scope<'_>,
+        scope: RsyncScope<'_>,
         exact: bool,
-        concerned: &dyn Fn(&Item) -> bool,
-    ) -> Result<(), Fault> {
+        concerned: &dyn Fn(&RsyncItem) -> bool,
+    ) -> Result<(), RsyncError> {
         let failed = |error| fault_of(&error, self.place);
-        let mut survey = Survey::new(self.place).map_err(failed)?;
+        let mut survey = DiffListWriter::new(self.place).map_err(failed)?;
         self.rsync.look(root, scope, exact, &mut |line| {
-            let item = item(line).filter(|item| item.change != Change::None && concerned(item));
+            let item = item(line).filter(|item| item.change != ItemChange::None && concerned(item));
             if let Some(item) = item {
                 survey.add(line, item.bytes);
             }
@@ -278,10 +280,10 @@ impl Applier<'_> {
         let overtaken = self.overtaken.take();
         let done = self.settle_all(root, &mut found, exact, &mut big, &mut |_| Ok(()));
         self.overtaken.replace(overtaken);
-        self.deferred.borrow_mut().extend(big.iter().map(|item| Entry {
+        self.deferred.borrow_mut().extend(big.iter().map(|item| ChangeEntry {
             path: root.join(&item.name).as_path().into(),
             bytes: item.bytes,
-            ..Entry::default()
+            ..ChangeEntry::default()
         }));
         done
     }
@@ -290,21 +292,23 @@ impl Applier<'_> {
     fn settle_all(
         &self,
         root: &Path,
-        found: &mut Found,
+        found: &mut DiffListReader,
         exact: bool,
-        big: &mut Vec<Item>,
-        between: &mut dyn FnMut(Amount) -> Result<(), Fault>,
-    ) -> Result<(), Fault> {
+        big: &mut Vec<RsyncItem>,
+        between: &mut dyn FnMut(Amount) -> Result<(), RsyncError>,
+    ) -> Result<(), RsyncError> {
         let (mut left_out, defers) = (None, self.defers());
         loop {
             let mut items =
                 found.next(ENTRIES_MAX).map_err(|error| fault_of(&error, self.place))?;
             if items.is_empty() {
-                return left_out.map_or(Ok(()), |text| Err(Fault::Some(text)));
+                return left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)));
             }
-            items
-                .retain(|it| it.change != Change::Gone || !self.is_overtaken(&root.join(&it.name)));
-            let is_big = |it: &mut Item| defers && it.change == Change::Content && it.bytes > BIG;
+            items.retain(|it| {
+                it.change != ItemChange::Gone || !self.is_overtaken(&root.join(&it.name))
+            });
+            let is_big =
+                |it: &mut RsyncItem| defers && it.change == ItemChange::Content && it.bytes > BIG;
             big.extend(items.extract_if(.., is_big));
             some(&mut left_out, self.settle(root, &items, exact))?;
             between(Amount {
@@ -321,7 +325,12 @@ impl Applier<'_> {
     }
 
     /// Makes these differences go away.
-    pub(super) fn settle(&self, root: &Path, items: &[Item], exact: bool) -> Result<(), Fault> {
+    pub(super) fn settle(
+        &self,
+        root: &Path,
+        items: &[RsyncItem],
+        exact: bool,
+    ) -> Result<(), RsyncError> {
         prepare(root, self.rsync.lane)?;
         let names = items.iter().flat_map(|item| item.leader.iter().chain([&item.name]));
         names.for_each(|name| self.meddling.expect(&root.join(name)));
@@ -332,14 +341,14 @@ impl Applier<'_> {
 
     fn replace(
         &self,
-        saving: &mut Saving<'_>,
+        saving: &mut StepCopies<'_>,
         root: &Path,
-        items: &[Item],
+        items: &[RsyncItem],
         exact: bool,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), RsyncError> {
         self.save_items(saving, root, items)?;
-        let rest = || items.iter().filter(|item| item.change != Change::Gone);
-        let gone = || items.iter().filter(|item| item.change == Change::Gone);
+        let rest = || items.iter().filter(|item| item.change != ItemChange::Gone);
+        let gone = || items.iter().filter(|item| item.change == ItemChange::Gone);
         let mut names: BTreeSet<PathBuf> = rest().map(|item| item.name.clone()).collect();
         // The time of a directory changes with what is removed there.
         names.extend(gone().filter_map(|item| item.name.parent()).map(Path::to_owned));
@@ -347,7 +356,7 @@ impl Applier<'_> {
             if names.insert(leader.clone())
                 && let Some(strange) = self.stranger(root, leader)
             {
-                self.save(saving, &root.join(strange), Reason::Own)?;
+                self.save(saving, &root.join(strange), SaveReason::Own)?;
             }
         }
         self.secure(saving)?;
@@ -362,7 +371,7 @@ impl Applier<'_> {
             let why = why.filter(|why| why.kind() != ErrorKind::DirectoryNotEmpty);
             some(&mut left_out, why.map_or(Ok(()), |why| Err(fault_of(&why, &path))))?;
         }
-        for item in rest().filter(|item| !item.is_dir && item.change == Change::Content) {
+        for item in rest().filter(|item| !item.is_dir && item.change == ItemChange::Content) {
             if here(root, &item.name).is_some_and(|meta| meta.is_dir()) {
                 some(&mut left_out, self.make_way(saving, &root.join(&item.name)))?;
             }
@@ -373,7 +382,7 @@ impl Applier<'_> {
             let names: Vec<PathBuf> = names.into_iter().collect();
             some(&mut left_out, self.fetch(saving, root, &names, exact).map(|_| ()))?;
         }
-        left_out.map_or(Ok(()), |text| Err(Fault::Some(text)))
+        left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)))
     }
 
     /// Removes a file, or a directory that is empty.
@@ -385,12 +394,12 @@ impl Applier<'_> {
 
     /// Removes a directory in whose place the owner has a file or a link. What `exclude` leaves out
     /// may lie in it, and rsync would never get past that.
-    fn make_way(&self, saving: &mut Saving<'_>, dir: &Path) -> Result<(), Fault> {
+    fn make_way(&self, saving: &mut StepCopies<'_>, dir: &Path) -> Result<(), RsyncError> {
         let mounted =
             mount_of(dir).filter(|disk| fs::canonicalize(dir).is_ok_and(|it| it == *disk));
         if let Some(disk) = mounted.or(disks_below(dir).first().cloned()) {
             let (dir, owner, disk) = (dir.display(), self.rsync.owner, disk.display());
-            return Err(Fault::Some(format!(
+            return Err(RsyncError::Some(format!(
                 "{dir} is no directory on {owner}, and here a disk is mounted in it: `umount \
                  {disk}`"
             )));
@@ -401,7 +410,7 @@ impl Applier<'_> {
             if done.is_err() || meta.is_dir() || meta.file_type().is_socket() {
                 return;
             }
-            if let Some(reason) = self.reason(path, meta, &Item::gone()) {
+            if let Some(reason) = self.reason(path, meta, &RsyncItem::gone()) {
                 done = self.save(saving, path, reason);
             }
         });
@@ -456,10 +465,10 @@ impl Applier<'_> {
 
 /// Makes the place for what arrives. Where a disk is not mounted it would lie below the disk, and
 /// what is on that would be old.
-fn prepare(root: &Path, lane: Lane) -> Result<(), Fault> {
+fn prepare(root: &Path, lane: Lane) -> Result<(), RsyncError> {
     if let Some(disk) = missing_mount(root) {
         let (root, disk) = (root.display(), disk.display());
-        return Err(Fault::All(format!(
+        return Err(RsyncError::All(format!(
             "{root} gets no files, because a disk of it is not mounted here: `mount {disk}`"
         )));
     }

@@ -1,8 +1,8 @@
 //! Conflict copies, made before files are overwritten or deleted. What cannot be saved stays.
-use super::super::differences::{Difference, Side};
-use super::super::kept::{Batch, Refusal};
-use super::super::known::version;
-use super::super::rsync::{Change, Fault, Item, Scope, item};
+use super::super::conflict_store::{Batch, SaveError};
+use super::super::differences::{ChangedSide, FileDifference};
+use super::super::known_versions::version;
+use super::super::rsync::{ItemChange, RsyncError, RsyncItem, RsyncScope, item};
 use super::{Applier, here};
 use latido_platform::thread::lock;
 use std::collections::BTreeSet;
@@ -12,20 +12,20 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// What is saved during one step.
-pub(super) struct Saving<'a> {
+pub(super) struct StepCopies<'a> {
     /// Versions that the owner has never had, and those that it may have lost.
     own: Batch<'a>,
     lost: Batch<'a>,
     /// What undoes the owner's changes, where two copies have diverged.
     undo: Batch<'a>,
     /// The files that were saved, or undo something, or were missing here.
-    sides: Vec<(PathBuf, Side)>,
+    sides: Vec<(PathBuf, ChangedSide)>,
     /// What could not be saved, and why the first of it could not.
     stays: BTreeSet<PathBuf>,
     pub(super) trouble: Option<String>,
 }
 
-impl Saving<'_> {
+impl StepCopies<'_> {
     /// Whether a file, or one in the place of a directory above it, could not be saved: then it is
     /// not touched.
     pub(super) fn stays(&self, path: &Path) -> bool {
@@ -35,7 +35,7 @@ impl Saving<'_> {
 
 /// Why a file is saved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Reason {
+pub(super) enum SaveReason {
     /// The owner has never had this version.
     Own,
     /// It has had it, and may have lost it.
@@ -46,12 +46,12 @@ impl<'a> Applier<'a> {
     /// Does something that saves files, and reports what was saved.
     pub(super) fn saving(
         &self,
-        work: impl FnOnce(&mut Saving<'a>) -> Result<(), Fault>,
-    ) -> Result<(), Fault> {
+        work: impl FnOnce(&mut StepCopies<'a>) -> Result<(), RsyncError>,
+    ) -> Result<(), RsyncError> {
         let (owner, group) = (self.rsync.owner, &self.rsync.sync.group);
         let confirmed = self.recorder.with(|record| record.live.confirmed);
         let batch = |why: String| self.shelf.batch(why).without_limit(confirmed);
-        let mut saving = Saving {
+        let mut saving = StepCopies {
             own: batch(format!("changed here, and never copied to {owner}")),
             lost: batch(format!("{owner} may have lost it")),
             undo: self.differences.shelf.batch(String::new()),
@@ -76,52 +76,59 @@ impl<'a> Applier<'a> {
             ));
         }
         saving.undo.settle(&given_up);
-        done.and(saving.trouble.map_or(Ok(()), |text| Err(Fault::Some(text))))
+        done.and(saving.trouble.map_or(Ok(()), |text| Err(RsyncError::Some(text))))
     }
 
     /// Why a file here has to be saved before `item` replaces or deletes it, if it has to.
-    pub(super) fn reason(&self, path: &Path, meta: &Metadata, item: &Item) -> Option<Reason> {
+    pub(super) fn reason(
+        &self,
+        path: &Path,
+        meta: &Metadata,
+        item: &RsyncItem,
+    ) -> Option<SaveReason> {
         if !self.known.has(version(path, meta)) {
-            return Some(Reason::Own);
+            return Some(SaveReason::Own);
         }
         // What differs in its content alone looks like a version that the owner has had.
-        let rotten = item.change == Change::Content
+        let rotten = item.change == ItemChange::Content
             && (item.bytes, item.modified) == (meta.len(), Some(meta.mtime()))
             && self.by_content.get();
         let doubted = self.wary.get() || rotten || lock(self.doubt).doubts(path, meta, item);
-        doubted.then_some(Reason::Lost)
+        doubted.then_some(SaveReason::Lost)
     }
 
     /// Saves what these differences would take away.
     pub(super) fn save_items(
         &self,
-        saving: &mut Saving<'_>,
+        saving: &mut StepCopies<'_>,
         root: &Path,
-        items: &[Item],
-    ) -> Result<(), Fault> {
+        items: &[RsyncItem],
+    ) -> Result<(), RsyncError> {
         let diverged = self.recorder.with(|record| record.diverged);
         let (mut wanted, mut alike) = (Vec::new(), Vec::new());
-        for item in items.iter().filter(|it| matches!(it.change, Change::Content | Change::Gone)) {
+        for item in
+            items.iter().filter(|it| matches!(it.change, ItemChange::Content | ItemChange::Gone))
+        {
             let path = root.join(&item.name);
             match here(root, &item.name) {
                 found
-                    if item.change == Change::Content
+                    if item.change == ItemChange::Content
                         && !item.is_dir
                         && found.as_ref().is_none_or(Metadata::is_dir) =>
                 {
-                    saving.sides.extend(diverged.then_some((path, Side::CreatedThere)));
+                    saving.sides.extend(diverged.then_some((path, ChangedSide::CreatedThere)));
                 }
                 // A directory is nobody's work. What is in it has items of its own.
                 Some(meta) if !meta.is_dir() => match self.reason(&path, &meta, item) {
                     Some(reason) => {
-                        if item.change == Change::Content && item.bytes == meta.len() {
+                        if item.change == ItemChange::Content && item.bytes == meta.len() {
                             alike.push(item.name.clone());
                         }
                         wanted.push((&item.name, reason));
                     }
                     None if diverged => {
                         let _ = saving.undo.put(&path, &|| self.rsync.halt.is_said());
-                        saving.sides.push((path, Side::There));
+                        saving.sides.push((path, ChangedSide::There));
                     }
                     None => {}
                 },
@@ -143,12 +150,13 @@ impl<'a> Applier<'a> {
         root: &Path,
         names: &[PathBuf],
         exact: bool,
-    ) -> Result<BTreeSet<PathBuf>, Fault> {
+    ) -> Result<BTreeSet<PathBuf>, RsyncError> {
         let mut differing = BTreeSet::new();
         if !names.is_empty() {
-            self.rsync.look(root, Scope::These(names), exact, &mut |line| {
-                differing
-                    .extend(item(line).filter(|it| it.change == Change::Content).map(|it| it.name));
+            self.rsync.look(root, RsyncScope::These(names), exact, &mut |line| {
+                differing.extend(
+                    item(line).filter(|it| it.change == ItemChange::Content).map(|it| it.name),
+                );
             })?;
         }
         Ok(differing)
@@ -157,32 +165,36 @@ impl<'a> Applier<'a> {
     /// Saves one file. It stays where it is, too.
     pub(super) fn save(
         &self,
-        saving: &mut Saving<'_>,
+        saving: &mut StepCopies<'_>,
         path: &Path,
-        reason: Reason,
-    ) -> Result<(), Fault> {
-        let batch = if reason == Reason::Own { &mut saving.own } else { &mut saving.lost };
+        reason: SaveReason,
+    ) -> Result<(), RsyncError> {
+        let batch = if reason == SaveReason::Own { &mut saving.own } else { &mut saving.lost };
         let (group, owner) = (&self.rsync.sync.group, self.rsync.owner);
         let trouble = match batch.put(path, &|| self.rsync.halt.is_said()) {
             Ok(()) => {
-                let side = if reason == Reason::Own { Side::Here } else { Side::LostThere };
+                let side = if reason == SaveReason::Own {
+                    ChangedSide::Here
+                } else {
+                    ChangedSide::LostThere
+                };
                 // A power cut leaves files empty: that is no change which a merge should take.
                 let is_empty = fs::symlink_metadata(path).is_ok_and(|it| it.len() == 0);
                 saving.sides.extend((!is_empty).then(|| (path.into(), side)));
                 return Ok(());
             }
             // It went by itself.
-            Err(Refusal::Failed(error)) if error.kind() == ErrorKind::NotFound => return Ok(()),
-            Err(Refusal::Failed(error)) if error.kind() == ErrorKind::Interrupted => {
-                return Err(Fault::Halted);
+            Err(SaveError::Failed(error)) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            Err(SaveError::Failed(error)) if error.kind() == ErrorKind::Interrupted => {
+                return Err(RsyncError::Halted);
             }
-            Err(Refusal::Failed(error)) => format!(
+            Err(SaveError::Failed(error)) => format!(
                 "{} cannot be saved as a conflict copy, so it is not overwritten: {error}; make \
                  room in {}",
                 path.display(),
                 self.place.display()
             ),
-            Err(Refusal::Full) => format!(
+            Err(SaveError::Full) => format!(
                 "{} differs from the file on {owner} and is not overwritten, because the conflict \
                  copies of {group} would exceed kept_mib = {}: raise that, or see the choices with \
                  `latido sync resolve`",
@@ -197,36 +209,39 @@ impl<'a> Applier<'a> {
     }
 
     /// Comes between saving files and changing them.
-    pub(super) fn secure(&self, saving: &Saving<'_>) -> Result<(), Fault> {
+    pub(super) fn secure(&self, saving: &StepCopies<'_>) -> Result<(), RsyncError> {
         if let Err(error) =
             saving.own.flush().and(saving.lost.flush()).map_err(std::io::Error::from)
         {
-            return Err(Fault::All(format!(
+            return Err(RsyncError::All(format!(
                 "conflict copies cannot be written, so nothing is overwritten: {error}; make room \
                  in {}",
                 self.place.display()
             )));
         }
         // The disk may have taken long, and the group may have started here meanwhile.
-        if self.rsync.halt.is_said() { Err(Fault::Halted) } else { Ok(()) }
+        if self.rsync.halt.is_said() { Err(RsyncError::Halted) } else { Ok(()) }
     }
 
     /// The owner's versions have arrived, and are not noted yet: if one is known all the same, the
     /// owner has not changed that file.
-    pub(super) fn list_sides(&self, saving: &mut Saving<'_>) {
-        let difference = |(path, side): (PathBuf, Side)| {
+    pub(super) fn list_sides(&self, saving: &mut StepCopies<'_>) {
+        let difference = |(path, side): (PathBuf, ChangedSide)| {
             let now = fs::symlink_metadata(&path).ok().map(|meta| version(&path, &meta));
             let side = match (side, now.map(|now| self.known.has(now))) {
-                (Side::Here, Some(false)) | (Side::CreatedThere, None) => return None,
-                (Side::CreatedThere, Some(true)) => Side::DeletedHere,
+                (ChangedSide::Here, Some(false)) | (ChangedSide::CreatedThere, None) => {
+                    return None;
+                }
+                (ChangedSide::CreatedThere, Some(true)) => ChangedSide::DeletedHere,
                 (side, _) => side,
             };
-            Some(Difference { path: path.as_path().into(), side, version: now })
+            Some(FileDifference { path: path.as_path().into(), side, version: now })
         };
-        let differences: Vec<Difference> = saving.sides.drain(..).filter_map(difference).collect();
+        let differences: Vec<FileDifference> =
+            saving.sides.drain(..).filter_map(difference).collect();
         // Without a line a file counts as changed on both sides, and a person has to choose.
         let _ = self.differences.add(&differences);
-        let deleted = || differences.iter().filter(|one| one.side == Side::DeletedHere);
+        let deleted = || differences.iter().filter(|one| one.side == ChangedSide::DeletedHere);
         if let Some(first) = deleted().next() {
             let (group, owner) = (&self.rsync.sync.group, self.rsync.owner);
             let (files, first) = (files(deleted().count()), first.path.0.display());

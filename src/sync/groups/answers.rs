@@ -1,10 +1,12 @@
 //! The companion's answers to the questions of `latido sync`: `ask.rs`.
-use super::super::ask::{Answer, Question, Saved, What};
+use super::super::conflict_store::{
+    ConflictStore, batches, recount, remove_with_parents, review, room_of, walk,
+};
 use super::super::differences::Differences;
-use super::super::kept::{Shelf, batches, recount, remove_with_parents, review, room_of, walk};
-use super::super::restore::Restoring;
-use super::super::words::{Held, Name};
-use super::{Groups, Part, Work};
+use super::super::protocol::{HeldFiles, WirePath};
+use super::super::requests::{QueryKind, QueryReply, SavedFile, SyncQuery};
+use super::super::restore::RestoreJob;
+use super::{SyncGroup, SyncGroups, SyncMode};
 use latido_api::Client;
 use latido_api::replica::new_epoch;
 use latido_core::replica::Replica;
@@ -14,7 +16,7 @@ use std::path::{Component, Path};
 /// So many missing paths are listed for each node.
 const PENDING_MAX: usize = 10_000;
 
-impl Groups {
+impl SyncGroups {
     /// Answers a question of `node`, which may be this one.
     ///
     /// # Errors
@@ -22,35 +24,40 @@ impl Groups {
     pub(in super::super) fn answer(
         &self,
         node: &str,
-        question: &Question,
-        say: &mut dyn FnMut(Answer),
+        question: &SyncQuery,
+        say: &mut dyn FnMut(QueryReply),
     ) -> Result<(), String> {
         let (me, group) = (&self.settings.node, &question.group);
-        let may = |part: &&Part| node == me || part.others.iter().any(|other| other == node);
+        let may = |part: &&SyncGroup| node == me || part.others.iter().any(|other| other == node);
         let Some(part) = self.part(group).filter(may) else {
             return Err(format!("by the file of {me}, {node} gets no files of {group}"));
         };
         let not_owner = || format!("{me} does not own {group} any more: try again");
         match &question.what {
-            What::Conflicts => part.list(say),
-            What::Held => say(part.held()),
-            What::Review => part.review()?,
-            What::Confirm => part.confirm(),
-            What::Choose(decisions) => self.choose(part, *decisions),
-            What::Forget(places) => part.forget(places),
-            What::Pending => {
+            QueryKind::Conflicts => part.list(say),
+            QueryKind::Held => say(part.held()),
+            QueryKind::Review => part.review()?,
+            QueryKind::Confirm => part.confirm(),
+            QueryKind::Choose(decisions) => self.choose(part, *decisions),
+            QueryKind::Forget(places) => part.forget(places),
+            QueryKind::Pending => {
                 let outbox = part.outbox().ok_or_else(not_owner)?;
                 for (node, path, bytes, age) in outbox.pending(PENDING_MAX) {
-                    say(Answer::Pending { node, path: Name(path), bytes, seconds: age.as_secs() });
+                    say(QueryReply::Pending {
+                        node,
+                        path: WirePath(path),
+                        bytes,
+                        seconds: age.as_secs(),
+                    });
                 }
             }
-            What::Restore { from, which, dry } => {
+            QueryKind::Restore { from, which, dry } => {
                 let outbox = part.outbox().ok_or_else(not_owner)?;
                 let report = Client::connect(&self.settings.runtime).and_then(|mut it| it.status());
                 let report = report.map_err(|error| error.to_string())?;
                 let owns = || if outbox.is_closed() { Err(not_owner()) } else { Ok(()) };
                 let (cluster, sync) = ((&self.settings, &report), &part.sync);
-                Restoring { cluster, sync, from, owns: &owns }.run(which, *dry, say)?;
+                RestoreJob { cluster, sync, from, owns: &owns }.run(which, *dry, say)?;
             }
         }
         part.count_conflicts();
@@ -58,10 +65,10 @@ impl Groups {
     }
 
     /// A person has chosen this node's copy.
-    fn choose(&self, part: &Part, decisions: u16) {
+    fn choose(&self, part: &SyncGroup, decisions: u16) {
         let mut state = part.lock();
         let choose = |replica: &mut Replica| replica.choose(new_epoch(), decisions);
-        if let Work::Sends(outbox, _) = &state.work {
+        if let SyncMode::Sends(outbox, _) = &state.work {
             return outbox.accept(choose);
         }
         part.rest(&mut state);
@@ -73,36 +80,45 @@ impl Groups {
     }
 }
 
-impl Part {
-    fn held(&self) -> Answer {
+impl SyncGroup {
+    fn held(&self) -> QueryReply {
         match &self.lock().work {
-            Work::Receives(.., receiver) => {
+            SyncMode::Receives(.., receiver) => {
                 let comparing = self.recorder.with(|record| record.live.confirmed);
-                Answer::Held { held: receiver.held(), comparing }
+                QueryReply::Held { held: receiver.held(), comparing }
             }
-            _ => Answer::Held { held: Held::default(), comparing: false },
+            _ => QueryReply::Held { held: HeldFiles::default(), comparing: false },
         }
     }
 
-    fn list(&self, say: &mut dyn FnMut(Answer)) {
+    fn list(&self, say: &mut dyn FnMut(QueryReply)) {
         let differences = Differences::of(&self.place, &self.sync);
-        let conflicts = Shelf::of(&self.place, &self.sync);
+        let conflicts = ConflictStore::of(&self.place, &self.sync);
         for (shelf, undo) in [(&conflicts, false), (&differences.shelf, true)] {
             for (batch, note) in batches(&shelf.dir) {
                 walk(&batch, &mut |place, meta| {
                     let path = Path::new("/").join(place.strip_prefix(&batch).unwrap_or(place));
                     let (at, why, reviewed) = (note.at, note.why.clone(), note.reviewed.is_some());
-                    let (path, batch, bytes) = (Name(path), batch.as_path().into(), room_of(meta));
-                    say(Answer::Saved(Saved { path, batch, at, bytes, why, reviewed, undo }));
+                    let (path, batch, bytes) =
+                        (WirePath(path), batch.as_path().into(), room_of(meta));
+                    say(QueryReply::Saved(SavedFile {
+                        path,
+                        batch,
+                        at,
+                        bytes,
+                        why,
+                        reviewed,
+                        undo,
+                    }));
                 });
             }
         }
-        differences.read().into_iter().for_each(|one| say(Answer::Difference(one)));
+        differences.read().into_iter().for_each(|one| say(QueryReply::Difference(one)));
         say(self.held());
     }
 
     fn review(&self) -> Result<(), String> {
-        for (batch, _) in batches(&Shelf::of(&self.place, &self.sync).dir) {
+        for (batch, _) in batches(&ConflictStore::of(&self.place, &self.sync).dir) {
             let failed = |error| format!("{}: {error}: make room there", batch.display());
             review(&batch).map_err(failed)?;
         }
@@ -111,15 +127,15 @@ impl Part {
     }
 
     fn confirm(&self) {
-        if let Work::Receives(.., receiver) = &self.lock().work {
+        if let SyncMode::Receives(.., receiver) = &self.lock().work {
             self.recorder.update(|record| record.live.confirmed = true);
             receiver.retry();
         }
     }
 
-    fn forget(&self, places: &[Name]) {
-        let (dir, mut changed) = (Shelf::of(&self.place, &self.sync).dir, BTreeSet::new());
-        for Name(place) in places {
+    fn forget(&self, places: &[WirePath]) {
+        let (dir, mut changed) = (ConflictStore::of(&self.place, &self.sync).dir, BTreeSet::new());
+        for WirePath(place) in places {
             let Ok(name) = place.strip_prefix(&dir) else { continue };
             let plain = name.components().all(|part| matches!(part, Component::Normal(_)));
             // A conflict copy may be a link: nothing is removed behind it.

@@ -7,17 +7,17 @@
 mod answers;
 mod reports;
 
+use super::conflict_store::ConflictStore;
 use super::differences::Differences;
-use super::kept::Shelf;
-use super::outbox::Outbox;
-use super::receive::{Link, Receiver};
-use super::record::Recorder;
+use super::outbox::SyncOutbox;
+use super::protocol::Hello;
+use super::receive::{OwnerLink, Receiver};
+use super::record::RecordWriter;
 use super::ssh;
-use super::words::Hello;
 use latido_api::replica::FileTime;
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, SyncSettings};
-use latido_config::{FileSync, Outlives, replace_file};
+use latido_config::{Durability, FileSync, replace_file};
 use latido_core::io::Phase;
 use latido_core::replica::Integrity;
 use latido_platform::thread::lock;
@@ -34,35 +34,35 @@ const CALLED_OFF: Duration = Duration::from_secs(1);
 const CONFLICT: &str = "conflict";
 
 /// Something that people are to be told.
-pub(super) struct Note {
+pub(super) struct SyncNotice {
     pub(super) group: String,
     pub(super) cause: Option<&'static str>,
     pub(super) text: String,
 }
 
 /// All groups whose files are copied.
-pub(super) struct Groups {
+pub(super) struct SyncGroups {
     settings: SyncSettings,
-    parts: Vec<Part>,
-    notes: Mutex<Vec<Note>>,
+    parts: Vec<SyncGroup>,
+    notes: Mutex<Vec<SyncNotice>>,
 }
 
 /// One of them.
-struct Part {
+struct SyncGroup {
     sync: FileSync,
     /// The other nodes that may own its group.
     others: Vec<String>,
     /// Where everything is kept that must outlive a reboot.
     place: PathBuf,
-    recorder: Arc<Recorder>,
-    state: Mutex<State>,
+    recorder: Arc<RecordWriter>,
+    state: Mutex<SyncGroupState>,
     /// The length of the list of differences, and how many deleted files it names.
     undeleted: Mutex<(u64, u64)>,
 }
 
 #[derive(Default)]
-struct State {
-    work: Work,
+struct SyncGroupState {
+    work: SyncMode,
     /// When a worker has said last that the group starts here.
     began: Option<Instant>,
     /// When the group was stopped here, and another node had all that was written.
@@ -79,31 +79,31 @@ struct State {
 
 /// What is done with the files.
 #[derive(Default)]
-enum Work {
+enum SyncMode {
     /// Nobody owns the group, or its owner is not reached.
     #[default]
     Nothing,
     /// Another node owns it, and receiving cannot begin: why, in words.
     Hindered(String),
     /// This node owns it in this term, or has the best copy while nobody does.
-    Sends(Arc<Outbox>, u32),
+    Sends(Arc<SyncOutbox>, u32),
     /// That one does, in this term.
     Receives(String, u32, Receiver),
 }
 
-impl Part {
-    fn lock(&self) -> MutexGuard<'_, State> {
+impl SyncGroup {
+    fn lock(&self) -> MutexGuard<'_, SyncGroupState> {
         lock(&self.state)
     }
 
-    fn outbox(&self) -> Option<Arc<Outbox>> {
-        if let Work::Sends(outbox, _) = &self.lock().work { Some(outbox.clone()) } else { None }
+    fn outbox(&self) -> Option<Arc<SyncOutbox>> {
+        if let SyncMode::Sends(outbox, _) = &self.lock().work { Some(outbox.clone()) } else { None }
     }
 
     /// This node sends from now on. `serves`: the group starts here, or runs.
-    fn send(&self, state: &mut State, term: u32, serves: bool) {
+    fn send(&self, state: &mut SyncGroupState, term: u32, serves: bool) {
         let is_new = serves && !std::mem::replace(&mut state.owns, true);
-        if let Work::Sends(outbox, known) = &mut state.work {
+        if let SyncMode::Sends(outbox, known) = &mut state.work {
             *known = term.max(*known);
             if is_new {
                 outbox.resume();
@@ -112,7 +112,7 @@ impl Part {
             return;
         }
         let received = match &state.work {
-            Work::Receives(.., receiver) => Some(receiver.hand_over()),
+            SyncMode::Receives(.., receiver) => Some(receiver.hand_over()),
             _ => None,
         };
         let (untouched, watch) = received.unwrap_or_default();
@@ -130,8 +130,8 @@ impl Part {
             }
         });
         let (sync, others, place) = (self.sync.clone(), self.others.clone(), self.place.clone());
-        match Outbox::open(sync, others, place, self.recorder.clone(), watch) {
-            Ok(outbox) => state.work = Work::Sends(outbox, term),
+        match SyncOutbox::open(sync, others, place, self.recorder.clone(), watch) {
+            Ok(outbox) => state.work = SyncMode::Sends(outbox, term),
             Err(error) => state.troubles.push(format!(
                 "the files of {} are not watched: {error}: see `latido sync status`",
                 self.sync.group
@@ -142,35 +142,35 @@ impl Part {
     }
 
     /// Ends what is done. When it returns nothing of another node is written here any more.
-    fn rest(&self, state: &mut State) {
+    fn rest(&self, state: &mut SyncGroupState) {
         match std::mem::take(&mut state.work) {
-            Work::Nothing | Work::Hindered(_) => {}
-            Work::Sends(outbox, _) => outbox.close(),
-            Work::Receives(.., receiver) => receiver.stop(),
+            SyncMode::Nothing | SyncMode::Hindered(_) => {}
+            SyncMode::Sends(outbox, _) => outbox.close(),
+            SyncMode::Receives(.., receiver) => receiver.stop(),
         }
         state.owns = false;
         state.troubles.clear();
     }
 }
 
-impl Groups {
-    pub(super) fn new(settings: SyncSettings) -> Groups {
+impl SyncGroups {
+    pub(super) fn new(settings: SyncSettings) -> SyncGroups {
         let all = settings.syncs.iter().zip(&settings.members);
         let parts = all.map(|(sync, members)| {
-            Shelf::of(&settings.place, sync).count_unfinished();
-            Part {
+            ConflictStore::of(&settings.place, sync).count_unfinished();
+            SyncGroup {
                 sync: sync.clone(),
                 others: members.iter().filter(|node| **node != settings.node).cloned().collect(),
                 place: settings.place.clone(),
-                recorder: Arc::new(Recorder::open(sync, &settings.place, &settings.runtime)),
+                recorder: Arc::new(RecordWriter::open(sync, &settings.place, &settings.runtime)),
                 state: Mutex::default(),
                 undeleted: Mutex::default(),
             }
         });
-        Groups { parts: parts.collect(), settings, notes: Mutex::default() }
+        SyncGroups { parts: parts.collect(), settings, notes: Mutex::default() }
     }
 
-    fn part(&self, group: &str) -> Option<&Part> {
+    fn part(&self, group: &str) -> Option<&SyncGroup> {
         self.parts.iter().find(|part| part.sync.group == group)
     }
 
@@ -178,12 +178,12 @@ impl Groups {
         let mut notes = lock(&self.notes);
         // Nobody takes them if the engine hangs.
         if notes.len() < 100 {
-            notes.push(Note { group: group.to_owned(), cause, text });
+            notes.push(SyncNotice { group: group.to_owned(), cause, text });
         }
     }
 
     /// What there is to tell people since the last call.
-    pub(super) fn notes(&self) -> Vec<Note> {
+    pub(super) fn notes(&self) -> Vec<SyncNotice> {
         std::mem::take(&mut *lock(&self.notes))
     }
 
@@ -194,10 +194,10 @@ impl Groups {
         let mut state = part.lock();
         (state.began, state.handed) = (Some(Instant::now()), None);
         let old = match &state.work {
-            Work::Nothing => part.old(),
-            Work::Hindered(why) => Some(why.clone()),
-            Work::Receives(node, _, receiver) => reports::lacks(receiver, node),
-            Work::Sends(..) => None,
+            SyncMode::Nothing => part.old(),
+            SyncMode::Hindered(why) => Some(why.clone()),
+            SyncMode::Receives(node, _, receiver) => reports::lacks(receiver, node),
+            SyncMode::Sends(..) => None,
         };
         if let Some(why) = old {
             self.note(group, None, format!("{group} starts here: {why}"));
@@ -238,7 +238,7 @@ impl Groups {
         let (outbox, heard) = {
             let mut state = part.lock();
             state.began = None;
-            let Work::Sends(outbox, _) = &state.work else { return Ok(()) };
+            let SyncMode::Sends(outbox, _) = &state.work else { return Ok(()) };
             (outbox.clone(), state.heard.clone())
         };
         // Not under the lock: the receivers have to come in meanwhile.
@@ -259,7 +259,11 @@ impl Groups {
     ///
     /// # Errors
     /// Why it gets nothing, in words.
-    pub(super) fn outbox(&self, hello: &Hello, node: &str) -> Result<(Arc<Outbox>, u32), String> {
+    pub(super) fn outbox(
+        &self,
+        hello: &Hello,
+        node: &str,
+    ) -> Result<(Arc<SyncOutbox>, u32), String> {
         let me = &self.settings.node;
         if hello.node != node {
             return Err(format!("{node} calls itself {}", hello.node));
@@ -270,7 +274,7 @@ impl Groups {
             return Err(format!("by the file of {me}, {node} gets no files of {group}"));
         };
         match &part.lock().work {
-            Work::Sends(outbox, term) => Ok((outbox.clone(), *term)),
+            SyncMode::Sends(outbox, term) => Ok((outbox.clone(), *term)),
             _ => Err(format!("{me} does not own {}", hello.group)),
         }
     }
@@ -281,26 +285,27 @@ impl Groups {
     /// Why it may not, in words.
     pub(super) fn may_read(&self, node: &str, path: &Path) -> Result<(), String> {
         let (me, shown) = (&self.settings.node, path.display());
-        let has_saved = |part: &Part| {
+        let has_saved = |part: &SyncGroup| {
             let shelves = [
-                Shelf::of(&part.place, &part.sync),
+                ConflictStore::of(&part.place, &part.sync),
                 Differences::of(&part.place, &part.sync).shelf,
             ];
-            let is_batch =
-                |shelf: &Shelf| path.parent() == Some(&shelf.dir) && path.file_name().is_some();
+            let is_batch = |shelf: &ConflictStore| {
+                path.parent() == Some(&shelf.dir) && path.file_name().is_some()
+            };
             shelves.iter().any(is_batch) && part.others.iter().any(|it| it == node)
         };
         if self.parts.iter().any(has_saved) {
             return Ok(());
         }
-        let of = |part: &&Part| part.sync.paths.iter().any(|root| path.starts_with(root));
+        let of = |part: &&SyncGroup| part.sync.paths.iter().any(|root| path.starts_with(root));
         let part = self.parts.iter().find(of);
         let part = part.filter(|part| part.others.iter().any(|it| it == node));
         let Some(part) = part else {
             return Err(format!("by the file of {me}, {node} gets no files of {shown}"));
         };
         let outbox = match &part.lock().work {
-            Work::Sends(outbox, _) => outbox.clone(),
+            SyncMode::Sends(outbox, _) => outbox.clone(),
             _ => return Err(format!("{me} does not own the group whose files {shown} has")),
         };
         // Where a disk is not mounted the other node would remove its files.
@@ -310,10 +315,10 @@ impl Groups {
     /// Whether something may change any moment of which no event tells: what stands in the way may
     /// go, or another node may claim a group.
     pub(super) fn is_waiting(&self) -> bool {
-        let waits = |state: &State| match &state.work {
-            Work::Nothing | Work::Hindered(_) => true,
-            Work::Receives(.., receiver) => !receiver.state().connected,
-            Work::Sends(..) => !state.troubles.is_empty() || !state.owns,
+        let waits = |state: &SyncGroupState| match &state.work {
+            SyncMode::Nothing | SyncMode::Hindered(_) => true,
+            SyncMode::Receives(.., receiver) => !receiver.state().connected,
+            SyncMode::Sends(..) => !state.troubles.is_empty() || !state.owns,
         };
         self.parts.iter().any(|part| waits(&part.lock()))
     }
@@ -324,13 +329,13 @@ impl Groups {
         for part in self.parts.iter().filter(|part| group.is_empty() || part.sync.group == group) {
             let name = &part.sync.group;
             said.push(match &part.lock().work {
-                Work::Nothing => format!("{name}: nobody sends its files now"),
-                Work::Hindered(why) => format!("{name}: {why}"),
-                Work::Sends(outbox, _) => {
+                SyncMode::Nothing => format!("{name}: nobody sends its files now"),
+                SyncMode::Hindered(why) => format!("{name}: {why}"),
+                SyncMode::Sends(outbox, _) => {
                     outbox.compare_now();
                     format!("{name}: the other nodes compare everything with this one")
                 }
-                Work::Receives(node, _, receiver) => {
+                SyncMode::Receives(node, _, receiver) => {
                     receiver.compare_now();
                     format!("{name}: everything is compared with {node}")
                 }
@@ -349,7 +354,7 @@ impl Groups {
         }
     }
 
-    fn follow_one(self: &Arc<Self>, part: &Part, group: &GroupReport, report: &Report) {
+    fn follow_one(self: &Arc<Self>, part: &SyncGroup, group: &GroupReport, report: &Report) {
         let mut state = part.lock();
         let heard = report.nodes.iter().filter(|node| node.is_heard()).map(|node| &node.name);
         state.heard = heard.filter(|node| part.others.contains(node)).cloned().collect();
@@ -366,9 +371,10 @@ impl Groups {
         if ours {
             if owner == Some(me) {
                 // Only a group that an earlier companion has seen start is news here.
-                let is_up = group.local == Phase::Running && !matches!(state.work, Work::Sends(..));
+                let is_up =
+                    group.local == Phase::Running && !matches!(state.work, SyncMode::Sends(..));
                 part.send(&mut state, group.term.count, is_up);
-            } else if !matches!(state.work, Work::Sends(..)) {
+            } else if !matches!(state.work, SyncMode::Sends(..)) {
                 // After a start of the engine it is not known yet what runs.
                 part.rest(&mut state);
             }
@@ -386,31 +392,32 @@ impl Groups {
         };
         let term = if owner.is_some() { group.term.count } else { 0 };
         let yields = own.is_some_and(|own| own.yields);
-        if let Work::Receives(from, by, receiver) = &state.work
+        if let SyncMode::Receives(from, by, receiver) = &state.work
             && from == source
             && (*by == term || owner.is_none())
         {
             return receiver.set_yields(yields);
         }
         part.rest(&mut state);
-        match self.receive(part, Link { node: source.clone(), term, yields, ssh: Vec::new() }) {
-            Ok(receiver) => state.work = Work::Receives(source.clone(), term, receiver),
+        match self.receive(part, OwnerLink { node: source.clone(), term, yields, ssh: Vec::new() })
+        {
+            Ok(receiver) => state.work = SyncMode::Receives(source.clone(), term, receiver),
             Err(why) => {
-                state.work = Work::Hindered(format!("no files come from {source}: {why}"));
+                state.work = SyncMode::Hindered(format!("no files come from {source}: {why}"));
                 state.troubles = vec![why];
             }
         }
     }
 
     /// Begins to receive from the owner; else what is in the way, with the cure.
-    fn receive(self: &Arc<Self>, part: &Part, link: Link) -> Result<Receiver, String> {
+    fn receive(self: &Arc<Self>, part: &SyncGroup, link: OwnerLink) -> Result<Receiver, String> {
         let owner = &link.node.clone();
         if !ssh::is_known(&self.settings, owner) {
             return Err(ssh::unknown(&self.settings, owner));
         }
         let copies = format!("its files are copies of those on {owner}");
         let noted = std::fs::create_dir_all(&part.place).and_then(|()| {
-            replace_file(&part.copies(), copies.as_bytes(), 0o600, Outlives::PowerCut)
+            replace_file(&part.copies(), copies.as_bytes(), 0o600, Durability::PowerCut)
         });
         noted.map_err(|error| format!("{}: {error}: make it writable", part.place.display()))?;
         let (name, teller) = (part.sync.group.clone(), self.clone());
@@ -436,7 +443,7 @@ impl Groups {
     }
 }
 
-impl Part {
+impl SyncGroup {
     /// The file that says that this node has copies of another node's files. It holds until this
     /// node owns the group, through reboots, too: the engine reads it before the first group is
     /// claimed.
@@ -462,7 +469,7 @@ mod tests {
         let files = dir.0.join("files");
         std::fs::create_dir(&files).expect("a directory");
         let sync = FileSync { group: "www".to_owned(), kept_mib: 1, ..FileSync::of(files) };
-        let groups = Arc::new(Groups::new(SyncSettings {
+        let groups = Arc::new(SyncGroups::new(SyncSettings {
             node: "pi".to_owned(),
             syncs: vec![sync],
             members: vec![vec!["pi".to_owned(), "laptop".to_owned()]],

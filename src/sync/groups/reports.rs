@@ -1,33 +1,33 @@
 //! What the companion says of each group's files each second: to the engine, and in their record.
+use super::super::conflict_store::ConflictStore;
 use super::super::differences::Differences;
-use super::super::kept::Shelf;
 use super::super::receive::Receiver;
-use super::{CONFLICT, Groups, Part, State, Work};
-use latido_api::replica::Finding;
+use super::{CONFLICT, SyncGroup, SyncGroupState, SyncGroups, SyncMode};
+use latido_api::replica::SampleResult;
 use latido_api::{CopyReport, SyncPeerReport, SyncReport, SyncRole};
 use latido_config::format_duration;
 use latido_core::replica::{Integrity, Replica};
 use latido_platform::thread::lock;
 
-impl Groups {
+impl SyncGroups {
     /// Keeps the records up to date.
     pub(in super::super) fn look_after(&self) {
         for part in &self.parts {
             part.count_conflicts();
             let mut state = part.lock();
             let (follows, held) = match &state.work {
-                Work::Receives(.., receiver) => {
+                SyncMode::Receives(.., receiver) => {
                     (receiver.behind(part.sync.lag).is_none(), receiver.held().files > 0)
                 }
-                Work::Sends(..) => (false, false),
-                Work::Nothing | Work::Hindered(_) => {
+                SyncMode::Sends(..) => (false, false),
+                SyncMode::Nothing | SyncMode::Hindered(_) => {
                     part.verify();
                     (false, false)
                 }
             };
             part.change(|replica| replica.follows = follows && replica.integrity.is_whole());
             let trouble = match &state.work {
-                Work::Receives(.., receiver) if held => receiver.troubles().pop(),
+                SyncMode::Receives(.., receiver) if held => receiver.troubles().pop(),
                 _ => None,
             };
             state.told_held &= !follows;
@@ -41,17 +41,19 @@ impl Groups {
 
     /// How the files of each group are.
     pub(in super::super) fn reports(&self) -> Vec<SyncReport> {
-        let report = |part: &Part| {
+        let report = |part: &SyncGroup| {
             let state = part.lock();
             let (role, peers, mut troubles, behind) = match &state.work {
-                Work::Nothing => (SyncRole::Waits, Vec::new(), Vec::new(), part.old()),
-                Work::Hindered(why) => (SyncRole::Waits, Vec::new(), Vec::new(), Some(why.clone())),
-                Work::Sends(outbox, _) => {
+                SyncMode::Nothing => (SyncRole::Waits, Vec::new(), Vec::new(), part.old()),
+                SyncMode::Hindered(why) => {
+                    (SyncRole::Waits, Vec::new(), Vec::new(), Some(why.clone()))
+                }
+                SyncMode::Sends(outbox, _) => {
                     let (peers, mut troubles) = (outbox.peers(), outbox.troubles());
                     troubles.extend(peers.iter().filter_map(|peer| part.lags(&state, peer)));
                     (SyncRole::Sends, peers, troubles, None)
                 }
-                Work::Receives(.., receiver) => {
+                SyncMode::Receives(.., receiver) => {
                     // Who has just handed over has what the new owner has.
                     let same = state.handed.is_some_and(|at| at.elapsed() < part.sync.lag);
                     let same = same && !receiver.state().complete;
@@ -64,7 +66,7 @@ impl Groups {
                 group: part.sync.group.clone(),
                 role: role.into(),
                 peers,
-                kept: Shelf::of(&part.place, &part.sync).files(),
+                kept: ConflictStore::of(&part.place, &part.sync).files(),
                 troubles,
                 behind,
             }
@@ -73,7 +75,7 @@ impl Groups {
     }
 }
 
-impl Part {
+impl SyncGroup {
     /// Changes the record, unless it is so already: that is asked often.
     fn change(&self, change: impl Fn(&mut Replica)) {
         let mut replica = self.recorder.replica();
@@ -100,7 +102,7 @@ impl Part {
         if known.0 != length {
             *known = (length, differences.undeleted());
         }
-        let conflicts = known.1 > 0 || Shelf::of(&self.place, &self.sync).unreviewed() > 0;
+        let conflicts = known.1 > 0 || ConflictStore::of(&self.place, &self.sync).unreviewed() > 0;
         self.change(|replica| replica.conflicts = conflicts);
     }
 
@@ -114,8 +116,8 @@ impl Part {
             return;
         }
         let finding = sample.verify(&self.sync.paths, replica.last_owner);
-        let damaged = finding >= Finding::Emptied;
-        let altered = finding == Finding::Altered && replica.integrity == Integrity::Complete;
+        let damaged = finding >= SampleResult::Emptied;
+        let altered = finding == SampleResult::Altered && replica.integrity == Integrity::Complete;
         if altered || damaged != (replica.integrity == Integrity::Damaged) {
             self.recorder.update(|record| {
                 record.live.damaged = damaged;
@@ -127,7 +129,7 @@ impl Part {
     }
 
     /// The problem with a node that lives, and lags more than it may.
-    fn lags(&self, state: &State, peer: &SyncPeerReport) -> Option<String> {
+    fn lags(&self, state: &SyncGroupState, peer: &SyncPeerReport) -> Option<String> {
         let (group, node, lag) = (&self.sync.group, &peer.node, self.sync.lag);
         let waited = state.sends_since.is_some_and(|since| since.elapsed() > lag);
         let lags = peer.lag_s > lag.as_secs() || !peer.complete && waited;

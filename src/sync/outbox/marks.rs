@@ -11,7 +11,7 @@ const SEALED_MAX: usize = 64;
 
 /// The generations of one ownership.
 #[derive(Debug, Default)]
-pub(super) struct Marks {
+pub(super) struct GenerationMarks {
     /// The last change that each generation stands for, the oldest first.
     sealed: VecDeque<(u64, Replica)>,
     /// The present generation was promised to nobody: it stands for further changes, too.
@@ -22,7 +22,7 @@ pub(super) struct Marks {
     has_epoch: bool,
 }
 
-impl Marks {
+impl GenerationMarks {
     /// Something has changed.
     pub(super) fn changed(&mut self) {
         self.is_due |= !self.is_open;

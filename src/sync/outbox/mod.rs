@@ -2,32 +2,33 @@
 //!
 //! One thread watches the files, one for each receiver tells it where to look. What is told is read
 //! from the disk at that moment, so nothing of the files is kept here.
-mod ground;
-mod lacks;
+mod backlog;
+mod hard_links;
 mod marks;
 mod session;
+mod source_dirs;
 mod switchover;
 #[cfg(test)]
 mod tests;
-mod twins;
 mod writes;
 
-pub(super) use ground::is_full;
+pub(super) use source_dirs::is_full;
 
 use super::pattern::Patterns;
-use super::record::Recorder;
-use super::words::Amount;
-use ground::Ground;
-use lacks::{Changed, Lacks};
+use super::protocol::Amount;
+use super::record::RecordWriter;
+use backlog::{Backlog, NoticedChange};
+use hard_links::HardLinks;
 use latido_api::SyncPeerReport;
-use latido_api::replica::{FileTime, Finding};
+use latido_api::replica::{FileTime, SampleResult};
 use latido_config::FileSync;
 use latido_core::generation::Generation;
 use latido_core::replica::{Integrity, Replica};
-use latido_platform::changes::{Change, Changes, Coverage, Seen, What};
+use latido_platform::changes::{Coverage, FsChange, FsChangeKind, FsChanges, FsWatcher};
 use latido_platform::process::Wake;
 use latido_platform::thread::{self, lock};
-use marks::Marks;
+use marks::GenerationMarks;
+use source_dirs::SourceDirs;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::os::unix::fs::FileTypeExt;
@@ -35,7 +36,6 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use twins::Twins;
 use writes::Unrecorded;
 
 const STACK: usize = 512 << 10;
@@ -55,21 +55,21 @@ const RECOUNT: Duration = Duration::from_secs(2);
 const REST: u32 = 50;
 
 /// The files of one `[[sync]]`, while this node owns the group.
-pub(super) struct Outbox {
+pub(super) struct SyncOutbox {
     sync: FileSync,
     /// The nodes that are to have them.
     others: Vec<String>,
     patterns: Patterns,
     place: PathBuf,
-    ground: Ground,
-    recorder: Arc<Recorder>,
-    state: Mutex<State>,
+    ground: SourceDirs,
+    recorder: Arc<RecordWriter>,
+    state: Mutex<OutboxState>,
     /// Something in `state` has changed.
     news: Condvar,
 }
 
 #[derive(Default)]
-struct State {
+struct OutboxState {
     closed: bool,
     /// Ends the wait of the thread that watches; `None`: it does not watch yet.
     waker: Option<Arc<Wake>>,
@@ -85,8 +85,8 @@ struct State {
     asked: u64,
     noticed: u64,
     sessions: u64,
-    peers: BTreeMap<String, Peer>,
-    marks: Marks,
+    peers: BTreeMap<String, OutboxPeer>,
+    marks: GenerationMarks,
     /// It is not known yet what has changed before the watch began.
     surveying: bool,
     /// Since when the files are not trusted: most are missing, though nobody was seen to remove
@@ -101,8 +101,8 @@ struct State {
 
 /// One receiver.
 #[derive(Default)]
-struct Peer {
-    lacks: Lacks,
+struct OutboxPeer {
+    lacks: Backlog,
     complete: bool,
     trouble: Option<String>,
     /// Its connection, with that one's number and beginning; `None`: it is gone.
@@ -118,7 +118,7 @@ struct Peer {
     big: BTreeMap<Arc<Path>, (u64, Instant)>,
 }
 
-impl Peer {
+impl OutboxPeer {
     /// Since when the oldest change is missing, and how much is, as far as it is known.
     fn sum(&self) -> (Option<Instant>, Amount) {
         let (since, mut amount) = self.lacks.sum();
@@ -127,7 +127,7 @@ impl Peer {
     }
 }
 
-impl Outbox {
+impl SyncOutbox {
     /// Watches the files from now on, in a thread of its own, until [`close`](Self::close).
     /// `watch`: the one that this node has had as a receiver.
     ///
@@ -137,24 +137,24 @@ impl Outbox {
         sync: FileSync,
         others: Vec<String>,
         place: PathBuf,
-        recorder: Arc<Recorder>,
-        watch: Option<Changes>,
-    ) -> io::Result<Arc<Outbox>> {
+        recorder: Arc<RecordWriter>,
+        watch: Option<FsWatcher>,
+    ) -> io::Result<Arc<SyncOutbox>> {
         let (sample, replica) = recorder.with(|record| (record.sample.clone(), record.replica()));
         // The next owner of an emptied copy may not have noticed yet.
         let damaged = replica.integrity == Integrity::Damaged
-            || sample.verify(&sync.paths, true) == Finding::Damaged;
+            || sample.verify(&sync.paths, true) == SampleResult::Damaged;
         if damaged {
             recorder.update(|record| record.live.damaged = true);
         }
-        let state = State {
+        let state = OutboxState {
             surveying: true,
             suspect_since: damaged.then(Instant::now),
-            ..State::default()
+            ..OutboxState::default()
         };
-        let outbox = Arc::new(Outbox {
+        let outbox = Arc::new(SyncOutbox {
             patterns: Patterns::new(&sync.exclude),
-            ground: Ground::new(&sync.paths),
+            ground: SourceDirs::new(&sync.paths),
             sync,
             others,
             place,
@@ -244,7 +244,7 @@ impl Outbox {
     /// The other nodes, also those that are not connected.
     pub(super) fn peers(&self) -> Vec<SyncPeerReport> {
         let state = self.lock();
-        let report = |(node, peer): (&String, &Peer)| {
+        let report = |(node, peer): (&String, &OutboxPeer)| {
             let (since, amount) = peer.sum();
             SyncPeerReport {
                 node: node.clone(),
@@ -268,8 +268,9 @@ impl Outbox {
         if let Some(coverage) = state.coverage.filter(|coverage| coverage.unwatched > 0) {
             troubles.push(self.unwatched(coverage));
         }
-        let told =
-            |(node, peer): (&String, &Peer)| Some(format!("{node}: {}", peer.trouble.as_ref()?));
+        let told = |(node, peer): (&String, &OutboxPeer)| {
+            Some(format!("{node}: {}", peer.trouble.as_ref()?))
+        };
         troubles.extend(state.peers.iter().filter_map(told));
         troubles
     }
@@ -285,22 +286,26 @@ impl Outbox {
         )
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, OutboxState> {
         lock(&self.state)
     }
 
     /// Waits for news, at most so long.
-    fn wait<'a>(&self, state: MutexGuard<'a, State>, limit: Duration) -> MutexGuard<'a, State> {
+    fn wait<'a>(
+        &self,
+        state: MutexGuard<'a, OutboxState>,
+        limit: Duration,
+    ) -> MutexGuard<'a, OutboxState> {
         self.news.wait_timeout(state, limit).unwrap_or_else(PoisonError::into_inner).0
     }
 
     /// The thread that watches.
-    fn watch(self: &Arc<Self>, mut given: Option<Changes>) {
+    fn watch(self: &Arc<Self>, mut given: Option<FsWatcher>) {
         let opened = FileTime::now();
         while !self.lock().closed {
             let watched = self.recorder.with(|record| record.live.watched_until);
             let gap = given.is_none().then(|| watched.unwrap_or(opened));
-            let changes = given.take().map_or_else(|| Changes::watch(&self.sync.paths), Ok);
+            let changes = given.take().map_or_else(|| FsWatcher::watch(&self.sync.paths), Ok);
             let failed = changes.and_then(|changes| {
                 self.begin_survey(gap);
                 self.follow(changes)
@@ -323,7 +328,7 @@ impl Outbox {
 
     /// Finds out, beside the watch, what has changed from `gap` on until that began.
     fn begin_survey(self: &Arc<Self>, gap: Option<FileTime>) {
-        let survey = |outbox: &Outbox, gap| {
+        let survey = |outbox: &SyncOutbox, gap| {
             outbox.survey(gap);
             let mut state = outbox.lock();
             state.surveying = false;
@@ -341,7 +346,7 @@ impl Outbox {
     }
 
     /// Notes what changes, until it is closed.
-    fn follow(&self, mut changes: Changes) -> io::Result<()> {
+    fn follow(&self, mut changes: FsWatcher) -> io::Result<()> {
         let mut state = self.lock();
         state.waker = Some(changes.waker());
         state.trouble = None;
@@ -352,7 +357,7 @@ impl Outbox {
             state.peers.entry(node.clone()).or_default();
         }
         let mut recount_at = Instant::now();
-        let (mut twins, mut unrecorded) = (Twins::new(), Unrecorded::new());
+        let (mut twins, mut unrecorded) = (HardLinks::new(), Unrecorded::new());
         loop {
             if state.closed {
                 return Ok(());
@@ -391,18 +396,18 @@ impl Outbox {
     }
 
     /// Notes for each receiver what has changed.
-    fn note(&self, seen: &Seen, twins: &mut Twins, unrecorded: &mut Unrecorded) {
+    fn note(&self, seen: &FsChanges, twins: &mut HardLinks, unrecorded: &mut Unrecorded) {
         let mut found = Vec::new();
         let mut known = BTreeSet::new();
         let mut replaced = seen.replaced;
-        for Change { path, what } in &seen.changes {
-            replaced |= *what != What::Entry && self.sync.paths.contains(path);
+        for FsChange { path, what } in &seen.changes {
+            replaced |= *what != FsChangeKind::Entry && self.sync.paths.contains(path);
             match what {
                 // What it is now is found once for all of its changes.
-                What::Entry if !known.insert(path) => {}
-                What::Entry => found.extend(self.find(path, false, None)),
-                What::Tree => found.extend(self.find(path, true, None)),
-                What::Moved { from } => {
+                FsChangeKind::Entry if !known.insert(path) => {}
+                FsChangeKind::Entry => found.extend(self.find(path, false, None)),
+                FsChangeKind::Tree => found.extend(self.find(path, true, None)),
+                FsChangeKind::Moved { from } => {
                     known.clear();
                     let hint = self.is_carried(from, true).then(|| Arc::from(from.as_path()));
                     found.extend(self.find(path, true, hint));
@@ -433,7 +438,8 @@ impl Outbox {
     fn recount(&self) {
         let paths: BTreeSet<Arc<Path>> =
             self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect();
-        for Changed { path, amount, .. } in paths.iter().filter_map(|it| self.find(it, true, None))
+        for NoticedChange { path, amount, .. } in
+            paths.iter().filter_map(|it| self.find(it, true, None))
         {
             self.lock().peers.values_mut().for_each(|peer| peer.lacks.counted(&path, amount));
         }
@@ -445,7 +451,7 @@ impl Outbox {
     }
 
     /// A changed path as it is now; `None`: it is not sent.
-    fn find(&self, path: &Path, is_new: bool, from: Option<Arc<Path>>) -> Option<Changed> {
+    fn find(&self, path: &Path, is_new: bool, from: Option<Arc<Path>>) -> Option<NoticedChange> {
         let found = std::fs::symlink_metadata(path).ok();
         let is_gone = found.is_none();
         if is_gone && self.sync.paths.iter().any(|root| root == path) {
@@ -465,7 +471,7 @@ impl Outbox {
             _ => Amount { files: 1, bytes: 0 },
         };
         let tree = is_gone || is_new && is_directory;
-        carried.then(|| Changed { path: Arc::from(path), tree, from, amount })
+        carried.then(|| NoticedChange { path: Arc::from(path), tree, from, amount })
     }
 
     /// What is in a directory.
@@ -503,9 +509,9 @@ fn rested(began: Instant) -> Instant {
     Instant::now() + began.elapsed() * REST
 }
 
-impl State {
+impl OutboxState {
     /// Every receiver lacks these.
-    fn note(&mut self, found: &[Changed]) {
+    fn note(&mut self, found: &[NoticedChange]) {
         let now = Instant::now();
         for changed in found {
             self.sequence += 1;

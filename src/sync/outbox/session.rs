@@ -1,9 +1,11 @@
 //! The conversation with one receiver: `words.rs`.
-use super::super::known::{self, Known};
-use super::super::words::{Amount, BIG, Entry, Hello, LINE_MAX, Name, News, Report, Welcome};
-use super::lacks::{Begun, Flight, Handed, Next};
-use super::{Outbox, STACK, State};
-use latido_api::replica::{Log, new_epoch};
+use super::super::known_versions::{self, KnownVersions};
+use super::super::protocol::{
+    Amount, BIG, ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome, WirePath,
+};
+use super::backlog::{InFlightBatch, InFlightPath, NextUpdate, StartTime};
+use super::{OutboxState, STACK, SyncOutbox};
+use latido_api::replica::{ChangeLog, new_epoch};
 use latido_core::replica::{Integrity, Replica};
 use latido_platform::thread;
 use serde::Serialize;
@@ -28,7 +30,7 @@ const NOTED: usize = 4096;
 /// What a receiver says of its trouble is cut off there, in characters.
 const TROUBLE_MAX: usize = 500;
 
-impl Outbox {
+impl SyncOutbox {
     /// Tells one receiver what it lacks, until the connection or the outbox ends. Its `Hello` has
     /// been read; `term`: the ownership under which this node sends.
     pub(in super::super) fn attend(self: &Arc<Self>, hello: Hello, term: u32, stream: UnixStream) {
@@ -52,7 +54,7 @@ impl Outbox {
 
     /// What this node has seen change, if its files may have changed unwatched since `node` last
     /// had them all.
-    fn unseen_by(&self, node: &str) -> Option<Log> {
+    fn unseen_by(&self, node: &str) -> Option<ChangeLog> {
         self.recorder.with(|it| it.unseen_by.iter().any(|by| by == node).then(|| it.log.clone()))
     }
 
@@ -72,7 +74,7 @@ impl Outbox {
         // Before it is welcome: it begins to compare then, and lacks what changes from now on.
         let session = state.arrive(hello, stream.try_clone()?);
         drop(state);
-        let paths = self.sync.paths.iter().map(|path| Name::from(path.as_path())).collect();
+        let paths = self.sync.paths.iter().map(|path| WirePath::from(path.as_path())).collect();
         let exclude = self.sync.exclude.clone();
         let (log, replica) = (self.unseen_by(node), Some(self.recorder.replica()));
         let unseen = log.is_some();
@@ -99,7 +101,7 @@ impl Outbox {
                 let Some(peer) = state.current(node, session).filter(|_| !closed) else {
                     return Ok(());
                 };
-                let next = peer.lacks.next(urgent, Begun::now());
+                let next = peer.lacks.next(urgent, StartTime::now());
                 let beat = told + BEAT;
                 let now = Instant::now();
                 // That it has everything it hears at once: a moment later this node may be dead.
@@ -125,9 +127,9 @@ impl Outbox {
                 // It comes again, and is told why there is nothing.
                 return Ok(());
             }
-            let whole = matches!(next, Some(Next::Whole));
+            let whole = matches!(next, Some(NextUpdate::Whole));
             let handed = match next {
-                Some(Next::Fetch(flight)) => Some(self.look_up(flight)),
+                Some(NextUpdate::Fetch(flight)) => Some(self.look_up(flight)),
                 _ => None,
             };
             let mut state = self.lock();
@@ -143,7 +145,7 @@ impl Outbox {
             let handed = handed.unwrap_or_default();
             let (since, amount) = peer.sum();
             let behind = since.map_or(0, |since| since.elapsed().as_millis().max(1));
-            let news = News {
+            let news = ChangeBatch {
                 number: if handed.is_empty() { 0 } else { peer.lacks.number },
                 entries: handed.iter().map(entry).collect(),
                 size: handed.iter().map(|one| one.amount.bytes).fold(0, u64::saturating_add),
@@ -165,7 +167,7 @@ impl Outbox {
 
     /// What is there now of the paths that are told. What was in a directory that has become a file
     /// or a link is gone with it, and that is told for itself.
-    fn look_up(&self, flight: Flight) -> Vec<Handed> {
+    fn look_up(&self, flight: InFlightBatch) -> Vec<InFlightPath> {
         let (mut handed, mut directories) = (flight.handed, BTreeSet::new());
         handed.retain_mut(|one| {
             let parent = one.path.parent().unwrap_or(&one.path);
@@ -186,7 +188,7 @@ impl Outbox {
             }
             let file = found.ok().filter(|_| !is_directory);
             file.iter().for_each(|found| one.amount = Amount { files: 1, bytes: found.len() });
-            one.version = file.map(|found| known::version(&one.path, &found));
+            one.version = file.map(|found| known_versions::version(&one.path, &found));
             true
         });
         handed
@@ -194,7 +196,7 @@ impl Outbox {
 
     /// Takes what the receiver says, until the connection ends.
     fn hear(&self, node: &str, session: u64, stream: &UnixStream) {
-        let known = Known::open(&known::place_of(&self.place, &self.sync, node));
+        let known = KnownVersions::open(&known_versions::place_of(&self.place, &self.sync, node));
         let mut input = BufReader::new(stream);
         let mut line = Vec::new();
         loop {
@@ -212,7 +214,13 @@ impl Outbox {
     }
 
     /// Returns false if the session is over.
-    fn take(&self, node: &str, session: u64, known: &Known, report: Report) -> bool {
+    fn take(
+        &self,
+        node: &str,
+        session: u64,
+        known: &KnownVersions,
+        report: ReceiverReport,
+    ) -> bool {
         let mut state = self.lock();
         let Some(peer) = state.current(node, session) else { return false };
         if let Some(trouble) = report.trouble {
@@ -256,7 +264,7 @@ impl Outbox {
             }
             self.news.notify_all();
             if let Some(begun) = begun {
-                let mut notes = Notes { known, begun, most, versions: Vec::new() };
+                let mut notes = PendingVersions { known, begun, most, versions: Vec::new() };
                 self.sync.paths.iter().for_each(|root| notes.add_below(self, root));
             }
         }
@@ -265,14 +273,14 @@ impl Outbox {
     }
 
     /// Notes the versions that the receiver has now.
-    fn note_arrived(&self, known: &Known, flight: &Flight, most: u64) {
-        let mut notes = Notes { known, begun: flight.begun, most, versions: Vec::new() };
-        for Handed { path, tree, version, .. } in &flight.handed {
+    fn note_arrived(&self, known: &KnownVersions, flight: &InFlightBatch, most: u64) {
+        let mut notes = PendingVersions { known, begun: flight.begun, most, versions: Vec::new() };
+        for InFlightPath { path, tree, version, .. } in &flight.handed {
             if *tree {
                 notes.add_below(self, path);
             } else if let (Some(version), Ok(found)) = (version, std::fs::symlink_metadata(path)) {
                 // What has changed since then it may not have.
-                if known::version(path, &found) == *version {
+                if known_versions::version(path, &found) == *version {
                     notes.add(&found, *version);
                 }
             }
@@ -281,16 +289,16 @@ impl Outbox {
 }
 
 /// Versions on their way into `known`.
-struct Notes<'a> {
-    known: &'a Known,
+struct PendingVersions<'a> {
+    known: &'a KnownVersions,
     /// The receiver began to fetch then.
-    begun: Begun,
+    begun: StartTime,
     /// It has no file of more bytes yet.
     most: u64,
     versions: Vec<u64>,
 }
 
-impl Notes<'_> {
+impl PendingVersions<'_> {
     fn add(&mut self, file: &std::fs::Metadata, version: u64) {
         self.versions.extend((file.len() <= self.most).then_some(version));
         if self.versions.len() >= NOTED {
@@ -300,7 +308,7 @@ impl Notes<'_> {
 
     /// Adds every file below a directory that has not changed since the receiver began to fetch it.
     /// The kernel's mark of the last change (ctime) tells: nobody can set it back.
-    fn add_below(&mut self, outbox: &Outbox, directory: &Path) {
+    fn add_below(&mut self, outbox: &SyncOutbox, directory: &Path) {
         let elapsed = SystemTime::now().duration_since(self.begun.clock).unwrap_or_default();
         if elapsed.abs_diff(self.begun.at.elapsed()) > TICK * 10 {
             // The clock was set meanwhile, and the marks tell nothing.
@@ -312,7 +320,7 @@ impl Notes<'_> {
             let seconds = u64::try_from(found.ctime()).unwrap_or(0);
             let nanos = u32::try_from(found.ctime_nsec()).unwrap_or(0);
             if !found.is_dir() && Duration::new(seconds, nanos) < before {
-                self.add(found, known::version(path, found));
+                self.add(found, known_versions::version(path, found));
             }
             true
         });
@@ -324,20 +332,20 @@ impl Notes<'_> {
     }
 }
 
-impl Drop for Notes<'_> {
+impl Drop for PendingVersions<'_> {
     fn drop(&mut self) {
         self.write();
     }
 }
 
-impl State {
+impl OutboxState {
     /// A receiver has come. Returns the number of its connection; an older one of it ends.
     fn arrive(&mut self, hello: &Hello, stream: UnixStream) -> u64 {
         self.sessions += 1;
         self.sequence += 1;
         let peer = self.peers.entry(hello.node.clone()).or_default();
         (peer.has_record, peer.reached, peer.deferred) = (hello.replica.is_some(), None, None);
-        peer.lacks.begin(self.sequence, peer.complete, Begun::now());
+        peer.lacks.begin(self.sequence, peer.complete, StartTime::now());
         if let Some((_, before, _)) = peer.session.replace((self.sessions, stream, Instant::now()))
         {
             let _ = before.shutdown(std::net::Shutdown::Both);
@@ -346,7 +354,7 @@ impl State {
     }
 
     /// The receiver of a connection, if that is still its last one.
-    fn current(&mut self, node: &str, session: u64) -> Option<&mut super::Peer> {
+    fn current(&mut self, node: &str, session: u64) -> Option<&mut super::OutboxPeer> {
         let peer = self.peers.get_mut(node)?;
         peer.session.as_ref().is_some_and(|(number, ..)| *number == session).then_some(peer)
     }
@@ -359,11 +367,11 @@ impl State {
     }
 }
 
-fn entry(handed: &Handed) -> Entry {
-    let from = handed.from.as_deref().map(Name::from);
+fn entry(handed: &InFlightPath) -> ChangeEntry {
+    let from = handed.from.as_deref().map(WirePath::from);
     let bytes = if handed.version.is_some() { handed.amount.bytes } else { 0 };
     let directory = handed.version.is_none() && handed.path.is_dir();
-    Entry { path: Name::from(&*handed.path), tree: handed.tree, from, directory, bytes }
+    ChangeEntry { path: WirePath::from(&*handed.path), tree: handed.tree, from, directory, bytes }
 }
 
 /// Writes one line.

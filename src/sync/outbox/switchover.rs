@@ -1,6 +1,6 @@
 //! Waits until receivers have the owner's files: before a switchover, and after the group's stop.
-use super::super::words::Amount;
-use super::{LOOK, Outbox, Peer, State};
+use super::super::protocol::Amount;
+use super::{LOOK, OutboxPeer, OutboxState, SyncOutbox};
 use latido_core::generation::Generation;
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,7 @@ const HANDED: Duration = Duration::from_secs(3);
 /// A stop that follows the copy for a switchover within this time belongs to it.
 const FOLLOWS: Duration = Duration::from_secs(120);
 
-impl Peer {
+impl OutboxPeer {
     /// Whether it has reached this generation. A release without records never says.
     pub(super) fn has(&self, generation: &Generation) -> bool {
         self.reached.is_some_and(|reached| reached.contains(generation))
@@ -27,7 +27,7 @@ impl Peer {
     }
 }
 
-impl Outbox {
+impl SyncOutbox {
     /// Copies to the node that is to get the group, while that still runs, until little is left.
     ///
     /// # Errors
@@ -76,19 +76,20 @@ impl Outbox {
         if state.copied_first.take().is_some_and(|at| at.elapsed() < FOLLOWS) {
             state.handed_until = Some(end + HANDED);
         }
-        let has_all = |peer: &Peer| {
+        let has_all = |peer: &OutboxPeer| {
             let recorded = !peer.has_record || peer.has(&generation);
             upto.is_some_and(|upto| peer.has_all(upto)) && recorded
         };
         // A third node that gets its first copy keeps nobody waiting.
-        let helps = |peer: &Peer| peer.session.is_some() && peer.complete && peer.trouble.is_none();
+        let helps =
+            |peer: &OutboxPeer| peer.session.is_some() && peer.complete && peer.trouble.is_none();
         while state.peers.values().any(|peer| helps(peer) && !has_all(peer))
             && !(given_up() || state.closed || Instant::now() >= end)
         {
             state = self.wait(state, LOOK);
         }
         state.handed_until = state.handed_until.map(|_| Instant::now() + HANDED);
-        let lacks = |peer: &Peer| !has_all(peer) && (peer.complete || peer.sum().1.files > 0);
+        let lacks = |peer: &OutboxPeer| !has_all(peer) && (peer.complete || peer.sum().1.files > 0);
         let late = state.peers.iter().filter(|(_, peer)| lacks(peer));
         (upto.is_some(), late.map(|(node, _)| state.lack_of(node)).collect())
     }
@@ -126,7 +127,7 @@ impl Outbox {
     }
 }
 
-impl State {
+impl OutboxState {
     /// What a node lacks, in words.
     pub(super) fn lack_of(&self, node: &str) -> String {
         let Some(peer) = self.peers.get(node) else { return format!("{node} is not connected") };

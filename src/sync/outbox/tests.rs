@@ -1,7 +1,7 @@
 //! An outbox with real files, and a receiver that speaks the other end.
-use super::super::known::{self, Known};
+use super::super::known_versions::{self, KnownVersions};
+use super::super::protocol::{ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome};
 use super::super::rsync::OWN;
-use super::super::words::{Entry, Hello, LINE_MAX, News, Report, Welcome};
 use super::*;
 use latido_testing::on_own_disk;
 use serde::Serialize;
@@ -44,14 +44,14 @@ impl Ground {
             kept_mib: 1,
             ..FileSync::of(self.path("www"))
         };
-        let recorder = Arc::new(Recorder::open(&sync, &self.path("state"), &self.path("")));
-        let outbox = Outbox::open(sync, others, self.path("state"), recorder, None);
+        let recorder = Arc::new(RecordWriter::open(&sync, &self.path("state"), &self.path("")));
+        let outbox = SyncOutbox::open(sync, others, self.path("state"), recorder, None);
         Open(outbox.expect("opened"))
     }
 }
 
 /// Closes it in the end.
-struct Open(Arc<Outbox>);
+struct Open(Arc<SyncOutbox>);
 
 impl Open {
     /// The error says who is late.
@@ -62,9 +62,9 @@ impl Open {
 }
 
 impl std::ops::Deref for Open {
-    type Target = Arc<Outbox>;
+    type Target = Arc<SyncOutbox>;
 
-    fn deref(&self) -> &Arc<Outbox> {
+    fn deref(&self) -> &Arc<SyncOutbox> {
         &self.0
     }
 }
@@ -97,7 +97,7 @@ impl Receiver {
     fn new(outbox: &Open, node: &str) -> Receiver {
         let (mut receiver, welcome) = Receiver::connect(outbox, node);
         assert_eq!(welcome.refused, None);
-        receiver.say(&Report { compared: true, ..Report::default() });
+        receiver.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
         until(|| outbox.peers().iter().any(|peer| peer.node == node && peer.complete));
         receiver
     }
@@ -114,23 +114,23 @@ impl Receiver {
     }
 
     /// The next news with something in it.
-    fn news(&mut self) -> News {
+    fn news(&mut self) -> ChangeBatch {
         let start = Instant::now();
         loop {
             assert!(start.elapsed() < SOON, "no news come");
-            let news: News = self.read().expect("news");
+            let news: ChangeBatch = self.read().expect("news");
             if !news.entries.is_empty() || news.whole {
                 return news;
             }
         }
     }
 
-    fn done(&mut self, news: &News) {
-        self.say(&Report { done: news.number, ..Report::default() });
+    fn done(&mut self, news: &ChangeBatch) {
+        self.say(&ReceiverReport { done: news.number, ..ReceiverReport::default() });
     }
 
     /// News until this path is in it; all others have arrived.
-    fn entry(&mut self, path: &Path) -> Entry {
+    fn entry(&mut self, path: &Path) -> ChangeEntry {
         loop {
             let news = self.news();
             self.done(&news);
@@ -159,7 +159,7 @@ fn until(done: impl Fn() -> bool) {
 }
 
 fn version_of(path: &Path) -> u64 {
-    known::version(path, &fs::symlink_metadata(path).expect("there"))
+    known_versions::version(path, &fs::symlink_metadata(path).expect("there"))
 }
 
 #[test]
@@ -174,9 +174,15 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         assert_eq!(welcome.paths[0].0, ground.path("www"));
         assert_eq!(welcome.exclude, ["*.tmp", "/cache/"]);
         assert!(!outbox.peers()[0].complete);
-        pi.say(&Report { compared: true, ..Report::default() });
+        pi.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
         until(|| outbox.peers()[0].complete);
-        let known = || Known::open(&known::place_of(&ground.path("state"), &outbox.sync, "pi"));
+        let known = || {
+            KnownVersions::open(&known_versions::place_of(
+                &ground.path("state"),
+                &outbox.sync,
+                "pi",
+            ))
+        };
         until(|| known().has(version_of(&ground.www("old"))));
 
         fs::create_dir(ground.www(OWN)).expect("created");
@@ -207,7 +213,7 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         fs::remove_file(ground.www("new")).expect("removed");
         assert!(!pi.entry(&ground.www("new")).tree, "gone");
         // It lives, though nothing changes.
-        let beat: News = pi.read().expect("news");
+        let beat: ChangeBatch = pi.read().expect("news");
         assert_eq!((beat.number, beat.entries.len(), beat.behind_ms, beat.files), (0, 0, 0, 0));
         outbox.compare_now();
         assert!(pi.news().whole);
@@ -234,12 +240,15 @@ fn what_is_missing_grows_while_a_receiver_is_away_and_shrinks_as_it_catches_up()
         fs::write(ground.www("beside"), "1").expect("written");
         lacks(5, 3001);
         let (mut pi, _) = Receiver::connect(&outbox, "pi");
-        pi.say(&Report { left: Amount { files: 2, bytes: 2000 }, ..Report::default() });
+        pi.say(&ReceiverReport {
+            left: Amount { files: 2, bytes: 2000 },
+            ..ReceiverReport::default()
+        });
         lacks(2, 2000);
         fs::write(ground.www("meanwhile"), "22").expect("written");
         lacks(3, 2002);
         pi.entry(&ground.www("meanwhile"));
-        pi.say(&Report { compared: true, ..Report::default() });
+        pi.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
         lacks(0, 0);
     });
 }
@@ -289,7 +298,10 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
             assert_eq!(late, "nas lacks one file (2930 KiB)");
         });
         assert!(outbox.flush(SOON, &|| true).is_err(), "given up");
-        nas.say(&Report { trouble: Some("its disk is full".into()), ..Report::default() });
+        nas.say(&ReceiverReport {
+            trouble: Some("its disk is full".into()),
+            ..ReceiverReport::default()
+        });
         until(|| outbox.troubles() == ["nas: its disk is full"]);
         // Who is gone is not waited for, and lacks more and more.
         drop(nas);
@@ -357,7 +369,7 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         let mut pi = Receiver::new(&outbox, "pi");
         fs::rename(ground.path("www"), ground.path("away")).expect("renamed");
         // It ends the connection, and says why to whoever comes again.
-        while let Some(news) = pi.read::<News>() {
+        while let Some(news) = pi.read::<ChangeBatch>() {
             assert_eq!((news.entries.len(), news.whole), (0, false), "{news:?}");
         }
         let (_, welcome) = Receiver::connect(&outbox, "pi");
@@ -382,8 +394,8 @@ fn another_directory_in_the_same_place_is_compared_with_care() {
             rustix::mount::mount("none", &place, "tmpfs", flags, None).expect("an empty disk");
             let news = pi.news();
             assert!(news.whole && news.unseen && news.entries.is_empty(), "{news:?}");
-            pi.say(&Report { compared: true, ..Report::default() });
-            while pi.read::<News>().expect("news").unseen {}
+            pi.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+            while pi.read::<ChangeBatch>().expect("news").unseen {}
         }
     });
 }
@@ -413,11 +425,11 @@ fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
         // ext4 lets a file have 65,000 names.
         let files = ["one", "two"].map(|name| ground.www(name));
         files.iter().for_each(|file| fs::write(file, "1").expect("written"));
-        for number in 0..lacks::PATHS_MAX {
+        for number in 0..backlog::PATHS_MAX {
             fs::hard_link(&files[number % 2], ground.www(&number.to_string())).expect("linked");
         }
         let outbox = ground.open(&[]);
-        let mut twins = Twins::new();
+        let mut twins = HardLinks::new();
         files.iter().for_each(|file| twins.add(file));
         let mut pi = Receiver::new(&outbox, "pi");
         outbox.note_twins(&mut twins);
@@ -438,7 +450,7 @@ fn a_disk_that_is_unmounted_further_down_has_no_files_removed() {
         let outbox = ground.open(&[]);
         let mut pi = Receiver::new(&outbox, "pi");
         rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::empty()).expect("unmounted");
-        while let Some(news) = pi.read::<News>() {
+        while let Some(news) = pi.read::<ChangeBatch>() {
             assert_eq!((news.entries.len(), news.whole), (0, false), "{news:?}");
         }
         let (_, welcome) = Receiver::connect(&outbox, "pi");
@@ -489,7 +501,7 @@ fn content(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
 }
 
 /// Makes a copy follow the news: renames first, then each path as it is at the owner's.
-fn follow(ground: &Ground, news: &News) {
+fn follow(ground: &Ground, news: &ChangeBatch) {
     let there = |path: &Path| {
         ground.path("copy").join(path.strip_prefix(ground.path("www")).expect("below"))
     };
@@ -497,14 +509,14 @@ fn follow(ground: &Ground, news: &News) {
         true => fs::remove_dir_all(path),
         false => fs::remove_file(path),
     };
-    for Entry { path, from, .. } in &news.entries {
+    for ChangeEntry { path, from, .. } in &news.entries {
         if let Some(from) = from.as_ref().map(|from| there(&from.0))
             && !there(&path.0).exists()
         {
             let _ = fs::rename(from, there(&path.0));
         }
     }
-    for Entry { path, tree, .. } in &news.entries {
+    for ChangeEntry { path, tree, .. } in &news.entries {
         let (path, to) = (&path.0, there(&path.0));
         if !path.exists() || path.is_dir() != to.is_dir() {
             let _ = remove(&to);
@@ -600,7 +612,7 @@ fn whoever_follows_the_news_has_the_same_files() {
 fn files_count_as_written_if_the_clock_was_set_back_while_nothing_watched_them() {
     let ground = Ground::new();
     let sync = FileSync { group: "www".into(), ..FileSync::of(ground.path("www")) };
-    let recorder = Recorder::open(&sync, &ground.path("state"), &ground.path(""));
+    let recorder = RecordWriter::open(&sync, &ground.path("state"), &ground.path(""));
     let ahead = FileTime(FileTime::now().0 + Duration::from_secs(3600));
     recorder.update(|record| record.serve(ahead));
     let before = recorder.replica().generation;

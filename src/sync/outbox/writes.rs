@@ -1,9 +1,9 @@
 //! Brings what the owner's services write into its generation record, and notices when its files
 //! disappear without anybody having removed them.
-use super::super::words::EXACT_MAX;
-use super::lacks::Changed;
-use super::{Outbox, rested};
-use latido_api::replica::{FileTime, Finding, Log, Record, Sample, new_epoch};
+use super::super::protocol::EXACT_MAX;
+use super::backlog::NoticedChange;
+use super::{SyncOutbox, rested};
+use latido_api::replica::{ChangeLog, FileTime, ReplicaRecord, Sample, SampleResult, new_epoch};
 use latido_core::replica::Integrity;
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
@@ -55,8 +55,8 @@ impl Unrecorded {
         Unrecorded { paths, more, urgent, record_at, refill_at, verify_at, filled_at, replaced_at }
     }
 
-    pub(super) fn add(&mut self, found: &[Changed], record: &Record) {
-        for Changed { path, tree, .. } in found {
+    pub(super) fn add(&mut self, found: &[NoticedChange], record: &ReplicaRecord) {
+        for NoticedChange { path, tree, .. } in found {
             self.urgent |= *tree && record.sample.concerns(path);
             match self.paths.len() < GATHERED_MAX {
                 true => *self.paths.entry(path.clone()).or_default() |= *tree,
@@ -80,7 +80,7 @@ fn time(seconds: i64, nanos: i64) -> Duration {
     Duration::new(seconds.max(0) as u64, nanos as u32)
 }
 
-impl Outbox {
+impl SyncOutbox {
     /// Records what is due, or everything (`now`). Every change before `watched` has been noticed.
     pub(super) fn record(&self, changes: &mut Unrecorded, watched: FileTime, now: bool) {
         let state = self.lock();
@@ -106,7 +106,7 @@ impl Outbox {
         let roots = &self.sync.paths;
         self.recorder.update(|record| {
             if all_level && record.unseen_by.is_empty() {
-                record.log = Log::since(present);
+                record.log = ChangeLog::since(present);
             }
             logged.iter().for_each(|path| record.log.add(path));
             record.log.overflowed |= more;
@@ -216,8 +216,11 @@ impl Outbox {
         let sample = self.recorder.with(|record| record.sample.clone());
         let finding = sample.verify(&self.sync.paths, true);
         // An old copy may lie below a disk that is not mounted.
-        let least =
-            if self.ground.trouble().is_some() { Finding::Altered } else { Finding::Emptied };
+        let least = if self.ground.trouble().is_some() {
+            SampleResult::Altered
+        } else {
+            SampleResult::Emptied
+        };
         let lost = finding >= least;
         if replaced || changed && since.is_some() {
             changes.filled_at = Some(now);
@@ -227,7 +230,8 @@ impl Outbox {
         }
         let is_busy = changes.filled_at.is_some_and(|at| now - at < QUIET);
         // Where nothing was amiss at any time, what follows is the services' work.
-        let waits = since.map_or(finding != Finding::Intact, |since| now - since < FILLING_MAX);
+        let waits =
+            since.map_or(finding != SampleResult::Intact, |since| now - since < FILLING_MAX);
         let filling = !lost && is_busy && waits;
         if lost || filling {
             let mut state = self.lock();
@@ -246,7 +250,7 @@ impl Outbox {
         }
         // What the service writes into an old backup does not make that a new release.
         let before = sample.has_reverted().then_some(changes.replaced_at);
-        let is_old = finding == Finding::Altered && !self.has_written(sample.newest(), before);
+        let is_old = finding == SampleResult::Altered && !self.has_written(sample.newest(), before);
         let is_small = self.is_small();
         // Nobody has seen how the files have come to be what they are.
         self.recorder.update(|record| {

@@ -1,11 +1,11 @@
 //! Big files are fetched by a second rsync on a thread of its own, so that small ones do not wait.
 use super::super::apply::Applier;
-use super::super::known::version;
-use super::super::lines::Halt;
-use super::super::rsync::{Fault, Lane};
-use super::super::standing::Standing;
-use super::super::words::{BIG, EXACT_MAX, Entry, News, Report};
-use super::{STACK, Shared};
+use super::super::known_versions::version;
+use super::super::protocol::{BIG, ChangeBatch, ChangeEntry, EXACT_MAX, ReceiverReport};
+use super::super::receiver_state::ReceiverState;
+use super::super::rsync::{Lane, RsyncError};
+use super::super::subprocess::Halt;
+use super::{ReceiverShared, STACK};
 use latido_platform::thread::lock;
 use rustix::fd::AsFd;
 use std::collections::BTreeSet;
@@ -17,9 +17,9 @@ use std::time::Duration;
 const LOOK: Duration = Duration::from_millis(20);
 
 /// What the second thread does.
-type Fetch<'a> = &'a (dyn Fn(&Applier<'_>) -> Result<(), Fault> + Sync);
+type FetchFn<'a> = &'a (dyn Fn(&Applier<'_>) -> Result<(), RsyncError> + Sync);
 
-impl Shared {
+impl ReceiverShared {
     /// Fetches the big files that news have named.
     pub(super) fn fetch_deferred(&self, applier: &Applier<'_>) {
         let mut entries = applier.deferred.take();
@@ -31,7 +31,7 @@ impl Shared {
         let done = self.beside(applier, &paths, &|big| big.take(&entries, exact));
         let version = |path: &PathBuf| Some(version(path, &std::fs::symlink_metadata(path).ok()?));
         let fetched = paths.iter().filter_map(version).filter(|it| self.known.has(*it)).collect();
-        let good = |standing: &mut Standing| Report { fetched, ..standing.has_big() };
+        let good = |standing: &mut ReceiverState| ReceiverReport { fetched, ..standing.has_big() };
         let _ = self.conclude(applier, done, reached, good);
     }
 
@@ -41,14 +41,14 @@ impl Shared {
         &self,
         applier: &Applier<'_>,
         paths: &[PathBuf],
-        fetch: Fetch<'_>,
-    ) -> Result<(), Fault> {
+        fetch: FetchFn<'_>,
+    ) -> Result<(), RsyncError> {
         let paths: BTreeSet<&Path> = paths.iter().map(PathBuf::as_path).collect();
         self.meddling.fetching(true);
         let done = loop {
             match self.attempt(applier, &paths, fetch) {
-                (Err(Fault::Halted), Some(news)) => match self.take(applier, &news) {
-                    Ok(()) | Err(Fault::Some(_)) => {}
+                (Err(RsyncError::Halted), Some(news)) => match self.take(applier, &news) {
+                    Ok(()) | Err(RsyncError::Some(_)) => {}
                     failed => break failed,
                 },
                 (done, Some(news)) => break self.take(applier, &news).and(done),
@@ -64,9 +64,9 @@ impl Shared {
         &self,
         applier: &Applier<'_>,
         paths: &BTreeSet<&Path>,
-        fetch: Fetch<'_>,
-    ) -> (Result<(), Fault>, Option<News>) {
-        let failed = |error| Fault::All(format!("a thread cannot be started: {error}"));
+        fetch: FetchFn<'_>,
+    ) -> (Result<(), RsyncError>, Option<ChangeBatch>) {
+        let failed = |error| RsyncError::All(format!("a thread cannot be started: {error}"));
         let halt = match Halt::new() {
             Ok(halt) => Arc::new(halt),
             Err(error) => return (Err(failed(error)), None),
@@ -103,14 +103,14 @@ impl Shared {
                     None => self.halt.wait(Some(self.work.as_fd()), LOOK),
                 }
             }
-            (thread.join().unwrap_or(Err(Fault::Halted)), held)
+            (thread.join().unwrap_or(Err(RsyncError::Halted)), held)
         })
     }
 }
 
 /// Whether following an entry would touch one of these files. A big file that has changed again is
 /// only put off again.
-fn disturbs(entry: &Entry, paths: &BTreeSet<&Path>) -> bool {
+fn disturbs(entry: &ChangeEntry, paths: &BTreeSet<&Path>) -> bool {
     let covers = |path: &Path| paths.range(path..).next().is_some_and(|it| it.starts_with(path));
     let is_put_off = entry.bytes > BIG && entry.from.is_none();
     let is_mode = entry.directory && !entry.tree && entry.from.is_none();

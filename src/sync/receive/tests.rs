@@ -1,11 +1,11 @@
 //! Real rsyncs between two directories. What stands in for ssh runs the owner's end on this
 //! machine, in the other directory; a thread speaks for the owner's companion.
-mod chance;
-mod meddling;
+mod local_changes;
+mod random;
 mod rig;
 
+use super::super::protocol::ChangeEntry;
 use super::super::rsync::OWN;
-use super::super::words::Entry;
 use super::*;
 use rig::{Rig, TERM, snapshot, until};
 use std::fs;
@@ -125,11 +125,11 @@ fn news_are_followed() {
     fs::write(there("turns/in"), "3").expect("written");
     fs::create_dir(there("new")).expect("made");
     fs::rename(there("old"), there("new/name")).expect("renamed");
-    let entry = |name: &str, tree, from: Option<&str>| Entry {
+    let entry = |name: &str, tree, from: Option<&str>| ChangeEntry {
         path: rig.here.join(name).as_path().into(),
         tree,
         from: from.map(|from| rig.here.join(from).as_path().into()),
-        ..Entry::default()
+        ..ChangeEntry::default()
     };
     rig.send(vec![
         entry("changes", false, None),
@@ -137,8 +137,11 @@ fn news_are_followed() {
         entry("turns", true, None),
         entry("new/name", false, Some("old")),
         entry("never/was/there", false, None),
-        Entry { path: Path::new("/etc/passwd").into(), ..Entry::default() },
-        Entry { path: rig.here.join("../outside").as_path().into(), ..Entry::default() },
+        ChangeEntry { path: Path::new("/etc/passwd").into(), ..ChangeEntry::default() },
+        ChangeEntry {
+            path: rig.here.join("../outside").as_path().into(),
+            ..ChangeEntry::default()
+        },
     ]);
     until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     assert_eq!(inode("new/name/deep/7"), before, "renamed, and not copied");
@@ -174,13 +177,13 @@ fn a_rename_follows_no_link_that_has_become_a_directory() {
     fs::rename(there("page"), there("current/deep/page")).expect("renamed");
     let name = |name: &str| rig.here.join(name).as_path().into();
     rig.send(vec![
-        Entry {
+        ChangeEntry {
             path: name("current/deep/page"),
             tree: false,
             from: Some(name("page")),
-            ..Entry::default()
+            ..ChangeEntry::default()
         },
-        Entry { path: name("current"), tree: true, from: None, ..Entry::default() },
+        ChangeEntry { path: name("current"), tree: true, from: None, ..ChangeEntry::default() },
     ]);
     until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     receiver.stop();
@@ -267,7 +270,10 @@ fn a_file_that_is_created_again_during_a_comparison_stays() {
     fs::remove_file(rig.there.join("page")).expect("removed");
     let receiver = rig.after_the_look(|receiver| {
         fs::write(rig.there.join("page"), "new").expect("written");
-        rig.send(vec![Entry { path: rig.here.join("page").as_path().into(), ..Entry::default() }]);
+        rig.send(vec![ChangeEntry {
+            path: rig.here.join("page").as_path().into(),
+            ..ChangeEntry::default()
+        }]);
         until("the news are heard", || receiver.state().files == 1);
     });
     until("all is compared", || receiver.state().complete);
@@ -309,7 +315,10 @@ fn what_is_left_out_does_not_keep_a_directory_from_becoming_a_link() {
         fs::remove_dir_all(rig.there.join(name)).expect("removed");
         symlink("release-2", rig.there.join(name)).expect("linked");
     }
-    rig.send(vec![Entry { path: rig.here.join("news").as_path().into(), ..Entry::default() }]);
+    rig.send(vec![ChangeEntry {
+        path: rig.here.join("news").as_path().into(),
+        ..ChangeEntry::default()
+    }]);
     until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     assert!(rig.here.join("news").is_symlink());
     receiver.compare_now();
@@ -413,8 +422,12 @@ fn other_directories_and_refusals_are_told() {
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
     until("it is told", || why().iter().any(|text| text.contains("its `exclude` of [[sync]]")));
     receiver.stop();
-    let nowhere =
-        Link { node: "pi".into(), term: TERM, ssh: vec!["/no/such/ssh".into()], yields: false };
+    let nowhere = OwnerLink {
+        node: "pi".into(),
+        term: TERM,
+        ssh: vec!["/no/such/ssh".into()],
+        yields: false,
+    };
     let receiver = rig.receive_from(nowhere);
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
     until("it is told", || why().iter().any(|text| text.contains("apt install openssh-client")));
@@ -426,8 +439,12 @@ fn nothing_is_taken_from_an_ownership_that_is_over() {
     let rig = Rig::new("term");
     fs::write(rig.there.join("file"), "old").expect("written");
     fs::write(rig.here.join("file"), "written since").expect("written");
-    let receiver =
-        rig.receive_from(Link { node: "pi".into(), term: TERM + 1, ssh: rig.ssh(), yields: false });
+    let receiver = rig.receive_from(OwnerLink {
+        node: "pi".into(),
+        term: TERM + 1,
+        ssh: rig.ssh(),
+        yields: false,
+    });
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
     let old = "it sends by term 7, and the present one is 8";
     until("it is told", || why().iter().any(|text| text.contains(old)));
@@ -441,7 +458,7 @@ fn an_owner_that_has_moved_is_found() {
     let rig = Rig::new("moved");
     fs::write(rig.there.join("file"), "x").expect("written");
     let nowhere =
-        Link { node: "pi".into(), term: TERM, ssh: vec!["/bin/false".into()], yields: false };
+        OwnerLink { node: "pi".into(), term: TERM, ssh: vec!["/bin/false".into()], yields: false };
     let receiver = rig.receive_from(nowhere);
     let ssh = rig.ssh();
     receiver.renew(move || Ok(ssh.clone()));
@@ -492,7 +509,7 @@ fn a_disk_that_takes_nothing_is_told_and_made_up_for() {
     mount("remount,ro");
     fs::write(rig.there.join("small"), "y").expect("written");
     let small: &Path = &rig.here.join("small");
-    rig.send(vec![Entry { path: small.into(), ..Entry::default() }]);
+    rig.send(vec![ChangeEntry { path: small.into(), ..ChangeEntry::default() }]);
     until("it is read-only", || told("is read-only"));
     assert!(rig.reports().iter().all(|report| report.done == 0));
     mount("remount,rw");

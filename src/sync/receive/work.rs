@@ -1,13 +1,13 @@
 //! The thread that changes a receiver's files: it compares, follows the owner's news, repairs what
 //! was changed by hand, and records how far the copy has got.
-use super::super::apply::{Applier, Comparing};
-use super::super::lines::Halt;
-use super::super::meddling::Meddled;
-use super::super::rsync::{Fault, Item, Lane, Rsync, clear_place};
-use super::super::standing::{Standing, Task};
-use super::super::words::{Amount, EXACT_MAX, Entry, News, Report};
-use super::Shared;
-use latido_api::replica::{Finding, Log};
+use super::super::apply::{Applier, CompareHooks};
+use super::super::local_changes::LocalChanges;
+use super::super::protocol::{Amount, ChangeBatch, ChangeEntry, EXACT_MAX, ReceiverReport};
+use super::super::receiver_state::{ReceiverState, ReceiverTask};
+use super::super::rsync::{Lane, Rsync, RsyncError, RsyncItem, clear_place};
+use super::super::subprocess::Halt;
+use super::ReceiverShared;
+use latido_api::replica::{ChangeLog, SampleResult};
 use latido_core::replica::{Integrity, Replica};
 use latido_platform::thread::lock;
 use rustix::fd::AsFd;
@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 /// The owner's news of a change come within this time.
 const NEWS: Duration = Duration::from_millis(600);
 
-impl Shared {
+impl ReceiverShared {
     /// The thread itself.
     pub(super) fn work(&self) {
         let applier = self.applier(Lane::Small, &self.halt);
@@ -28,16 +28,19 @@ impl Shared {
             let has_big = !applier.deferred.borrow().is_empty();
             let task = lock(&self.standing).next(has_big, Instant::now());
             match task {
-                Task::Wait(limit) => {
+                ReceiverTask::Wait(limit) => {
                     if let Some(reached) = self.record(&applier, None) {
-                        self.report(Report { reached: Some(reached.generation), ..self.done() });
+                        self.report(ReceiverReport {
+                            reached: Some(reached.generation),
+                            ..self.done()
+                        });
                     }
                     self.halt.wait(Some(self.work.as_fd()), limit);
                 }
-                Task::Compare(exact) => self.compare(&applier, exact),
-                Task::Take(news) => _ = self.take(&applier, &news),
-                Task::Repair(meddled) => self.repair(&applier, &meddled),
-                Task::Big => self.fetch_deferred(&applier),
+                ReceiverTask::Compare(exact) => self.compare(&applier, exact),
+                ReceiverTask::Take(news) => _ = self.take(&applier, &news),
+                ReceiverTask::Repair(meddled) => self.repair(&applier, &meddled),
+                ReceiverTask::Big => self.fetch_deferred(&applier),
             }
         }
         if !*lock(&self.flushing) {
@@ -67,12 +70,12 @@ impl Shared {
     }
 
     /// What the owner has been told to have arrived.
-    fn done(&self) -> Report {
+    fn done(&self) -> ReceiverReport {
         lock(&self.standing).arrived()
     }
 
     /// Does what the news say, and tells the owner.
-    pub(super) fn take(&self, applier: &Applier<'_>, news: &News) -> Result<(), Fault> {
+    pub(super) fn take(&self, applier: &Applier<'_>, news: &ChangeBatch) -> Result<(), RsyncError> {
         let put_off: u64 = news.entries.iter().filter_map(|entry| applier.puts_off(entry)).sum();
         let done = applier.take(&news.entries, news.size.saturating_sub(put_off) <= EXACT_MAX);
         self.meddling.done();
@@ -95,7 +98,8 @@ impl Shared {
             }
         }
         lock(&self.standing).has_compared(Instant::now());
-        let compared = |standing: &mut Standing| standing.compared(Instant::now(), self.sync.full);
+        let compared =
+            |standing: &mut ReceiverState| standing.compared(Instant::now(), self.sync.full);
         let _ = self.conclude(applier, done, None, compared);
     }
 
@@ -105,45 +109,45 @@ impl Shared {
         let sample = self.recorder.with(|record| record.sample.clone());
         let finding = sample.verify(&self.sync.paths, false);
         self.recorder.update(|record| {
-            record.live.damaged = finding >= Finding::Emptied;
-            if !meddled.paths.is_empty() || finding == Finding::Altered {
+            record.live.damaged = finding >= SampleResult::Emptied;
+            if !meddled.paths.is_empty() || finding == SampleResult::Altered {
                 record.altered();
             }
         });
-        let more = meddled.more || finding >= Finding::Emptied;
-        lock(&self.standing).meddled(Meddled { more, ..meddled }, Instant::now());
+        let more = meddled.more || finding >= SampleResult::Emptied;
+        lock(&self.standing).meddled(LocalChanges { more, ..meddled }, Instant::now());
         self.count_deferred(applier);
         self.report(self.done());
     }
 
     /// Makes what somebody has changed here the owner's again.
-    fn repair(&self, applier: &Applier<'_>, meddled: &Meddled) {
-        let entry = |path: &PathBuf| Entry {
+    fn repair(&self, applier: &Applier<'_>, meddled: &LocalChanges) {
+        let entry = |path: &PathBuf| ChangeEntry {
             path: path.as_path().into(),
             // What was in a directory that is gone, or new, is not known.
             tree: !path.is_file(),
-            ..Entry::default()
+            ..ChangeEntry::default()
         };
         let done = applier.take(&meddled.paths.iter().map(entry).collect::<Vec<_>>(), true);
         self.meddling.done();
         if done.is_ok() {
             self.meddling.repaired(meddled);
         }
-        let _ = self.conclude(applier, done, None, Standing::repaired);
+        let _ = self.conclude(applier, done, None, ReceiverState::repaired);
     }
 
     /// Notes the outcome, and tells the owner of it. `reached`: see [`record`](Self::record).
     pub(super) fn conclude(
         &self,
         applier: &Applier<'_>,
-        done: Result<(), Fault>,
+        done: Result<(), RsyncError>,
         reached: Option<Replica>,
-        good: impl FnOnce(&mut Standing) -> Report,
-    ) -> Result<(), Fault> {
+        good: impl FnOnce(&mut ReceiverState) -> ReceiverReport,
+    ) -> Result<(), RsyncError> {
         let done = done.and_then(|()| self.flush(applier));
         self.count_deferred(applier);
         let mut report = match &done {
-            Err(Fault::Halted) => return done,
+            Err(RsyncError::Halted) => return done,
             Ok(()) => good(&mut lock(&self.standing)),
             Err(fault) => lock(&self.standing).failed(fault, Instant::now()),
         };
@@ -179,7 +183,7 @@ impl Shared {
                     replica.follows = true;
                 });
                 record.paths.clone_from(&self.sync.paths);
-                record.log = Log::since(reached.generation);
+                record.log = ChangeLog::since(reached.generation);
             });
         }
         lock(&self.standing).is_unreported(reached).then_some(reached)
@@ -199,39 +203,40 @@ impl Shared {
     }
 
     /// What is told to have arrived must outlive a power cut.
-    fn flush(&self, applier: &Applier<'_>) -> Result<(), Fault> {
+    fn flush(&self, applier: &Applier<'_>) -> Result<(), RsyncError> {
         *lock(&self.flushing) = true;
         let flushed = applier.flush();
         let mut flushing = lock(&self.flushing);
         // Whoever has stopped this does not wait any longer: from now on nothing may be changed.
         if self.halt.is_said() {
-            return Err(Fault::Halted);
+            return Err(RsyncError::Halted);
         }
         *flushing = false;
-        flushed.map_err(|error| Fault::All(format!("the disk does not take the files: {error}")))
+        flushed
+            .map_err(|error| RsyncError::All(format!("the disk does not take the files: {error}")))
     }
 
     /// Takes the news that wait. Files that fail keep no others from coming.
-    fn take_waiting(&self, applier: &Applier<'_>) -> Result<(), Fault> {
+    fn take_waiting(&self, applier: &Applier<'_>) -> Result<(), RsyncError> {
         loop {
             let Some(news) = lock(&self.standing).take() else { break };
             match self.take(applier, &news) {
-                Err(Fault::Some(_)) | Ok(()) => {}
+                Err(RsyncError::Some(_)) | Ok(()) => {}
                 other => return other,
             }
         }
-        if self.halt.is_said() { Err(Fault::Halted) } else { Ok(()) }
+        if self.halt.is_said() { Err(RsyncError::Halted) } else { Ok(()) }
     }
 }
 
 /// A comparison that is under way.
 struct Comparison<'a, 'b> {
-    shared: &'a Shared,
+    shared: &'a ReceiverShared,
     applier: &'a Applier<'b>,
 }
 
-impl Comparing for Comparison<'_, '_> {
-    fn between(&mut self, left: Amount) -> Result<(), Fault> {
+impl CompareHooks for Comparison<'_, '_> {
+    fn between(&mut self, left: Amount) -> Result<(), RsyncError> {
         let progress = lock(&self.shared.standing).progressed(left);
         self.shared.report(progress);
         self.shared.record_sample(self.applier);
@@ -264,7 +269,12 @@ impl Comparing for Comparison<'_, '_> {
         });
     }
 
-    fn fetch_big(&mut self, root: &Path, items: &[Item], exact: bool) -> Result<(), Fault> {
+    fn fetch_big(
+        &mut self,
+        root: &Path,
+        items: &[RsyncItem],
+        exact: bool,
+    ) -> Result<(), RsyncError> {
         let paths: Vec<PathBuf> = items.iter().map(|item| root.join(&item.name)).collect();
         let wary = self.applier.wary.get();
         self.shared.beside(self.applier, &paths, &|big| {

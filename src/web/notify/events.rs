@@ -1,14 +1,14 @@
 //! What each kind of event means to people who are not looking.
-use super::incident::{Class, Point, Weight};
+use super::incident::{EventClass, EventWeight, IncidentEvent};
 use latido_api::history::Record;
 
 /// What an event does to the incidents.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Effect {
     /// Something has begun, or has become worse.
-    Open(String, Point),
+    Open(String, IncidentEvent),
     /// Something has happened that has no end.
-    Moment(String, Point),
+    Moment(String, IncidentEvent),
     /// It is over.
     End(String),
     /// It belongs to what is known already: to this subject, or to whose points name this group.
@@ -22,42 +22,45 @@ pub(super) enum Effect {
 /// What a record does.
 pub(super) fn effects(record: &Record) -> Vec<Effect> {
     use Effect::{Acknowledged, End, Explain, Moment, Open, Serves};
-    use Weight::{Asked, Light, Serious};
+    use EventWeight::{Asked, Light, Serious};
     let group = record.group.as_ref();
     let subject = || format!("group:{}", group.map_or("", String::as_str));
     let peer = || format!("node:{}", record.peer.as_deref().unwrap_or_default());
     let here = || format!("node:{}", record.node);
     let cause = record.cause.as_deref().unwrap_or_default();
-    let of_group = |key: String, class, weight| Point::new(key, class, weight).of(&record.group);
+    let of_group =
+        |key: String, class, weight| IncidentEvent::new(key, class, weight).of(&record.group);
     let term = || {
         let count = record.term.as_ref().map_or(0, |term| term.count);
         format!("{}@{count}", group.map_or("", String::as_str))
     };
     let own = || format!("{}/{}", record.node, record.number);
     match record.event.as_str() {
-        "node-dead" => vec![Open(peer(), Point::new("dead", Class::Node, Light))],
-        "node-left" => vec![Open(peer(), Point::new("left", Class::Node, Asked))],
+        "node-dead" => vec![Open(peer(), IncidentEvent::new("dead", EventClass::Node, Light))],
+        "node-left" => vec![Open(peer(), IncidentEvent::new("left", EventClass::Node, Asked))],
         "node-alive" => vec![End(peer())],
         "node-why" => vec![Explain("node:".to_owned())],
-        "fenced" => vec![Open(peer(), Point::new("fenced", Class::Fence, Asked))],
-        "fence-failed" => vec![Open(peer(), Point::new("unfenced", Class::Fence, Serious))],
+        "fenced" => vec![Open(peer(), IncidentEvent::new("fenced", EventClass::Fence, Asked))],
+        "fence-failed" => {
+            vec![Open(peer(), IncidentEvent::new("unfenced", EventClass::Fence, Serious))]
+        }
         "held-back" => {
             let key = format!("held:{}", group.map_or("", String::as_str));
-            vec![Open(peer(), of_group(key, Class::Group, Light))]
+            vec![Open(peer(), of_group(key, EventClass::Group, Light))]
         }
         "takeover" => {
             let subject = if record.peer.is_some() { peer() } else { subject() };
             let key = format!("takeover:{}", term());
-            vec![Open(subject, of_group(key, Class::Takeover, Serious))]
+            vec![Open(subject, of_group(key, EventClass::Takeover, Serious))]
         }
         "switchover" => {
             let key = format!("switchover:{}", term());
-            vec![Moment(subject(), of_group(key, Class::Switchover, Asked))]
+            vec![Moment(subject(), of_group(key, EventClass::Switchover, Asked))]
         }
         "group-running" => vec![Serves(group.cloned().unwrap_or_default()), End(subject())],
         "group-failed" => {
             let key = format!("failed:{}", record.node);
-            vec![Open(subject(), of_group(key, Class::Group, Serious))]
+            vec![Open(subject(), of_group(key, EventClass::Group, Serious))]
         }
         "group-stopping" => {
             let weight = match cause {
@@ -66,26 +69,35 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
                 _ => return vec![Explain(subject())],
             };
             let key = format!("{cause}:{}", record.node);
-            vec![Open(subject(), of_group(key, Class::Group, weight))]
+            vec![Open(subject(), of_group(key, EventClass::Group, weight))]
         }
-        "group-nowhere" => vec![Open(subject(), of_group("nowhere".into(), Class::Group, Light))],
+        "group-nowhere" => {
+            vec![Open(subject(), of_group("nowhere".into(), EventClass::Group, Light))]
+        }
         "group-by-hand" => {
             let key = format!("{cause}:{}", own());
-            vec![End(subject()), Moment(subject(), of_group(key, Class::Group, Asked))]
+            vec![End(subject()), Moment(subject(), of_group(key, EventClass::Group, Asked))]
         }
         "split-brain" => {
             let key = format!("two:{}", term());
-            vec![Moment(subject(), of_group(key, Class::Group, Serious))]
+            vec![Moment(subject(), of_group(key, EventClass::Group, Serious))]
         }
         "data" => data(record).map(|point| Moment(subject(), point)).into_iter().collect(),
-        "link-down" => vec![Open(link(record), Point::new("down", Class::Link, Light))],
+        "link-down" => {
+            vec![Open(link(record), IncidentEvent::new("down", EventClass::Link, Light))]
+        }
         "link-up" => vec![End(link(record))],
-        "started" | "stalled" => vec![Moment(here(), Point::new(own(), Class::Node, Asked))],
+        "started" | "stalled" => {
+            vec![Moment(here(), IncidentEvent::new(own(), EventClass::Node, Asked))]
+        }
         "resource" => vec![line(record)],
         // Its period has decided that it is worth telling, and says when it is again.
         "watch" => {
             let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
-            vec![Moment(subject, Point::new(format!("{cause}:{}", own()), Class::Watch, Serious))]
+            vec![Moment(
+                subject,
+                IncidentEvent::new(format!("{cause}:{}", own()), EventClass::Watch, Serious),
+            )]
         }
         "acknowledged" => {
             let by = record.by.clone().unwrap_or_default();
@@ -96,14 +108,14 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
 }
 
 /// Conflict copies are told each time, a switchover that fails again and again once.
-fn data(record: &Record) -> Option<Point> {
+fn data(record: &Record) -> Option<IncidentEvent> {
     let (node, number) = (&record.node, record.number);
     let (key, weight) = match record.cause.as_deref()? {
-        "conflict" => (format!("conflict:{node}/{number}"), Weight::Serious),
-        "not-copied" => (format!("not-copied:{node}"), Weight::Light),
+        "conflict" => (format!("conflict:{node}/{number}"), EventWeight::Serious),
+        "not-copied" => (format!("not-copied:{node}"), EventWeight::Light),
         _ => return None,
     };
-    Some(Point::new(key, Class::Group, weight).of(&record.group))
+    Some(IncidentEvent::new(key, EventClass::Group, weight).of(&record.group))
 }
 
 /// A link is one thing, from whichever end it is seen; what is lost on one node is that node's.
@@ -119,21 +131,22 @@ fn line(record: &Record) -> Effect {
     let label = record.text.split(": ").next().unwrap_or_default();
     let own = format!("{}/{}", record.node, record.number);
     if record.group.is_some() {
-        let point = Point::new(own, Class::Resource, Weight::Asked).of(&record.group);
+        let point =
+            IncidentEvent::new(own, EventClass::Resource, EventWeight::Asked).of(&record.group);
         return Effect::Moment(format!("resource:{label}"), point);
     }
     let (key, weight) = match record.level.as_str() {
         // A device that is tested every hour says the same every hour.
-        "error" => (record.node.clone(), Weight::Serious),
-        _ => (own, Weight::Asked),
+        "error" => (record.node.clone(), EventWeight::Serious),
+        _ => (own, EventWeight::Asked),
     };
-    Effect::Moment(format!("fence:{label}"), Point::new(key, Class::Fence, weight))
+    Effect::Moment(format!("fence:{label}"), IncidentEvent::new(key, EventClass::Fence, weight))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_api::history::{EVENTS, Term};
+    use latido_api::history::{EVENTS, RecordTerm};
 
     fn record(event: &str) -> Record {
         Record {
@@ -142,7 +155,7 @@ mod tests {
             group: Some("web".into()),
             peer: Some("laptop".into()),
             link: Some("eth0".into()),
-            term: Some(Term { count: 4, node: "pi".into() }),
+            term: Some(RecordTerm { count: 4, node: "pi".into() }),
             ..Record::new(event, "notice", "text")
         }
     }
@@ -167,7 +180,9 @@ mod tests {
         let told = |event: &str| {
             let cause = (event == "group-stopping").then(|| "failing".to_owned());
             effects(&Record { cause, ..record(event) }).iter().any(|effect| match effect {
-                Effect::Open(_, point) | Effect::Moment(_, point) => point.weight != Weight::Asked,
+                Effect::Open(_, point) | Effect::Moment(_, point) => {
+                    point.weight != EventWeight::Asked
+                }
                 _ => false,
             })
         };

@@ -21,21 +21,21 @@ pub(super) struct Incident {
     /// When it was over.
     pub(super) ended: Option<f64>,
     /// What is worth telling of it, each once.
-    pub(super) points: Vec<Point>,
+    pub(super) points: Vec<IncidentEvent>,
     /// What the log says of it.
-    pub(super) lines: Vec<Line>,
+    pub(super) lines: Vec<IncidentLine>,
     /// For how long clients were without a group, in milliseconds.
     pub(super) lost: BTreeMap<String, f64>,
     /// Who takes care of it.
     pub(super) acknowledged: Option<String>,
     /// What people know of it, by each way.
-    pub(super) said: BTreeMap<String, Known>,
+    pub(super) said: BTreeMap<String, Notified>,
 }
 
 /// What people know of an incident by one way.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Known {
+pub(super) struct Notified {
     /// The keys of its points.
     pub(super) points: Vec<String>,
     /// That it is over.
@@ -46,13 +46,13 @@ pub(super) struct Known {
 
 /// One thing that is worth telling.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Point {
+pub(super) struct IncidentEvent {
     /// The same on all nodes: `dead`, `takeover:web@4`.
     pub(super) key: String,
-    pub(super) class: Class,
+    pub(super) class: EventClass,
     /// The group that it is about.
     pub(super) group: Option<String>,
-    pub(super) weight: Weight,
+    pub(super) weight: EventWeight,
     /// When this desk heard of it.
     #[serde(default)]
     pub(super) at: f64,
@@ -60,7 +60,7 @@ pub(super) struct Point {
 
 /// What people can ask to be told of: the words of `events` in the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Class {
+pub(super) enum EventClass {
     Node,
     Takeover,
     Switchover,
@@ -74,7 +74,7 @@ pub(super) enum Class {
 
 /// Who hears of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Weight {
+pub(super) enum EventWeight {
     /// Who has asked for it by name.
     Asked,
     /// Everybody, unless it is over before they are told.
@@ -86,48 +86,52 @@ pub(super) enum Weight {
 /// One line of the log.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Line {
+pub(super) struct IncidentLine {
     pub(super) at: f64,
     pub(super) node: String,
     pub(super) text: String,
 }
 
-impl Class {
+impl EventClass {
     /// As the configuration has it.
     pub(super) fn word(self) -> &'static str {
         match self {
-            Class::Node => "node",
-            Class::Takeover => "takeover",
-            Class::Switchover => "switchover",
-            Class::Group => "group",
-            Class::Resource => "resource",
-            Class::Link => "link",
-            Class::Fence => "fence",
-            Class::Condition => "condition",
-            Class::Watch => "watch",
+            EventClass::Node => "node",
+            EventClass::Takeover => "takeover",
+            EventClass::Switchover => "switchover",
+            EventClass::Group => "group",
+            EventClass::Resource => "resource",
+            EventClass::Link => "link",
+            EventClass::Fence => "fence",
+            EventClass::Condition => "condition",
+            EventClass::Watch => "watch",
         }
     }
 }
 
-impl Point {
-    pub(super) fn new(key: impl Into<String>, class: Class, weight: Weight) -> Point {
-        Point { key: key.into(), class, group: None, weight, at: 0.0 }
+impl IncidentEvent {
+    pub(super) fn new(
+        key: impl Into<String>,
+        class: EventClass,
+        weight: EventWeight,
+    ) -> IncidentEvent {
+        IncidentEvent { key: key.into(), class, group: None, weight, at: 0.0 }
     }
 
     /// The same, about this group.
-    pub(super) fn of(self, group: &Option<String>) -> Point {
-        Point { group: group.clone(), ..self }
+    pub(super) fn of(self, group: &Option<String>) -> IncidentEvent {
+        IncidentEvent { group: group.clone(), ..self }
     }
 
     /// The group that it says was taken over.
     pub(super) fn taken(&self) -> Option<&str> {
-        self.group.as_deref().filter(|_| self.class == Class::Takeover)
+        self.group.as_deref().filter(|_| self.class == EventClass::Takeover)
     }
 }
 
-impl Line {
-    pub(super) fn of(record: &Record, at: f64) -> Line {
-        Line { at, node: clean(&record.node), text: clean(&record.text) }
+impl IncidentLine {
+    pub(super) fn of(record: &Record, at: f64) -> IncidentLine {
+        IncidentLine { at, node: clean(&record.node), text: clean(&record.text) }
     }
 }
 
@@ -147,7 +151,7 @@ impl Incident {
     }
 
     /// Notes a point, once. Whether it is new.
-    pub(super) fn add(&mut self, point: Point) -> bool {
+    pub(super) fn add(&mut self, point: IncidentEvent) -> bool {
         let known = self.points.iter().any(|one| one.key == point.key);
         let new = !known && self.points.len() < POINTS;
         if new {
@@ -157,7 +161,7 @@ impl Incident {
     }
 
     /// Keeps a line, in the order of time.
-    pub(super) fn tell(&mut self, line: Line) {
+    pub(super) fn tell(&mut self, line: IncidentLine) {
         if self.lines.iter().any(|one| one.node == line.node && one.text == line.text) {
             return;
         }
@@ -170,12 +174,12 @@ impl Incident {
 
     /// Whether it needs somebody: not only those who asked for it hear of it.
     pub(super) fn matters(&self) -> bool {
-        self.points.iter().any(|point| point.weight != Weight::Asked)
+        self.points.iter().any(|point| point.weight != EventWeight::Asked)
     }
 
     /// People know all of it that there is, by this way.
     pub(super) fn settle(&mut self, way: &str, at: f64) {
         let points = self.points.iter().map(|point| point.key.clone()).collect();
-        self.said.insert(way.to_owned(), Known { points, over: self.ended.is_some(), at });
+        self.said.insert(way.to_owned(), Notified { points, over: self.ended.is_some(), at });
     }
 }

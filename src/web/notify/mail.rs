@@ -1,7 +1,7 @@
 //! Mail: by a mail server, or by this machine's own `sendmail`.
-use super::super::http::Failure;
+use super::super::http::HttpError;
 use super::super::{resolve, trust};
-use super::message::{Importance, Message};
+use super::message::{Importance, Notification};
 use latido_config::{Mail, Security};
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MessageBuilder};
@@ -19,15 +19,16 @@ const PATIENCE: Duration = Duration::from_secs(20);
 ///
 /// # Errors
 /// It was not taken.
-pub(super) async fn send(mail: &Mail, message: &Message) -> Result<(), Failure> {
+pub(super) async fn send(mail: &Mail, message: &Notification) -> Result<(), HttpError> {
     let letter = letter(mail, message)?;
     let Some(server) = &mail.server else { return by_sendmail(&letter).await };
     let transport = transport(mail, server).await?;
     transport.send(letter).await.map(drop).map_err(|error| explain(&error, mail))
 }
 
-fn letter(mail: &Mail, message: &Message) -> Result<lettre::Message, Failure> {
-    let refused = |text: &str| Failure::Refused(format!("`{text}` is no mail address; correct it"));
+fn letter(mail: &Mail, message: &Notification) -> Result<lettre::Message, HttpError> {
+    let refused =
+        |text: &str| HttpError::Refused(format!("`{text}` is no mail address; correct it"));
     let mailbox = |text: &str| text.parse().map(|one| Mailbox::new(None, one));
     let login = mail.login.as_ref().map(|login| login.user.clone());
     // Most servers take mail only from the address that belongs to the name.
@@ -53,7 +54,7 @@ fn letter(mail: &Mail, message: &Message) -> Result<lettre::Message, Failure> {
     }
     let text = format!("{}\n\n{}\n", message.title, message.text);
     let letter = builder.header(ContentType::TEXT_PLAIN).body(text);
-    letter.map_err(|error| Failure::Refused(format!("no mail can be made of it: {error}")))
+    letter.map_err(|error| HttpError::Refused(format!("no mail can be made of it: {error}")))
 }
 
 fn host() -> String {
@@ -64,7 +65,7 @@ fn host() -> String {
 async fn transport(
     mail: &Mail,
     server: &str,
-) -> Result<AsyncSmtpTransport<Tokio1Executor>, Failure> {
+) -> Result<AsyncSmtpTransport<Tokio1Executor>, HttpError> {
     let usual = match mail.security {
         Security::StartTls => 587,
         Security::Tls => 465,
@@ -75,11 +76,11 @@ async fn transport(
         let mut parameters = TlsParameters::builder(host.to_owned());
         if let Some(ca) = &mail.ca {
             let certificate = Certificate::from_pem(ca.text.as_bytes()).map_err(|_| {
-                Failure::Refused(format!("{}: no certificate stands in it", ca.file.display()))
+                HttpError::Refused(format!("{}: no certificate stands in it", ca.file.display()))
             })?;
             parameters = parameters.add_root_certificate(certificate);
         }
-        parameters.build().map_err(|error| Failure::Refused(error.to_string()))
+        parameters.build().map_err(|error| HttpError::Refused(error.to_string()))
     };
     let tls = match mail.security {
         Security::StartTls => Tls::Required(encrypted()?),
@@ -109,7 +110,7 @@ pub(super) fn split(server: &str, usual: u16) -> (&str, u16) {
     (host.trim_start_matches('[').trim_end_matches(']'), port)
 }
 
-fn explain(error: &lettre::transport::smtp::Error, mail: &Mail) -> Failure {
+fn explain(error: &lettre::transport::smtp::Error, mail: &Mail) -> HttpError {
     if let Some(refusal) = trust::refusal(error) {
         return refusal;
     }
@@ -121,22 +122,22 @@ fn explain(error: &lettre::transport::smtp::Error, mail: &Mail) -> Failure {
             Some(file) => format!("look at `user` and at the password in {file}"),
             None => "it wants a name: write `user` and `password_file`".to_owned(),
         };
-        return Failure::Refused(format!("{why}; {cure}"));
+        return HttpError::Refused(format!("{why}; {cure}"));
     }
     if error.is_permanent() {
-        return Failure::Refused(format!("{why}; look at `mail` and `from`"));
+        return HttpError::Refused(format!("{why}; look at `mail` and `from`"));
     }
     if error.is_client() || error.is_tls() {
-        return Failure::Refused(format!("{why}; look at `security` and the port of `server`"));
+        return HttpError::Refused(format!("{why}; look at `security` and the port of `server`"));
     }
-    Failure::Later(format!("{why}; is it reached from this machine?"))
+    HttpError::Later(format!("{why}; is it reached from this machine?"))
 }
 
-async fn by_sendmail(letter: &lettre::Message) -> Result<(), Failure> {
+async fn by_sendmail(letter: &lettre::Message) -> Result<(), HttpError> {
     let Some(program) = Mail::SENDMAIL.iter().find(|path| Path::new(path).exists()) else {
         let why = "this machine has no `sendmail`; install a mail server, or name one: \
                    `server = \"smtp.example.org\"`";
-        return Err(Failure::Refused(why.to_owned()));
+        return Err(HttpError::Refused(why.to_owned()));
     };
     let mut command = Command::new(program);
     // A line with one dot ends nothing.
@@ -157,12 +158,12 @@ mod tests {
     #[test]
     fn no_text_becomes_a_line_of_the_head() {
         let nasty = "web\r\nBcc: all@example.org\r\n\r\n<b>ü";
-        let message = Message {
+        let message = Notification {
             title: super::super::incident::clean(nasty),
             text: nasty.to_owned(),
             cluster: "home".into(),
             id: "1".into(),
-            ..Message::default()
+            ..Notification::default()
         };
         let mail = Mail {
             to: vec!["admin@example.org".into()],

@@ -1,10 +1,10 @@
 //! What people read: a line for the lock screen of a telephone, and the rest.
-use super::book::Book;
-use super::incident::{Incident, Known, Line};
-use super::news::{Part, is_explained};
-use super::scene::Scene;
-use super::ways::Way;
-use super::words::Language;
+use super::channels::NotifyChannel;
+use super::incident::{Incident, IncidentLine, Notified};
+use super::ledger::IncidentLog;
+use super::pending::{IncidentUpdate, is_explained};
+use super::snapshot::Scene;
+use super::texts::NotifyLanguage;
 use latido_config::format_duration;
 use latido_platform::calendar::Calendar;
 use std::time::{Duration, SystemTime};
@@ -40,7 +40,7 @@ impl Importance {
 
 /// A message.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Message {
+pub(super) struct Notification {
     /// One line.
     pub(super) title: String,
     /// The rest.
@@ -57,14 +57,19 @@ pub(super) struct Message {
 
 /// Who tells.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct From<'a> {
+pub(super) struct MessageOrigin<'a> {
     pub(super) cluster: &'a str,
     pub(super) node: &'a str,
 }
 
 /// Puts the news into words.
-pub(super) fn write(parts: &[Part], way: &Way, scene: &Scene, from: From<'_>) -> Message {
-    let language = Language::of(&way.notify.language);
+pub(super) fn write(
+    parts: &[IncidentUpdate],
+    way: &NotifyChannel,
+    scene: &Scene,
+    from: MessageOrigin<'_>,
+) -> Notification {
+    let language = NotifyLanguage::of(&way.notify.language);
     let mut heads: Vec<(Importance, String)> =
         parts.iter().map(|part| headline(part, scene, language)).collect();
     let mut text = Vec::new();
@@ -79,7 +84,7 @@ pub(super) fn write(parts: &[Part], way: &Way, scene: &Scene, from: From<'_>) ->
     let title = language.and_more(&first, heads.len().saturating_sub(1));
     let told_by = language.told_by(from.cluster, from.node);
     let text: String = text.join("\n\n").chars().take(TEXT).collect();
-    Message {
+    Notification {
         title: title.chars().take(TITLE).collect(),
         text: format!("{text}\n\n{told_by}"),
         importance,
@@ -92,7 +97,7 @@ pub(super) fn write(parts: &[Part], way: &Way, scene: &Scene, from: From<'_>) ->
 
 /// Both nodes give the same news the same name: where both tell them after all, a mail server may
 /// see it.
-fn identity(parts: &[Part], way: &Way, scene: &Scene) -> String {
+fn identity(parts: &[IncidentUpdate], way: &NotifyChannel, scene: &Scene) -> String {
     let mut text = way.id.clone();
     let repeat = way.notify.repeat.map_or(f64::INFINITY, |every| every.as_secs_f64());
     for part in parts {
@@ -103,12 +108,12 @@ fn identity(parts: &[Part], way: &Way, scene: &Scene) -> String {
         let (subject, over) = (&incident.subject, incident.ended.is_some());
         text.push_str(&format!("\n{subject} {} {over} {minute} {round}", points.join(" ")));
     }
-    super::ways::digest(&text)
+    super::channels::digest(&text)
 }
 
 /// A test that somebody has asked for.
-pub(super) fn test(way: &Way, from: From<'_>) -> Message {
-    let language = Language::of(&way.notify.language);
+pub(super) fn test(way: &NotifyChannel, from: MessageOrigin<'_>) -> Notification {
+    let language = NotifyLanguage::of(&way.notify.language);
     let node = from.node;
     let title = language.say(format!("a test by {node}"), format!("una prueba de {node}"));
     let text = language.say(
@@ -116,19 +121,23 @@ pub(super) fn test(way: &Way, from: From<'_>) -> Message {
         "Alguien ha llamado a `latido notify test`. No ha pasado nada.",
     );
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    Message {
+    Notification {
         title,
         text: format!("{text}\n\n{}", language.told_by(from.cluster, node)),
         importance: Importance::News,
         cluster: from.cluster.to_owned(),
         node: node.to_owned(),
         subjects: vec!["test".to_owned()],
-        id: format!("test-{}-{}", super::ways::digest(node), now.as_millis()),
+        id: format!("test-{}-{}", super::channels::digest(node), now.as_millis()),
     }
 }
 
 /// The first line about one incident, and how much it matters.
-fn headline(part: &Part, scene: &Scene, language: Language) -> (Importance, String) {
+fn headline(
+    part: &IncidentUpdate,
+    scene: &Scene,
+    language: NotifyLanguage,
+) -> (Importance, String) {
     let incident = &part.incident;
     let (kind, name) = incident.kind();
     let over = incident.ended.is_some();
@@ -157,7 +166,7 @@ fn headline(part: &Part, scene: &Scene, language: Language) -> (Importance, Stri
     (importance, if part.again { language.still(&text) } else { text })
 }
 
-fn node(part: &Part, name: &str, scene: &Scene, language: Language) -> String {
+fn node(part: &IncidentUpdate, name: &str, scene: &Scene, language: NotifyLanguage) -> String {
     let incident = &part.incident;
     let has = |key: &str| incident.points.iter().any(|point| point.key == key);
     let why = match incident.ended {
@@ -191,7 +200,7 @@ fn node(part: &Part, name: &str, scene: &Scene, language: Language) -> String {
     if runs.is_empty() { why } else { format!("{}: {why}", runs.join("; ")) }
 }
 
-fn group(incident: &Incident, name: &str, scene: &Scene, language: Language) -> String {
+fn group(incident: &Incident, name: &str, scene: &Scene, language: NotifyLanguage) -> String {
     let keys = || incident.points.iter().map(|point| point.key.as_str());
     let failed = |key: &str| {
         let (why, node) = key.split_once(':')?;
@@ -223,7 +232,12 @@ fn group(incident: &Incident, name: &str, scene: &Scene, language: Language) -> 
 
 /// What there is to say of one incident: since when, what it has cost, what the nodes have noted,
 /// and how to say that somebody takes care of it.
-fn paragraphs(part: &Part, way: &Way, scene: &Scene, language: Language) -> Vec<String> {
+fn paragraphs(
+    part: &IncidentUpdate,
+    way: &NotifyChannel,
+    scene: &Scene,
+    language: NotifyLanguage,
+) -> Vec<String> {
     let incident = &part.incident;
     let began = scene.clock(incident.began, language);
     let mut facts = vec![match incident.ended {
@@ -232,7 +246,7 @@ fn paragraphs(part: &Part, way: &Way, scene: &Scene, language: Language) -> Vec<
     }];
     let lost = incident.lost.iter().filter(|_| !part.known);
     facts.extend(lost.map(|(group, lost)| language.without_service(group, *lost)));
-    let line = |line: &Line| {
+    let line = |line: &IncidentLine| {
         let said = language.translate(&line.text);
         format!("{} {}: {said}", scene.clock(line.at, language), line.node)
     };
@@ -251,7 +265,7 @@ fn paragraphs(part: &Part, way: &Way, scene: &Scene, language: Language) -> Vec<
 
 impl Scene {
     /// The time of day at this moment, with its date if it was on another day.
-    pub(super) fn clock(&self, at: f64, language: Language) -> String {
+    pub(super) fn clock(&self, at: f64, language: NotifyLanguage) -> String {
         let local = |at: f64| {
             let seconds = Duration::try_from_secs_f64(at + self.wall?).ok()?;
             Calendar::local(SystemTime::UNIX_EPOCH.checked_add(seconds)?)
@@ -269,19 +283,19 @@ impl Scene {
 }
 
 /// What people know once they have read about it.
-pub(super) fn learnt(part: &Part, at: f64) -> Known {
+pub(super) fn learnt(part: &IncidentUpdate, at: f64) -> Notified {
     let incident = &part.incident;
     let points = incident.points.iter().map(|point| point.key.clone()).collect();
-    Known { points, over: incident.ended.is_some(), at }
+    Notified { points, over: incident.ended.is_some(), at }
 }
 
 /// What needs somebody and is not over, each in words. A link that another incident explains is not
 /// among it.
-pub(super) fn summaries<'a>(book: &'a Book, scene: &Scene) -> Vec<(&'a Incident, String)> {
+pub(super) fn summaries<'a>(book: &'a IncidentLog, scene: &Scene) -> Vec<(&'a Incident, String)> {
     let open = |one: &&Incident| one.ended.is_none() && one.matters() && !is_explained(book, one);
     let say = |incident: &'a Incident| {
-        let part = Part { incident: incident.clone(), known: false, again: false };
-        (incident, headline(&part, scene, Language::English).1)
+        let part = IncidentUpdate { incident: incident.clone(), known: false, again: false };
+        (incident, headline(&part, scene, NotifyLanguage::English).1)
     };
     book.incidents.iter().filter(open).map(say).collect()
 }

@@ -2,48 +2,48 @@
 //!
 //! What the nodes note opens and ends *incidents* ([`book`]), which have the same names on all
 //! nodes. For each way to tell people [`news`] says what they do not know yet, and [`turn`] which
-//! node tells them. What they were told the desks tell each other ([`Told`]), and each keeps it on
-//! disk ([`store`]): so people hear of everything once, whichever node dies meanwhile.
-mod book;
+//! node tells them. What they were told the desks tell each other ([`ChannelReport`]), and each
+//! keeps it on disk ([`store`]): so people hear of everything once, whichever node dies meanwhile.
+mod channels;
+mod event_loop;
 mod events;
-mod home;
+mod home_assistant;
 mod incident;
+mod ledger;
 mod mail;
 mod message;
 mod mqtt;
-mod news;
+mod pending;
 mod program;
-mod scene;
+mod sender_election;
+mod snapshot;
 mod store;
 #[cfg(test)]
 mod tests;
-mod turn;
-mod watch;
-mod ways;
+mod texts;
 mod webhook;
-mod words;
 
+pub(super) use event_loop::run;
 pub(super) use incident::clean;
-pub(super) use watch::run;
 
-use super::http::Failure;
-use super::state::Desk;
-use book::Book;
+use super::http::HttpError;
+use super::state::WebState;
+use channels::NotifyChannel;
 use latido_api::history::Record;
 use latido_api::report::Report;
-use latido_api::{Answer, DeskReport, Order, Request};
-use latido_config::Way as Kind;
+use latido_api::{ControlReply, ControlRequest, DeskReport, Order};
+use latido_config::NotifyMethod;
 use latido_platform::calendar::{self, Calendar};
 use latido_platform::thread::lock;
-use message::{From, Message};
-use scene::Scene;
+use ledger::IncidentLog;
+use message::{MessageOrigin, Notification};
+use sender_election::NotifyPeer;
 use serde::{Deserialize, Serialize};
+use snapshot::Scene;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime};
-use turn::Peer;
-use ways::Way;
-use words::Language;
+use texts::NotifyLanguage;
 
 /// Between two tries by a way that does not answer, in seconds; then always the last one.
 const PAUSES: [f64; 5] = [5.0, 10.0, 20.0, 40.0, 60.0];
@@ -55,7 +55,7 @@ const TROUBLE: f64 = 300.0;
 /// What one way has told people; for the other desks.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Told {
+pub(super) struct ChannelReport {
     /// Which way: the same word on all nodes that have it.
     pub(super) way: String,
     /// It is telling somebody at this moment, or is about to.
@@ -63,13 +63,13 @@ pub(super) struct Told {
     /// Its last try has failed.
     pub(super) failing: bool,
     /// What people know by it.
-    pub(super) said: Vec<Said>,
+    pub(super) said: Vec<NotifiedReport>,
 }
 
 /// What people know of one incident. Times are ages: clocks differ.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Said {
+pub(super) struct NotifiedReport {
     /// What it is about, by the same word on all nodes.
     pub(super) subject: String,
     /// So many seconds ago it began.
@@ -83,53 +83,53 @@ pub(super) struct Said {
 }
 
 /// What people were told, and what they have acknowledged.
-pub(super) struct Notices {
-    ways: Vec<Way>,
+pub(super) struct Notifier {
+    ways: Vec<NotifyChannel>,
     cluster: String,
     node: String,
     nodes: Vec<String>,
     place: PathBuf,
     /// The desk's clock: what it read at its start, and when that was.
     clock: (f64, Instant),
-    state: Mutex<State>,
+    state: Mutex<NotifierState>,
 }
 
 #[derive(Default)]
-struct State {
-    book: Book,
+struct NotifierState {
+    book: IncidentLog,
     scene: Scene,
-    peers: Vec<Peer>,
+    peers: Vec<NotifyPeer>,
     /// Somebody has asked for a test of all ways.
     test: bool,
     /// It differs from what is kept on disk.
     changed: bool,
 }
 
-impl Notices {
-    pub(super) fn new(known: &DeskReport) -> Notices {
+impl Notifier {
+    pub(super) fn new(known: &DeskReport) -> Notifier {
         let mut book = store::read(&known.place);
         // What is wrong is said again by whoever finds it.
         book.courses
             .values_mut()
             .for_each(|course| (course.complained, course.next) = (false, 0.0));
-        let ways = Way::all(&known.desk.notify);
+        let ways = NotifyChannel::all(&known.desk.notify);
         book.welcome(&ways.iter().map(|way| way.id.clone()).collect::<Vec<_>>());
         let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         // It never goes back, even if the machine has forgotten the time.
         let start = wall.as_secs_f64().max(book.written);
-        Notices {
+        Notifier {
             ways,
             cluster: known.cluster.clone(),
             node: known.node.clone(),
             nodes: known.nodes.clone(),
             place: known.place.clone(),
             clock: (start, Instant::now()),
-            state: Mutex::new(State { book, ..State::default() }),
+            state: Mutex::new(NotifierState { book, ..NotifierState::default() }),
         }
     }
 
     /// What was told, for the other desks.
-    pub(super) fn told(&self) -> Vec<Told> {
+    pub(super) fn told(&self) -> Vec<ChannelReport> {
         let (state, now) = (lock(&self.state), self.now());
         self.ways.iter().map(|way| state.book.told(&way.id, now)).collect()
     }
@@ -158,30 +158,34 @@ impl Notices {
 
     /// Whether this is the first of the nodes that have this way and whose desks are there: it
     /// speaks for all where one is enough.
-    fn is_first(&self, way: &Way) -> bool {
-        !turn::announces(&self.node, &self.nodes, &lock(&self.state).peers, &way.id)
+    fn is_first(&self, way: &NotifyChannel) -> bool {
+        !sender_election::announces(&self.node, &self.nodes, &lock(&self.state).peers, &way.id)
     }
 
-    fn from(&self) -> From<'_> {
-        From { cluster: &self.cluster, node: &self.node }
+    fn from(&self) -> MessageOrigin<'_> {
+        MessageOrigin { cluster: &self.cluster, node: &self.node }
     }
 
     /// What this way has to tell at this moment, if this node is to tell it.
-    fn due(&self, state: &State, way: &Way) -> Option<Vec<news::Part>> {
+    fn due(
+        &self,
+        state: &NotifierState,
+        way: &NotifyChannel,
+    ) -> Option<Vec<pending::IncidentUpdate>> {
         let now = state.scene.now;
         let course = state.book.courses.get(&way.id);
         if course.is_some_and(|course| now < course.next) {
             return None;
         }
-        let news = news::news(&state.book, way, &state.scene);
+        let news = pending::news(&state.book, way, &state.scene);
         let late = news.due.map(|due| now - due).filter(|late| *late >= 0.0)?;
-        let ours = turn::is_ours(&self.node, &self.nodes, &state.peers, &way.id, late);
+        let ours = sender_election::is_ours(&self.node, &self.nodes, &state.peers, &way.id, late);
         ours.then_some(news.parts)
     }
 
     /// Begins to tell people; whether another desk must hear of that first. `None`: there is
     /// nothing to do.
-    fn begin(&self, way: &Way) -> Option<bool> {
+    fn begin(&self, way: &NotifyChannel) -> Option<bool> {
         let mut state = lock(&self.state);
         let busy = state.book.courses.get(&way.id).is_some_and(|course| course.busy.is_some());
         if busy || self.due(&state, way).is_none() {
@@ -189,11 +193,11 @@ impl Notices {
         }
         let now = state.scene.now;
         state.book.courses.entry(way.id.clone()).or_default().busy = Some(now);
-        Some(turn::announces(&self.node, &self.nodes, &state.peers, &way.id))
+        Some(sender_election::announces(&self.node, &self.nodes, &state.peers, &way.id))
     }
 
     /// What is to be told now, in words; `None`: another desk has told it meanwhile.
-    fn compose(&self, way: &Way) -> Option<(Vec<news::Part>, Message)> {
+    fn compose(&self, way: &NotifyChannel) -> Option<(Vec<pending::IncidentUpdate>, Notification)> {
         let mut state = lock(&self.state);
         self.moment(&mut state.scene);
         let parts = self.due(&state, way);
@@ -206,7 +210,7 @@ impl Notices {
     }
 
     /// People know these things.
-    fn learnt(&self, way: &Way, parts: &[news::Part]) {
+    fn learnt(&self, way: &NotifyChannel, parts: &[pending::IncidentUpdate]) {
         let now = self.now();
         let mut state = lock(&self.state);
         for part in parts {
@@ -217,12 +221,12 @@ impl Notices {
     }
 
     /// Nothing is under way by this way any more.
-    fn done(&self, way: &Way) {
+    fn done(&self, way: &NotifyChannel) {
         lock(&self.state).book.courses.entry(way.id.clone()).or_default().busy = None;
     }
 
     /// Notes how a way has fared. Whoever does not get through for a while is a trouble.
-    async fn fared(&self, desk: &Desk, way: &Way, outcome: Result<(), Failure>) {
+    async fn fared(&self, desk: &WebState, way: &NotifyChannel, outcome: Result<(), HttpError>) {
         let complaint = self.judge(way, outcome);
         desk.changed();
         if let Some((cause, text)) = complaint {
@@ -231,7 +235,11 @@ impl Notices {
     }
 
     /// What has to be said of it: `failing` or `working`, and the words.
-    fn judge(&self, way: &Way, outcome: Result<(), Failure>) -> Option<(&'static str, String)> {
+    fn judge(
+        &self,
+        way: &NotifyChannel,
+        outcome: Result<(), HttpError>,
+    ) -> Option<(&'static str, String)> {
         let now = self.now();
         let mut state = lock(&self.state);
         let state = &mut *state;
@@ -244,7 +252,7 @@ impl Notices {
                 std::mem::take(&mut course.complained)
             }
             Err(failure) => {
-                let refused = matches!(failure, Failure::Refused(_));
+                let refused = matches!(failure, HttpError::Refused(_));
                 let pauses: &[f64] = if refused { &REFUSED_PAUSES } else { &PAUSES };
                 let at = (course.failures as usize).min(pauses.len() - 1);
                 course.failures = course.failures.saturating_add(1);
@@ -272,7 +280,7 @@ impl Notices {
 
 /// Something that needs somebody.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Open {
+pub struct OpenIncident {
     /// Its name: `node:laptop`.
     pub subject: String,
     /// In words.
@@ -284,16 +292,16 @@ pub struct Open {
 }
 
 /// What needs somebody, by what a desk has kept in `place` and by how everything is.
-pub fn open_notices(place: &Path, report: &Report) -> Vec<Open> {
+pub fn open_notices(place: &Path, report: &Report) -> Vec<OpenIncident> {
     let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let mut scene = Scene { now: wall.as_secs_f64(), wall: Some(0.0), ..Scene::default() };
     scene.look(report);
     let book = store::read(place);
     let all = message::summaries(&book, &scene).into_iter();
-    let open = all.map(|(incident, text)| Open {
+    let open = all.map(|(incident, text)| OpenIncident {
         subject: incident.subject.clone(),
         text,
-        since: scene.clock(incident.began, Language::English),
+        since: scene.clock(incident.began, NotifyLanguage::English),
         by: incident.acknowledged.clone(),
     });
     open.collect()
@@ -301,22 +309,25 @@ pub fn open_notices(place: &Path, report: &Report) -> Vec<Open> {
 
 /// How the ways are called in the history and in the log, in the order of the configuration.
 pub fn way_labels(notify: &[latido_config::Notify]) -> Vec<String> {
-    Way::all(notify).into_iter().map(|way| way.label).collect()
+    NotifyChannel::all(notify).into_iter().map(|way| way.label).collect()
 }
 
 /// Notes in the history what has come of telling people, or of serving them.
-pub(super) async fn note(desk: &Desk, cause: &str, text: String) {
+pub(super) async fn note(desk: &WebState, cause: &str, text: String) {
     let cause = Some(cause.to_owned());
     let event = Record::new("notified", "info", incident::clean(&text));
     let event = Some(Record { cause, ..event });
     // Without an engine this process ends, too.
-    let _ = desk.engine.ask::<Answer>(&Request { event, ..Request::of(Order::Note) }).await;
+    let _ = desk
+        .engine
+        .ask::<ControlReply>(&ControlRequest { event, ..ControlRequest::of(Order::Note) })
+        .await;
 }
 
 /// Calls an address as long as the cluster lives.
-async fn ping(desk: std::sync::Arc<Desk>, way: Way, every: Duration) {
+async fn ping(desk: std::sync::Arc<WebState>, way: NotifyChannel, every: Duration) {
     loop {
-        let outcome = way.tell(&Message::default()).await;
+        let outcome = way.tell(&Notification::default()).await;
         // A lost one is made good soon: who watches waits for little more than one.
         let pause = if outcome.is_ok() { every } else { every.min(Duration::from_secs(30)) };
         desk.notices.fared(&desk, &way, outcome).await;
@@ -325,10 +336,14 @@ async fn ping(desk: std::sync::Arc<Desk>, way: Way, every: Duration) {
 }
 
 /// Starts what a way does all the time.
-fn start(desk: &std::sync::Arc<Desk>, way: &Way) {
+fn start(desk: &std::sync::Arc<WebState>, way: &NotifyChannel) {
     match &way.notify.way {
-        Kind::Mqtt(mqtt) => _ = tokio::spawn(mqtt::keep(desk.clone(), way.clone(), mqtt.clone())),
-        Kind::Ping { every, .. } => _ = tokio::spawn(ping(desk.clone(), way.clone(), *every)),
+        NotifyMethod::Mqtt(mqtt) => {
+            _ = tokio::spawn(mqtt::keep(desk.clone(), way.clone(), mqtt.clone()))
+        }
+        NotifyMethod::Ping { every, .. } => {
+            _ = tokio::spawn(ping(desk.clone(), way.clone(), *every))
+        }
         _ => {}
     }
 }

@@ -1,10 +1,10 @@
 //! A broker: messages for people, and the state of the cluster for Home Assistant.
-use super::super::http::Failure;
+use super::super::http::HttpError;
 use super::super::trust;
-use super::home::Topics;
-use super::message::Message;
-use super::ways::Way;
-use crate::state::Desk;
+use super::channels::NotifyChannel;
+use super::home_assistant::Topics;
+use super::message::Notification;
+use crate::state::WebState;
 use latido_config::Mqtt;
 use rumqttc::{
     AsyncClient, ConnectReturnCode, ConnectionError, Event, EventLoop, LastWill, MqttOptions,
@@ -25,7 +25,7 @@ const PACKET: usize = 128 << 10;
 /// The broker notices within one and a half times as long that this node is gone.
 const ALIVE: Duration = Duration::from_secs(10);
 
-fn options(mqtt: &Mqtt, id: &str) -> Result<MqttOptions, Failure> {
+fn options(mqtt: &Mqtt, id: &str) -> Result<MqttOptions, HttpError> {
     let (host, port) = super::mail::split(&mqtt.broker, if mqtt.tls { 8883 } else { 1883 });
     let mut options = MqttOptions::new(id, host, port);
     options.set_keep_alive(ALIVE).set_max_packet_size(PACKET, PACKET);
@@ -39,18 +39,18 @@ fn options(mqtt: &Mqtt, id: &str) -> Result<MqttOptions, Failure> {
     Ok(options)
 }
 
-fn explain(error: &ConnectionError) -> Failure {
+fn explain(error: &ConnectionError) -> HttpError {
     if let Some(refusal) = trust::refusal(error) {
         return refusal;
     }
     match error {
         ConnectionError::ConnectionRefused(
             why @ (ConnectReturnCode::BadUserNamePassword | ConnectReturnCode::NotAuthorized),
-        ) => Failure::Refused(format!(
+        ) => HttpError::Refused(format!(
             "it refuses this client ({why:?}); look at `user` and `password_file`, and at what the \
              broker permits"
         )),
-        error => Failure::Later(format!("{error}; is the broker reached from this machine?")),
+        error => HttpError::Later(format!("{error}; is the broker reached from this machine?")),
     }
 }
 
@@ -58,12 +58,12 @@ fn explain(error: &ConnectionError) -> Failure {
 ///
 /// # Errors
 /// It does not take it.
-pub(super) async fn tell(mqtt: &Mqtt, message: &Message) -> Result<(), Failure> {
+pub(super) async fn tell(mqtt: &Mqtt, message: &Notification) -> Result<(), HttpError> {
     let id = format!("latido-{}", message.id);
     let (client, mut events) = AsyncClient::new(options(mqtt, &id)?, 4);
     let topic = Topics::new(mqtt, &message.cluster).message();
     let text = super::program::json(message).to_string();
-    let lost = |_| Failure::Refused(format!("{topic} is no topic; correct `topic`"));
+    let lost = |_| HttpError::Refused(format!("{topic} is no topic; correct `topic`"));
     loop {
         match events.poll().await.map_err(|error| explain(&error))? {
             Event::Incoming(Packet::ConnAck(_)) => {
@@ -80,10 +80,10 @@ pub(super) async fn tell(mqtt: &Mqtt, message: &Message) -> Result<(), Failure> 
 }
 
 /// Keeps the state of the cluster at the broker for as long as this process lives.
-pub(super) async fn keep(desk: Arc<Desk>, way: Way, mqtt: Mqtt) {
+pub(super) async fn keep(desk: Arc<WebState>, way: NotifyChannel, mqtt: Mqtt) {
     let topics = Topics::new(&mqtt, &desk.known.cluster);
     let available = topics.available(desk.node());
-    let id = format!("latido-{}-{}", super::home::part(&desk.known.cluster), desk.node());
+    let id = format!("latido-{}-{}", super::home_assistant::part(&desk.known.cluster), desk.node());
     let mut options = match options(&mqtt, &id) {
         Ok(options) => options,
         Err(failure) => return desk.notices.fared(&desk, &way, Err(failure)).await,
@@ -131,7 +131,12 @@ pub(super) async fn keep(desk: Arc<Desk>, way: Way, mqtt: Mqtt) {
 }
 
 /// Keeps the connection up. `session` has another number after each new one, and 0 without.
-async fn connect(desk: Arc<Desk>, way: Way, mut events: EventLoop, session: watch::Sender<u64>) {
+async fn connect(
+    desk: Arc<WebState>,
+    way: NotifyChannel,
+    mut events: EventLoop,
+    session: watch::Sender<u64>,
+) {
     let mut count = 0;
     loop {
         match events.poll().await {

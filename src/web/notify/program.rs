@@ -1,8 +1,8 @@
 //! Programs that tell people: those of the configuration, and this machine's `sendmail`. They have
 //! no rights, as the desk has none.
-use super::super::http::Failure;
-use super::message::Message;
-use latido_platform::process::{self, End, Launch};
+use super::super::http::HttpError;
+use super::message::Notification;
+use latido_platform::process::{self, ChildExit, Launch};
 use serde_json::{Value, json};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -13,7 +13,7 @@ const PATIENCE: Duration = Duration::from_secs(25);
 const LOOK: Duration = Duration::from_millis(100);
 
 /// A message for programs.
-pub(super) fn json(message: &Message) -> Value {
+pub(super) fn json(message: &Notification) -> Value {
     json!({
         "title": message.title,
         "text": message.text,
@@ -28,9 +28,9 @@ pub(super) fn json(message: &Message) -> Value {
 ///
 /// # Errors
 /// It could not be run, or did not end with 0.
-pub(super) async fn run(command: &[String], message: &Message) -> Result<(), Failure> {
+pub(super) async fn run(command: &[String], message: &Notification) -> Result<(), HttpError> {
     let Some((program, arguments)) = command.split_first() else {
-        return Err(Failure::Refused("no program is named".to_owned()));
+        return Err(HttpError::Refused("no program is named".to_owned()));
     };
     let mut call = Command::new(program);
     call.args(arguments);
@@ -50,19 +50,19 @@ pub(super) async fn run(command: &[String], message: &Message) -> Result<(), Fai
 ///
 /// # Errors
 /// As [`run`].
-pub(super) async fn feed(command: Command, input: Vec<u8>) -> Result<(), Failure> {
+pub(super) async fn feed(command: Command, input: Vec<u8>) -> Result<(), HttpError> {
     // A thread of its own: the program ends with the thread that has started it.
     let done = tokio::task::spawn_blocking(move || wait(command, &input)).await;
-    done.unwrap_or_else(|error| Err(Failure::Later(error.to_string())))
+    done.unwrap_or_else(|error| Err(HttpError::Later(error.to_string())))
 }
 
-fn wait(command: Command, input: &[u8]) -> Result<(), Failure> {
+fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
     let name = command.get_program().to_string_lossy().into_owned();
     let refused = |error: std::io::Error| {
         let cure = "is it there, and may everybody run it?";
-        Failure::Refused(format!("{name} cannot be run: {error}; {cure}"))
+        HttpError::Refused(format!("{name} cannot be run: {error}; {cure}"))
     };
-    let input = process::file_of(input).map_err(|error| Failure::Later(error.to_string()))?;
+    let input = process::file_of(input).map_err(|error| HttpError::Later(error.to_string()))?;
     let (mut child, pipe) =
         process::spawn_connected(command, input, &Launch::default()).map_err(refused)?;
     let end = Instant::now() + PATIENCE;
@@ -87,17 +87,17 @@ fn wait(command: Command, input: &[u8]) -> Result<(), Failure> {
     let last = super::incident::clean(last.trim());
     let last = if last.is_empty() { last } else { format!(": {last}") };
     match how {
-        Some(End::Exited(0)) => Ok(()),
-        Some(End::Exited(code)) => Err(Failure::Later(format!(
+        Some(ChildExit::Exited(0)) => Ok(()),
+        Some(ChildExit::Exited(code)) => Err(HttpError::Later(format!(
             "{name} ended with exit code {code}{last}; try it by hand, as the user that Latido's \
              desk runs as"
         ))),
-        Some(End::Signalled(signal)) => {
-            Err(Failure::Later(format!("{name} was killed by signal {signal}{last}")))
+        Some(ChildExit::Signalled(signal)) => {
+            Err(HttpError::Later(format!("{name} was killed by signal {signal}{last}")))
         }
         None => {
             child.kill(Duration::ZERO);
-            Err(Failure::Later(format!("{name} was not done after 25 s and was killed{last}")))
+            Err(HttpError::Later(format!("{name} was not done after 25 s and was killed{last}")))
         }
     }
 }

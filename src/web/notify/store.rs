@@ -1,6 +1,6 @@
 //! Keeps on disk what must not be forgotten when this process, or the machine, is started anew.
-use super::book::Book;
-use latido_config::{Outlives, replace_file};
+use super::ledger::IncidentLog;
+use latido_config::{Durability, replace_file};
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ pub(super) fn file(place: &Path) -> PathBuf {
 }
 
 /// What was kept; nothing if it cannot be read.
-pub(super) fn read(place: &Path) -> Book {
+pub(super) fn read(place: &Path) -> IncidentLog {
     let mut text = Vec::new();
     let file = File::open(file(place)).map(|file| file.take(LARGEST));
     let read = file.and_then(|mut file| file.read_to_end(&mut text));
@@ -25,6 +25,6 @@ pub(super) fn read(place: &Path) -> Book {
 ///
 /// # Errors
 /// It cannot be written; what was kept before still is.
-pub(super) fn write(place: &Path, book: &Book) -> io::Result<()> {
-    replace_file(&file(place), &serde_json::to_vec(book)?, 0o600, Outlives::PowerCut)
+pub(super) fn write(place: &Path, book: &IncidentLog) -> io::Result<()> {
+    replace_file(&file(place), &serde_json::to_vec(book)?, 0o600, Durability::PowerCut)
 }

@@ -1,15 +1,15 @@
 //! Two desks and a clock that the test turns: who tells what, and how often.
-use super::super::http::Failure;
-use super::book::Book;
-use super::message::{self, From, Importance, Message, write};
-use super::news::news;
-use super::scene::{Scene, Service};
-use super::turn::{self, Peer};
-use super::ways::Way;
-use super::{Notices, State};
+use super::super::http::HttpError;
+use super::channels::NotifyChannel;
+use super::ledger::IncidentLog;
+use super::message::{self, Importance, MessageOrigin, Notification, write};
+use super::pending::news;
+use super::sender_election::{self, NotifyPeer};
+use super::snapshot::{Scene, Service};
+use super::{Notifier, NotifierState};
 use latido_api::DeskReport;
-use latido_api::history::{Record, Term};
-use latido_config::{Desk as Wanted, Notify, Way as Kind};
+use latido_api::history::{Record, RecordTerm};
+use latido_config::{Notify, NotifyMethod, WebConfig};
 use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -19,7 +19,7 @@ const STEP: f64 = 0.2;
 
 fn notify() -> Notify {
     Notify {
-        way: Kind::Exec { command: vec!["/bin/true".into()] },
+        way: NotifyMethod::Exec { command: vec!["/bin/true".into()] },
         events: Vec::new(),
         groups: Vec::new(),
         gather: Duration::from_secs(5),
@@ -39,30 +39,30 @@ struct Pair {
 }
 
 struct Desk {
-    notices: Notices,
+    notices: Notifier,
     /// Its machine has power.
     on: bool,
     /// People are reached from there.
     online: bool,
     /// The other desk hears it.
     heard: bool,
-    told: Vec<(f64, Message)>,
+    told: Vec<(f64, Notification)>,
     /// A message that is under way until this moment.
-    under_way: Option<(f64, Vec<super::news::Part>, Message)>,
+    under_way: Option<(f64, Vec<super::pending::IncidentUpdate>, Notification)>,
 }
 
 const NAMES: [&str; 2] = ["pi", "laptop"];
 
-fn notices(node: &str, notify: &[Notify], place: PathBuf) -> Notices {
+fn notices(node: &str, notify: &[Notify], place: PathBuf) -> Notifier {
     let known = DeskReport {
         cluster: "home".into(),
         node: node.into(),
         nodes: NAMES.map(str::to_owned).to_vec(),
-        desk: Wanted { notify: notify.to_vec(), ..Wanted::default() },
+        desk: WebConfig { notify: notify.to_vec(), ..WebConfig::default() },
         place,
         ..DeskReport::default()
     };
-    Notices { clock: (0.0, Instant::now()), ..Notices::new(&known) }
+    Notifier { clock: (0.0, Instant::now()), ..Notifier::new(&known) }
 }
 
 impl Pair {
@@ -98,7 +98,7 @@ impl Pair {
         let of = |event: &str| Record {
             group: event.contains("over").then(|| "web".to_owned()),
             peer: Some("laptop".into()),
-            term: Some(Term { count: term, node: "pi".into() }),
+            term: Some(RecordTerm { count: term, node: "pi".into() }),
             ..Record::new(event, "notice", format!("{event} {term}"))
         };
         self.groups[0].runs = false;
@@ -136,7 +136,7 @@ impl Pair {
         let there = other.on && other.heard;
         let way = self.desks[index].notices.ways[0].clone();
         let told = other.notices.state.lock().expect("free").book.told(&way.id, self.now);
-        let peer = Peer { name: NAMES[1 - index].into(), there, told: vec![told], ago: 0.0 };
+        let peer = NotifyPeer { name: NAMES[1 - index].into(), there, told: vec![told], ago: 0.0 };
         let (now, groups) = (self.now, self.groups.clone());
         let desk = &mut self.desks[index];
         let mut state = desk.notices.state.lock().expect("free");
@@ -151,7 +151,7 @@ impl Pair {
         if let Some((end, parts, message)) = desk.under_way.take_if(|(end, ..)| *end <= now) {
             let outcome = match desk.online {
                 true => Ok(()),
-                false => Err(Failure::Later("cut".into())),
+                false => Err(HttpError::Later("cut".into())),
             };
             if desk.online {
                 desk.told.push((end, message));
@@ -173,14 +173,15 @@ impl Pair {
     }
 
     fn titles(&self) -> Vec<&str> {
-        let mut all: Vec<&(f64, Message)> = self.desks.iter().flat_map(|desk| &desk.told).collect();
+        let mut all: Vec<&(f64, Notification)> =
+            self.desks.iter().flat_map(|desk| &desk.told).collect();
         all.sort_by(|a, b| a.0.total_cmp(&b.0));
         all.into_iter().map(|(_, message)| message.title.as_str()).collect()
     }
 }
 
 impl Desk {
-    fn judge(&self, way: &Way, outcome: Result<(), Failure>, now: f64) {
+    fn judge(&self, way: &NotifyChannel, outcome: Result<(), HttpError>, now: f64) {
         let failed = outcome.is_err();
         self.notices.done(way);
         self.notices.judge(way, outcome);
@@ -330,8 +331,8 @@ fn what_is_over_before_anybody_was_told_disturbs_nobody() {
 
 #[test]
 fn in_quiet_hours_only_what_is_urgent_is_told() {
-    let way = Way::all(&[Notify { quiet: Some((1320, 420)), ..notify() }]).remove(0);
-    let mut book = Book::default();
+    let way = NotifyChannel::all(&[Notify { quiet: Some((1320, 420)), ..notify() }]).remove(0);
+    let mut book = IncidentLog::default();
     let peer = Some("laptop".to_owned());
     let dead = Record { node: "pi".into(), peer, ..Record::new("node-dead", "error", "silent") };
     book.take(&dead, (1000.0, 1000.0), "pi", &[]);
@@ -348,7 +349,7 @@ fn in_quiet_hours_only_what_is_urgent_is_told() {
 
 #[test]
 fn people_read_it_in_their_language() {
-    let way = Way::all(&[Notify { language: "es".into(), ..notify() }]).remove(0);
+    let way = NotifyChannel::all(&[Notify { language: "es".into(), ..notify() }]).remove(0);
     let mut pair = Pair::new(&notify());
     pair.takeover(4);
     pair.pass(6.0);
@@ -356,7 +357,7 @@ fn people_read_it_in_their_language() {
     let mut book = state.book.clone();
     book.incidents.iter_mut().for_each(|incident| incident.said.clear());
     let parts = news(&book, &way, &state.scene).parts;
-    let message = write(&parts, &way, &state.scene, From { cluster: "home", node: "pi" });
+    let message = write(&parts, &way, &state.scene, MessageOrigin { cluster: "home", node: "pi" });
     assert_eq!(message.title, "web funciona ahora en pi: laptop ha caído");
 }
 
@@ -375,20 +376,20 @@ fn a_restart_forgets_nothing() {
     std::fs::write(super::store::file(&place), b"{\"incidents\": [{}").expect("written");
     let broken = notices("pi", &[notify()], place.clone());
     std::fs::remove_dir_all(&place).expect("removed");
-    let state = Mutex::new(State {
+    let state = Mutex::new(NotifierState {
         scene: Scene { now: pair.now, ..Scene::default() },
-        ..State::default()
+        ..NotifierState::default()
     });
     let mut state = state.into_inner().expect("free");
     state.book = again.state.lock().expect("free").book.clone();
     assert!(again.due(&state, &again.ways[0]).is_some(), "it is still to be told");
     assert!(broken.state.lock().expect("free").book.incidents.is_empty());
-    assert!(!turn::announces("pi", &NAMES.map(str::to_owned), &[], "w"));
+    assert!(!sender_election::announces("pi", &NAMES.map(str::to_owned), &[], "w"));
 }
 
 #[test]
 fn a_node_that_comes_back_does_not_tell_what_the_other_has_told() {
-    let way = Way::all(&[notify()]).remove(0);
+    let way = NotifyChannel::all(&[notify()]).remove(0);
     let of = |node: &str, number, event: &str| Record {
         node: node.into(),
         number,
@@ -397,13 +398,13 @@ fn a_node_that_comes_back_does_not_tell_what_the_other_has_told() {
         ..Record::new(event, "notice", event)
     };
     // `laptop` has told that `pi` is dead, 100 seconds ago, and that it is back.
-    let mut told = Book::default();
+    let mut told = IncidentLog::default();
     told.take(&of("laptop", 1, "node-dead"), (900.0, 900.0), "laptop", &[]);
     told.take(&of("laptop", 2, "takeover"), (901.0, 901.0), "laptop", &[]);
     told.take(&of("laptop", 3, "node-alive"), (990.0, 990.0), "laptop", &[]);
     told.incidents.iter_mut().for_each(|incident| incident.settle(&way.id, 996.0));
     // `pi` has noted its own start before it hears of all that.
-    let mut book = Book::default();
+    let mut book = IncidentLog::default();
     book.take(&of("pi", 9, "started"), (980.0, 980.0), "pi", &[]);
     for (number, event, at) in
         [(1, "node-dead", 900.0), (2, "takeover", 901.0), (3, "node-alive", 990.0)]
@@ -479,7 +480,7 @@ fn a_node_that_comes_and_goes_is_told_ever_more_seldom_and_costs_no_memory() {
 
 #[test]
 fn what_the_engine_knows_to_be_over_does_not_stay_open() {
-    let mut book = Book::default();
+    let mut book = IncidentLog::default();
     for (subject, event) in [("laptop", "node-dead"), ("old", "node-dead"), ("mini", "node-dead")] {
         let peer = Some(subject.to_owned());
         let record = Record { node: "pi".into(), peer, ..Record::new(event, "error", subject) };
@@ -489,8 +490,8 @@ fn what_the_engine_knows_to_be_over_does_not_stay_open() {
     let nodes = [node("pi", "alive"), node("laptop", "alive"), node("mini", "dead")];
     let report = serde_json::from_value(serde_json::json!({ "node": "pi", "nodes": nodes }));
     let report = report.expect("a report");
-    let facts = super::scene::Facts(&report);
-    let open = |book: &Book| {
+    let facts = super::snapshot::Facts(&report);
+    let open = |book: &IncidentLog| {
         let open = book.incidents.iter().filter(|one| one.ended.is_none());
         open.map(|one| one.subject.clone()).collect::<Vec<_>>()
     };
@@ -503,7 +504,8 @@ fn what_the_engine_knows_to_be_over_does_not_stay_open() {
 #[test]
 fn what_happened_long_before_anybody_wanted_to_be_told_is_no_news() {
     let desk = notices("pi", &[notify()], "/nonexistent".into());
-    let mut state = State { scene: Scene { now: 1e9, ..Scene::default() }, ..State::default() };
+    let mut state =
+        NotifierState { scene: Scene { now: 1e9, ..Scene::default() }, ..NotifierState::default() };
     let wall = std::time::SystemTime::now().duration_since(std::time::SystemTime::UNIX_EPOCH);
     let wall = wall.expect("after 1970").as_secs_f64();
     let old = |number: u64, ago: f64| Record {
@@ -512,7 +514,7 @@ fn what_happened_long_before_anybody_wanted_to_be_told_is_no_news() {
         time: if ago > 0.0 { wall - ago } else { 0.0 },
         peer: Some("pi".into()),
         group: Some("web".into()),
-        term: Some(Term { count: number as u32, node: "laptop".into() }),
+        term: Some(RecordTerm { count: number as u32, node: "laptop".into() }),
         ..Record::new("takeover", "notice", "taken")
     };
     // The history comes in several parts; of some of it nobody knows when it was.
@@ -529,7 +531,7 @@ fn what_happened_long_before_anybody_wanted_to_be_told_is_no_news() {
 
 #[test]
 fn a_new_way_tells_of_what_lasts_and_not_of_the_past() {
-    let mut book = Book::default();
+    let mut book = IncidentLog::default();
     let of = |event: &str, peer: &str| Record {
         node: "pi".into(),
         peer: Some(peer.into()),
@@ -540,7 +542,7 @@ fn a_new_way_tells_of_what_lasts_and_not_of_the_past() {
         book.take(&record, (1000.0, 1000.0), "pi", &[]);
     }
     book.incidents[0].ended = Some(1001.0);
-    let way = Way::all(&[notify()]).remove(0);
+    let way = NotifyChannel::all(&[notify()]).remove(0);
     book.welcome(std::slice::from_ref(&way.id));
     let told = news(&book, &way, &Scene { now: 1100.0, ..Scene::default() });
     let told: Vec<&str> = told.parts.iter().map(|part| part.incident.subject.as_str()).collect();

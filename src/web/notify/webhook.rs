@@ -1,7 +1,7 @@
 //! What web servers want to have: ready-made requests for those that many people use, and a text of
 //! one's own for all others.
-use super::super::http::{self, Call, Failure};
-use super::message::{Importance, Message};
+use super::super::http::{self, HttpCall, HttpError};
+use super::message::{Importance, Notification};
 use latido_config::Webhook;
 use serde_json::{Value, json};
 
@@ -17,18 +17,18 @@ const LONGEST: usize = 20_000;
 ///
 /// # Errors
 /// The server does not take it.
-pub(super) async fn call(hook: &Webhook, message: &Message) -> Result<(), Failure> {
+pub(super) async fn call(hook: &Webhook, message: &Notification) -> Result<(), HttpError> {
     http::send(&request(hook, message)?, &hook.ca).await
 }
 
 /// What is sent.
-fn request(hook: &Webhook, message: &Message) -> Result<Call, Failure> {
+fn request(hook: &Webhook, message: &Notification) -> Result<HttpCall, HttpError> {
     let secret = hook.secret.as_ref().map(|secret| secret.text.as_str()).unwrap_or_default();
     if let Some(file) = hook.secret.as_ref().filter(|secret| secret.text.is_empty()) {
         let why = format!("no secret stands in {}; write it there", file.file.display());
-        return Err(Failure::Refused(why));
+        return Err(HttpError::Refused(why));
     }
-    let fill = Fill { message, secret };
+    let fill = TemplateVars { message, secret };
     let url = fill.put(&hook.url, &in_url);
     let mut head: Vec<(String, String)> = hook
         .headers
@@ -54,7 +54,7 @@ fn request(hook: &Webhook, message: &Message) -> Result<Call, Failure> {
     });
     head.extend(token.map(|(name, value)| (name.to_owned(), value)));
     head.extend((!typed).then(|| ("Content-Type".to_owned(), content.to_owned())));
-    Ok(Call { url, head, body: Some(body), ..Call::default() })
+    Ok(HttpCall { url, head, body: Some(body), ..HttpCall::default() })
 }
 
 const JSON: &str = "application/json";
@@ -63,9 +63,9 @@ const JSON: &str = "application/json";
 fn ready_made(
     template: &str,
     url: String,
-    message: &Message,
+    message: &Notification,
 ) -> Result<(String, String, &'static str), String> {
-    let Message { title, importance, .. } = message;
+    let Notification { title, importance, .. } = message;
     let text = |most: usize| cut(&message.text, most);
     let (url, body) = match template {
         "ntfy" => {
@@ -121,7 +121,7 @@ fn ready_made(
 }
 
 /// A template of one's own. JSON stays JSON whatever is put into it, and so do forms.
-fn own(template: &str, fill: &Fill<'_>, is_form: bool) -> (String, &'static str) {
+fn own(template: &str, fill: &TemplateVars<'_>, is_form: bool) -> (String, &'static str) {
     if let Ok(mut value) = serde_json::from_str::<Value>(template) {
         fill.put_into(&mut value);
         return (value.to_string(), JSON);
@@ -133,12 +133,12 @@ fn own(template: &str, fill: &Fill<'_>, is_form: bool) -> (String, &'static str)
 }
 
 /// What can stand in a template.
-struct Fill<'a> {
-    message: &'a Message,
+struct TemplateVars<'a> {
+    message: &'a Notification,
     secret: &'a str,
 }
 
-impl Fill<'_> {
+impl TemplateVars<'_> {
     fn value(&self, name: &str) -> Option<String> {
         let message = self.message;
         Some(match name {
@@ -211,13 +211,13 @@ fn cut(text: &str, most: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_config::Enclosed;
+    use latido_config::InlinedFile;
 
     /// What a script or a name may say.
     const NASTY: &str = "a\"b\\ <!channel> @everyone {secret} 100% & ü\r\nX-Evil: 1";
 
-    fn message() -> Message {
-        Message {
+    fn message() -> Notification {
+        Notification {
             title: NASTY.to_owned(),
             text: format!("{NASTY}\nsecond line"),
             importance: Importance::Urgent,
@@ -264,7 +264,7 @@ mod tests {
     #[test]
     fn a_secret_goes_where_its_server_looks_for_it() {
         let secret = |hook| {
-            let secret = Enclosed { file: "/etc/latido/x".into(), text: "12:a/b".into() };
+            let secret = InlinedFile { file: "/etc/latido/x".into(), text: "12:a/b".into() };
             Webhook { secret: Some(secret), ..hook }
         };
         let telegram = "https://api.telegram.org/bot{secret}/sendMessage?chat_id=-100&x=1";

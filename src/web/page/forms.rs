@@ -1,7 +1,7 @@
 //! What people can do on the page once they have logged in, and the question before it is done.
 use super::html::Html;
 use super::labels::{Label, list};
-use super::serving::{self, Serving};
+use super::serving::{self, GroupView};
 use super::times;
 use crate::view::View;
 use latido_api::report::Report;
@@ -11,7 +11,7 @@ const MINUTES: [u32; 4] = [30, 60, 240, 1440];
 
 /// What somebody wants to be done: the fields of the form, empty where there is none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Action {
+pub(crate) struct FormAction {
     /// `do`: takeover, standby, failback, maintenance or acknowledge.
     pub(crate) what: String,
     /// `group`: all of them, if it is empty.
@@ -26,7 +26,7 @@ pub(crate) struct Action {
     pub(crate) subject: String,
 }
 
-impl Action {
+impl FormAction {
     /// The fields as a form has them, without those that are empty.
     fn fields(&self) -> impl Iterator<Item = (&'static str, &str)> {
         let all = [
@@ -42,14 +42,14 @@ impl Action {
 }
 
 /// Something about a group or a node. `node` is left out where it is the one that serves the page.
-fn action(view: &View, what: &str, group: &str, node: &str) -> Action {
+fn action(view: &View, what: &str, group: &str, node: &str) -> FormAction {
     let node = if node == view.node { "" } else { node };
     let [what, group, node] = [what, group, node].map(str::to_owned);
-    Action { what, group, node, ..Action::default() }
+    FormAction { what, group, node, ..FormAction::default() }
 }
 
 /// Begins a form that asks for this; what stands within it follows.
-fn form(html: &mut Html, view: &View, to: &'static str, action: &Action) {
+fn form(html: &mut Html, view: &View, to: &'static str, action: &FormAction) {
     let to = format!("{to}?lang={}", html.language.code());
     html.raw("<form method=post").attribute("action", &to).raw(">");
     html.hidden("token", &view.token);
@@ -58,13 +58,13 @@ fn form(html: &mut Html, view: &View, to: &'static str, action: &Action) {
     }
 }
 
-fn button(html: &mut Html, view: &View, to: &'static str, action: &Action, text: &str) {
+fn button(html: &mut Html, view: &View, to: &'static str, action: &FormAction, text: &str) {
     form(html, view, to, action);
     html.raw("<button>").text(text).raw("</button></form>");
 }
 
 /// Where a group can go.
-pub(super) fn of_group(html: &mut Html, view: &View, serving: &Serving) {
+pub(super) fn of_group(html: &mut Html, view: &View, serving: &GroupView) {
     if view.user.is_none() || serving.group.stopped_by_hand {
         return;
     }
@@ -112,7 +112,7 @@ pub(super) fn of_nodes(html: &mut Html, view: &View) {
 fn maintenance(html: &mut Html, view: &View, report: &Report) {
     let on = report.maintenance.is_some();
     let state = if on { "off" } else { "on" }.to_owned();
-    let action = Action { state, ..action(view, "maintenance", "", &report.node) };
+    let action = FormAction { state, ..action(view, "maintenance", "", &report.node) };
     if on {
         let text = Label::EndMaintenance.of(html.language);
         button(html, view, "/do", &action, text);
@@ -140,7 +140,7 @@ pub(super) fn open(html: &mut Html, view: &View) {
         if view.user.is_some() {
             html.raw(" ");
             let subject = subject.clone();
-            let action = Action { subject, ..action(view, "acknowledge", "", "") };
+            let action = FormAction { subject, ..action(view, "acknowledge", "", "") };
             button(html, view, "/do", &action, Label::Acknowledge.of(html.language));
         }
         html.raw("</li>");
@@ -149,7 +149,7 @@ pub(super) fn open(html: &mut Html, view: &View) {
 }
 
 /// The question: what will happen, and the button that does it.
-pub(super) fn confirm(html: &mut Html, view: &View, action: &Action) {
+pub(super) fn confirm(html: &mut Html, view: &View, action: &FormAction) {
     let groups = serving::all(view);
     let (title, text) = question(html, view, action, &groups);
     html.raw("<h1>").text(&title).raw("</h1>");
@@ -163,7 +163,12 @@ pub(super) fn confirm(html: &mut Html, view: &View, action: &Action) {
     html.raw("</div>");
 }
 
-fn question(html: &Html, view: &View, action: &Action, groups: &[Serving]) -> (String, String) {
+fn question(
+    html: &Html,
+    view: &View,
+    action: &FormAction,
+    groups: &[GroupView],
+) -> (String, String) {
     let language = html.language;
     let say = |label: Label, with: &[&str]| label.with(language, with);
     let node = if action.node.is_empty() { &view.node } else { &action.node };
@@ -207,7 +212,7 @@ fn question(html: &Html, view: &View, action: &Action, groups: &[Serving]) -> (S
 }
 
 /// How long clients waited when the group was moved last.
-fn last_move(serving: &Serving) -> Option<f64> {
+fn last_move(serving: &GroupView) -> Option<f64> {
     let moved = ["hand-over", "handed-over", "connected"];
     let all = &serving.past?.whole.outages;
     let mut ended = all.iter().rev().filter(|outage| !outage.lasts);

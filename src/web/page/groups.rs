@@ -1,14 +1,14 @@
 //! The groups: who serves each, since when, and what it consists of.
 use super::html::Html;
 use super::labels::Label;
-use super::serving::Serving;
+use super::serving::GroupView;
 use super::{forms, times};
 use crate::view::View;
 use latido_api::report::ResourceReport;
-use latido_api::words::ResourceState;
+use latido_api::states::ResourceState;
 use latido_core::io::Phase;
 
-pub(super) fn write(html: &mut Html, view: &View, groups: &[Serving]) {
+pub(super) fn write(html: &mut Html, view: &View, groups: &[GroupView]) {
     html.raw("<section class=services><h2>").label(Label::Services).raw("</h2>");
     if groups.is_empty() {
         html.raw("<p>").label(Label::NoServices).raw("</p>");
@@ -25,13 +25,13 @@ pub(super) fn write(html: &mut Html, view: &View, groups: &[Serving]) {
     html.raw("</section>");
 }
 
-fn is_troubled(serving: &Serving) -> bool {
+fn is_troubled(serving: &GroupView) -> bool {
     let rests = serving.is_up() || serving.is_moving() || serving.group.stopped_by_hand;
     !rests || serving.is_twice() || serving.failed().next().is_some()
 }
 
 /// `web on pi`, and since when.
-fn heading(html: &mut Html, serving: &Serving) {
+fn heading(html: &mut Html, serving: &GroupView) {
     html.raw("<h3>").text(&serving.group.name).raw(" <span>");
     match &serving.nodes[..] {
         [] if serving.group.stopped_by_hand => html.label(Label::ByHand),
@@ -50,7 +50,7 @@ pub(super) fn since(html: &mut Html, at: f64, now: f64) {
 
 /// What it consists of, in one line that unfolds to what is known of each part. What does not work
 /// has a line of its own.
-fn parts(html: &mut Html, view: &View, serving: &Serving, number: usize) {
+fn parts(html: &mut Html, view: &View, serving: &GroupView, number: usize) {
     let known = |one: &&ResourceReport| !one.watched_by.is_empty() || !one.checks.is_empty();
     let unfolds = serving.resources.iter().any(|one| known(&one));
     if unfolds {
@@ -79,7 +79,7 @@ fn parts(html: &mut Html, view: &View, serving: &Serving, number: usize) {
 }
 
 /// Since when, and the names.
-fn summary(html: &mut Html, view: &View, serving: &Serving) {
+fn summary(html: &mut Html, view: &View, serving: &GroupView) {
     let phase = match serving.phase {
         Phase::Starting => Some(Label::IsStarting),
         Phase::Stopping => Some(Label::IsStopping),

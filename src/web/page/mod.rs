@@ -6,8 +6,8 @@
 //! The server sends [`part`] over `/follow` as the event `page` whenever it has changed, and the
 //! event `alive` each second: a browser does not notice when the node behind an address loses its
 //! power, and waits for silence.
+mod availability;
 mod conditions;
-mod days;
 mod events;
 mod forms;
 mod groups;
@@ -20,15 +20,15 @@ mod times;
 mod verdict;
 mod watches;
 
-pub(super) use forms::Action;
+pub(super) use forms::FormAction;
 pub(super) use samples::pages as sample_pages;
 
-pub(super) use watches::{Filter, Watched};
+pub(super) use watches::{WatchFilter, WatchesPage};
 
 use super::view::View;
 use html::Html;
 use labels::Label;
-use verdict::Verdict;
+use verdict::Headline;
 
 /// `/style.css`
 pub(super) const STYLE: &str = include_str!("page.css");
@@ -76,7 +76,7 @@ impl Language {
 /// The whole page.
 pub(super) fn whole(view: &View, language: Language) -> String {
     let groups = serving::all(view);
-    let verdict = Verdict::of(view, &groups, language);
+    let verdict = Headline::of(view, &groups, language);
     let mut html = following(view, language, (&verdict.title(view, language), verdict.mood));
     html.raw(">");
     content(&mut html, view, &groups, &verdict);
@@ -85,7 +85,11 @@ pub(super) fn whole(view: &View, language: Language) -> String {
 }
 
 /// A page that follows by itself, up to the attributes of its `<main>`.
-fn following(view: &View, language: Language, (title, mood): (&str, verdict::Mood)) -> Html {
+fn following(
+    view: &View,
+    language: Language,
+    (title, mood): (&str, verdict::OverallHealth),
+) -> Html {
     let mut html = head(language, title, mood.icon(), true);
     html.raw("<p id=lost role=status").attribute("data-text", Label::Lost.of(language));
     html.raw("></p><p id=news class=sr role=status></p><noscript><p class=still>");
@@ -98,14 +102,14 @@ fn following(view: &View, language: Language, (title, mood): (&str, verdict::Moo
 /// What changes: the content of `<main>`. Its first heading tells the window's title.
 pub(super) fn part(view: &View, language: Language) -> String {
     let groups = serving::all(view);
-    let verdict = Verdict::of(view, &groups, language);
+    let verdict = Headline::of(view, &groups, language);
     let mut html = Html::new(language);
     content(&mut html, view, &groups, &verdict);
     html.finish()
 }
 
 /// The question before something is moved.
-pub(super) fn confirm(view: &View, language: Language, action: &Action) -> String {
+pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> String {
     single(language, &view.cluster, |html| forms::confirm(html, view, action))
 }
 
@@ -126,7 +130,7 @@ pub(super) fn message(language: Language, title: &str, text: &str) -> String {
 
 /// A page that says one thing.
 fn single(language: Language, title: &str, write: impl FnOnce(&mut Html)) -> String {
-    let mut html = head(language, title, verdict::Mood::Well.icon(), false);
+    let mut html = head(language, title, verdict::OverallHealth::Well.icon(), false);
     html.raw("<main class=single>");
     write(&mut html);
     html.raw("</main></html>");
@@ -153,7 +157,7 @@ fn way_back(html: &mut Html, label: Label) {
     html.raw("<a").attribute("href", &address).raw(">").label(label).raw("</a>");
 }
 
-fn content(html: &mut Html, view: &View, groups: &[serving::Serving], verdict: &Verdict) {
+fn content(html: &mut Html, view: &View, groups: &[serving::GroupView], verdict: &Headline) {
     top(html, view, "/");
     verdict::write(html, view, groups, verdict);
     html.raw("<div class=now>");
@@ -165,7 +169,7 @@ fn content(html: &mut Html, view: &View, groups: &[serving::Serving], verdict: &
     watches::link(html, view);
     html.raw("</div><div class=before>");
     events::write(html, view);
-    days::write(html, view);
+    availability::write(html, view);
     html.raw("</div>");
 }
 

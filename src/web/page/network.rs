@@ -10,14 +10,14 @@ use super::forms;
 use super::groups::since;
 use super::html::Html;
 use super::labels::{Label, list};
-use super::serving::{Serving, is_cut_off, reports};
+use super::serving::{GroupView, is_cut_off, reports};
 use crate::view::View;
 use latido_api::report::{NodeReport, Report};
 use latido_core::io::{LinkState, NodeState};
 
 /// Where a node stands on a link.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Contact {
+enum LinkContact {
     Works,
     OneWay,
     Silent,
@@ -25,7 +25,7 @@ enum Contact {
     Unknown,
 }
 
-pub(super) fn write(html: &mut Html, view: &View, groups: &[Serving], status: &Report) {
+pub(super) fn write(html: &mut Html, view: &View, groups: &[GroupView], status: &Report) {
     html.raw("<section class=network><h2>").label(Label::Nodes).raw("</h2><table>");
     for node in &status.nodes {
         row(html, view, groups, status, node, false);
@@ -50,7 +50,7 @@ pub(super) fn write(html: &mut Html, view: &View, groups: &[Serving], status: &R
 fn row(
     html: &mut Html,
     view: &View,
-    groups: &[Serving],
+    groups: &[GroupView],
     status: &Report,
     node: &NodeReport,
     witness: bool,
@@ -59,10 +59,10 @@ fn row(
     for (number, link) in status.links.iter().enumerate() {
         let contact = contact(view, status, node, number, witness);
         let (cell, label) = match contact {
-            Contact::Works => ("<td class=up>", Label::Works),
-            Contact::OneWay => ("<td class=half>", Label::OneWay),
-            Contact::Silent => ("<td class=down>", Label::IsSilent),
-            Contact::Unknown => ("<td class=pass>", Label::NotKnown),
+            LinkContact::Works => ("<td class=up>", Label::Works),
+            LinkContact::OneWay => ("<td class=half>", Label::OneWay),
+            LinkContact::Silent => ("<td class=down>", Label::IsSilent),
+            LinkContact::Unknown => ("<td class=pass>", Label::NotKnown),
         };
         html.raw(cell).raw("<span class=sr>").text(&link.name).raw(": ").label(label);
         html.raw("</span>");
@@ -72,29 +72,29 @@ fn row(
     html.raw("</span>");
 }
 
-fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bool) -> Contact {
-    let Some(own) = status.links.get(link) else { return Contact::Unknown };
+fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bool) -> LinkContact {
+    let Some(own) = status.links.get(link) else { return LinkContact::Unknown };
     if node.me {
-        return if own.up { Contact::Works } else { Contact::Silent };
+        return if own.up { LinkContact::Works } else { LinkContact::Silent };
     }
     let said = reports(view).map(|(report, _)| report).find(|report| report.node == node.name);
     if said.and_then(|report| report.links.get(link)).is_some_and(|link| !link.up) {
-        return Contact::Silent;
+        return LinkContact::Silent;
     }
     let Some(known) = node.links.get(link).filter(|known| own.up && !known.fresh) else {
-        return Contact::Unknown;
+        return LinkContact::Unknown;
     };
     match known.state.known() {
-        Some(LinkState::Up) => Contact::Works,
+        Some(LinkState::Up) => LinkContact::Works,
         // A witness hears a node on any of its links.
-        _ if far && node.is_heard() => Contact::Unknown,
-        Some(LinkState::OneWay) => Contact::OneWay,
-        Some(LinkState::Down) => Contact::Silent,
-        None => Contact::Unknown,
+        _ if far && node.is_heard() => LinkContact::Unknown,
+        Some(LinkState::OneWay) => LinkContact::OneWay,
+        Some(LinkState::Down) => LinkContact::Silent,
+        None => LinkContact::Unknown,
     }
 }
 
-fn state(html: &mut Html, view: &View, groups: &[Serving], node: &NodeReport, witness: bool) {
+fn state(html: &mut Html, view: &View, groups: &[GroupView], node: &NodeReport, witness: bool) {
     if node.standby && (node.me || node.is_heard()) {
         html.label(Label::Standby);
         return;

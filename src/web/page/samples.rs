@@ -1,15 +1,15 @@
 //! Situations that the page must tell at a glance, made as the desk makes them: from reports of the
 //! nodes and from records.
-use super::{Action, Filter, Language, Watched};
-use crate::view::{Neighbour, Served, View};
+use super::{FormAction, Language, WatchFilter, WatchesPage};
+use crate::view::{GroupUptime, PeerView, View};
 use latido_api::ConditionReport;
-use latido_api::history::{Objective, Record, Term};
+use latido_api::history::{Objective, Record, RecordTerm};
 use latido_api::report::{
     CheckReport, GroupReport, LinkReport, MaintenanceReport, NodeReport, PeerLinkReport, Quorum,
     Report, ResourceReport, TermReport,
 };
+use latido_api::states::StateWord;
 use latido_api::watched::Overview;
-use latido_api::words::Word;
 use latido_core::io::{LinkState, NodeState, Phase};
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,14 +44,14 @@ pub(crate) fn pages() -> Vec<(String, String)> {
             add(&format!("{name}.{}.html", language.code()), super::whole(&view, language));
         }
     }
-    let (known, filter) = (Ok(watched()), Filter::default());
+    let (known, filter) = (Ok(watched()), WatchFilter::default());
     for (view, language) in [(well(), English), (logged_in(), Spanish)] {
-        let page = Watched { view: &view, known: &known, filter: &filter };
+        let page = WatchesPage { view: &view, known: &known, filter: &filter };
         add(&format!("watches.{}.html", language.code()), page.whole(language));
     }
     let view = logged_in();
     let (what, node, group) = ("takeover".into(), "debian".into(), "mail".into());
-    let action = Action { what, node, group, ..Action::default() };
+    let action = FormAction { what, node, group, ..FormAction::default() };
     add("confirm.en.html", super::confirm(&view, English, &action));
     add("login.en.html", super::login(&view, English, Some("wrong")));
     add("login.es.html", super::login(&view, Spanish, None));
@@ -189,8 +189,8 @@ fn record(node: &str, ago: f64, event: &str, group: &str, cause: &str) -> Record
     }
 }
 
-fn term(count: u32, node: &str) -> Option<Term> {
-    Some(Term { count, node: node.into() })
+fn term(count: u32, node: &str) -> Option<RecordTerm> {
+    Some(RecordTerm { count, node: node.into() })
 }
 
 /// A group goes from node to node: its owner was silent, or handed it over.
@@ -249,14 +249,14 @@ fn history() -> Vec<Record> {
 }
 
 fn view(own: Report, others: Vec<Report>, history: &[Record]) -> View {
-    let neighbour = |report: Report| Neighbour {
+    let neighbour = |report: Report| PeerView {
         name: report.node.clone(),
         status: Some(Arc::new(report)),
         age: Duration::from_millis(700),
     };
     let served = |group: &GroupReport| {
         let objective = (group.name == "web").then_some(Objective(0.999));
-        Served::of(history, &group.name, objective, NOW)
+        GroupUptime::of(history, &group.name, objective, NOW)
     };
     View {
         node: own.node.clone(),
@@ -288,7 +288,7 @@ pub(super) fn dead_node() -> View {
     let mut history = history();
     history.extend(moves("debian", "pi", 131.9, "web", 8, true));
     View {
-        others: vec![Neighbour { name: "debian".into(), ..Neighbour::default() }],
+        others: vec![PeerView { name: "debian".into(), ..PeerView::default() }],
         ..view(own, vec![], &history)
     }
 }
@@ -385,7 +385,7 @@ pub(super) fn eight(most: usize) -> View {
             nodes: nodes.iter().map(|name| node(name, me, &links_of)).collect(),
             links: links.iter().map(link).collect(),
             groups: pairs.map(group).collect(),
-            quorum: Quorum { rule: Word::from("majority"), safe: true, ..Quorum::default() },
+            quorum: Quorum { rule: StateWord::from("majority"), safe: true, ..Quorum::default() },
             ..report("pi")
         }
     };

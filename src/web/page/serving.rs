@@ -1,7 +1,7 @@
 //! Who serves each group: what the nodes say, joined.
-use crate::view::{Served, View};
+use crate::view::{GroupUptime, View};
 use latido_api::report::{GroupReport, NodeReport, Report, ResourceReport};
-use latido_api::words::ResourceState;
+use latido_api::states::ResourceState;
 use latido_core::io::{NodeState, Phase};
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ const CERTAIN: f64 = 1.5;
 pub(super) const STALE: Duration = Duration::from_secs(15);
 
 /// A group as all nodes together see it.
-pub(super) struct Serving<'a> {
+pub(super) struct GroupView<'a> {
     /// As the node sees it that serves the page.
     pub(super) group: &'a GroupReport,
     /// Who runs it. More than one: that must never be.
@@ -26,11 +26,11 @@ pub(super) struct Serving<'a> {
     /// What it consists of, as the node tells that runs it.
     pub(super) resources: &'a [ResourceReport],
     /// How it was served.
-    pub(super) past: Option<&'a Served>,
+    pub(super) past: Option<&'a GroupUptime>,
 }
 
 /// What one node says of a group that it runs, starts or stops.
-struct Claim<'a> {
+struct NodeClaim<'a> {
     node: &'a str,
     phase: Phase,
     group: Option<&'a GroupReport>,
@@ -38,8 +38,8 @@ struct Claim<'a> {
     span: Option<(f64, f64)>,
 }
 
-impl Claim<'_> {
-    fn meets(&self, other: &Claim) -> bool {
+impl NodeClaim<'_> {
+    fn meets(&self, other: &NodeClaim) -> bool {
         let (Some(one), Some(two)) = (self.span, other.span) else { return false };
         let runs = self.phase == Phase::Running && other.phase == Phase::Running;
         runs && one.1.min(two.1) - one.0.max(two.0) >= CERTAIN
@@ -47,9 +47,9 @@ impl Claim<'_> {
 }
 
 /// Every group, in the order of the configuration.
-pub(super) fn all(view: &View) -> Vec<Serving<'_>> {
+pub(super) fn all(view: &View) -> Vec<GroupView<'_>> {
     let groups = view.status.iter().flat_map(|status| &status.groups);
-    groups.map(|group| Serving::of(group, view)).collect()
+    groups.map(|group| GroupView::of(group, view)).collect()
 }
 
 /// A node that sends no heartbeats, and whose desk has answered long after the last one: it runs,
@@ -69,10 +69,10 @@ pub(super) fn reports(view: &View) -> impl Iterator<Item = (&Report, Duration)> 
     own.chain(others.filter_map(|other| Some((other.status.as_deref()?, other.age))))
 }
 
-impl<'a> Serving<'a> {
-    fn of(group: &'a GroupReport, view: &'a View) -> Serving<'a> {
+impl<'a> GroupView<'a> {
+    fn of(group: &'a GroupReport, view: &'a View) -> GroupView<'a> {
         let past = view.served.iter().find(|served| served.group == group.name);
-        let mut claims: Vec<Claim> = Vec::new();
+        let mut claims: Vec<NodeClaim> = Vec::new();
         for (report, age) in reports(view) {
             claims.extend(claim(report, age, &group.name, past, view.now));
         }
@@ -81,9 +81,9 @@ impl<'a> Serving<'a> {
         let owner = group.owner.as_deref();
         if let Some(node) = owner.filter(|node| !told(node)) {
             let phase = group.state.known().unwrap_or(Phase::Unknown);
-            claims.push(Claim { node, phase, group: None, span: None });
+            claims.push(NodeClaim { node, phase, group: None, span: None });
         }
-        let several = |claim: &&Claim| {
+        let several = |claim: &&NodeClaim| {
             claims.iter().any(|other| other.node != claim.node && claim.meets(other))
         };
         let mut nodes: Vec<&str> = claims.iter().filter(several).map(|claim| claim.node).collect();
@@ -94,7 +94,7 @@ impl<'a> Serving<'a> {
         }
         let first = claims.iter().find(|claim| nodes.first() == Some(&claim.node));
         let runs = first.and_then(|claim| claim.group).unwrap_or(group);
-        Serving {
+        GroupView {
             group,
             phase: first.map_or(group.state.known().unwrap_or(Phase::Unknown), |one| one.phase),
             since: nodes.first().and_then(|node| past?.began.get(*node).copied()),
@@ -144,9 +144,9 @@ fn claim<'a>(
     report: &'a Report,
     age: Duration,
     name: &str,
-    past: Option<&Served>,
+    past: Option<&GroupUptime>,
     now: f64,
-) -> Option<Claim<'a>> {
+) -> Option<NodeClaim<'a>> {
     let group = report.groups.iter().find(|group| group.name == name)?;
     let phase = group.local.known()?;
     if matches!(phase, Phase::Stopped | Phase::Unknown) {
@@ -158,5 +158,5 @@ fn claim<'a>(
         Some(until - since as f64)
     });
     let span = began.map(|began| (began, until));
-    Some(Claim { node: &report.node, phase, group: Some(group), span })
+    Some(NodeClaim { node: &report.node, phase, group: Some(group), span })
 }

@@ -1,7 +1,7 @@
 use super::*;
 use Language::{English, Spanish};
 use latido_api::history::Record;
-use latido_api::words::Word;
+use latido_api::states::StateWord;
 use latido_core::io::Phase;
 use std::sync::Arc;
 use std::time::Duration;
@@ -126,7 +126,7 @@ fn nothing_from_outside_becomes_markup() {
         report.links.iter_mut().for_each(|link| link.name = odd.into());
         report.conditions.iter_mut().for_each(|one| (one.name, one.why) = (odd.into(), odd.into()));
         for node in &mut report.nodes {
-            (node.name, node.state) = (odd.into(), Word::from(odd));
+            (node.name, node.state) = (odd.into(), StateWord::from(odd));
         }
         for group in &mut report.groups {
             (group.name, group.candidates) = (odd.into(), vec![odd.into()]);
@@ -136,7 +136,7 @@ fn nothing_from_outside_becomes_markup() {
             }
         }
     }
-    let action = Action { what: odd.into(), group: odd.into(), ..Action::default() };
+    let action = FormAction { what: odd.into(), group: odd.into(), ..FormAction::default() };
     for language in [English, Spanish] {
         let pages = [
             whole(&view, language),
@@ -189,8 +189,12 @@ fn actions_are_for_those_who_have_logged_in() {
 #[test]
 fn the_question_says_what_will_happen() {
     let group = "mail".to_owned();
-    let action =
-        Action { what: "takeover".into(), node: "debian".into(), group, ..Action::default() };
+    let action = FormAction {
+        what: "takeover".into(),
+        node: "debian".into(),
+        group,
+        ..FormAction::default()
+    };
     let page = confirm(&samples::logged_in(), English, &action);
     let text = shown(&page);
     assert!(text.contains("Move mail to debian?"), "{text}");
@@ -216,7 +220,8 @@ fn watched_services_stand_in_minotaurs_order_and_can_be_filtered() {
     let (view, known) = (samples::logged_in(), Ok(samples::watched()));
     let page = |query: &[(&str, &str)]| {
         let field = |name: &str| query.iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
-        Watched { view: &view, known: &known, filter: &Filter::of(&field) }.part(Language::English)
+        WatchesPage { view: &view, known: &known, filter: &WatchFilter::of(&field) }
+            .part(Language::English)
     };
     let rows = |page: String| {
         let names = page.split("<tr id=\"s:").skip(1).filter_map(|rest| rest.split('"').next());

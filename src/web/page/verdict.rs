@@ -1,7 +1,7 @@
 //! The first sentence: all is well, or what is wrong; and then what to do.
 use super::html::Html;
 use super::labels::{Label, list};
-use super::serving::{self, Serving};
+use super::serving::{self, GroupView};
 use super::{Language, times};
 use crate::view::View;
 use latido_api::problems;
@@ -13,7 +13,7 @@ const SHOWN: usize = 3;
 
 /// How the page looks from afar.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Mood {
+pub(super) enum OverallHealth {
     /// Nothing is coloured.
     Well,
     /// Everything is served, and something needs somebody.
@@ -22,23 +22,23 @@ pub(super) enum Mood {
     Alarm,
 }
 
-impl Mood {
+impl OverallHealth {
     fn word(self) -> &'static str {
         match self {
-            Mood::Well => "well",
-            Mood::Look => "look",
-            Mood::Alarm => "alarm",
+            OverallHealth::Well => "well",
+            OverallHealth::Look => "look",
+            OverallHealth::Alarm => "alarm",
         }
     }
 
     /// The picture in the browser's tab: a ring, or a triangle.
     pub(super) fn icon(self) -> &'static str {
         match self {
-            Mood::Well => {
+            OverallHealth::Well => {
                 "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'>\
                  <circle cx='8' cy='8' r='5.5' fill='none' stroke='%23888' stroke-width='3'/></svg>"
             }
-            Mood::Look | Mood::Alarm => {
+            OverallHealth::Look | OverallHealth::Alarm => {
                 "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'>\
                  <path d='M8 1l8 14H0z' fill='%23c4281c'/><path d='M7 6h2v4H7zm0 5h2v2H7z' \
                  fill='%23fff'/></svg>"
@@ -48,15 +48,15 @@ impl Mood {
 }
 
 /// The first sentence.
-pub(super) struct Verdict {
-    pub(super) mood: Mood,
+pub(super) struct Headline {
+    pub(super) mood: OverallHealth,
     label: Label,
     with: Vec<String>,
 }
 
-impl Verdict {
-    fn new(mood: Mood, label: Label, with: &[&str]) -> Verdict {
-        Verdict { mood, label, with: with.iter().map(|text| (*text).to_owned()).collect() }
+impl Headline {
+    fn new(mood: OverallHealth, label: Label, with: &[&str]) -> Headline {
+        Headline { mood, label, with: with.iter().map(|text| (*text).to_owned()).collect() }
     }
 
     /// As a text.
@@ -70,20 +70,24 @@ impl Verdict {
         format!("{} – {}", self.text(language).trim_end_matches('.'), view.cluster)
     }
 
-    pub(super) fn of(view: &View, groups: &[Serving], language: Language) -> Verdict {
+    pub(super) fn of(view: &View, groups: &[GroupView], language: Language) -> Headline {
         let Some(status) = view.status.as_deref().filter(|_| view.age < serving::STALE) else {
-            return Verdict::new(Mood::Alarm, Label::Silent, &[&view.node]);
+            return Headline::new(OverallHealth::Alarm, Label::Silent, &[&view.node]);
         };
-        let names = |of: &dyn Fn(&Serving) -> bool| -> Vec<&str> {
+        let names = |of: &dyn Fn(&GroupView) -> bool| -> Vec<&str> {
             groups.iter().filter(|one| of(one)).map(|one| one.group.name.as_str()).collect()
         };
         let several = |names: &[&str], one: Label, more: Label| {
             let label = if names.len() == 1 { one } else { more };
-            Verdict::new(Mood::Alarm, label, &[&list(names, language)])
+            Headline::new(OverallHealth::Alarm, label, &[&list(names, language)])
         };
         if let Some(twice) = groups.iter().find(|group| group.is_twice()) {
             let nodes = list(&twice.nodes, language);
-            return Verdict::new(Mood::Alarm, Label::RunsTwice, &[&twice.group.name, &nodes]);
+            return Headline::new(
+                OverallHealth::Alarm,
+                Label::RunsTwice,
+                &[&twice.group.name, &nodes],
+            );
         }
         let down = names(&|one| {
             !one.is_up() && !one.is_moving() && !one.group.stopped_by_hand && status.ready
@@ -92,14 +96,14 @@ impl Verdict {
             return several(&down, Label::Down, Label::DownSeveral);
         }
         if serving::reports(view).any(|(report, _)| !report.blocking.is_empty()) {
-            return Verdict::new(Mood::Alarm, Label::NoClients, &[]);
+            return Headline::new(OverallHealth::Alarm, Label::NoClients, &[]);
         }
         let failing = names(&|one| one.failed().next().is_some());
-        let parts = groups.iter().flat_map(Serving::failed).map(|one| one.name.as_str());
+        let parts = groups.iter().flat_map(GroupView::failed).map(|one| one.name.as_str());
         let parts = list(&parts.collect::<Vec<_>>(), language);
         match &failing[..] {
             [] => {}
-            [one] => return Verdict::new(Mood::Alarm, Label::Trouble, &[one, &parts]),
+            [one] => return Headline::new(OverallHealth::Alarm, Label::Trouble, &[one, &parts]),
             _ => return several(&failing, Label::Trouble, Label::TroubleSeveral),
         }
         calm(view, status, groups, language)
@@ -107,23 +111,23 @@ impl Verdict {
 }
 
 /// Everything is served, or about to be.
-fn calm(view: &View, status: &Report, groups: &[Serving], language: Language) -> Verdict {
-    let mood = if found(view).is_empty() { Mood::Well } else { Mood::Look };
+fn calm(view: &View, status: &Report, groups: &[GroupView], language: Language) -> Headline {
+    let mood = if found(view).is_empty() { OverallHealth::Well } else { OverallHealth::Look };
     if let Some(moving) = groups.iter().find(|group| group.is_moving()) {
         let starts = moving.phase == Phase::Starting;
         let label = if starts { Label::Starting } else { Label::Stopping };
         let node = moving.node().unwrap_or_default();
-        return Verdict::new(mood, label, &[&moving.group.name, node]);
+        return Headline::new(mood, label, &[&moving.group.name, node]);
     }
     if !status.ready {
-        return Verdict::new(mood, Label::Waits, &[&status.node]);
+        return Headline::new(mood, Label::Waits, &[&status.node]);
     }
-    if mood == Mood::Well {
-        return Verdict::new(mood, Label::AllWell, &[]);
+    if mood == OverallHealth::Well {
+        return Headline::new(mood, Label::AllWell, &[]);
     }
     let mut nodes = status.nodes.iter();
     if let Some(node) = nodes.find(|node| serving::is_cut_off(view, node)) {
-        return Verdict::new(mood, Label::Apart, &[&status.node, &node.name]);
+        return Headline::new(mood, Label::Apart, &[&status.node, &node.name]);
     }
     let away = |state: &NodeState| matches!(state, NodeState::Dead | NodeState::Unknown);
     let voters = status.nodes.iter().chain(&status.witnesses).filter(|node| !node.me);
@@ -131,9 +135,9 @@ fn calm(view: &View, status: &Report, groups: &[Serving], language: Language) ->
     let missing: Vec<&str> = missing.map(|node| node.name.as_str()).collect();
     let names = list(&missing, language);
     match missing.len() {
-        0 => Verdict::new(mood, Label::SeeBelow, &[]),
-        1 => Verdict::new(mood, Label::Missing, &[&names]),
-        _ => Verdict::new(mood, Label::MissingSeveral, &[&names]),
+        0 => Headline::new(mood, Label::SeeBelow, &[]),
+        1 => Headline::new(mood, Label::Missing, &[&names]),
+        _ => Headline::new(mood, Label::MissingSeveral, &[&names]),
     }
 }
 
@@ -202,7 +206,7 @@ fn is_same(known: &Problem, node: &str, text: &str) -> bool {
 }
 
 /// Writes the first sentence and what belongs to it.
-pub(super) fn write(html: &mut Html, view: &View, groups: &[Serving], verdict: &Verdict) {
+pub(super) fn write(html: &mut Html, view: &View, groups: &[GroupView], verdict: &Headline) {
     let language = html.language;
     html.raw("<section class=verdict").attribute("data-mood", verdict.mood.word()).raw(">");
     for (report, _) in serving::reports(view) {
@@ -211,7 +215,7 @@ pub(super) fn write(html: &mut Html, view: &View, groups: &[Serving], verdict: &
     html.raw("<h1").attribute("data-title", &verdict.title(view, language));
     html.attribute("data-icon", verdict.mood.icon());
     html.attribute("data-version", env!("CARGO_PKG_VERSION")).raw(">");
-    if verdict.mood != Mood::Well {
+    if verdict.mood != OverallHealth::Well {
         html.raw(MARK);
     }
     html.text(&verdict.text(language)).raw("</h1>");
@@ -221,7 +225,7 @@ pub(super) fn write(html: &mut Html, view: &View, groups: &[Serving], verdict: &
         html.raw("<code>latido status</code></p>");
     } else if verdict.label == Label::RunsTwice {
         html.raw("<p class=lead>").label(Label::TwiceCure).raw("</p>");
-    } else if verdict.mood == Mood::Well {
+    } else if verdict.mood == OverallHealth::Well {
         ready(html, groups);
     }
     let mut found = if silent { Vec::new() } else { found(view) };
@@ -255,7 +259,7 @@ const MARK: &str = "<svg class=mark viewBox=\"0 0 24 24\" aria-hidden=true><path
                     \"/><path class=in d=\"M11 9h2v6h-2zm0 7.5h2v2h-2z\"/></svg>";
 
 /// Who would go on if the serving node failed.
-fn ready(html: &mut Html, groups: &[Serving]) {
+fn ready(html: &mut Html, groups: &[GroupView]) {
     let mut running = groups.iter().filter(|group| group.is_up()).peekable();
     if running.peek().is_none() {
         return;

@@ -2,10 +2,10 @@
 //! nothing is coloured while all is well.
 use super::html::Html;
 use super::labels::Label;
-use super::verdict::Mood;
+use super::verdict::OverallHealth;
 use super::{Language, times};
 use crate::view::View;
-use latido_api::watched::{Overview, PastAlert, Standing, WatchReport, WatchedService};
+use latido_api::watched::{Overview, PastAlert, ServiceHealth, WatchReport, WatchedService};
 
 /// So many lines of the history are shown, unless more are asked for.
 const HISTORY: usize = 20;
@@ -14,7 +14,7 @@ const HOURS: [u32; 7] = [1, 6, 12, 24, 48, 168, 2208];
 
 /// What somebody wants to see.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Filter {
+pub(crate) struct WatchFilter {
     /// `find`: only what has this in its name, its hosts or its description.
     text: String,
     /// `only`: only what fails or is disabled.
@@ -23,10 +23,10 @@ pub(crate) struct Filter {
     hours: Option<u32>,
 }
 
-impl Filter {
+impl WatchFilter {
     /// By the fields of the page's address.
-    pub(crate) fn of(field: &dyn Fn(&str) -> Option<String>) -> Filter {
-        Filter {
+    pub(crate) fn of(field: &dyn Fn(&str) -> Option<String>) -> WatchFilter {
+        WatchFilter {
             text: field("find").unwrap_or_default().trim().to_owned(),
             only_trouble: field("only").is_some(),
             hours: field("hours").and_then(|hours| hours.parse().ok()),
@@ -48,10 +48,10 @@ impl Filter {
 }
 
 /// Everything that this page shows.
-pub(crate) struct Watched<'a> {
+pub(crate) struct WatchesPage<'a> {
     pub(crate) view: &'a View,
     pub(crate) known: &'a Result<Overview, String>,
-    pub(crate) filter: &'a Filter,
+    pub(crate) filter: &'a WatchFilter,
 }
 
 /// For the first page: a line that leads here.
@@ -69,7 +69,7 @@ pub(super) fn link(html: &mut Html, view: &View) {
     html.raw("</a></p></section>");
 }
 
-impl Watched<'_> {
+impl WatchesPage<'_> {
     /// The whole page.
     pub(crate) fn whole(&self, language: Language) -> String {
         let (mood, sentence) = self.verdict(language);
@@ -92,9 +92,9 @@ impl Watched<'_> {
         format!("{} – {}", sentence.trim_end_matches('.'), self.view.cluster)
     }
 
-    fn verdict(&self, language: Language) -> (Mood, String) {
+    fn verdict(&self, language: Language) -> (OverallHealth, String) {
         let Ok(known) = self.known else {
-            return (Mood::Look, Label::WatchesSilent.of(language).into());
+            return (OverallHealth::Look, Label::WatchesSilent.of(language).into());
         };
         let failing = known.watches.iter().flat_map(|watch| {
             let failing = watch.services.iter().filter(|it| is_red(watch, it));
@@ -102,11 +102,13 @@ impl Watched<'_> {
         });
         match &failing.collect::<Vec<_>>()[..] {
             [] if known.troubles.is_empty() => {
-                (Mood::Well, Label::NothingFails.of(language).into())
+                (OverallHealth::Well, Label::NothingFails.of(language).into())
             }
-            [] => (Mood::Look, Label::WatchingNeedsYou.of(language).into()),
-            [one] => (Mood::Look, Label::OneFails.with(language, &[one])),
-            all => (Mood::Look, Label::SeveralFail.with(language, &[&all.len().to_string()])),
+            [] => (OverallHealth::Look, Label::WatchingNeedsYou.of(language).into()),
+            [one] => (OverallHealth::Look, Label::OneFails.with(language, &[one])),
+            all => {
+                (OverallHealth::Look, Label::SeveralFail.with(language, &[&all.len().to_string()]))
+            }
         }
     }
 
@@ -116,7 +118,9 @@ impl Watched<'_> {
         html.raw("<div class=verdict><h1").attribute("data-title", &self.title(&sentence));
         html.attribute("data-icon", mood.icon())
             .attribute("data-version", env!("CARGO_PKG_VERSION"));
-        html.raw(if mood == Mood::Well { ">" } else { " class=bad>" }).text(&sentence).raw("</h1>");
+        html.raw(if mood == OverallHealth::Well { ">" } else { " class=bad>" })
+            .text(&sentence)
+            .raw("</h1>");
         let troubles =
             self.known.as_ref().map_or_else(std::slice::from_ref, |known| &known.troubles);
         for trouble in troubles {
@@ -134,7 +138,7 @@ impl Watched<'_> {
     }
 
     fn filters(&self, html: &mut Html) {
-        let Filter { text, only_trouble, hours } = self.filter;
+        let WatchFilter { text, only_trouble, hours } = self.filter;
         let language = html.language.code();
         html.raw("<form class=\"do filter\" action=/watches>").hidden("lang", language);
         html.raw("<label>").label(Label::Find).raw(" <input name=find").attribute("value", text);
@@ -160,7 +164,7 @@ impl Watched<'_> {
             let hosts = watch.hosts.join(" ");
             let is_off = watch.disabled.is_some() || !watch.disabled_hosts.is_empty();
             let is_shown = |it: &&WatchedService| {
-                let is_calm = it.state == Standing::Well && it.disabled.is_none() && !is_off;
+                let is_calm = it.state == ServiceHealth::Well && it.disabled.is_none() && !is_off;
                 let name = format!("{}/{}", watch.name, it.name);
                 !(self.filter.only_trouble && is_calm)
                     && self.filter.finds(&[&name, &hosts, &it.description])
@@ -228,12 +232,12 @@ impl Watched<'_> {
         // Green is for what is well beside something that is not.
         let (class, label) = match service.state.known() {
             _ if service.disabled.is_some() || watch.disabled.is_some() => ("off", Label::Disabled),
-            Some(Standing::Failing) => ("fails", Label::Fails),
-            Some(Standing::Well) if watch.services.iter().any(|it| is_red(watch, it)) => {
+            Some(ServiceHealth::Failing) => ("fails", Label::Fails),
+            Some(ServiceHealth::Well) if watch.services.iter().any(|it| is_red(watch, it)) => {
                 ("fine", Label::IsWell)
             }
-            Some(Standing::Well) => ("plain", Label::IsWell),
-            Some(Standing::Untested) => ("untested", Label::Untested),
+            Some(ServiceHealth::Well) => ("plain", Label::IsWell),
+            Some(ServiceHealth::Untested) => ("untested", Label::Untested),
             _ => ("untested", Label::NotAskable),
         };
         html.raw("</td><td").attribute("class", class).raw("><b>").label(label).raw("</b> ");
@@ -272,7 +276,7 @@ impl Watched<'_> {
         let mut offer =
             |what: &str, label| button(html, &format!("{what} {subject}"), label, &service.name);
         // The first button is the one that the Enter key presses.
-        if service.state == Standing::Failing && service.acknowledged.is_none() {
+        if service.state == ServiceHealth::Failing && service.acknowledged.is_none() {
             offer("ack", Label::TakeCare);
         }
         if service.next_in_s.is_some() {
@@ -390,7 +394,9 @@ const END_FORM: &str = "</form></details>";
 
 /// Whether it fails, and nobody has switched it off.
 fn is_red(watch: &WatchReport, service: &WatchedService) -> bool {
-    service.state == Standing::Failing && service.disabled.is_none() && watch.disabled.is_none()
+    service.state == ServiceHealth::Failing
+        && service.disabled.is_none()
+        && watch.disabled.is_none()
 }
 
 /// Begins a table with these columns.

@@ -22,13 +22,13 @@ pub(super) struct Catalogue {
 }
 
 /// A pattern that knows a text.
-pub(super) struct Found<'t> {
+pub(super) struct PatternMatch<'t> {
     pub(super) english: &'static str,
     pub(super) spanish: &'static str,
     holes: Vec<(&'static str, &'t str)>,
 }
 
-impl<'t> Found<'t> {
+impl<'t> PatternMatch<'t> {
     /// What stands in a hole.
     pub(super) fn value(&self, hole: &str) -> &'t str {
         self.holes.iter().find(|(name, _)| *name == hole).map_or("", |(_, value)| value)
@@ -56,7 +56,7 @@ impl Catalogue {
 
     /// The pattern that says the most about a text. `tries`: so many words and patterns may still
     /// be looked at.
-    pub(super) fn find<'t>(&self, text: &'t str, tries: &mut usize) -> Option<Found<'t>> {
+    pub(super) fn find<'t>(&self, text: &'t str, tries: &mut usize) -> Option<PatternMatch<'t>> {
         let mut best: Option<(usize, Vec<(&'static str, &'t str)>)> = None;
         let mut tried: Vec<&[usize]> = Vec::new();
         for word in words(text) {
@@ -85,7 +85,7 @@ impl Catalogue {
         }
         let (place, holes) = best?;
         let (english, spanish) = self.pairs[place];
-        Some(Found { english, spanish, holes })
+        Some(PatternMatch { english, spanish, holes })
     }
 
     /// Whether there is a pattern for what stands in each hole that asks for one.

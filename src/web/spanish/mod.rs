@@ -10,7 +10,7 @@ mod sources;
 #[cfg(test)]
 mod tests;
 
-use catalogue::{CATALOGUE, Found, bare};
+use catalogue::{CATALOGUE, PatternMatch, bare};
 
 /// Longer texts stay English, in bytes: nobody reads them on a page.
 const TEXT_MAX: usize = 4 << 10;
@@ -105,7 +105,7 @@ impl Translation {
     }
 
     /// A sentence begins with a capital letter, after a semicolon it does not.
-    fn follow_case(&mut self, begin: usize, found: &Found<'_>, text: &str) {
+    fn follow_case(&mut self, begin: usize, found: &PatternMatch<'_>, text: &str) {
         let first = |text: &str| text.chars().next().filter(char::is_ascii_alphabetic);
         let (Some(wanted), Some(usual)) = (first(text), first(found.english)) else { return };
         if wanted.is_uppercase() == usual.is_uppercase() || found.spanish.starts_with('{') {

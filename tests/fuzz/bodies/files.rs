@@ -1,6 +1,6 @@
 //! The readers of configuration files, fed with files: that is how the bytes come in.
 use latido_config::{
-    Copier, Loaded, Source, differences, load, migrate_with_keys, monitor, read_copier,
+    ConfigSource, Copier, Loaded, differences, load, migrate_with_keys, monitor, read_copier,
 };
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -78,7 +78,7 @@ fn copier(copier: Copier, data: &[u8]) {
         let tables = copied.tables(Some("ftp"));
         dir.write("keys", KEYS);
         let text = [TOML, tables.as_bytes()].concat();
-        let loaded = load(&Source::Latido(dir.write("latido.toml", &text)));
+        let loaded = load(&ConfigSource::Latido(dir.write("latido.toml", &text)));
         let Some(config) = loaded.config else {
             panic!("what was written is refused: {:?}\n{tables}", loaded.diagnostics);
         };
@@ -114,7 +114,7 @@ fn keeps_secret(file: &[u8], read: impl Fn(&[u8]) -> String) {
 fn latido(toml: &[u8], keys: &[u8]) -> String {
     with_scratch(|dir| {
         dir.write("keys", keys);
-        let source = Source::Latido(dir.write("latido.toml", toml));
+        let source = ConfigSource::Latido(dir.write("latido.toml", toml));
         look(dir, &load(&source))
     })
 }
@@ -124,7 +124,7 @@ fn heartbeat(ha_cf: &[u8], haresources: &[u8], authkeys: &[u8]) -> String {
         dir.write("ha.cf", ha_cf);
         dir.write("haresources", haresources);
         dir.write("authkeys", authkeys);
-        let source = Source::Heartbeat(dir.path.clone());
+        let source = ConfigSource::Heartbeat(dir.path.clone());
         look(dir, &load(&source))
     })
 }
@@ -147,7 +147,7 @@ fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
     }
     let written = migrate_with_keys(config, Path::new("migrated.keys"));
     dir.write("migrated.keys", latido_config::key_file(&config.keys).as_bytes());
-    let again = load(&Source::Latido(dir.write("migrated.toml", written.as_bytes())));
+    let again = load(&ConfigSource::Latido(dir.write("migrated.toml", written.as_bytes())));
     let Some(mut back) = again.config else {
         panic!("what was written is refused: {:?}\n{written}", again.diagnostics);
     };

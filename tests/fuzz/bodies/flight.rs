@@ -7,13 +7,13 @@ use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
 use latido_core::wire::FrameBuf;
 use latido_core::{Cluster, Identity};
-use latido_recorder::{Head, Part, Record, Recorded};
+use latido_recorder::{Dump, DumpHeader, RecordedCluster, TapeSegment};
 use latido_sim::Setup;
 use std::ops::Deref;
 
 /// Any bytes as a file, as the steps of a node, and as the choices in a life that is recorded.
 pub(crate) fn flight(data: &[u8]) {
-    if let Ok(record) = Record::decode(data) {
+    if let Ok(record) = Dump::decode(data) {
         let _ = record.replay(|_, _| {});
     }
     steps(data);
@@ -22,7 +22,7 @@ pub(crate) fn flight(data: &[u8]) {
 
 /// A node with a recorder.
 struct Witnessed {
-    node: Recorded,
+    node: RecordedCluster,
     /// Inputs that it was given.
     told: u64,
     turns: u64,
@@ -37,7 +37,7 @@ impl Deref for Witnessed {
 
 impl From<Cluster> for Witnessed {
     fn from(cluster: Cluster) -> Witnessed {
-        Witnessed { node: Recorded::new(cluster), told: 0, turns: 0 }
+        Witnessed { node: RecordedCluster::new(cluster), told: 0, turns: 0 }
     }
 }
 
@@ -62,8 +62,8 @@ impl Node for Witnessed {
         self.node.keep();
         let parts = self.node.tape().copy();
         let whole = parts.len() == 1;
-        let record = Record::new(Head::default(), self.node.text_len(), parts);
-        assert_eq!(Record::decode(&record.encode()).as_ref(), Ok(&record));
+        let record = Dump::new(DumpHeader::default(), self.node.text_len(), parts);
+        assert_eq!(Dump::decode(&record.encode()).as_ref(), Ok(&record));
         let replayed = record.replay(|_, _| {}).expect("of this version");
         assert_eq!(replayed.difference, None, "after {} inputs", replayed.inputs);
         assert!(replayed.inputs == self.told || !whole, "of {} inputs: {replayed:?}", self.told);
@@ -79,8 +79,9 @@ fn steps(data: &[u8]) {
         held_until: [now; GROUPS_MAX],
         seed: 5,
     };
-    let node = Recorded::new(Cluster::new(Setup::default().config(0), &identity, now));
-    let parts = node.tape().copy().into_iter().map(|part| Part { steps: data.to_vec(), ..part });
-    let record = Record::new(Head::default(), node.text_len(), parts.collect());
+    let node = RecordedCluster::new(Cluster::new(Setup::default().config(0), &identity, now));
+    let parts =
+        node.tape().copy().into_iter().map(|part| TapeSegment { steps: data.to_vec(), ..part });
+    let record = Dump::new(DumpHeader::default(), node.text_len(), parts.collect());
     let _ = record.replay(|_, _| {});
 }

@@ -1,7 +1,7 @@
 //! Whatever takes an address away, it is back; but not where it has no right to be.
 use super::scene::{Pair, Setup};
 use latido_lab::{LAN, wait};
-use latido_platform::bpf::{Direction, attached};
+use latido_platform::bpf::{BpfDirection, attached};
 use std::time::{Duration, Instant};
 
 #[test]
@@ -70,7 +70,7 @@ fn an_interface_that_is_exchanged_gets_its_address_back_behind_the_gate() {
     pair.answered_by("pi");
     let index = pair.places("pi")[0].index;
     let gates =
-        move || Direction::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
+        move || BpfDirection::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
     assert_eq!(pair.lab.node("pi").inside(gates).unwrap(), [1, 1], "the gate stands there");
 }
 
@@ -85,7 +85,7 @@ fn an_ipv6_address_is_back_at_once_and_after_its_interface_was_off() {
     let heard = pair.listen();
     // The kernel drops the IPv6 addresses of an interface that is off.
     let bounce = || {
-        let mut socket = latido_platform::netlink::Socket::open().expect("netlink");
+        let mut socket = latido_platform::netlink::NetlinkSocket::open().expect("netlink");
         let index = socket.link("eth0").expect("asked").expect("there").index;
         socket.set_up(index, false).expect("off");
         socket.set_up(index, true).expect("on");

@@ -1,9 +1,9 @@
 //! A pair that serves one address, and a client of it.
 use crate::world::{PROGRAM, Scene};
-use latido_lab::client::{Client, Probe};
-use latido_lab::{CLIENT, Plan};
-use latido_platform::neighbour::{ETHERTYPE_ARP, ETHERTYPE_IPV6, Holder, holder};
-use latido_platform::netlink::{Address, Link, Socket};
+use latido_lab::client::{LabClient, Probe};
+use latido_lab::{CLIENT, LabPlan};
+use latido_platform::neighbour::{AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, holder};
+use latido_platform::netlink::{IfAddress, Interface, NetlinkSocket};
 use latido_platform::packet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::ops::Deref;
@@ -28,7 +28,7 @@ pub(crate) struct Setup {
 /// `pi` owns the group, `laptop` is its peer, a client asks.
 pub(crate) struct Pair {
     // Dropped first: it asks nodes that are about to go.
-    pub(crate) client: Client,
+    pub(crate) client: LabClient,
     scene: Scene,
     pub(crate) address: IpAddr,
 }
@@ -43,7 +43,7 @@ impl Deref for Pair {
 
 impl Pair {
     pub(crate) fn running(setup: Setup) -> Pair {
-        let mut plan = Plan::pair(PROGRAM, ["pi", "laptop"]);
+        let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
         let machines = plan.nodes.iter_mut().chain(&mut plan.clients);
         for (number, machine) in (1..).zip(machines) {
             let own = Ipv6Addr::new(0xfd00, 0x77, 0, 0, 0, 0, 0, number);
@@ -80,13 +80,13 @@ impl Pair {
     }
 
     /// Every place of the address on a node now.
-    pub(crate) fn places(&self, node: &str) -> Vec<Address> {
+    pub(crate) fn places(&self, node: &str) -> Vec<IfAddress> {
         places(self, node, self.address)
     }
 
     /// The interfaces of a node now.
-    pub(crate) fn links(&self, node: &str) -> Vec<Link> {
-        let list = || Socket::open().expect("netlink").links().expect("a list");
+    pub(crate) fn links(&self, node: &str) -> Vec<Interface> {
+        let list = || NetlinkSocket::open().expect("netlink").links().expect("a list");
         self.lab.node(node).inside(list).expect("it is on")
     }
 
@@ -95,7 +95,7 @@ impl Pair {
         let (stop, stopped) = channel::<()>();
         let address = self.address;
         // A socket stays where it was opened.
-        let open = || Socket::open().expect("netlink");
+        let open = || NetlinkSocket::open().expect("netlink");
         let mut socket = self.lab.node(node).inside(open).expect("it is on");
         let thread = std::thread::spawn(move || {
             let mut times = 0;
@@ -117,7 +117,7 @@ impl Pair {
         let open = move || {
             let index = eth0();
             let ethertype = if v6 { ETHERTYPE_IPV6 } else { ETHERTYPE_ARP };
-            packet::Socket::receiver(index, ethertype).expect("a packet socket")
+            packet::PacketSocket::receiver(index, ethertype).expect("a packet socket")
         };
         Listener { socket: self.lab.client(CLIENT).run(open), address: self.address }
     }
@@ -125,7 +125,7 @@ impl Pair {
     /// Sends a frame from the client's machine.
     pub(crate) fn send(&self, frame: Vec<u8>) {
         self.lab.client(CLIENT).run(move || {
-            let socket = packet::Socket::sender().expect("a packet socket");
+            let socket = packet::PacketSocket::sender().expect("a packet socket");
             socket.send(eth0(), &frame).expect("sent");
         });
     }
@@ -147,13 +147,13 @@ impl Pair {
 }
 
 fn eth0() -> u32 {
-    let mut socket = Socket::open().expect("netlink");
+    let mut socket = NetlinkSocket::open().expect("netlink");
     socket.link("eth0").expect("asked").expect("there").index
 }
 
-fn places(pair: &Pair, node: &str, wanted: IpAddr) -> Vec<Address> {
+fn places(pair: &Pair, node: &str, wanted: IpAddr) -> Vec<IfAddress> {
     let list = move || {
-        let mut all = Socket::open().expect("netlink").addresses().expect("a list");
+        let mut all = NetlinkSocket::open().expect("netlink").addresses().expect("a list");
         all.retain(|address| address.address == wanted);
         all
     };
@@ -176,13 +176,13 @@ impl Vandal {
 
 /// Hears claims of an address on the LAN.
 pub(crate) struct Listener {
-    socket: packet::Socket,
+    socket: packet::PacketSocket,
     address: IpAddr,
 }
 
 impl Listener {
     /// What was heard since the last call.
-    pub(crate) fn heard(&self) -> Vec<Holder> {
+    pub(crate) fn heard(&self) -> Vec<AddressHolder> {
         let mut heard = Vec::new();
         let mut buffer = [0; 2048];
         // An error tells once that the interface was off; the rest is for the next call.

@@ -1,14 +1,14 @@
 //! An Ethernet address that moves with the address.
 use super::scene::{Pair, Setup};
-use latido_platform::bpf::{Direction, attached};
-use latido_platform::netlink::Link;
+use latido_platform::bpf::{BpfDirection, attached};
+use latido_platform::netlink::Interface;
 use latido_platform::virtual_mac::is_ours;
 use std::time::{Duration, Instant};
 
 const KEYS: &str = ", virtual_mac = true";
 
 /// The interfaces of a node that were made for virtual MACs.
-fn made(pair: &Pair, node: &str) -> Vec<Link> {
+fn made(pair: &Pair, node: &str) -> Vec<Interface> {
     pair.links(node).into_iter().filter(is_ours).collect()
 }
 
@@ -26,7 +26,7 @@ fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
     assert_eq!(pair.places("pi")[0].index, link.index);
     let index = link.index;
     let gates =
-        move || Direction::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
+        move || BpfDirection::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
     assert_eq!(pair.lab.node("pi").inside(gates).unwrap(), [1, 1], "the gate stands there");
     assert_eq!(setting(&pair, "pi", "eth0/arp_ignore"), "1");
     // The client is made to ask again and again: nobody else ever answers for the address.
@@ -35,7 +35,7 @@ fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
     let mut heard = Vec::new();
     while begin.elapsed() < Duration::from_secs(2) {
         pair.lab.client(latido_lab::CLIENT).run(|| {
-            let mut socket = latido_platform::netlink::Socket::open().expect("netlink");
+            let mut socket = latido_platform::netlink::NetlinkSocket::open().expect("netlink");
             let index = socket.link("eth0").expect("asked").expect("there").index;
             // Switched off and on, an interface forgets its neighbours.
             socket.set_up(index, false).expect("off");
@@ -71,7 +71,7 @@ fn it_is_made_anew_when_somebody_deletes_it() {
     let from = pair.end_of_log("pi");
     let index = before.index;
     let delete = move || {
-        let mut socket = latido_platform::netlink::Socket::open().expect("netlink");
+        let mut socket = latido_platform::netlink::NetlinkSocket::open().expect("netlink");
         socket.delete_link(index).expect("deleted");
     };
     pair.lab.node("pi").inside(delete).unwrap();
@@ -106,7 +106,7 @@ fn an_ipv6_address_has_one_as_well() {
     assert_eq!(link.mac, mac);
     let index = link.index;
     let list = move || {
-        let all = latido_platform::netlink::Socket::open().unwrap().addresses().unwrap();
+        let all = latido_platform::netlink::NetlinkSocket::open().unwrap().addresses().unwrap();
         all.iter().filter(|one| one.index == index).map(|one| one.address).collect::<Vec<_>>()
     };
     let there = pair.lab.node("laptop").inside(list).unwrap();

@@ -3,7 +3,7 @@
 
 use crate::world;
 use latido_lab::Exit;
-use latido_lab::process::Process;
+use latido_lab::process::NodeProcess;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
@@ -39,9 +39,10 @@ while (1) {
 "#;
 
 /// The companions of a node: those that ask.
-fn companions(scene: &Scene, node: &str) -> Vec<Process> {
+fn companions(scene: &Scene, node: &str) -> Vec<NodeProcess> {
     let all = scene.lab.node(node).processes();
-    let asks = |one: &Process| one.state != 'Z' && one.command.iter().any(|word| word == "watch");
+    let asks =
+        |one: &NodeProcess| one.state != 'Z' && one.command.iter().any(|word| word == "watch");
     all.into_iter().filter(asks).collect()
 }
 

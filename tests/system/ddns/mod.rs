@@ -4,7 +4,7 @@ mod name_server;
 mod providers;
 
 use crate::world;
-use latido_lab::{Exit, Plan};
+use latido_lab::{Exit, LabPlan};
 use serde_json::Value;
 use world::{PAIR, PROGRAM, SOON, Scene};
 
@@ -14,7 +14,7 @@ const OUTSIDE: &str = "10.77.0.3";
 /// The pair with these tables, `{outside}` being where the providers are; its packets leave by the
 /// machine of the clients. No daemon runs yet.
 fn pair(tables: &str) -> Scene {
-    let scene = Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"]));
+    let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
     scene.toml(&format!("{PAIR}{}", tables.replace("{outside}", OUTSIDE)));
     for node in ["pi", "laptop"] {
         scene.write(node, "password", "open sesame\n");

@@ -1,7 +1,7 @@
 //! Cables pulled, broken and noisy.
 use super::scene::{Pair, Path, SOON, Setup, VIRTUAL, ms};
-use latido_lab::cable::End;
-use latido_lab::relay::Fate;
+use latido_lab::cable::CableEnd;
+use latido_lab::relay::Impairment;
 use latido_lab::{CROSSOVER, LAN, Switch, wait};
 use std::time::{Duration, Instant};
 
@@ -42,12 +42,12 @@ fn a_cut_serial_cable_is_an_event_and_no_takeover() {
     let still = pair.still();
     let theirs = pair.mark("laptop");
     let cable = pair.lab.cable(0).unwrap();
-    cable.set(End::First, false);
-    cable.set(End::Second, false);
+    cable.set(CableEnd::First, false);
+    cable.set(CableEnd::Second, false);
     theirs.wait("ttyUSB0 to pi is silent");
     still.for_as_long_as(pair.setup.dead * 2);
-    cable.set(End::First, true);
-    cable.set(End::Second, true);
+    cable.set(CableEnd::First, true);
+    cable.set(CableEnd::Second, true);
     pair.settled("pi");
     still.check();
 }
@@ -102,7 +102,7 @@ fn one_way_on_one_of_several_links_moves_nothing_and_is_told() {
     let pair = Pair::running(Setup { switch: Switch::Relay, ..Setup::default() });
     let still = pair.still();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
-    pair.lab.relay(CROSSOVER).unwrap().set("pi", "laptop", Fate::LOST);
+    pair.lab.relay(CROSSOVER).unwrap().set("pi", "laptop", Impairment::LOST);
     for mark in &marks {
         mark.wait("works one way only");
     }
@@ -118,7 +118,7 @@ fn one_way_on_the_only_link(from: &str, to: &str) {
     let setup = Setup { switch: Switch::Relay, paths: &[Path::Lan], ..Setup::default() };
     let pair = Pair::running(setup);
     let relay = pair.lab.relay(LAN).unwrap();
-    relay.set(from, to, Fate::LOST);
+    relay.set(from, to, Impairment::LOST);
     // Both are told: one hears nothing, the other hears that it is not heard.
     let dead = pair.mark(to);
     dead.wait(&format!("node {from} is dead"));
@@ -170,7 +170,7 @@ fn a_fifth_of_all_frames_lost_on_every_link_is_no_takeover() {
     let pair = Pair::running(setup);
     let still = pair.still();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
-    let fate = Fate::loss(0.2);
+    let fate = Impairment::loss(0.2);
     for network in [LAN, CROSSOVER] {
         // The client's own frames are spared: `still` asks through them.
         pair.lab.relay(network).unwrap().set("pi", "laptop", fate);

@@ -1,7 +1,7 @@
 //! The lease gate: an address is silent when its daemon's word is over, not a second later.
 use super::scene::{Pair, Setup, ms};
-use latido_platform::bpf::{Direction, attached};
-use latido_platform::netlink::Socket;
+use latido_platform::bpf::{BpfDirection, attached};
+use latido_platform::netlink::NetlinkSocket;
 use rustix::process::Signal;
 use std::time::Instant;
 
@@ -20,8 +20,8 @@ const FAST: Setup = Setup {
 /// How many programs are on the interfaces of a node.
 fn programs(pair: &Pair, node: &str) -> usize {
     let count = || {
-        let links = Socket::open().expect("netlink").links().expect("a list");
-        let sides = links.iter().flat_map(|link| Direction::BOTH.map(|side| (link.index, side)));
+        let links = NetlinkSocket::open().expect("netlink").links().expect("a list");
+        let sides = links.iter().flat_map(|link| BpfDirection::BOTH.map(|side| (link.index, side)));
         sides.map(|(index, side)| attached(index, side).expect("Linux 6.6").len()).sum()
     };
     pair.node(node).inside(count).unwrap()

@@ -1,8 +1,8 @@
 //! Both at once: partitions that heal, and simultaneous starts.
 use super::scene::{Pair, Setup, VIRTUAL, ms};
-use latido_lab::cable::End;
+use latido_lab::cable::CableEnd;
 use latido_lab::{CROSSOVER, LAN};
-use latido_platform::netlink::Socket;
+use latido_platform::netlink::NetlinkSocket;
 use latido_platform::tap::{OFFLOAD_HEADER, Tap};
 use std::net::IpAddr;
 use std::time::Instant;
@@ -10,7 +10,7 @@ use std::time::Instant;
 /// Every path between the nodes, the client's ways left alone.
 fn split(pair: &Pair, split: bool) {
     let cable = pair.lab.cable(0).unwrap();
-    for end in [End::First, End::Second] {
+    for end in [CableEnd::First, CableEnd::Second] {
         cable.set(end, !split);
     }
     for network in [CROSSOVER, LAN] {
@@ -79,7 +79,7 @@ fn a_client_misled_during_a_partition_is_led_back_when_it_heals() {
 fn announce(pair: &Pair, node: &str) {
     pair.node(node)
         .inside(|| {
-            let link = Socket::open().unwrap().link("eth0").unwrap().unwrap();
+            let link = NetlinkSocket::open().unwrap().link("eth0").unwrap().unwrap();
             let (mac, IpAddr::V4(address)) = (link.mac.unwrap(), VIRTUAL) else { unreachable!() };
             let mut frame = vec![0; OFFLOAD_HEADER];
             frame.extend([0xff; 6]);

@@ -1,7 +1,7 @@
 //! A running pair: two nodes with the real daemon, a client that asks, scripts that record.
 use crate::world::{PROGRAM, Scene};
-use latido_lab::client::{Client, Probe};
-use latido_lab::{Node, Plan, Switch, plan, wait};
+use latido_lab::client::{LabClient, Probe};
+use latido_lab::{LabPlan, Node, Switch, plan, wait};
 use serde_json::Value;
 use std::fmt::Write as _;
 use std::fs;
@@ -64,7 +64,7 @@ impl Default for Setup {
 /// The pair and its client.
 pub(crate) struct Pair {
     // Dropped first: it asks nodes that are about to go.
-    client: Option<Client>,
+    client: Option<LabClient>,
     scene: Scene,
     pub(crate) setup: Setup,
 }
@@ -99,8 +99,8 @@ exit 0
 impl Pair {
     /// Both nodes powered and configured; no daemon runs yet.
     pub(crate) fn powered(setup: Setup) -> Pair {
-        let mut scene = Plan::pair(PROGRAM, ["pi", "laptop"]).with_switch(setup.switch);
-        let port = plan::Port {
+        let mut scene = LabPlan::pair(PROGRAM, ["pi", "laptop"]).with_switch(setup.switch);
+        let port = plan::MachinePort {
             network: latido_lab::LAN.into(),
             interface: "eth0".into(),
             addresses: vec![(IpAddr::from([10, 77, 0, 4]), 24)],
@@ -147,7 +147,7 @@ impl Pair {
         wait::until(SOON, "the first answer", || self.client().last_answer()).unwrap();
     }
 
-    pub(crate) fn client(&self) -> &Client {
+    pub(crate) fn client(&self) -> &LabClient {
         self.client.as_ref().expect("a client was started")
     }
 

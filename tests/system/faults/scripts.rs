@@ -168,7 +168,7 @@ fn an_engine_killed_in_the_middle_of_a_start_leaves_no_script_behind() {
     pair.trouble("pi", "hang-start", true);
     pair.start_all();
     pair.wait("the start to hang", || pair.record().contains(&"pi start".to_owned()).then_some(()));
-    let hangs = |all: Vec<process::Process>| {
+    let hangs = |all: Vec<process::NodeProcess>| {
         all.into_iter().find(|one| one.command.iter().any(|word| word == "300"))
     };
     pair.wait("the script to sleep", || hangs(pair.node("pi").processes()));

@@ -1,6 +1,6 @@
 //! Serial lines that are full, slow, absent, or unplugged.
 use super::scene::{Pair, Path, Setup, ms};
-use latido_lab::cable::End;
+use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
 /// Waits until `node` sees its serial link to the peer in this state.
@@ -19,12 +19,12 @@ fn an_unplugged_adapter_is_told_and_comes_back() {
     let still = pair.still();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     let cable = pair.lab.cable(0).unwrap();
-    cable.unplug(End::First);
+    cable.unplug(CableEnd::First);
     serial_is(&pair, "pi", "down");
     serial_is(&pair, "laptop", "down");
     ours.wait("ttyUSB0 is lost here");
     still.for_as_long_as(pair.setup.dead);
-    cable.plug(End::First).unwrap();
+    cable.plug(CableEnd::First).unwrap();
     ours.wait("ttyUSB0 is open");
     theirs.wait("ttyUSB0 to pi works both ways");
     pair.settled("pi");
@@ -36,7 +36,7 @@ fn an_unplugged_adapter_is_told_and_comes_back() {
 fn a_device_missing_at_the_start_may_come_later() {
     let mut pair = Pair::powered(Setup::default());
     let cable = pair.lab.cable(0).unwrap();
-    cable.unplug(End::First);
+    cable.unplug(CableEnd::First);
     let ours = pair.mark("pi");
     pair.start_all();
     // The pair does its work without it, and the owner says what is missing.
@@ -46,7 +46,7 @@ fn a_device_missing_at_the_start_may_come_later() {
     drop(ours);
     pair.ask();
     let still = pair.still();
-    pair.lab.cable(0).unwrap().plug(End::First).unwrap();
+    pair.lab.cable(0).unwrap().plug(CableEnd::First).unwrap();
     serial_is(&pair, "pi", "up");
     serial_is(&pair, "laptop", "up");
     still.check();

@@ -2,7 +2,7 @@
 use super::scene::{Pair, STRANGER, Setup, VIRTUAL, ms};
 use latido_core::seal::Keys;
 use latido_core::wire::{Body, HEADER_LEN, Header};
-use latido_lab::cable::End;
+use latido_lab::cable::CableEnd;
 use latido_lab::{CROSSOVER, LAN, Switch, process, wait};
 use socket2::{Domain, Protocol, Socket, Type};
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
@@ -218,7 +218,7 @@ fn noise_on_the_serial_cable_changes_nothing() {
     let mut random = Random(0xcab1e);
     let begin = Instant::now();
     while begin.elapsed() < ms(4000) {
-        for end in [End::First, End::Second] {
+        for end in [CableEnd::First, CableEnd::Second] {
             let noise: Vec<u8> = (0..200).map(|_| random.next().to_le_bytes()[5]).collect();
             cable.inject(end, &noise);
         }
@@ -239,7 +239,7 @@ fn noise_on_the_serial_cable_changes_nothing() {
 
 /// Frames of heartbeats (UDP over IPv4) among recorded ones. Their checksum is left out (0): the
 /// sender's kernel had left it to the network card, and the receiver's would drop them.
-fn heartbeats(recorded: Vec<latido_lab::relay::Recorded>) -> Vec<Vec<u8>> {
+fn heartbeats(recorded: Vec<latido_lab::relay::CapturedFrame>) -> Vec<Vec<u8>> {
     let frames = recorded.into_iter().filter(|one| one.from == "pi" || one.from == "laptop");
     let to_port = |frame: &Vec<u8>| {
         // Ethernet 14, IPv4 20, the destination port at 2.

@@ -1,9 +1,9 @@
 //! A pair whose power hangs on a strip of outlets that both nodes can ask.
 use crate::world::{PROGRAM, Scene, node_of};
-use latido_lab::cable::End;
-use latido_lab::client::{Client, Probe};
+use latido_lab::cable::CableEnd;
+use latido_lab::client::{LabClient, Probe};
 use latido_lab::outlet::{OutletAnswer, Outlets};
-use latido_lab::{CROSSOVER, LAN, Plan};
+use latido_lab::{CROSSOVER, LAN, LabPlan};
 use serde_json::Value;
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Deref;
@@ -77,7 +77,7 @@ pub(crate) struct Stage {
 /// The pair, its strip and a client.
 pub(crate) struct Pair {
     // In this order: the client asks nodes, the strip switches them.
-    client: Option<Client>,
+    client: Option<LabClient>,
     _outlets: Outlets,
     stage: Arc<Stage>,
     pub(crate) begun: Instant,
@@ -103,7 +103,7 @@ impl Stage {
             self.orders.lock().unwrap().push((Instant::now(), order));
         }
         let node = self.scene.lab.node(name);
-        let text = |why: latido_lab::Error| why.to_string();
+        let text = |why: latido_lab::LabError| why.to_string();
         match action {
             "off" | "reset" if node.is_on() => {
                 node.power_cut().map_err(text)?;
@@ -125,7 +125,7 @@ impl Stage {
         for network in [LAN, CROSSOVER] {
             self.scene.lab.split(network, cut).unwrap();
         }
-        for end in [End::First, End::Second] {
+        for end in [CableEnd::First, CableEnd::Second] {
             self.scene.lab.cable(0).unwrap().set(end, !cut);
         }
     }
@@ -140,7 +140,7 @@ impl Pair {
 
     /// The same with other lines in `[quorum]`.
     pub(crate) fn with(quorum: &str) -> Pair {
-        let scene = Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"]));
+        let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
         let socket = scene.lab.dir().join("outlets");
         let text = CONFIG
             .replace("RULE", quorum)

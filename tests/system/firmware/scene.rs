@@ -9,7 +9,7 @@ use super::qemu::{self, QEMU};
 use super::stalls::Stalls;
 use super::trio::{self, Caller, GROUP, NODES, VIRTUAL, WITNESS, machine, network, port, udp};
 use crate::world::{PROGRAM, Scene};
-use latido_lab::plan::{Cable, Plan};
+use latido_lab::plan::{Cable, LabPlan};
 use latido_lab::{Exit, wait};
 use rustix::process::Signal;
 use serde_json::Value;
@@ -63,7 +63,7 @@ fn firmware(name: &str) -> PathBuf {
     path
 }
 
-fn plan() -> Plan {
+fn plan() -> LabPlan {
     let node = |number: u8, name: &str| {
         let ports = vec![
             port("lan", "eth0", [10, 77, 0, number]),
@@ -72,7 +72,7 @@ fn plan() -> Plan {
         machine(name, ports)
     };
     let cable = |name: &str| Cable { between: [name.into(), WITNESS.into()], baud: Some(115_200) };
-    Plan {
+    LabPlan {
         program: PROGRAM.into(),
         networks: vec![network("lan"), network("pair")],
         trunks: Vec::new(),

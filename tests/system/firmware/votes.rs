@@ -2,7 +2,7 @@
 use super::scene::{Board, LONG, Site};
 use super::trio::{GROUP, NODES, WITNESS};
 use crate::world::PROGRAM;
-use latido_lab::cable::End;
+use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
 #[test]
@@ -59,26 +59,26 @@ fn whichever_cable_is_cut_there_is_one_owner() {
     site.stays(Some("pi"), site.bound * 2);
     // And the owner's line to the board: it is alone, the other one is not.
     let line = site.lab.cable(0).unwrap();
-    line.set(End::First, false);
-    line.set(End::Second, false);
+    line.set(CableEnd::First, false);
+    line.set(CableEnd::Second, false);
     site.taken_by("laptop");
     site.stays(Some("laptop"), site.bound);
-    line.set(End::First, true);
-    line.set(End::Second, true);
+    line.set(CableEnd::First, true);
+    line.set(CableEnd::Second, true);
     site.lab.node("laptop").set_cable("pair", true).unwrap();
     site.settled(GROUP, "laptop");
     // The line of the one that stays: the owner dies, and the other has no majority.
     let line = site.lab.cable(0).unwrap();
-    line.set(End::First, false);
-    line.set(End::Second, false);
+    line.set(CableEnd::First, false);
+    line.set(CableEnd::Second, false);
     site.wait_status("pi", "the witness is dead", |status| {
         (status["witnesses"][0]["state"] == "dead").then_some(())
     });
     site.stays(Some("laptop"), site.bound);
     site.cut("laptop");
     site.stays_gone();
-    line.set(End::First, true);
-    line.set(End::Second, true);
+    line.set(CableEnd::First, true);
+    line.set(CableEnd::Second, true);
     site.taken_by("pi");
     site.never_two();
 }
@@ -142,13 +142,13 @@ fn garbage_on_its_lines_costs_nothing() {
     runs.push([&[0_u8, 3, 0xA5, 0x7F, 0][..], &[0, 2, 0xA5][..], &[0x99; 1400][..], &[0]].concat());
     for bytes in &runs {
         for line in 0..2 {
-            site.lab.cable(line).unwrap().inject(End::Second, bytes);
+            site.lab.cable(line).unwrap().inject(CableEnd::Second, bytes);
         }
         site.stays(Some("pi"), site.bound / 2);
     }
     site.witness_is("alive");
     let cut = site.cut("pi");
-    site.lab.cable(0).unwrap().inject(End::Second, &runs[0]);
+    site.lab.cable(0).unwrap().inject(CableEnd::Second, &runs[0]);
     site.within_bound("taken over", cut, site.taken_by("laptop"));
     site.never_two();
 }

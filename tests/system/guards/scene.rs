@@ -1,10 +1,10 @@
 //! A pair whose LAN has a client and a gateway; the gateway is the reference.
 use crate::world::{PROGRAM, Scene};
-use latido_lab::cable::End;
-use latido_lab::client::{Client, Probe};
+use latido_lab::cable::CableEnd;
+use latido_lab::client::{LabClient, Probe};
 use latido_lab::impostor::Impostor;
-use latido_lab::relay::{Fate, Relay};
-use latido_lab::{CLIENT, CROSSOVER, LAN, Plan, Switch, plan};
+use latido_lab::relay::{Impairment, RelaySwitch};
+use latido_lab::{CLIENT, CROSSOVER, LAN, LabPlan, Switch, plan};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
@@ -58,7 +58,7 @@ impl Setup {
 /// `pi` owns the group, `laptop` is its peer, a client asks.
 pub(crate) struct Pair {
     // Dropped first: it asks nodes that are about to go.
-    client: Client,
+    client: LabClient,
     scene: Scene,
     pub(crate) setup: Setup,
 }
@@ -86,8 +86,8 @@ impl Pair {
 
     /// No daemon runs yet.
     pub(crate) fn off(setup: Setup) -> Pair {
-        let mut plan = Plan::pair(PROGRAM, ["pi", "laptop"]).with_switch(Switch::Relay);
-        let port = plan::Port {
+        let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]).with_switch(Switch::Relay);
+        let port = plan::MachinePort {
             network: LAN.into(),
             interface: "eth0".into(),
             addresses: vec![(IpAddr::from([10, 77, 0, 254]), 24)],
@@ -123,13 +123,13 @@ impl Pair {
         });
     }
 
-    pub(crate) fn lan(&self) -> &Relay {
+    pub(crate) fn lan(&self) -> &RelaySwitch {
         self.lab.relay(LAN).expect("a relay")
     }
 
     /// Cuts two machines from each other on the LAN, both ways, without a lost carrier; or not.
     pub(crate) fn cut(&self, one: &str, other: &str, cut: bool) {
-        let fate = if cut { Fate::LOST } else { Fate::default() };
+        let fate = if cut { Impairment::LOST } else { Impairment::default() };
         self.lan().set(one, other, fate);
         self.lan().set(other, one, fate);
     }
@@ -138,7 +138,7 @@ impl Pair {
     pub(crate) fn cut_crossover_and_serial(&self, cut: bool) {
         self.lab.split(CROSSOVER, cut).expect("a network");
         let cable = self.lab.cable(0).expect("a cable");
-        for end in [End::First, End::Second] {
+        for end in [CableEnd::First, CableEnd::Second] {
             cable.set(end, !cut);
         }
     }

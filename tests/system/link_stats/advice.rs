@@ -2,7 +2,7 @@
 use super::scene::{Links, running};
 use crate::world::{Scene, node_of, run};
 use latido_core::wire::Header;
-use latido_lab::relay::Fate;
+use latido_lab::relay::Impairment;
 use latido_lab::{LAN, Switch, wait};
 use latido_platform::{netlink, packet};
 use rustix::process::Signal;
@@ -19,7 +19,7 @@ const ETHERTYPE_IPV4: u16 = 0x0800;
 const HEADERS: usize = 14 + 20 + 8;
 const YEAR: f64 = 365.25 * 86_400.0;
 
-fn lan(scene: &Scene, fate: Fate) {
+fn lan(scene: &Scene, fate: Impairment) {
     let relay = scene.lab.relay(LAN).expect("a relay");
     relay.set("pi", "laptop", fate);
     relay.set("laptop", "pi", fate);
@@ -45,9 +45,9 @@ impl Drop for Ends {
 /// When each frame of `pi` that was newer than all before it came to `laptop`, as its network
 /// interface saw it, until `end`.
 fn tap(end: &AtomicBool) -> Vec<Instant> {
-    let links = netlink::Socket::open().expect("a socket").links().expect("links");
+    let links = netlink::NetlinkSocket::open().expect("a socket").links().expect("links");
     let eth0 = links.iter().find(|link| link.name == "eth0").expect("eth0");
-    let socket = packet::Socket::receiver(eth0.index, ETHERTYPE_IPV4).expect("a tap");
+    let socket = packet::PacketSocket::receiver(eth0.index, ETHERTYPE_IPV4).expect("a tap");
     let mut buffer = [0; 2048];
     let (mut newest, mut came) = (0, Vec::new());
     while !end.load(Ordering::Acquire) {
@@ -71,7 +71,7 @@ fn what_is_advised_on_a_jittery_link_is_confirmed_by_a_replay_of_its_gaps() {
     let (code, text) = scene.latido("laptop", &["advise"]);
     assert!(code == 1 && text.contains("Too little data"), "{code}: {text}");
     let jitter = Duration::from_millis(30);
-    lan(&scene, Fate { delay: Duration::from_millis(5), jitter, ..Fate::loss(0.02) });
+    lan(&scene, Impairment { delay: Duration::from_millis(5), jitter, ..Impairment::loss(0.02) });
     let end = Arc::new(AtomicBool::new(false));
     let ended = end.clone();
     let laptop = scene.lab.node("laptop");
@@ -139,7 +139,7 @@ fn status_shows_loss_jitter_round_trip_and_the_last_frame() {
     let scene = running(Switch::Relay, Links::All, INTERVAL_MS);
     let delay = Duration::from_millis(4);
     let jitter = Duration::from_millis(8);
-    lan(&scene, Fate { delay, jitter, ..Fate::loss(0.2) });
+    lan(&scene, Impairment { delay, jitter, ..Impairment::loss(0.2) });
     scene.wait_status("laptop", "the LAN is bad and the others are good", |status| {
         let links = node_of(status, "pi")?["links"].as_array()?;
         let [lan, crossover, serial] = links.as_slice() else { return None };

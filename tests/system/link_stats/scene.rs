@@ -1,6 +1,6 @@
 //! Two nodes, and a gateway on their LAN that is their reference.
 use crate::world::{PROGRAM, Scene};
-use latido_lab::{LAN, Plan, Switch, plan};
+use latido_lab::{LAN, LabPlan, Switch, plan};
 use std::net::IpAddr;
 
 /// Which links carry heartbeats.
@@ -14,8 +14,8 @@ pub(crate) enum Links {
 
 /// Both daemons run and have met.
 pub(crate) fn running(switch: Switch, links: Links, interval_ms: u64) -> Scene {
-    let mut plan = Plan::pair(PROGRAM, ["pi", "laptop"]).with_switch(switch);
-    let port = plan::Port {
+    let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]).with_switch(switch);
+    let port = plan::MachinePort {
         network: LAN.into(),
         interface: "eth0".into(),
         addresses: vec![(IpAddr::from([10, 77, 0, 254]), 24)],

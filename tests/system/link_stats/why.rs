@@ -1,7 +1,7 @@
 //! The event for a dead peer says what was seen of it.
 use super::scene::{Links, running};
 use crate::world::{SOON, Scene, node_of};
-use latido_lab::cable::End;
+use latido_lab::cable::CableEnd;
 use latido_lab::{CROSSOVER, Exit, LAN, Switch};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -30,7 +30,7 @@ fn scene() -> (Scene, usize) {
 
 fn cut_serial(scene: &Scene) {
     let cable = scene.lab.cable(0).expect("a cable");
-    for end in [End::First, End::Second] {
+    for end in [CableEnd::First, CableEnd::Second] {
         cable.set(end, false);
     }
 }
@@ -88,11 +88,14 @@ fn a_console_on_the_line_is_told() {
     // It starts anew, and a kernel writes to its serial port.
     scene.lab.node("pi").power_cut().unwrap();
     let (cable, end) = (scene.lab.cable(0).expect("a cable"), AtomicBool::new(false));
-    cable.set(End::First, true);
+    cable.set(CableEnd::First, true);
     std::thread::scope(|scope| {
         scope.spawn(|| {
             while !end.load(Ordering::Relaxed) {
-                cable.inject(End::Second, b"[    0.000000] Booting Linux on physical CPU 0\r\n\0");
+                cable.inject(
+                    CableEnd::Second,
+                    b"[    0.000000] Booting Linux on physical CPU 0\r\n\0",
+                );
                 std::thread::sleep(Duration::from_millis(50));
             }
         });

@@ -2,7 +2,7 @@
 use super::scene::{Bare, DEAD, GROUP, SERVED, forget_ip, link};
 use crate::world::{PROGRAM, SOON};
 use latido_lab::Pair;
-use latido_lab::pair::{Expect, Link, Settings};
+use latido_lab::pair::{Expect, PairLink, PairSettings};
 use std::path::Path;
 
 /// The power of the owner is cut: the other takes over and clients are answered. It comes back,
@@ -41,8 +41,10 @@ fn on_a_null_modem_cable() {
 
 #[test]
 fn pairs_of_the_laboratory_have_any_one_kind_of_link() {
-    for links in [vec![Link::Ethernet(None)], vec![Link::Ethernet(Some(42))], vec![Link::Serial]] {
-        let settings = Settings { dead: DEAD, links, ..Settings::default() };
+    for links in
+        [vec![PairLink::Ethernet(None)], vec![PairLink::Ethernet(Some(42))], vec![PairLink::Serial]]
+    {
+        let settings = PairSettings { dead: DEAD, links, ..PairSettings::default() };
         let pair = Pair::start(Path::new(PROGRAM), &settings).unwrap_or_else(|why| panic!("{why}"));
         let owner = pair.ready(SOON).unwrap_or_else(|why| panic!("{why}"));
         let other = pair.peer_of(&owner);

@@ -1,7 +1,7 @@
 //! `direct = true`: a cable from machine to machine that goes dark.
 use super::scene::{Bare, GROUP, SERVED, link};
 use crate::world::{PROGRAM, SOON};
-use latido_lab::pair::{Expect, Link, Settings};
+use latido_lab::pair::{Expect, PairLink, PairSettings};
 use latido_lab::{CROSSOVER, Pair};
 use std::path::Path;
 use std::time::Duration;
@@ -9,8 +9,8 @@ use std::time::Duration;
 /// Long enough for a busy machine: `warn` is 2.4 s then, and nobody takes that for `dead`.
 const DEAD: Duration = Duration::from_secs(8);
 
-fn start(links: Vec<Link>) -> (Pair, String) {
-    let settings = Settings { dead: DEAD, links, ..Settings::default() };
+fn start(links: Vec<PairLink>) -> (Pair, String) {
+    let settings = PairSettings { dead: DEAD, links, ..PairSettings::default() };
     let pair = Pair::start(Path::new(PROGRAM), &settings).unwrap_or_else(|why| panic!("{why}"));
     let owner = pair.ready(SOON).unwrap_or_else(|why| panic!("{why}"));
     (pair, owner)
@@ -30,10 +30,10 @@ fn told(pair: &Pair, node: &str, words: &str) {
 
 #[test]
 fn pulled_it_costs_nothing_and_with_the_power_cut_less_than_dead() {
-    let (pair, owner) = start(vec![Link::Lan, Link::Crossover]);
+    let (pair, owner) = start(vec![PairLink::Lan, PairLink::Crossover]);
     let other = pair.peer_of(&owner);
     let calm = Expect::Nothing(DEAD / 2);
-    let step = |name: &str, expect: &Expect, deed: &dyn Fn(&Pair) -> latido_lab::Result<()>| {
+    let step = |name: &str, expect: &Expect, deed: &dyn Fn(&Pair) -> latido_lab::LabResult<()>| {
         pair.step(name, expect, deed).unwrap_or_else(|why| panic!("{name}: {why}"))
     };
     step("pulled", &calm, &|pair| pair.lab.set_cables(CROSSOVER, false));
@@ -54,7 +54,7 @@ fn pulled_it_costs_nothing_and_with_the_power_cut_less_than_dead() {
 
 #[test]
 fn where_it_is_the_only_link_its_end_is_believed_after_dead() {
-    let (pair, owner) = start(vec![Link::Ethernet(None)]);
+    let (pair, owner) = start(vec![PairLink::Ethernet(None)]);
     let other = pair.peer_of(&owner);
     // Longer than `warn`: as long as a network card may take to negotiate its speed.
     let flap = |pair: &Pair| {

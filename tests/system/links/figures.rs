@@ -17,7 +17,7 @@ const EVERY_TYPE: u16 = 3;
 /// Sizes of the frames that arrive at `laptop`'s crossover, each once.
 fn sizes(bare: &Bare) -> Vec<usize> {
     let socket = bare.node("laptop").inside(|| {
-        let socket = packet::Socket::sender().expect("a socket");
+        let socket = packet::PacketSocket::sender().expect("a socket");
         let index = rustix::net::netdevice::name_to_index(&socket, "eth1").expect("eth1");
         socket.ignore_outgoing().expect("Linux 4.20");
         socket.listen(index, EVERY_TYPE).expect("listens");

@@ -1,6 +1,6 @@
 //! Two nodes that list the same links in another order.
 use super::scene::{Bare, GROUP, link, toml};
-use latido_lab::cable::End;
+use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
 #[test]
@@ -16,8 +16,8 @@ fn links_listed_in_another_order_are_told_with_the_cure() {
     for place in 0..2 {
         bare.wait_link("pi", "laptop", place, "up");
     }
-    bare.lab.cable(0).expect("the serial cable").set(End::First, false);
-    bare.lab.cable(0).expect("the serial cable").set(End::Second, false);
+    bare.lab.cable(0).expect("the serial cable").set(CableEnd::First, false);
+    bare.lab.cable(0).expect("the serial cable").set(CableEnd::Second, false);
     bare.wait("pi to tell that the order differs", || {
         let (_, screen) = bare.latido("pi", &["status"]);
         let told = screen.contains("another order") && screen.contains("latido check");

@@ -9,9 +9,9 @@
 use crate::world::{PROGRAM, SOON};
 use latido_config::{ETHERTYPE, Link as LinkConfig, Medium, PORT};
 use latido_core::limits::FRAME_MAX;
-use latido_lab::pair::{Link, Pair, Settings};
+use latido_lab::pair::{Pair, PairLink, PairSettings};
 use latido_lab::process::descendants;
-use latido_lab::{Lab, Plan};
+use latido_lab::{Lab, LabPlan};
 use latido_node::link::{Port, Received, Sent};
 use latido_platform::filter::HeaderFilter;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -73,12 +73,12 @@ fn measure(what: &str, roots: [(&str, i32); 2], each: bool) {
 }
 
 fn latido(program: &str, (interval, dead): (u64, u64)) {
-    let settings = Settings {
+    let settings = PairSettings {
         interval: Duration::from_millis(interval),
         dead: Duration::from_millis(dead),
-        links: vec![Link::Lan, Link::Ethernet(None)],
+        links: vec![PairLink::Lan, PairLink::Ethernet(None)],
         probe: None,
-        ..Settings::default()
+        ..PairSettings::default()
     };
     let pair = Pair::start(Path::new(program), &settings).expect("a laboratory");
     let owner = pair.ready(Duration::from_secs(20)).expect("an owner");
@@ -91,7 +91,7 @@ fn latido(program: &str, (interval, dead): (u64, u64)) {
 }
 
 fn machines() -> Lab {
-    let lab = Lab::new(&Plan::pair(PROGRAM, NODES)).expect("a laboratory");
+    let lab = Lab::new(&LabPlan::pair(PROGRAM, NODES)).expect("a laboratory");
     for node in lab.nodes() {
         node.power_on().expect("power");
     }

@@ -1,7 +1,7 @@
 //! Two nodes without any IP address between them.
 use crate::world::{PROGRAM, SOON, Scene, node_of};
-use latido_lab::client::{Client, Probe};
-use latido_lab::{Node, Plan};
+use latido_lab::client::{LabClient, Probe};
+use latido_lab::{LabPlan, Node};
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Deref;
@@ -45,7 +45,7 @@ pub(crate) fn link(lines: &str) -> String {
 impl Bare {
     /// Switched on, with these links on both nodes; no daemon runs yet.
     pub(crate) fn new(links: &str) -> Bare {
-        let plan = Plan::pair(PROGRAM, ["pi", "laptop"]).without_addresses();
+        let plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]).without_addresses();
         let bare = Bare { scene: Scene::new(&plan) };
         bare.toml(&toml(links));
         bare.serve(SERVED);
@@ -64,7 +64,7 @@ impl Bare {
         bare
     }
 
-    pub(crate) fn ask(&self) -> Client {
+    pub(crate) fn ask(&self) -> LabClient {
         self.scene.client(Probe::Udp, SERVED)
     }
 
@@ -108,7 +108,7 @@ pub(crate) fn forget_ip(node: &Node) {
                 fs::write(&file, "1").expect("IPv6 can be disabled");
             }
         }
-        latido_platform::local::addresses()
+        latido_platform::local_addresses::addresses()
     });
     let left = left.expect("it is on").expect("its addresses");
     assert!(left.iter().all(IpAddr::is_loopback), "{}: {left:?}", node.name());

@@ -1,7 +1,7 @@
 //! Raw Ethernet beside another link: tags, addresses, interfaces that go, and other traffic.
 use super::scene::{Bare, DEAD, GROUP, link};
 use crate::world::node_of;
-use latido_platform::netlink::{LinkKind, Namespace, Socket as Netlink};
+use latido_platform::netlink::{LinkKind, NamespaceRef, NetlinkSocket};
 use latido_platform::packet;
 use std::fs::{self, File};
 use std::time::{Duration, Instant};
@@ -19,7 +19,7 @@ fn ethernet(lines: &str) -> String {
 
 fn mac_of(bare: &Bare, node: &str) -> [u8; 6] {
     let found = bare.node(node).inside(|| {
-        let mut netlink = Netlink::open().expect("netlink");
+        let mut netlink = NetlinkSocket::open().expect("netlink");
         netlink.link("eth1").expect("an answer").expect("eth1").mac.expect("an Ethernet")
     });
     found.expect("it is on")
@@ -30,9 +30,9 @@ fn written(mac: [u8; 6]) -> String {
 }
 
 /// Hears every frame of our EtherType on a node's interface.
-fn listen(bare: &Bare, node: &str) -> packet::Socket {
+fn listen(bare: &Bare, node: &str) -> packet::PacketSocket {
     let socket = bare.node(node).inside(|| {
-        let socket = packet::Socket::sender().expect("a socket");
+        let socket = packet::PacketSocket::sender().expect("a socket");
         let index = rustix::net::netdevice::name_to_index(&socket, "eth1").expect("eth1");
         socket.listen(index, ETHERTYPE).expect("listens");
         socket
@@ -41,7 +41,7 @@ fn listen(bare: &Bare, node: &str) -> packet::Socket {
 }
 
 /// The next frame that a listener hears.
-fn hear(bare: &Bare, socket: &packet::Socket) -> Vec<u8> {
+fn hear(bare: &Bare, socket: &packet::PacketSocket) -> Vec<u8> {
     let mut buffer = [0; 2048];
     bare.wait("a frame on the cable", || {
         socket.receive(&mut buffer).expect("eth1 is on").map(<[u8]>::to_vec)
@@ -100,8 +100,8 @@ fn plug_in(bare: &Bare) {
     let far = far.expect("it is on").expect("its namespace");
     let near = move || {
         use std::os::fd::AsFd;
-        let mut netlink = Netlink::open().expect("netlink");
-        let peer_namespace = Some(Namespace::Fd(far.as_fd()));
+        let mut netlink = NetlinkSocket::open().expect("netlink");
+        let peer_namespace = Some(NamespaceRef::Fd(far.as_fd()));
         netlink.add_link("eth2", LinkKind::Veth { peer: "eth2", peer_namespace }).expect("a cable");
     };
     bare.node("pi").inside(near).expect("it is on");
@@ -140,7 +140,7 @@ fn an_interface_that_is_deleted_and_made_again_carries_on() {
     both("up");
     bare.settled(GROUP, "pi");
     // And it is good for what it is there for.
-    bare.lab.cable(0).expect("the serial cable").unplug(latido_lab::cable::End::First);
+    bare.lab.cable(0).expect("the serial cable").unplug(latido_lab::cable::CableEnd::First);
     bare.wait_link("laptop", "pi", 1, "down");
     std::thread::sleep(DEAD * 2);
     bare.settled(GROUP, "pi");
@@ -190,7 +190,7 @@ fn other_traffic_on_the_interface_costs_the_daemon_nothing() {
     ];
     let flood = |frames: Vec<Vec<u8>>, count: u64| {
         let sent = bare.node("pi").inside(move || {
-            let socket = packet::Socket::sender().expect("a socket");
+            let socket = packet::PacketSocket::sender().expect("a socket");
             let index = rustix::net::netdevice::name_to_index(&socket, "eth1").expect("eth1");
             let send = |frame: &Vec<u8>| socket.send(index, frame).is_ok();
             let frames = frames.iter().cycle().take(count as usize);

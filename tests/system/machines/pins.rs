@@ -3,7 +3,7 @@
 use super::board::Board;
 use super::chip::{self, level, pull};
 use super::site::{Kit, LONG, Site, up};
-use latido_lab::cable::{End, NullModem};
+use latido_lab::cable::{CableEnd, NullModem};
 use std::time::{Duration, Instant};
 
 const RELAY: u32 = 0;
@@ -105,7 +105,7 @@ fn lamps_a_button_and_a_wire_that_beats() {
     let folder = super::Folder::new();
     let ends = ["one", "two"].map(|end| folder.path().join(end));
     let wire = NullModem::new(ends, None).expect("a wire");
-    let ends = [wire.path(End::First), wire.path(End::Second)];
+    let ends = [wire.path(CableEnd::First), wire.path(CableEnd::Second)];
     let site = pair(PANEL, WIRE, [&ends[..1], &ends[1..]]);
     let lamps = |owner: usize| {
         until(&site, owner, OWNER, true);

@@ -11,7 +11,7 @@ use super::board::Board;
 use super::machine::{Machine, Plan};
 use super::network::Network;
 use super::{Folder, START};
-use latido_lab::cable::{End, NullModem};
+use latido_lab::cable::{CableEnd, NullModem};
 use serde_json::Value;
 use std::fs::File;
 use std::net::Ipv4Addr;
@@ -113,7 +113,7 @@ impl Site {
         let drivers = [&["sch_ingress", "cls_bpf"], kit.drivers].concat();
         let start = |number: usize| {
             let board = kit.boards[number];
-            let end = [End::First, End::Second][number];
+            let end = [CableEnd::First, CableEnd::Second][number];
             let card = |network: &Network, kind: u8| {
                 let (own, switch) = network.card(number);
                 (own, switch, format!("52:54:00:09:{kind:02x}:{:02x}", number + 1))
@@ -207,8 +207,8 @@ impl Site {
     pub(crate) fn isolate(&self, cut: bool) {
         self.lan.cut(cut);
         self.crossover.cut(cut);
-        self.cable.set(End::First, !cut);
-        self.cable.set(End::Second, !cut);
+        self.cable.set(CableEnd::First, !cut);
+        self.cable.set(CableEnd::Second, !cut);
     }
 
     /// Who has answered the client since then: each owner once for every time that it began.

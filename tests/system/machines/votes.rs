@@ -3,7 +3,7 @@ use super::board::Board;
 use super::parts::target;
 use super::site::{Kit, NODES, Site, up};
 use super::{Folder, qemu};
-use latido_lab::cable::{End, NullModem};
+use latido_lab::cable::{CableEnd, NullModem};
 use rustix::process::Signal;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -44,11 +44,11 @@ fn three() -> Three {
     std::fs::write(folder.path().join("flash"), [0xFF; FLASH_LEN]).expect("a flash");
     let firmware = target().join("firmware/witness-qemu");
     assert!(firmware.exists(), "no firmware at {}: `boards/build qemu`", firmware.display());
-    let ends = [0, 1].map(|number: usize| lines[number].path(End::Second));
+    let ends = [0, 1].map(|number: usize| lines[number].path(CableEnd::Second));
     let command = qemu::command(&firmware, [&ends[0], &ends[1]], folder.path());
     let board = Command::new(&command[0]).args(&command[1..]).stdin(Stdio::null()).spawn();
     let board = board.expect("qemu-system-arm starts (Debian: apt install qemu-system-arm)");
-    let ends = [0, 1].map(|number: usize| lines[number].path(End::First));
+    let ends = [0, 1].map(|number: usize| lines[number].path(CableEnd::First));
     let site = Site::new(&Kit {
         boards: [Board::Pc, Board::Virt],
         config: MAJORITY,
@@ -94,15 +94,15 @@ fn the_boards_vote_decides() {
     // Every path between the machines is cut, and the owner's line to the board.
     let cut = Instant::now();
     three.site.isolate(true);
-    three.lines[0].set(End::First, false);
-    three.lines[0].set(End::Second, false);
+    three.lines[0].set(CableEnd::First, false);
+    three.lines[0].set(CableEnd::Second, false);
     let taken = three.site.taken_by(1, cut);
     println!("the isolated owner lets go, {} has the address {:?} later", NODES[1], taken - cut);
     three.site.until(0, "without the group", |status| status["groups"][0]["local"] == "stopped");
     assert_eq!(three.site.owners(cut), NODES, "one after the other");
     three.site.isolate(false);
-    three.lines[0].set(End::First, true);
-    three.lines[0].set(End::Second, true);
+    three.lines[0].set(CableEnd::First, true);
+    three.lines[0].set(CableEnd::Second, true);
     three.all_vote();
     assert_eq!(three.site.owners(cut), NODES, "who comes back takes nothing");
     // A plug pulled.

@@ -3,7 +3,7 @@ use super::board::Board;
 use super::machine::{Machine, Plan};
 use super::site::{KEYS, LONG};
 use super::{Folder, START};
-use latido_lab::cable::{End, NullModem};
+use latido_lab::cable::{CableEnd, NullModem};
 use std::ops::{Deref, DerefMut};
 
 const PAIR: &str = r#"
@@ -88,7 +88,7 @@ fn play(watchdog: &Watchdog, config: &str, before: &str, after: &str) -> Alone {
         ],
         programs: &[],
         script: &format!("{before}{UP}{after}"),
-        serial: vec![cable.path(End::First), cable.path(End::Second)],
+        serial: vec![cable.path(CableEnd::First), cable.path(CableEnd::Second)],
         network: Vec::new(),
     };
     Alone { machine: Machine::start(folder.path(), &plan), _cable: cable, _folder: folder }

@@ -2,7 +2,7 @@
 use super::scene::{CLIENTS, NODES, Third, Timing, Trio, VIRTUAL, WITNESS, ms, wire, wires};
 use super::strikes::revive;
 use super::{long, signal};
-use latido_lab::trunk::{SwitchCable, Way};
+use latido_lab::trunk::{CableDirection, SwitchCable};
 use rustix::process::Signal;
 use std::time::{Duration, Instant};
 
@@ -134,12 +134,12 @@ enum Isolation {
 impl Isolation {
     /// The directions that are cut of a cable of the voter; of a trunk as well, if it names the
     /// voter's switch first.
-    fn ways(self, first: bool) -> Vec<Way> {
+    fn ways(self, first: bool) -> Vec<CableDirection> {
         match self {
-            Isolation::Whole => Way::BOTH.to_vec(),
-            Isolation::Deaf if first => vec![Way::Back],
-            Isolation::Mute if !first => vec![Way::Back],
-            Isolation::Deaf | Isolation::Mute => vec![Way::There],
+            Isolation::Whole => CableDirection::BOTH.to_vec(),
+            Isolation::Deaf if first => vec![CableDirection::Back],
+            Isolation::Mute if !first => vec![CableDirection::Back],
+            Isolation::Deaf | Isolation::Mute => vec![CableDirection::There],
         }
     }
 }

@@ -13,11 +13,11 @@
 use super::stalls::Stalls;
 use super::verdict::one_owner;
 use crate::world::{self, PORT, PROGRAM, SOON, Scene, group_of};
-use latido_lab::plan::{Machine, Network, Plan, Port, Switch, Trunk};
-use latido_lab::trunk::{SwitchCable, Way};
-use latido_lab::{Client, Node, Probe, Question, wait};
-use latido_platform::bpf::{Direction, Program, attached};
-use latido_platform::netlink::Socket;
+use latido_lab::plan::{LabPlan, Machine, MachinePort, Network, Switch, Trunk};
+use latido_lab::trunk::{CableDirection, SwitchCable};
+use latido_lab::{ClientPlan, LabClient, Node, Probe, wait};
+use latido_platform::bpf::{BpfDirection, BpfProgram, attached};
+use latido_platform::netlink::NetlinkSocket;
 use rustix::process::{Pid, Signal};
 use serde_json::Value;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -62,7 +62,7 @@ pub(crate) const FAST: Timing = Timing { interval: ms(10), dead: ms(30), stop: m
 /// Three voters at work, and the clients that ask.
 pub(crate) struct Trio {
     // Dropped first: they ask nodes that are about to go.
-    clients: Vec<Client>,
+    clients: Vec<LabClient>,
     scene: Scene,
     stalls: Stalls,
     third: Third,
@@ -80,13 +80,13 @@ impl Deref for Trio {
 }
 
 /// The network of the picture above.
-fn plan() -> Plan {
-    let port = |network: &str, interface: &str, address: [u8; 4]| Port {
+fn plan() -> LabPlan {
+    let port = |network: &str, interface: &str, address: [u8; 4]| MachinePort {
         network: network.into(),
         interface: interface.into(),
         addresses: vec![(IpAddr::from(address), 24)],
     };
-    let machine = |name: &str, ports: Vec<Port>| Machine { name: name.into(), ports };
+    let machine = |name: &str, ports: Vec<MachinePort>| Machine { name: name.into(), ports };
     let voter = |number: u8, name: &str, side: &str, cables: [(&str, u8); 2]| {
         let cable = |(network, index): (&str, u8)| {
             port(network, &format!("eth{index}"), [10, 77 + index, 0, number])
@@ -100,7 +100,7 @@ fn plan() -> Plan {
         between: [one.into(), two.into()],
     };
     let networks = ["west", "middle", "east", "pi-laptop", "pi-witness", "laptop-witness"];
-    Plan {
+    LabPlan {
         program: PROGRAM.into(),
         networks: networks
             .map(|name| Network { name: name.into(), switch: Switch::Bridge })
@@ -164,11 +164,11 @@ impl Trio {
         NODES.iter().for_each(|node| trio.start(node));
         trio.owner();
         for name in CLIENTS {
-            let question = Question {
+            let question = ClientPlan {
                 interval: asking,
-                ..Question::every_millisecond(Probe::Udp, SocketAddr::from((VIRTUAL, PORT)))
+                ..ClientPlan::every_millisecond(Probe::Udp, SocketAddr::from((VIRTUAL, PORT)))
             };
-            trio.clients.push(Client::start(trio.lab.client(name), question).unwrap());
+            trio.clients.push(LabClient::start(trio.lab.client(name), question).unwrap());
         }
         // Whoever starts has no vote for a while; it takes its own to own anything.
         let first = trio.settle();
@@ -185,7 +185,7 @@ impl Trio {
     }
 
     /// The client of this name.
-    pub(crate) fn client(&self, name: &str) -> &Client {
+    pub(crate) fn client(&self, name: &str) -> &LabClient {
         let index = CLIENTS.iter().position(|known| *known == name).expect("a client");
         &self.clients[index]
     }
@@ -208,7 +208,7 @@ impl Trio {
     pub(crate) fn settle(&self) -> &'static str {
         let since = Instant::now();
         let answered = |owner: &str| {
-            let by_owner = |client: &Client| {
+            let by_owner = |client: &LabClient| {
                 let last = client.last_answer();
                 last.is_some_and(|(server, at)| server == owner && at > since)
             };
@@ -257,7 +257,7 @@ impl Trio {
     /// Cuts or mends both directions of these cables.
     pub(crate) fn set_cut(&self, wires: &[SwitchCable], cut: bool) {
         for wire in wires {
-            for way in Way::BOTH {
+            for way in CableDirection::BOTH {
                 self.lab.set_cut(wire, way, cut).unwrap();
             }
         }
@@ -277,13 +277,13 @@ impl Trio {
     /// Takes the lease gate off all interfaces of a node, as nobody should.
     pub(crate) fn strip(&self, node: &str) {
         let taken = self.node(node).inside(|| {
-            let links = Socket::open().expect("netlink").links().expect("a list");
+            let links = NetlinkSocket::open().expect("netlink").links().expect("a list");
             let mut taken = 0;
             for (link, side) in
-                links.iter().flat_map(|link| Direction::BOTH.map(|side| (link, side)))
+                links.iter().flat_map(|link| BpfDirection::BOTH.map(|side| (link, side)))
             {
                 for id in attached(link.index, side).expect("Linux 6.6") {
-                    let program = Program::find(id).expect("root").expect("it is loaded");
+                    let program = BpfProgram::find(id).expect("root").expect("it is loaded");
                     program.detach(link.index, side).expect("detached");
                     taken += 1;
                 }
@@ -326,7 +326,7 @@ impl Trio {
     /// somewhere; else what was seen instead.
     pub(crate) fn judge(&self, from: Instant, to: Instant) -> Result<(), String> {
         let moves = self.lab.ownership().held(VIRTUAL, from, to).arrivals;
-        let heard = |(name, client): (&&'static str, &Client)| (*name, client.answers(from, to));
+        let heard = |(name, client): (&&'static str, &LabClient)| (*name, client.answers(from, to));
         one_owner(CLIENTS.iter().zip(&self.clients).map(heard), moves, from)
     }
 

@@ -3,7 +3,7 @@
 use super::scene::Directory;
 use latido_config::monitor::{Moment, is_in_period, read_mon_cf};
 use latido_mon::Trap;
-use latido_mon::virtual_time::Site;
+use latido_mon::virtual_time::SimSite;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
@@ -195,7 +195,7 @@ fn both(cases: &[Case], deeds: &[(u64, &str)], start: u64, minutes: u64) -> (Ale
 
     let (plan, found) = read_mon_cf(&file);
     assert!(!found.iter().any(|found| found.is_error()), "{found:#?}");
-    let mut site = Site::new(&plan, 1, start - 1);
+    let mut site = SimSite::new(&plan, 1, start - 1);
     let monitors = |_, name: &str, hosts: &[String], time: u64| {
         let letter = failures[name].as_bytes().get((time / 60 - start / 60) as usize);
         answer(letter.copied().unwrap_or(b'.'), hosts)

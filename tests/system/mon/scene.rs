@@ -1,6 +1,6 @@
 //! A pair that watches by a `mon.cf`, with monitors and alerts that a test can steer and read.
 use crate::world::{PAIR, PROGRAM, Scene};
-use latido_lab::{CLIENT, Exit, Plan};
+use latido_lab::{CLIENT, Exit, LabPlan};
 use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -68,7 +68,7 @@ impl Site {
     /// No daemon runs yet. `tables` follow the line of `[monitor]` that names the `mon.cf`.
     pub(crate) fn new(mon_cf: &str, auth_cf: &str, tables: &str) -> Site {
         let (scene, shared) =
-            (Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"])), Directory::new());
+            (Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"])), Directory::new());
         // Monitors and alerts of every user write to it.
         fs::set_permissions(&shared.0, fs::Permissions::from_mode(0o1777)).expect("its mode");
         shared.write("file.monitor", MONITOR);

@@ -4,7 +4,7 @@ mod receivers;
 mod ways;
 
 use crate::world;
-use latido_lab::Plan;
+use latido_lab::LabPlan;
 use world::{PAIR, PROGRAM, Scene};
 
 /// Where the receivers are: the machine of the clients.
@@ -12,7 +12,7 @@ const RECEIVER: &str = "10.77.0.3";
 
 /// The pair that tells people by these tables; no daemon runs yet.
 fn pair(tables: &str) -> Scene {
-    let scene = Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"]));
+    let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
     scene.toml(&format!("{PAIR}{tables}"));
     scene
 }

@@ -31,7 +31,7 @@ fn a_takeover_is_one_message_though_the_way_was_cut_and_the_desk_has_died() {
     };
     wait::until(SOON, "a first try", || tried(1)).expect("it comes");
     let laptop = scene.lab.node("laptop");
-    let is_desk = |one: &latido_lab::process::Process| {
+    let is_desk = |one: &latido_lab::process::NodeProcess| {
         one.state != 'Z' && one.command.get(1).is_some_and(|word| word == "desk")
     };
     let desk = laptop.processes().into_iter().find(is_desk).expect("a desk runs");

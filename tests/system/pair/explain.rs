@@ -4,9 +4,9 @@ use super::safety::{MAJORITY, three};
 use super::{config, two_groups};
 use crate::world::{Scene, node_of, run};
 use latido_api::history;
-use latido_config::{Source, load};
+use latido_config::{ConfigSource, load};
 use latido_lab::CROSSOVER;
-use latido_recorder::{Record, records};
+use latido_recorder::{Dump, records};
 use serde_json::Value;
 use std::fs;
 use std::path::PathBuf;
@@ -97,7 +97,7 @@ fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
     let dir = scene.lab.node("laptop").dir();
     let bytes = fs::read(&file).expect("written");
     let has = |secret: &[u8]| bytes.windows(secret.len()).any(|part| part == secret);
-    let config = load(&Source::Latido(dir.join("latido.toml"))).config.expect("a good file");
+    let config = load(&ConfigSource::Latido(dir.join("latido.toml"))).config.expect("a good file");
     assert!(!config.keys.keys.is_empty());
     for (_, key) in &config.keys.keys {
         assert!(!has(&key[..]), "a key is in the file");
@@ -109,7 +109,7 @@ fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
     assert_eq!(code, 0, "{text}{errors}");
     assert!(text.contains("the same decisions"), "{text}");
 
-    let mut other = Record::decode(&bytes).expect("a record");
+    let mut other = Dump::decode(&bytes).expect("a record");
     other.head.version = "0.0.9".into();
     fs::write(&file, other.encode()).expect("written");
     let (code, _, errors) = run(&["explain", "--record", &path]);

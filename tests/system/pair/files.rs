@@ -1,7 +1,7 @@
 //! Two files that differ: whatever value it is, both nodes hear each other and one of them serves.
 use crate::world::{PROGRAM, Scene, node_of};
-use latido_lab::plan::{Machine, Port};
-use latido_lab::{LAN, Plan};
+use latido_lab::plan::{Machine, MachinePort};
+use latido_lab::{LAN, LabPlan};
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -322,8 +322,8 @@ fn each_machine_calls_its_card_otherwise() {
 /// depends on it, and both say who it is.
 #[test]
 fn a_copied_file_makes_no_peers() {
-    let mut plan = Plan::pair(PROGRAM, ["pi", "laptop"]);
-    let port = Port {
+    let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
+    let port = MachinePort {
         network: "lan".into(),
         interface: "eth0".into(),
         addresses: vec![(IpAddr::from([10, 77, 0, 4]), 24)],

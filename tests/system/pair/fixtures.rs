@@ -2,8 +2,8 @@
 //! mapped. Interfaces and addresses stay as they are: each laboratory has them to itself.
 use crate::world::{PROGRAM, Scene, fixture, node_of, run};
 use latido_lab::client::Probe;
-use latido_lab::{Plan, wait};
-use latido_platform::netlink::Socket;
+use latido_lab::{LabPlan, wait};
+use latido_platform::netlink::NetlinkSocket;
 use rustix::process::Signal;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
@@ -85,8 +85,8 @@ impl Cast {
         self.address().to_string()
     }
 
-    fn plan(&self) -> Plan {
-        let mut plan = Plan::pair(PROGRAM, self.nodes);
+    fn plan(&self) -> LabPlan {
+        let mut plan = LabPlan::pair(PROGRAM, self.nodes);
         for (number, node) in plan.nodes.iter_mut().enumerate() {
             for (port, place) in node.ports.iter_mut().zip([&self.lan, &self.crossover]) {
                 port.interface = place.0.into();
@@ -309,7 +309,7 @@ fn the_address_of_web_two_routers_has_its_label() {
     let scene = WEB_TWO_ROUTERS.begin("10");
     let address = WEB_TWO_ROUTERS.address();
     let addresses = scene.lab.node(WEB_TWO_ROUTERS.nodes[0]).inside(|| {
-        Socket::open().and_then(|mut netlink| Ok(netlink.addresses()?)).expect("netlink")
+        NetlinkSocket::open().and_then(|mut netlink| Ok(netlink.addresses()?)).expect("netlink")
     });
     let addresses = addresses.expect("it is on");
     let found = addresses.iter().find(|one| one.address == address).expect("the address");

@@ -2,7 +2,7 @@
 use super::WEB;
 use crate::world::{PROGRAM, Scene};
 use latido_lab::plan::{self, Machine};
-use latido_lab::{LAN, Plan};
+use latido_lab::{LAN, LabPlan};
 use rustix::process::Signal;
 use serde_json::Value;
 use std::net::IpAddr;
@@ -42,8 +42,8 @@ pub(crate) fn three(config: &str) -> Scene {
 
 /// The same before the daemons run.
 fn powered(config: &str) -> Scene {
-    let mut plan = Plan::pair(PROGRAM, ["pi", "laptop"]);
-    let port = plan::Port {
+    let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
+    let port = plan::MachinePort {
         network: LAN.into(),
         interface: "eth0".into(),
         addresses: vec![(IpAddr::from([10, 77, 0, 9]), 24)],

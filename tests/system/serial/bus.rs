@@ -1,7 +1,7 @@
 //! Three nodes on one RS-485 bus, and nothing else.
 use super::hub::Hub;
 use crate::world::{PROGRAM, Scene, node_of};
-use latido_lab::plan::{Machine, Plan};
+use latido_lab::plan::{LabPlan, Machine};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -38,7 +38,7 @@ struct Bus {
 }
 
 fn started(echo: bool) -> Bus {
-    let mut plan = Plan::pair(PROGRAM, ["pi", "laptop"]);
+    let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
     plan.networks.clear();
     plan.clients.clear();
     plan.cables.clear();

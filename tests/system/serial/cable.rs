@@ -1,7 +1,7 @@
 //! A pair with nothing but a null-modem cable: slow, under load, in noise.
 use super::scene::{Pair, Path, Setup, VIRTUAL, ms};
 use super::stalls::Stalls;
-use latido_lab::cable::End;
+use latido_lab::cable::CableEnd;
 use latido_lab::wait;
 use std::fs;
 use std::time::{Duration, Instant};
@@ -56,7 +56,7 @@ fn holds(baud: u32, interval: u64, dead: u64) {
     assert_eq!((pair.holders(), term()), (vec!["pi".to_owned()], owned.1));
     // What `check` and docs/cables.md count with is what goes over the cable.
     let (sent, carried) = (counter(&pair, "pi", "sent"), pair.lab.cable(0).unwrap());
-    let frame = carried.carried(End::First) / sent.max(1);
+    let frame = carried.carried(CableEnd::First) / sent.max(1);
     let counted = latido_config::line::frame_on_line(2, 0, 1);
     assert!((counted * 3 / 4..=counted).contains(&frame), "{frame} bytes, not {counted}");
     for ((node, mark), before) in ["pi", "laptop"].into_iter().zip(&marks).zip(before) {
@@ -117,7 +117,7 @@ fn garbage_at_full_rate_costs_no_valid_frame_and_little_processor() {
                 2 => [vec![0, 9], vec![2; 98]].concat(),
                 _ => (0..100u64).map(|n| (random.rotate_left(n as u32 % 64) >> 7) as u8).collect(),
             };
-            cable.inject(End::Second, &noise);
+            cable.inject(CableEnd::Second, &noise);
             injected += noise.len();
         }
         (pair.holders() != ["pi"]).then_some(())

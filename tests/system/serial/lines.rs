@@ -1,6 +1,6 @@
 //! The peer's modem lines, which a pseudo-terminal has not: a file stands for them.
 use super::scene::{Pair, Path, Setup, ms};
-use latido_lab::cable::End;
+use latido_lab::cable::CableEnd;
 use std::fs;
 use std::time::Instant;
 
@@ -55,8 +55,8 @@ fn each_line_marks_the_link_down_at_once_and_is_no_death() {
         let rest = ALL.replace(gone, "");
         let cable = pair.lab.cable(0).unwrap();
         let mark = pair.mark("laptop");
-        cable.set(End::First, false);
-        cable.set(End::Second, false);
+        cable.set(CableEnd::First, false);
+        cable.set(CableEnd::Second, false);
         let begin = Instant::now();
         set(&pair, "laptop", &rest);
         serial_is(&pair, "laptop", "down");
@@ -64,8 +64,8 @@ fn each_line_marks_the_link_down_at_once_and_is_no_death() {
         mark.wait("the peer's modem lines have dropped");
         let (_, screen) = pair.latido("laptop", &["status"]);
         assert!(screen.contains(&format!("down now: {gone}")), "{screen}");
-        cable.set(End::First, true);
-        cable.set(End::Second, true);
+        cable.set(CableEnd::First, true);
+        cable.set(CableEnd::Second, true);
         set(&pair, "laptop", ALL);
         serial_is(&pair, "laptop", "up");
         mark.never("node pi is dead");
@@ -91,7 +91,7 @@ fn with_the_peers_power_its_lines_go_and_nobody_waits_for_dead() {
     let mark = pair.mark("laptop");
     let begin = Instant::now();
     // Its last frame is cut off in the middle: that says nothing of why.
-    pair.lab.cable(0).unwrap().inject(End::Second, b"half of a frame\0");
+    pair.lab.cable(0).unwrap().inject(CableEnd::Second, b"half of a frame\0");
     pair.node("pi").power_cut().unwrap();
     set(&pair, "laptop", "");
     mark.wait("node pi is dead");

@@ -2,7 +2,7 @@
 //! owner, the other node starts them only when nothing of them is left, and soon.
 use super::scene::{NGINX, configure, etc};
 use crate::world::{self, PROGRAM, Scene, group_of};
-use latido_lab::plan::{Machine, Plan, Port};
+use latido_lab::plan::{LabPlan, Machine, MachinePort};
 use latido_lab::{CROSSOVER, LAN};
 use rustix::process::Signal;
 use std::net::{IpAddr, Ipv4Addr};
@@ -47,8 +47,8 @@ struct Trio {
 
 impl Trio {
     fn running() -> Trio {
-        let mut plan = Plan::pair(PROGRAM, NODES);
-        let port = Port {
+        let mut plan = LabPlan::pair(PROGRAM, NODES);
+        let port = MachinePort {
             network: LAN.into(),
             interface: "eth0".into(),
             addresses: vec![(IpAddr::from([10, 77, 0, 4]), 24)],

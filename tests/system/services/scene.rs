@@ -1,6 +1,6 @@
 //! Five servers, each in a group of its own, on a pair of nodes.
 use crate::world::{Scene, group_of};
-use latido_lab::process::Process;
+use latido_lab::process::NodeProcess;
 use latido_lab::{CLIENT, LAN, wait};
 use rustix::process::Signal;
 use serde_json::Value;
@@ -221,13 +221,13 @@ impl Servers {
     }
 
     /// A server's processes on a node: the first one, then the others.
-    pub(crate) fn processes(&self, node: &str, server: &Server) -> Vec<Process> {
+    pub(crate) fn processes(&self, node: &str, server: &Server) -> Vec<NodeProcess> {
         let all = self.0.lab.node(node).processes();
         let engine = self.0.lab.node(node).engine().map_or(0, |engine| engine.pid);
-        let is_first = |one: &&Process| {
+        let is_first = |one: &&NodeProcess| {
             one.parent == engine && one.command.iter().any(|word| word.contains(server.process))
         };
-        let mut family: Vec<Process> = all.iter().filter(is_first).cloned().collect();
+        let mut family: Vec<NodeProcess> = all.iter().filter(is_first).cloned().collect();
         // Parents stand before their children.
         for one in all {
             if family.iter().any(|parent| parent.pid == one.parent) {

@@ -13,7 +13,7 @@ mod upgrade;
 mod ways;
 
 use crate::world;
-use latido_lab::{Exit, Plan};
+use latido_lab::{Exit, LabPlan};
 use std::fs;
 use std::path::PathBuf;
 use world::{PAIR, PROGRAM, SOON, Scene};
@@ -23,7 +23,7 @@ const SYNC: &str = "[[sync]]\ngroup = \"web\"\npaths = [\"/srv/www\"]\n";
 
 /// The pair with these tables; no daemon runs yet.
 fn pair(tables: &str) -> Scene {
-    let scene = Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"]));
+    let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
     scene.toml(&format!("{PAIR}{tables}"));
     ["pi", "laptop"].iter().for_each(|node| own_disk(&scene, node));
     scene

@@ -6,8 +6,8 @@
 //!      └──────── eth2 [crossover]
 //! ```
 use crate::world::{SOON, Scene, run};
-use latido_lab::plan::{Machine, Network, Port};
-use latido_lab::{Exit, Plan, Switch};
+use latido_lab::plan::{Machine, MachinePort, Network};
+use latido_lab::{Exit, LabPlan, Switch};
 use serde_json::Value;
 use std::io::{Read, Write};
 use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream};
@@ -59,17 +59,17 @@ pub(crate) struct Office {
     pub(crate) scene: Scene,
 }
 
-fn port(network: &str, interface: &str, address: [u8; 4]) -> Port {
+fn port(network: &str, interface: &str, address: [u8; 4]) -> MachinePort {
     let (network, interface) = (network.to_owned(), interface.to_owned());
-    Port { network, interface, addresses: vec![(IpAddr::from(address), 24)] }
+    MachinePort { network, interface, addresses: vec![(IpAddr::from(address), 24)] }
 }
 
-fn machine(name: &str, ports: Vec<Port>) -> Machine {
+fn machine(name: &str, ports: Vec<MachinePort>) -> Machine {
     Machine { name: name.to_owned(), ports }
 }
 
 /// `mobile`: the network of the second router.
-fn plan(mobile: (&str, [u8; 4])) -> Plan {
+fn plan(mobile: (&str, [u8; 4])) -> LabPlan {
     let node = |name: &str, number: u8| {
         let ports = [("office", [192, 168, 1, number]), ("mobile", [192, 168, 8, number])];
         let ports = ports.into_iter().chain([("crossover", [10, 78, 0, number])]);
@@ -84,7 +84,7 @@ fn plan(mobile: (&str, [u8; 4])) -> Plan {
         vec![port("line-a", "eth0", [100, 64, 1, 1]), port("line-b", "eth1", [100, 64, 2, 1])];
     let networks = ["office", "mobile", "crossover", "line-a", "line-b"];
     let network = |name: &str| Network { name: name.to_owned(), switch: Switch::Bridge };
-    Plan {
+    LabPlan {
         program: crate::world::PROGRAM.into(),
         networks: networks.map(network).to_vec(),
         trunks: Vec::new(),
@@ -112,7 +112,7 @@ impl Office {
         Self::of(&plan(("office", [192, 168, 1, 2])), uplinks)
     }
 
-    fn of(plan: &Plan, uplinks: &str) -> Office {
+    fn of(plan: &LabPlan, uplinks: &str) -> Office {
         let office = Office { scene: Scene::new(plan) };
         for router in ["router-a", "router-b"] {
             office.scene.write(router, "nat", NAT);

@@ -1,6 +1,6 @@
 //! A pair with a page, and a browser without eyes: `curl` in the client's network.
 use crate::world::{PAIR, PROGRAM, Scene};
-use latido_lab::{CLIENT, Plan};
+use latido_lab::{CLIENT, LabPlan};
 use std::io::Write;
 use std::process::{Command, Stdio};
 
@@ -9,7 +9,7 @@ pub(crate) const ADDRESS: &str = "http://10.77.0.100:7694";
 
 /// The pair, its group at `pi`, with these tables besides.
 pub(crate) fn pair(tables: &str) -> Scene {
-    let scene = Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"]));
+    let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
     scene.toml(&format!("{PAIR}{tables}"));
     scene.start_all();
     scene.met();

@@ -1,7 +1,7 @@
 //! One witness for two clusters on one LAN.
 use super::scene::{WITNESS, machine, network, port, text, udp};
 use crate::world::{PROGRAM, Scene};
-use latido_lab::plan::{Machine, Plan};
+use latido_lab::plan::{LabPlan, Machine};
 use std::net::IpAddr;
 use std::time::Instant;
 
@@ -17,7 +17,7 @@ fn one_witness_serves_two_clusters() {
     let on_lan = |(number, name): (u8, &str)| -> Machine {
         machine(name, vec![port("lan", "eth0", [10, 77, 0, number])])
     };
-    let scene = Scene::new(&Plan {
+    let scene = Scene::new(&LabPlan {
         program: PROGRAM.into(),
         networks: vec![network("lan")],
         trunks: Vec::new(),

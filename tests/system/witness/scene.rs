@@ -8,8 +8,8 @@
 use super::stalls::Stalls;
 use super::verdict::one_owner;
 use crate::world::{self, PORT, PROGRAM, SOON, Scene};
-use latido_lab::plan::{Cable, Machine, Network, Plan, Port, Switch};
-use latido_lab::{CLIENT, Client, Probe, Question, wait};
+use latido_lab::plan::{Cable, LabPlan, Machine, MachinePort, Network, Switch};
+use latido_lab::{CLIENT, ClientPlan, LabClient, Probe, wait};
 use rustix::process::Signal;
 use serde_json::Value;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -32,16 +32,16 @@ pub(crate) enum Way {
 
 /// A client on the LAN, which asks for the address all the time.
 pub(crate) struct Caller {
-    client: Client,
+    client: LabClient,
     since: Instant,
 }
 
 impl Caller {
     pub(crate) fn start(scene: &Scene) -> Caller {
         let address = SocketAddr::from((VIRTUAL, PORT));
-        let asked = Question::every_millisecond(Probe::Udp, address);
-        let question = Question { interval: Duration::from_millis(2), ..asked };
-        let client = Client::start(scene.lab.client(CLIENT), question).unwrap();
+        let asked = ClientPlan::every_millisecond(Probe::Udp, address);
+        let question = ClientPlan { interval: Duration::from_millis(2), ..asked };
+        let client = LabClient::start(scene.lab.client(CLIENT), question).unwrap();
         Caller { client, since: Instant::now() }
     }
 
@@ -83,19 +83,19 @@ pub(crate) fn network(name: &str) -> Network {
     Network { name: name.into(), switch: Switch::Bridge }
 }
 
-pub(crate) fn port(network: &str, interface: &str, address: [u8; 4]) -> Port {
-    Port {
+pub(crate) fn port(network: &str, interface: &str, address: [u8; 4]) -> MachinePort {
+    MachinePort {
         network: network.into(),
         interface: interface.into(),
         addresses: vec![(IpAddr::from(address), 24)],
     }
 }
 
-pub(crate) fn machine(name: &str, ports: Vec<Port>) -> Machine {
+pub(crate) fn machine(name: &str, ports: Vec<MachinePort>) -> Machine {
     Machine { name: name.into(), ports }
 }
 
-fn plan(way: Way) -> Plan {
+fn plan(way: Way) -> LabPlan {
     let node = |number: u8, name: &str, third: &str| {
         let mut ports = vec![
             port("lan", "eth0", [10, 77, 0, number]),
@@ -120,7 +120,7 @@ fn plan(way: Way) -> Plan {
             cables.extend(NODES.map(cable));
         }
     }
-    Plan {
+    LabPlan {
         program: PROGRAM.into(),
         networks,
         trunks: Vec::new(),

@@ -75,10 +75,10 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
         match way {
             Way::Udp => trio.lab.node("pi").set_cable("left", false).unwrap(),
             Way::Serial => {
-                use latido_lab::cable::End;
+                use latido_lab::cable::CableEnd;
                 let cable = trio.lab.cable(0).expect("pi's");
-                cable.set(End::First, false);
-                cable.set(End::Second, false);
+                cable.set(CableEnd::First, false);
+                cable.set(CableEnd::Second, false);
             }
         }
         trio.taken_by("laptop");

@@ -4,8 +4,8 @@
 #![allow(unreachable_pub)]
 pub mod web;
 
-use latido_lab::client::{Client, Probe, Question};
-use latido_lab::{CLIENT, Exit, Lab, Plan, wait};
+use latido_lab::client::{ClientPlan, LabClient, Probe};
+use latido_lab::{CLIENT, Exit, Lab, LabPlan, wait};
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fmt::Display;
@@ -113,13 +113,13 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// The nodes `pi` and `laptop` of [`Plan::pair`], switched on.
+    /// The nodes `pi` and `laptop` of [`LabPlan::pair`], switched on.
     pub fn pair() -> Scene {
-        Scene::new(&Plan::pair(PROGRAM, ["pi", "laptop"]))
+        Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]))
     }
 
     /// All nodes of this plan, switched on; no daemon runs yet.
-    pub fn new(plan: &Plan) -> Scene {
+    pub fn new(plan: &LabPlan) -> Scene {
         assert!(
             rustix::process::geteuid().is_root(),
             "these tests run the real daemon in network namespaces: run them as root"
@@ -292,13 +292,13 @@ impl Scene {
     }
 
     /// A client that asks `address` every millisecond through its own stack.
-    pub fn client(&self, probe: Probe, address: IpAddr) -> Client {
-        let question = Question::every_millisecond(probe, SocketAddr::from((address, PORT)));
-        Client::start(self.lab.client(CLIENT), question).unwrap_or_else(|why| panic!("{why}"))
+    pub fn client(&self, probe: Probe, address: IpAddr) -> LabClient {
+        let question = ClientPlan::every_millisecond(probe, SocketAddr::from((address, PORT)));
+        LabClient::start(self.lab.client(CLIENT), question).unwrap_or_else(|why| panic!("{why}"))
     }
 
     /// Waits until the client is answered by `node`, asked after this call; when it was.
-    pub fn answered_by(&self, client: &Client, node: &str) -> Instant {
+    pub fn answered_by(&self, client: &LabClient, node: &str) -> Instant {
         let since = Instant::now();
         self.wait(format!("the client to be answered by {node}"), || {
             client.last_answer().filter(|(name, at)| name == node && *at > since).map(|(_, at)| at)

@@ -1,20 +1,20 @@
 //! How a serial line is wired: `flow`, `mode`, `direction`, `slot`, `modem_lines`.
 use super::super::super::diagnostic::Diagnostics;
 use super::super::super::suggest::did_you_mean;
-use super::super::super::{Bus, Direction, Flow, Line, Modem};
-use super::super::table::Table;
+use super::super::super::{Bus, Direction, Flow, Modem, SerialLine};
+use super::super::table::TomlTable;
 use super::refuse;
 use std::time::Duration;
 
 /// Reads everything but the device and its speed.
-pub(super) fn read(table: &Table, report: &mut Diagnostics) -> Line {
+pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> SerialLine {
     let flow = choose(table, "flow", &["none", "rtscts"], report);
     let flow = if flow == Some("rtscts") { Flow::RtsCts } else { Flow::None };
     let mode = choose(table, "mode", &["rs232", "rs485"], report);
     let modem = read_modem(table, report);
     if mode != Some("rs485") {
         refuse(table, &["direction", "slot"], "RS-232", report);
-        return Line { flow, modem, bus: None };
+        return SerialLine { flow, modem, bus: None };
     }
     refuse(table, &["flow", "modem_lines"], "RS-485", report);
     let direction = choose(table, "direction", &["auto", "rts"], report);
@@ -29,12 +29,12 @@ pub(super) fn read(table: &Table, report: &mut Diagnostics) -> Line {
     });
     // Who is on the bus is known when the whole file is.
     let bus = Bus { direction, slot, stations: 0, frame: 0 };
-    Line { flow: Flow::None, modem: Modem::Off, bus: Some(bus) }
+    SerialLine { flow: Flow::None, modem: Modem::Off, bus: Some(bus) }
 }
 
 /// One of `words`, or nothing if the key is absent or wrong, which is then said.
 fn choose(
-    table: &Table,
+    table: &TomlTable,
     key: &'static str,
     words: &[&'static str],
     report: &mut Diagnostics,
@@ -49,7 +49,7 @@ fn choose(
     found.copied()
 }
 
-fn read_modem(table: &Table, report: &mut Diagnostics) -> Modem {
+fn read_modem(table: &TomlTable, report: &mut Diagnostics) -> Modem {
     let Some(text) = table.string("modem_lines", report) else { return Modem::Device };
     match text.value.as_str() {
         "auto" => Modem::Device,

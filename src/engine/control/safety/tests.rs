@@ -1,7 +1,7 @@
 use super::*;
 
-fn voter(name: &str) -> Voter {
-    Voter {
+fn voter(name: &str) -> VoterFacts {
+    VoterFacts {
         name: name.into(),
         witness: false,
         state: NodeState::Alive,
@@ -29,7 +29,7 @@ fn basis() -> Basis {
 fn well(basis: &Basis) -> Evidence<'_> {
     Evidence {
         basis,
-        gate: Gate::Everywhere,
+        gate: GateCoverage::Everywhere,
         slew: Ok(Slew { ppm: 23 }),
         voters: vec![voter("laptop"), voter("tower")],
         power: Vec::new(),
@@ -88,7 +88,10 @@ fn every_single_thing_that_is_not_well_counts() {
         (|it| it.voters[0].state = NodeState::Seen, "laptop does not hear us", "cables", false),
         (|it| it.voters[0].state = NodeState::Left, "laptop was stopped", "power", false),
         (
-            |it| it.voters[1] = Voter { witness: true, state: NodeState::Dead, ..voter("ground") },
+            |it| {
+                it.voters[1] =
+                    VoterFacts { witness: true, state: NodeState::Dead, ..voter("ground") }
+            },
             "witness ground is silent",
             "cables",
             false,
@@ -120,8 +123,8 @@ fn every_single_thing_that_is_not_well_counts() {
 
 #[test]
 fn an_address_needs_the_gate_or_a_lease_that_waits() {
-    let gaps = Gate::Gaps(vec!["eth1: busy".into()]);
-    let missing = Gate::Missing("cannot load it: not permitted".into());
+    let gaps = GateCoverage::Gaps(vec!["eth1: busy".into()]);
+    let missing = GateCoverage::Missing("cannot load it: not permitted".into());
     let gated = basis();
     unsafe_because(
         &Evidence { gate: gaps.clone(), ..well(&gated) },
@@ -136,7 +139,7 @@ fn an_address_needs_the_gate_or_a_lease_that_waits() {
         false,
     );
     let waiting = Basis { silencer: Silencer::Lifetime, ..basis() };
-    for gate in [gaps.clone(), missing.clone(), Gate::Everywhere] {
+    for gate in [gaps.clone(), missing.clone(), GateCoverage::Everywhere] {
         let judged = judge(&Evidence { gate, ..well(&waiting) });
         assert!(judged.safe && judged.why.contains("every lease waits"), "{judged:?}");
     }
@@ -146,9 +149,9 @@ fn an_address_needs_the_gate_or_a_lease_that_waits() {
         assert!(judge(&Evidence { gate, ..fenced(&fencing) }).safe);
     }
     let none = Basis { addresses: false, ..basis() };
-    assert!(judge(&Evidence { gate: Gate::Unneeded, ..well(&none) }).safe);
+    assert!(judge(&Evidence { gate: GateCoverage::Unneeded, ..well(&none) }).safe);
     // Not to be known is not to be well.
-    assert!(!judge(&Evidence { gate: Gate::Unneeded, ..well(&gated) }).safe);
+    assert!(!judge(&Evidence { gate: GateCoverage::Unneeded, ..well(&gated) }).safe);
 }
 
 #[test]

@@ -2,7 +2,7 @@ use super::*;
 use latido_api::{Client, ClientError, Names};
 use latido_core::id::{GroupId, NodeId};
 use latido_core::io::{Command, NodeState, Phase, Refusal, Reply, Status};
-use latido_node::logging::Settings;
+use latido_node::logging::LogSettings;
 use std::io::{BufRead, BufReader};
 
 /// A server with an engine that answers as `decide` says.
@@ -23,7 +23,7 @@ fn scene(name: &str, decide: impl Fn(Command) -> Option<Reply> + Send + 'static)
         groups: vec!["ftp".into(), "web".into()],
         ..Names::default()
     };
-    let settings = Settings { journal: true, ..Settings::default() };
+    let settings = LogSettings { journal: true, ..LogSettings::default() };
     let (teller, _notices) = latido_node::logging::start(settings, names.clone()).expect("teller");
     let facts = Facts { names, rule: "assume-dead".into(), ..Facts::default() };
     let again = dir.clone();
@@ -36,10 +36,10 @@ fn scene(name: &str, decide: impl Fn(Command) -> Option<Reply> + Send + 'static)
             reloads += 1;
             match reloads {
                 1 => {
-                    let answer = Answer::done(Some("2 groups".to_owned()));
+                    let answer = ControlReply::done(Some("2 groups".to_owned()));
                     Ok(Reloaded::Done(Box::new(facts.clone()), answer))
                 }
-                _ => Err(Answer::no("latido.toml:3: no such key", "remove the line")),
+                _ => Err(ControlReply::no("latido.toml:3: no such key", "remove the line")),
             }
         }
     };
@@ -48,7 +48,7 @@ fn scene(name: &str, decide: impl Fn(Command) -> Option<Reply> + Send + 'static)
     let use_uplink = Box::new(|_: Option<&str>| Err(none()));
     let reload = Box::new(reload);
     let monitor = Box::new(|| Ok(Default::default()));
-    let hooks = Hooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
+    let hooks = ServerHooks { reload, restore, desk, sync, uplink, monitor, use_uplink };
     let (server, port) =
         Server::start(&latido_api::socket_path(&dir), facts, teller, hooks).expect("server");
     let end = Arc::new(std::sync::atomic::AtomicBool::new(false));
@@ -57,8 +57,8 @@ fn scene(name: &str, decide: impl Fn(Command) -> Option<Reply> + Send + 'static)
     Scene { dir, server: Some(server), engine: Some(engine), end }
 }
 
-fn none() -> Answer {
-    Answer::no("", "")
+fn none() -> ControlReply {
+    ControlReply::no("", "")
 }
 
 fn engine(
@@ -231,12 +231,12 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
     let dir = std::env::temp_dir().join(format!("latido-ctl-last-{}", std::process::id()));
     std::fs::create_dir(&dir).expect("directory");
     for _ in 0..20 {
-        let settings = Settings { journal: true, ..Settings::default() };
+        let settings = LogSettings { journal: true, ..LogSettings::default() };
         let (teller, _notices) =
             latido_node::logging::start(settings, Names::default()).expect("teller");
-        let hooks = Hooks {
+        let hooks = ServerHooks {
             monitor: Box::new(|| Ok(Default::default())),
-            reload: Box::new(|_| Err(Answer::no("", ""))),
+            reload: Box::new(|_| Err(ControlReply::no("", ""))),
             desk: Box::new(|| Err(none())),
             sync: Box::new(|| Err(none())),
             uplink: Box::new(|| Err(none())),

@@ -35,14 +35,14 @@ fn bare_pair() -> (Node, Node, [Mac; 2]) {
 
 /// What anybody on the cable may send.
 struct Stranger {
-    socket: packet::Socket,
+    socket: packet::PacketSocket,
     index: u32,
 }
 
 impl Stranger {
     fn on(node: &Node) -> Stranger {
         node.run(|| {
-            let socket = packet::Socket::sender().expect("a socket");
+            let socket = packet::PacketSocket::sender().expect("a socket");
             let index = rustix::net::netdevice::name_to_index(&socket, "eth0").expect("eth0");
             Stranger { socket, index }
         })
@@ -220,13 +220,13 @@ fn an_interface_that_is_replaced_heals() {
     one.ip("link del eth0");
     let mut buffer = [0; FRAME_MAX];
     for port in &mut here {
-        assert_eq!(port.receive(&mut buffer), Received::Lost(Loss::Interface), "{port:?}");
-        assert_eq!(port.send(&frame(1, 100)), Sent::Lost(Loss::Interface), "{port:?}");
+        assert_eq!(port.receive(&mut buffer), Received::Lost(LossCause::Interface), "{port:?}");
+        assert_eq!(port.send(&frame(1, 100)), Sent::Lost(LossCause::Interface), "{port:?}");
     }
     cable(&one, &two);
     for port in &mut here {
         assert!(!port.still_valid(), "another interface of the same name: {port:?}");
-        assert_eq!(port.send(&frame(1, 100)), Sent::Lost(Loss::Interface), "{port:?}");
+        assert_eq!(port.send(&frame(1, 100)), Sent::Lost(LossCause::Interface), "{port:?}");
     }
     for (id, port) in (0..).map_while(LinkId::new).zip(here) {
         opener.reopen(id, port);

@@ -44,7 +44,7 @@ fn readable(fd: BorrowedFd<'_>, patience: Duration) -> bool {
 }
 
 /// The next frame, or the loss, that comes within patience.
-fn await_frame(port: &mut Port) -> Result<Vec<u8>, Loss> {
+fn await_frame(port: &mut Port) -> Result<Vec<u8>, LossCause> {
     let end = Instant::now() + PATIENCE;
     let mut buffer = [0; FRAME_MAX];
     loop {

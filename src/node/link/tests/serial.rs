@@ -24,7 +24,7 @@ impl Line {
     }
 
     fn link(&self, baud: u32) -> Link {
-        let line = latido_config::Line::default();
+        let line = latido_config::SerialLine::default();
         link("serial", Medium::Serial { device: self.device.clone(), baud, line })
     }
 
@@ -68,7 +68,11 @@ fn decoded(mut bytes: &[u8]) -> Vec<Vec<u8>> {
 }
 
 fn rs232(device: &std::path::Path) -> Medium {
-    Medium::Serial { device: device.to_owned(), baud: 9600, line: latido_config::Line::default() }
+    Medium::Serial {
+        device: device.to_owned(),
+        baud: 9600,
+        line: latido_config::SerialLine::default(),
+    }
 }
 
 fn open(line: &Line, baud: u32) -> Port {
@@ -185,8 +189,8 @@ fn a_line_that_is_hung_up_is_lost() {
     assert!(port.still_valid());
     drop(line);
     assert!(!port.still_valid());
-    assert_eq!(await_frame(&mut port), Err(Loss::HangUp));
-    assert_eq!(port.send(&frame(1, 90)), Sent::Lost(Loss::HangUp));
+    assert_eq!(await_frame(&mut port), Err(LossCause::HangUp));
+    assert_eq!(port.send(&frame(1, 90)), Sent::Lost(LossCause::HangUp));
 }
 
 #[test]
@@ -215,7 +219,7 @@ fn a_device_that_comes_back_is_opened_again() {
         assert_eq!(await_frame(&mut port), Ok(frame(mark, 90)));
         std::fs::remove_file(&device).expect("unplugs it");
         drop(line);
-        assert_eq!(await_frame(&mut port), Err(Loss::HangUp));
+        assert_eq!(await_frame(&mut port), Err(LossCause::HangUp));
         opener.reopen(id, port);
     }
     std::fs::remove_dir_all(&folder).expect("cleans up");
@@ -286,7 +290,8 @@ fn garbage_at_full_rate_costs_no_frame_and_little_processor() {
 fn bus(line: &Line, slot: Duration) -> Port {
     let direction = latido_config::Direction::Auto;
     let bus = latido_config::Bus { direction, slot: Some(slot), stations: 3, frame: 100 };
-    let wired = latido_config::Line { bus: Some(bus), ..latido_config::Line::default() };
+    let wired =
+        latido_config::SerialLine { bus: Some(bus), ..latido_config::SerialLine::default() };
     let device = line.device.clone();
     let medium = Medium::Serial { device, baud: 115_200, line: wired };
     Port::open(&link("bus", medium), &FILTER).expect("opens")
@@ -329,9 +334,9 @@ fn lines_that_drop_and_rise_are_told_once_each() {
     let path = std::env::temp_dir().join(format!("latido-modem-{}", std::process::id()));
     std::fs::write(&path, "DSR DCD CTS").expect("a file");
     let line = Line::new();
-    let wired = latido_config::Line {
+    let wired = latido_config::SerialLine {
         modem: latido_config::Modem::File(path.clone()),
-        ..latido_config::Line::default()
+        ..latido_config::SerialLine::default()
     };
     let medium = Medium::Serial { device: line.device.clone(), baud: 9600, line: wired };
     let mut port = Port::open(&link("lines", medium), &FILTER).expect("opens");

@@ -1,6 +1,6 @@
 //! Nodes on a simulated bus: nothing but times.
-use crate::link::turn::{Chance, Turn};
-use latido_config::{Bus, Direction, Pace};
+use crate::link::turn::{BusArbiter, SendTime};
+use latido_config::{Bus, BusTiming, Direction};
 use proptest::prelude::*;
 use std::collections::VecDeque;
 
@@ -16,7 +16,7 @@ enum Heard {
 
 struct Station {
     /// None: it is off.
-    turn: Option<Turn>,
+    turn: Option<BusArbiter>,
     waits: bool,
     next_beat: u64,
     /// It looks again then.
@@ -36,7 +36,7 @@ struct Sending {
 
 struct World {
     now: u64,
-    pace: Pace,
+    pace: BusTiming,
     interval: u64,
     stations: Vec<Station>,
     wire: Vec<Sending>,
@@ -156,11 +156,11 @@ impl World {
             return;
         }
         match turn.chance(now, index as u8) {
-            Chance::At(at) => {
+            SendTime::At(at) => {
                 assert!(at > now, "asked to look again at once");
                 station.wake = at + late;
             }
-            Chance::Now => {
+            SendTime::Now => {
                 station.waits = false;
                 turn.sent(now, usize::from(FRAME));
                 let end = now + pace.byte * u64::from(FRAME);
@@ -172,7 +172,7 @@ impl World {
     fn switch(&mut self, index: usize, on: bool) {
         let (now, pace) = (self.now, self.pace);
         let station = &mut self.stations[index];
-        station.turn = on.then(|| Turn::new(pace, now));
+        station.turn = on.then(|| BusArbiter::new(pace, now));
         station.waits = false;
         station.next_beat = now;
         station.wake = now;
@@ -281,12 +281,12 @@ fn two_that_began_together_come_apart() {
 #[test]
 fn noise_without_end_silences_nobody_for_ever() {
     let bus = Bus { direction: Direction::Auto, slot: None, stations: 2, frame: FRAME };
-    let mut turn = Turn::new(bus.pace(9600), 0);
+    let mut turn = BusArbiter::new(bus.pace(9600), 0);
     let (mut now, mut sent) = (0, 0);
     while now < 100_000_000 {
         now += 5000;
         turn.bytes(now);
-        if turn.chance(now, 1) == Chance::Now {
+        if turn.chance(now, 1) == SendTime::Now {
             turn.sent(now, usize::from(FRAME));
             sent += 1;
         }

@@ -166,7 +166,7 @@ fn sockets_are_prepared_for_a_busy_machine_and_for_scripts() {
     for port in links.iter().map(|link| one.open(link)) {
         let flags = rustix::io::fcntl_getfd(port.fd()).expect("flags");
         assert!(flags.contains(rustix::io::FdFlags::CLOEXEC), "scripts inherit nothing");
-        let Kind::Udp(udp) = &port.kind else { panic!("{port:?}") };
+        let PortKind::Udp(udp) = &port.kind else { panic!("{port:?}") };
         let socket = udp.socket();
         assert!(socket.nonblocking().expect("flags"));
         assert_eq!(socket.priority().expect("priority"), 6);
@@ -182,7 +182,7 @@ fn sockets_are_prepared_for_a_busy_machine_and_for_scripts() {
         ttl: 7,
     };
     let port = one.open(&self::link("ttl", link));
-    let Kind::Udp(udp) = &port.kind else { panic!("{port:?}") };
+    let PortKind::Udp(udp) = &port.kind else { panic!("{port:?}") };
     assert_eq!(udp.socket().multicast_ttl_v4().expect("ttl"), 7);
 }
 
@@ -300,7 +300,7 @@ fn an_interface_that_is_replaced_heals() {
     cable(&one, &two);
     for port in &mut here {
         assert!(!port.still_valid(), "another interface of the same name: {port:?}");
-        assert_eq!(port.send(&frame(1, 100)), Sent::Lost(Loss::Interface), "{port:?}");
+        assert_eq!(port.send(&frame(1, 100)), Sent::Lost(LossCause::Interface), "{port:?}");
     }
     for (id, port) in (0..).map_while(LinkId::new).zip(here) {
         opener.reopen(id, port);

@@ -8,8 +8,8 @@ const WAITING: [&str; 2] = ["Connecting", "Unconnected"];
 /// All resources of this machine, as the lines read so far have them. A line tells only what has
 /// changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Picture {
-    objects: BTreeMap<Place, BTreeMap<String, String>>,
+pub struct DrbdState {
+    objects: BTreeMap<DrbdKey, BTreeMap<String, String>>,
     /// Both sides of these were written without each other.
     split: BTreeSet<String>,
     /// The state at the beginning was told to its end.
@@ -17,11 +17,11 @@ pub struct Picture {
 }
 
 /// What a line is about: resource, kind, peer and volume, as far as it has them.
-type Place = [String; 4];
+type DrbdKey = [String; 4];
 
 /// One resource on this node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Data {
+pub struct DrbdResource {
     /// The name of the DRBD resource.
     pub name: String,
     /// It can be written here, and nowhere else.
@@ -38,7 +38,7 @@ pub struct Data {
     /// Its volumes on this node.
     pub volumes: Vec<Volume>,
     /// Its connections.
-    pub peers: Vec<Peer>,
+    pub peers: Vec<DrbdPeer>,
 }
 
 /// One of its disks here.
@@ -54,7 +54,7 @@ pub struct Volume {
 
 /// Another node with the same data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Peer {
+pub struct DrbdPeer {
     /// As DRBD 9 calls it; 8.4 has one peer, and says `peer`.
     pub name: String,
     /// `Connected`, `Connecting`, `StandAlone` …
@@ -81,7 +81,7 @@ pub(crate) enum Ready {
     No(String),
 }
 
-impl Picture {
+impl DrbdState {
     /// Takes over what a line tells; others, such as an error of the program, tell nothing.
     pub fn read(&mut self, line: &str) {
         let mut words = line.split_whitespace();
@@ -123,24 +123,24 @@ impl Picture {
     }
 
     /// A resource; `None`: it is down.
-    pub fn of(&self, name: &str) -> Option<Data> {
+    pub fn of(&self, name: &str) -> Option<DrbdResource> {
         let is = |place: [&str; 4], key: &str| {
             let object = self.objects.get(&place.map(str::to_owned));
             object.and_then(|object| object.get(key)).cloned().unwrap_or_default()
         };
         self.names().find(|known| *known == name)?;
         let all = |wanted: &'static str| {
-            let fits = move |place: &&Place| place[0] == name && place[1] == wanted;
+            let fits = move |place: &&DrbdKey| place[0] == name && place[1] == wanted;
             self.objects.keys().filter(fits)
         };
-        let peer = |[_, _, id, _]: &Place| {
+        let peer = |[_, _, id, _]: &DrbdKey| {
             let place = [name, "connection", id, ""];
             let devices = || all("peer-device").filter(|device| device[2] == *id);
             let each = |key| {
                 devices().map(|[_, kind, id, volume]| is([name, kind, id, volume], key)).collect()
             };
             let behind: Vec<String> = each("out-of-sync");
-            Peer {
+            DrbdPeer {
                 name: is(place, "conn-name"),
                 connection: is(place, "connection"),
                 primary: is(place, "role") == "Primary",
@@ -149,9 +149,9 @@ impl Picture {
                 behind: behind.iter().filter_map(|text| text.parse::<u64>().ok()).sum(),
             }
         };
-        let volume = |[_, _, _, volume]: &Place| {
+        let volume = |[_, _, _, volume]: &DrbdKey| {
             let there = all("peer-device").filter(|device| device[3] == *volume);
-            let newest = |[_, kind, id, volume]: &Place| {
+            let newest = |[_, kind, id, volume]: &DrbdKey| {
                 let connected = is([name, "connection", id, ""], "connection") == "Connected";
                 connected && is([name, kind, id, volume], "peer-disk") == "UpToDate"
             };
@@ -163,8 +163,8 @@ impl Picture {
         };
         let suspended = is([name, "resource", "", ""], "suspended");
         let lacks_quorum =
-            |[_, kind, _, volume]: &Place| is([name, kind, "", volume], "quorum") == "no";
-        Some(Data {
+            |[_, kind, _, volume]: &DrbdKey| is([name, kind, "", volume], "quorum") == "no";
+        Some(DrbdResource {
             suspended: Some(suspended).filter(|why| !why.is_empty() && why != "no"),
             no_quorum: all("device").any(lacks_quorum),
             fails_io: is([name, "resource", "", ""], "force-io-failures") == "yes",
@@ -177,7 +177,7 @@ impl Picture {
     }
 }
 
-impl Peer {
+impl DrbdPeer {
     /// Whether it answers.
     pub fn is_connected(&self) -> bool {
         self.connection == "Connected"
@@ -189,10 +189,10 @@ impl Peer {
     }
 }
 
-impl Data {
+impl DrbdResource {
     /// Whether a peer answers.
     pub fn is_connected(&self) -> bool {
-        self.peers.iter().any(Peer::is_connected)
+        self.peers.iter().any(DrbdPeer::is_connected)
     }
 
     /// Whether DRBD has given up looking for any peer: by hand, or because both sides were written.
@@ -202,7 +202,7 @@ impl Data {
 
     /// Whether DRBD knows that a peer lacks what was written here.
     pub fn has_outdated_peer(&self) -> bool {
-        self.peers.iter().any(Peer::is_outdated)
+        self.peers.iter().any(DrbdPeer::is_outdated)
     }
 
     /// Whether all of it is here, as new as anybody knows.
@@ -249,7 +249,7 @@ impl Data {
         let mut disks = self.volumes.iter().filter(|volume| volume.disk != "UpToDate");
         let waits = self.peers.iter().any(|peer| WAITING.contains(&peer.connection.as_str()));
         // A peer whose disk is outdated has nothing newer.
-        let old = |peer: &Peer| peer.disks.iter().all(|disk| disk == "Outdated");
+        let old = |peer: &DrbdPeer| peer.disks.iter().all(|disk| disk == "Outdated");
         let Some(volume) = disks.next() else {
             return match self.volumes.is_empty() {
                 true => Ready::Soon("it has no disk yet".to_owned()),

@@ -28,7 +28,7 @@ const EXT: u64 = 1024;
 const BTRFS: u64 = 65536;
 
 /// What a name of a device leads to.
-pub(super) enum Device {
+pub(super) enum MountSource {
     Disk(PathBuf),
     /// An image of a disk, in a file.
     File(PathBuf),
@@ -38,17 +38,17 @@ pub(super) enum Device {
 }
 
 /// `None`: it is the name of a disk, and there is no such disk.
-pub(super) fn find(name: &str) -> Option<Device> {
+pub(super) fn find(name: &str) -> Option<MountSource> {
     let path = match NAMES.iter().find_map(|(key, list)| Some((name.strip_prefix(key)?, list))) {
         Some((value, list)) => by_name(name, value.trim_matches('"'), list)?,
         None if name.starts_with('/') => PathBuf::from(name),
-        None => return Some(Device::Elsewhere),
+        None => return Some(MountSource::Elsewhere),
     };
     let kind = path.metadata().ok()?.file_type();
     Some(match () {
-        () if kind.is_block_device() => Device::Disk(path),
-        () if kind.is_dir() => Device::Directory(path),
-        () => Device::File(path),
+        () if kind.is_block_device() => MountSource::Disk(path),
+        () if kind.is_dir() => MountSource::Directory(path),
+        () => MountSource::File(path),
     })
 }
 

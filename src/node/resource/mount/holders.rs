@@ -1,6 +1,6 @@
 //! Who keeps a file system busy: processes that work in it, have files of it open, or run programs
 //! of it.
-use super::table::{Mounted, Table};
+use super::table::{MountTable, Mounted};
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 /// A process that keeps a mount busy.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Holder {
+pub(super) struct MountHolder {
     pub(super) pid: i32,
     name: String,
     how: &'static str,
@@ -17,13 +17,13 @@ pub(super) struct Holder {
     pub(super) spared: bool,
 }
 
-impl fmt::Display for Holder {
+impl fmt::Display for MountHolder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} (process {}: {})", self.name, self.pid, self.how)
     }
 }
 
-impl Holder {
+impl MountHolder {
     pub(super) fn signal(&self, signal: Signal) {
         if let Some(pid) = Pid::from_raw(self.pid).filter(|_| !self.spared) {
             // It may have ended just now.
@@ -41,17 +41,17 @@ pub(super) fn mount_of(path: &Path) -> Option<u64> {
 }
 
 /// Who keeps one of these mounts busy, or the same ones in another namespace.
-pub(super) fn of(mounts: &[&Mounted]) -> Vec<Holder> {
+pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
     let mut ids: BTreeSet<u64> = mounts.iter().map(|one| one.id).collect();
     let processes = Processes::read();
     // A service with a view of its own has a copy of each mount; both can only go together.
     for pid in processes.elsewhere.values().filter_map(|pids| pids.first()) {
-        let table = Table::of(*pid);
+        let table = MountTable::of(*pid);
         let same = |one: &&Mounted| {
             let is_it = |mount: &&Mounted| (mount.disk, &mount.root) == (one.disk, &one.root);
             mounts.iter().any(is_it)
         };
-        ids.extend(table.iter().flat_map(Table::iter).filter(same).map(|one| one.id));
+        ids.extend(table.iter().flat_map(MountTable::iter).filter(same).map(|one| one.id));
     }
     let disks: BTreeSet<(u32, u32)> = mounts.iter().map(|one| one.disk).collect();
     let holder = |pid: &i32| Some(processes.holder(*pid, how(*pid, &ids, &disks)?));
@@ -60,11 +60,11 @@ pub(super) fn of(mounts: &[&Mounted]) -> Vec<Holder> {
 
 /// Another mount namespace that has such a mount, such as a container's: one of its processes,
 /// and what is mounted there.
-pub(super) fn elsewhere(wanted: impl Fn(&Mounted) -> bool) -> Option<(i32, Table)> {
+pub(super) fn elsewhere(wanted: impl Fn(&Mounted) -> bool) -> Option<(i32, MountTable)> {
     let processes = Processes::read();
     let first = processes.elsewhere.values().filter_map(|pids| pids.first());
     first
-        .filter_map(|pid| Some((*pid, Table::of(*pid)?)))
+        .filter_map(|pid| Some((*pid, MountTable::of(*pid)?)))
         .find(|(_, table)| table.iter().any(&wanted))
 }
 
@@ -126,11 +126,11 @@ impl Processes {
         Processes { all, elsewhere, program: program(me), ancestors }
     }
 
-    fn holder(&self, pid: i32, how: &'static str) -> Holder {
+    fn holder(&self, pid: i32, how: &'static str) -> MountHolder {
         let name = std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
         let name = name.trim_end().replace(char::is_control, "?");
         let ours = self.program.is_some() && program(pid) == self.program;
-        Holder { pid, name, how, spared: pid == 1 || ours || self.ancestors.contains(&pid) }
+        MountHolder { pid, name, how, spared: pid == 1 || ours || self.ancestors.contains(&pid) }
     }
 }
 

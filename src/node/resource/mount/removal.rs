@@ -1,8 +1,8 @@
 //! Unmounts a file system, with all that stands on it and all that keeps it busy.
-use super::super::native::{Done, Limit};
-use super::Place;
-use super::holders::{self, Holder};
-use super::table::{Mounted, Table};
+use super::super::native::{ActionDeadline, NativeResult};
+use super::MountTarget;
+use super::holders::{self, MountHolder};
+use super::table::{MountTable, Mounted};
 use latido_platform::namespace::in_mounts_of;
 use rustix::io::Errno;
 use rustix::mount::{UnmountFlags, unmount};
@@ -20,7 +20,7 @@ const RESERVE: Duration = Duration::from_millis(500);
 
 /// What is under way.
 pub(super) struct Removal<'a> {
-    place: Place<'a>,
+    place: MountTarget<'a>,
     /// All of this disk must go, wherever it is mounted: it may belong to another node next.
     disk: Option<Mounted>,
     /// When those that do not end are killed.
@@ -31,16 +31,20 @@ pub(super) struct Removal<'a> {
 }
 
 impl<'a> Removal<'a> {
-    pub(super) fn new(place: Place<'a>, disk: Option<Mounted>, limit: Limit) -> Removal<'a> {
+    pub(super) fn new(
+        place: MountTarget<'a>,
+        disk: Option<Mounted>,
+        limit: ActionDeadline,
+    ) -> Removal<'a> {
         let (now, left) = (Instant::now(), limit.left());
         let (kill, end) = (now + PATIENCE.min(left / 2), now + left - RESERVE.min(left / 4));
         Removal { place, disk, kill, end, asked: BTreeSet::new(), killed: BTreeSet::new() }
     }
 
-    pub(super) fn run(mut self) -> Done {
+    pub(super) fn run(mut self) -> NativeResult {
         let mut pause = PAUSES.0;
         loop {
-            let mut table = Table::read()?;
+            let mut table = MountTable::read()?;
             let mut mounts = self.mounts(&table);
             let mut space = None;
             if mounts.is_empty() {
@@ -72,20 +76,20 @@ impl<'a> Removal<'a> {
     }
 
     /// What is to be unmounted.
-    fn mounts<'t>(&self, table: &'t Table) -> Vec<&'t Mounted> {
+    fn mounts<'t>(&self, table: &'t MountTable) -> Vec<&'t Mounted> {
         let of_disk = |one: &Mounted| self.disk.as_ref().is_some_and(|disk| disk.is_same_disk(one));
         table.with_all_above(|one| of_disk(one) || self.place.is_it(one, table))
     }
 
     /// Names those that keep it busy, asks them to end, and kills them when their time is over.
-    fn end_holders(&mut self, holders: &[Holder]) {
+    fn end_holders(&mut self, holders: &[MountHolder]) {
         let kill = Instant::now() >= self.kill;
         let (signal, known, what) = match kill {
             true => (Signal::KILL, &mut self.killed, "killed"),
             false => (Signal::TERM, &mut self.asked, "asked to end"),
         };
-        let new = |holder: &&Holder| !holder.spared && known.insert(holder.pid);
-        let new: Vec<&Holder> = holders.iter().filter(new).collect();
+        let new = |holder: &&MountHolder| !holder.spared && known.insert(holder.pid);
+        let new: Vec<&MountHolder> = holders.iter().filter(new).collect();
         if !new.is_empty() {
             println!("{} is busy; {what}: {}", self.place.directory.display(), list(&new));
         }
@@ -93,7 +97,7 @@ impl<'a> Removal<'a> {
     }
 }
 
-fn list(holders: &[&Holder]) -> String {
+fn list(holders: &[&MountHolder]) -> String {
     const NAMED: usize = 8;
     let mut names: Vec<String> = holders.iter().take(NAMED).map(ToString::to_string).collect();
     if holders.len() > NAMED {
@@ -103,7 +107,7 @@ fn list(holders: &[&Holder]) -> String {
 }
 
 /// Unmounts one that nothing stands on, in the namespace of a process or in ours.
-fn unmount_one(mounts: &[&Mounted], table: &Table, space: Option<i32>) -> Result<(), Errno> {
+fn unmount_one(mounts: &[&Mounted], table: &MountTable, space: Option<i32>) -> Result<(), Errno> {
     let unmount_last = || {
         // A path leads to what was mounted there last: that may be something else.
         let is_there = |one: &&&Mounted| {
@@ -120,9 +124,9 @@ fn unmount_one(mounts: &[&Mounted], table: &Table, space: Option<i32>) -> Result
     }
 }
 
-fn stays_busy(directory: &Path, holders: &[Holder]) -> String {
+fn stays_busy(directory: &Path, holders: &[MountHolder]) -> String {
     let there = directory.display();
-    let all: Vec<&Holder> = holders.iter().collect();
+    let all: Vec<&MountHolder> = holders.iter().collect();
     if holders.is_empty() {
         return format!(
             "{there} stays busy, and no process keeps it so: see whether it is exported \

@@ -83,11 +83,11 @@ fn plain(field: &[u8]) -> Vec<u8> {
 
 /// Everything that is mounted in one mount namespace.
 #[derive(Clone, Debug)]
-pub(super) struct Table(Vec<Mounted>);
+pub(super) struct MountTable(Vec<Mounted>);
 
-impl Table {
+impl MountTable {
     /// That of this thread.
-    pub(super) fn read() -> Result<Table, String> {
+    pub(super) fn read() -> Result<MountTable, String> {
         Self::from("/proc/thread-self/mountinfo").ok_or_else(|| {
             "nobody can tell what is mounted here: /proc/self/mountinfo cannot be read; mount /proc"
                 .to_owned()
@@ -95,13 +95,13 @@ impl Table {
     }
 
     /// That of another process.
-    pub(super) fn of(pid: i32) -> Option<Table> {
+    pub(super) fn of(pid: i32) -> Option<MountTable> {
         Self::from(&format!("/proc/{pid}/mountinfo"))
     }
 
-    fn from(path: &str) -> Option<Table> {
+    fn from(path: &str) -> Option<MountTable> {
         let text = std::fs::read(path).ok()?;
-        Some(Table(text.split(|byte| *byte == b'\n').filter_map(Mounted::parse).collect()))
+        Some(MountTable(text.split(|byte| *byte == b'\n').filter_map(Mounted::parse).collect()))
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Mounted> {

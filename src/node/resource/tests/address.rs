@@ -8,7 +8,7 @@ use smoltcp::wire::{
 };
 
 /// ARP operations heard so far for an address, with the sender's Ethernet address.
-fn heard_arp(socket: &packet::Socket, wanted: &str) -> Vec<ArpOperation> {
+fn heard_arp(socket: &packet::PacketSocket, wanted: &str) -> Vec<ArpOperation> {
     let mut heard = Vec::new();
     let mut buffer = [0; 2048];
     while let Some(bytes) = socket.receive(&mut buffer).expect("received") {
@@ -38,9 +38,9 @@ fn heard_arp(socket: &packet::Socket, wanted: &str) -> Vec<ArpOperation> {
 #[test]
 fn an_address_is_added_announced_renewed_and_removed() {
     let mut lab = Lab::new("address");
-    let ears = packet::Socket::receiver(lab.peer, 0x0806).expect("a packet socket");
+    let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     let mut wanted = address("192.168.7.20");
-    if let Kind::Address(address) = &mut wanted.kind {
+    if let ResourceSpec::Address(address) = &mut wanted.kind {
         address.label = Some("veth0:0".into());
     }
     lab.run(vec![wanted]);
@@ -78,7 +78,7 @@ fn an_address_is_added_announced_renewed_and_removed() {
 #[test]
 fn an_ipv6_address_is_usable_at_once_and_overrides_neighbours() {
     let mut lab = Lab::new("ipv6");
-    let ears = packet::Socket::receiver(lab.peer, 0x86dd).expect("a packet socket");
+    let ears = packet::PacketSocket::receiver(lab.peer, 0x86dd).expect("a packet socket");
     lab.run(vec![address("fd00:7::20")]);
     assert_eq!(lab.start(), Outcome::Running);
     let found = lab.find("fd00:7::20").expect("there");
@@ -142,7 +142,7 @@ fn an_address_is_withdrawn_at_once_when_nobody_vouches_and_returns_with_the_vouc
     wait_until("it is withdrawn", || lab.find("192.168.7.20").is_none());
     let late = clock::now().micros().saturating_sub(until);
     assert!(clock::now().micros() >= until && late < 100_000, "{late} µs late");
-    let ears = packet::Socket::receiver(lab.peer, 0x0806).expect("a packet socket");
+    let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     lab.vouch[0].store(FOREVER, Ordering::Relaxed);
     wait_until("it is put back", || lab.find("192.168.7.20").is_some());
     wait_until("it is announced", || !heard_arp(&ears, "192.168.7.20").is_empty());
@@ -156,7 +156,7 @@ fn an_address_that_somebody_takes_away_is_put_back_and_announced() {
     let mut lab = Lab::new("guard");
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
-    let ears = packet::Socket::receiver(lab.peer, 0x0806).expect("a packet socket");
+    let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     let found = lab.find("192.168.7.20").expect("there");
     let begin = Instant::now();
     assert!(lab.socket.delete_address(&found).expect("removed"));
@@ -168,7 +168,7 @@ fn an_address_that_somebody_takes_away_is_put_back_and_announced() {
     lab.socket.set_up(lab.peer, false).expect("the cable is pulled");
     std::thread::sleep(Duration::from_millis(50));
     lab.socket.set_up(lab.peer, true).expect("and plugged in again");
-    let ears = packet::Socket::receiver(lab.peer, 0x0806).expect("a packet socket");
+    let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     wait_until("it is announced", || !heard_arp(&ears, "192.168.7.20").is_empty());
     assert_eq!(lab.stop(), Outcome::Stopped);
 }
@@ -179,7 +179,7 @@ fn the_machines_own_address_stays_although_it_came_after_ours() {
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
     // A network manager begins anew: now ours is the network's first address.
-    let own = netlink::Address::new(lab.veth, ip("192.168.7.1"), 24);
+    let own = netlink::IfAddress::new(lab.veth, ip("192.168.7.1"), 24);
     lab.socket.delete_address(&own).expect("removed");
     lab.socket.add_address(&own).expect("added");
     assert_eq!(lab.stop(), Outcome::Stopped);
@@ -190,15 +190,15 @@ fn the_machines_own_address_stays_although_it_came_after_ours() {
 #[test]
 fn an_address_left_by_a_crashed_daemon_is_adopted_without_a_gap() {
     let mut lab = Lab::new("adopt");
-    let mut left = netlink::Address::new(lab.veth, ip("192.168.7.20"), 24);
+    let mut left = netlink::IfAddress::new(lab.veth, ip("192.168.7.20"), 24);
     left.lifetime = netlink::Lifetime { preferred: 1, valid: 1 };
     lab.socket.add_address(&left).expect("added");
-    let mut copy = netlink::Address::new(lab.peer, ip("192.168.7.20"), 32);
+    let mut copy = netlink::IfAddress::new(lab.peer, ip("192.168.7.20"), 32);
     copy.lifetime = netlink::Lifetime { preferred: 5, valid: 5 };
     lab.socket.add_address(&copy).expect("added");
-    let mut monitor = netlink::Monitor::open().expect("a monitor");
+    let mut monitor = netlink::NetlinkMonitor::open().expect("a monitor");
     let mut wanted = address("192.168.7.20");
-    if let Kind::Address(address) = &mut wanted.kind {
+    if let ResourceSpec::Address(address) = &mut wanted.kind {
         address.interface = Some("veth0".into());
     }
     lab.run(vec![wanted]);
@@ -208,7 +208,7 @@ fn an_address_left_by_a_crashed_daemon_is_adopted_without_a_gap() {
     std::thread::sleep(Duration::from_millis(1300));
     let veth = lab.veth;
     while let Some(change) = monitor.next() {
-        if let netlink::Change::Address { index, address, added: false, .. } = change {
+        if let netlink::NetChange::Address { index, address, added: false, .. } = change {
             assert!(index != veth || address != ip("192.168.7.20"), "there was a gap");
         }
     }
@@ -225,7 +225,7 @@ fn an_address_without_a_place_fails_with_a_reason() {
     assert_eq!(lab.start(), Outcome::Failed);
     assert_eq!(lab.stop(), Outcome::Stopped);
     let mut wanted = address("192.168.7.20");
-    if let Kind::Address(address) = &mut wanted.kind {
+    if let ResourceSpec::Address(address) = &mut wanted.kind {
         address.interface = Some("veth0".into());
     }
     lab.socket.set_up(lab.veth, false).expect("switched off");

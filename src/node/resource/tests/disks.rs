@@ -1,6 +1,6 @@
 //! Mounts, routes and source addresses: each test in namespaces of its own.
 use super::*;
-use crate::resource::native::{Found, Limit, Setting};
+use crate::resource::native::{ActionDeadline, MountContext, NativeState};
 use crate::resource::{mount, route, source};
 use latido_config::{Mount, Route};
 use latido_platform::namespace::new_machine;
@@ -12,7 +12,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 /// The first mount of its group, before its first start.
-const ALONE: &Setting = &Setting { before: Vec::new(), ran: false };
+const ALONE: &MountContext = &MountContext { before: Vec::new(), ran: false };
 
 /// A directory, a disk with a file system on it, and mounts that only this thread sees.
 struct Disk {
@@ -70,8 +70,8 @@ impl Drop for Disk {
     }
 }
 
-fn soon() -> Limit {
-    Limit::within(Duration::from_secs(3))
+fn soon() -> ActionDeadline {
+    ActionDeadline::within(Duration::from_secs(3))
 }
 
 /// A process that has said that it is ready, and ends with the test.
@@ -104,20 +104,20 @@ impl Drop for Holder {
 fn a_disk_is_mounted_watched_and_unmounted() {
     let disk = Disk::new("disk");
     let it = disk.mount();
-    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
+    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Stopped));
     mount::start(&it, ALONE, soon()).expect("its type is found, and its directory made");
     fs::write(it.directory.join("file"), "data").expect("written");
-    assert_eq!(mount::status(&it, ALONE), Ok(Found::Running));
+    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Running));
     mount::start(&it, ALONE, soon()).expect("a second start is no error");
     let by_name = Mount { device: "LABEL=latido-disk".into(), ..it.clone() };
-    assert_eq!(mount::status(&by_name, ALONE), Ok(Found::Running), "the same disk");
+    assert_eq!(mount::status(&by_name, ALONE), Ok(NativeState::Running), "the same disk");
 
     let other = Mount { device: "tmpfs".into(), fs: Some("tmpfs".into()), ..it.clone() };
     let why = mount::start(&other, ALONE, soon()).expect_err("another one is there");
     assert!(why.contains(&disk.device) && why.contains("umount"), "{why}");
-    assert_eq!(mount::status(&other, ALONE), Ok(Found::Stopped));
+    assert_eq!(mount::status(&other, ALONE), Ok(NativeState::Stopped));
     mount::stop(&other, ALONE, soon()).expect("it is not there");
-    assert_eq!(mount::status(&it, ALONE), Ok(Found::Running), "and the other one stays");
+    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Running), "and the other one stays");
     let twice = Mount { directory: disk.dir.join("twice"), ..it.clone() };
     let why = mount::start(&twice, ALONE, soon()).expect_err("it is mounted elsewhere");
     assert!(why.contains("data") && why.contains("bind"), "{why}");
@@ -127,10 +127,10 @@ fn a_disk_is_mounted_watched_and_unmounted() {
     let why = mount::status(&it, ALONE).expect_err("nobody can write to it");
     assert!(why.contains(&disk.device) && why.contains("read-only"), "{why}");
     let meant = Mount { options: "ro".into(), ..it.clone() };
-    assert_eq!(mount::status(&meant, ALONE), Ok(Found::Running), "so it is meant to be");
+    assert_eq!(mount::status(&meant, ALONE), Ok(NativeState::Running), "so it is meant to be");
 
     mount::stop(&it, ALONE, soon()).expect("unmounted");
-    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
+    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Stopped));
     assert!(disk.is_free() && !it.directory.join("file").exists());
     mount::stop(&it, ALONE, soon()).expect("a second stop is no error");
 }
@@ -149,7 +149,7 @@ fn a_damaged_disk_is_repaired_before_it_is_mounted_or_refused() {
     run(&format!("debugfs -w -R 'set_super_value state 2' {}", disk.device));
     let why = mount::start(&it, ALONE, soon()).expect_err("fsck needs a person");
     assert!(why.contains(&format!("fsck {}", disk.device)), "{why}");
-    assert_eq!(mount::status(&it, ALONE), Ok(Found::Stopped));
+    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Stopped));
 }
 
 #[test]
@@ -199,13 +199,13 @@ fn a_directory_is_shown_elsewhere_and_its_disk_stays() {
         options: "bind".into(),
         ..Mount::default()
     };
-    assert_eq!(mount::status(&second, ALONE), Ok(Found::Stopped));
+    assert_eq!(mount::status(&second, ALONE), Ok(NativeState::Stopped));
     mount::start(&second, ALONE, soon()).expect("shown");
-    assert_eq!(mount::status(&second, ALONE), Ok(Found::Running));
+    assert_eq!(mount::status(&second, ALONE), Ok(NativeState::Running));
     assert!(Path::new(&second.directory).join("index").exists());
     mount::stop(&second, ALONE, soon()).expect("unmounted");
-    assert_eq!(mount::status(&second, ALONE), Ok(Found::Stopped));
-    assert_eq!(mount::status(&first, ALONE), Ok(Found::Running));
+    assert_eq!(mount::status(&second, ALONE), Ok(NativeState::Stopped));
+    assert_eq!(mount::status(&first, ALONE), Ok(NativeState::Running));
     mount::stop(&first, ALONE, soon()).expect("unmounted");
 }
 
@@ -242,11 +242,15 @@ fn a_group_mounts_several_subvolumes_of_its_disk() {
     run(&format!("btrfs subvolume create {}/mail", first.directory.display()));
     let (directory, options) = (disk.dir.join("mail"), "subvol=mail".to_owned());
     let second = Mount { directory, options, ..first.clone() };
-    let after = &Setting { before: vec![first.directory.clone()], ran: true };
+    let after = &MountContext { before: vec![first.directory.clone()], ran: true };
     mount::start(&second, after, soon()).expect("the group has the disk");
     mount::stop(&second, after, soon()).expect("unmounted");
-    assert_eq!(mount::status(&second, after), Ok(Found::Stopped));
-    assert_eq!(mount::status(&first, ALONE), Ok(Found::Running), "its restart leaves that alone");
+    assert_eq!(mount::status(&second, after), Ok(NativeState::Stopped));
+    assert_eq!(
+        mount::status(&first, ALONE),
+        Ok(NativeState::Running),
+        "its restart leaves that alone"
+    );
     mount::stop(&first, ALONE, soon()).expect("unmounted");
     assert!(disk.is_free());
 }
@@ -260,12 +264,12 @@ fn a_disk_is_not_stopped_while_a_container_has_it() {
         let _container = container();
         // By hand, or by a stop that has failed halfway.
         run(&format!("umount {}", it.directory.display()));
-        let ran = &Setting { ran: true, ..Setting::default() };
+        let ran = &MountContext { ran: true, ..MountContext::default() };
         let why = mount::status(&it, ran).expect_err("the kernel still writes to it");
         assert!(why.contains("still mounted"), "{why}");
         mount::stop(&it, ran, soon()).expect("unmounted");
         assert!(disk.is_free());
-        assert_eq!(mount::status(&it, ran), Ok(Found::Stopped));
+        assert_eq!(mount::status(&it, ran), Ok(NativeState::Stopped));
     }
 }
 
@@ -319,21 +323,21 @@ fn a_route_is_there_while_its_group_is() {
         ("fd00:9::/64 via fd00:7::2 dev veth0", "fd00:9::9", Some("fd00:7::2")),
     ] {
         let it = to(text);
-        assert_eq!(route::status(&it), Ok(Found::Stopped), "{text}");
+        assert_eq!(route::status(&it), Ok(NativeState::Stopped), "{text}");
         route::stop(&it).expect("not there is no error");
         route::start(&it).expect("added");
         route::start(&it).expect("twice is no error");
-        assert_eq!(route::status(&it), Ok(Found::Running), "{text}");
+        assert_eq!(route::status(&it), Ok(NativeState::Running), "{text}");
         let way = lab.socket.route_to(ip(towards), None).expect("asked").expect("there");
         assert_eq!((way.index, way.gateway), (lab.veth, gateway.map(ip)), "{text}");
         route::stop(&it).expect("removed");
-        assert_eq!(route::status(&it), Ok(Found::Stopped), "{text}");
+        assert_eq!(route::status(&it), Ok(NativeState::Stopped), "{text}");
         assert_eq!(lab.socket.route_to(ip(towards), None).expect("asked"), None, "{text}");
     }
     // In a table of its own it leads nobody who is not sent there.
     let it = to("10.8.0.0/24 via 192.168.7.2 table 1000");
     route::start(&it).expect("added");
-    assert_eq!(route::status(&it), Ok(Found::Running));
+    assert_eq!(route::status(&it), Ok(NativeState::Running));
     assert_eq!(lab.socket.route_to(ip("10.8.0.9"), None).expect("asked"), None);
 
     // The machine's own is left alone, and so is one that somebody else has put in its place.
@@ -341,7 +345,7 @@ fn a_route_is_there_while_its_group_is() {
     let it = to("default via 192.168.7.3");
     let why = route::start(&it).expect_err("there is one");
     assert!(why.contains("via 192.168.7.254 dev veth0") && why.contains("metric"), "{why}");
-    assert_eq!(route::status(&it), Ok(Found::Stopped));
+    assert_eq!(route::status(&it), Ok(NativeState::Stopped));
     route::stop(&it).expect("not ours");
     let way = lab.socket.route_to(ip("9.9.9.9"), None).expect("asked").expect("there");
     assert_eq!(way.gateway, Some(ip("192.168.7.254")));
@@ -370,8 +374,8 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         lab.socket.add_default_route(ip(gateway), lab.veth).expect("added");
         let why = source::start(it).expect_err("there is no such address");
         assert!(why.contains(&format!("address = \"{moves}\"")), "{why}");
-        assert_eq!(source::status(it), Ok(Found::Stopped));
-        let mut address = netlink::Address::new(lab.veth, it, if it.is_ipv4() { 24 } else { 64 });
+        assert_eq!(source::status(it), Ok(NativeState::Stopped));
+        let mut address = netlink::IfAddress::new(lab.veth, it, if it.is_ipv4() { 24 } else { 64 });
         address.flags = netlink::Flags::NODAD;
         lab.socket.add_address(&address).expect("added");
         let usual = source_to(towards);
@@ -379,10 +383,10 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
 
         source::start(it).expect("set");
         source::start(it).expect("twice is no error");
-        assert_eq!((source::status(it), source_to(towards)), (Ok(Found::Running), it));
+        assert_eq!((source::status(it), source_to(towards)), (Ok(NativeState::Running), it));
         source::stop(it).expect("put back");
         source::stop(it).expect("twice is no error");
-        assert_eq!((source::status(it), source_to(towards)), (Ok(Found::Stopped), usual));
+        assert_eq!((source::status(it), source_to(towards)), (Ok(NativeState::Stopped), usual));
         assert_eq!(lab.socket.routes(it.is_ipv4()).expect("a list"), before, "all as it was");
 
         // A DHCP client sets its route anew: nobody may believe that all is well.
@@ -393,7 +397,7 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         let why = source::status(it).expect_err("it has lost its source");
         assert!(why.contains(moves), "{why}");
         source::start(it).expect("set again");
-        assert_eq!((source::status(it), source_to(towards)), (Ok(Found::Running), it));
+        assert_eq!((source::status(it), source_to(towards)), (Ok(NativeState::Running), it));
 
         // The lease ends, and the address goes first: the machine still finds its way.
         assert!(lab.socket.delete_address(&address).expect("removed"));
@@ -403,6 +407,6 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         source::stop(it).expect("put back");
         let after = lab.socket.routes(it.is_ipv4()).expect("a list");
         assert!(after.contains(&renewed), "{renewed:?} is not in {after:?}");
-        assert_eq!(source::status(it), Ok(Found::Stopped));
+        assert_eq!(source::status(it), Ok(NativeState::Stopped));
     }
 }

@@ -1,8 +1,8 @@
 //! What fails while its group runs, and what stands behind it.
 use super::*;
-use latido_config::Run;
-use latido_platform::family::Family;
+use latido_config::RunSpec;
 use latido_platform::process::{Launch, spawn_as};
+use latido_platform::process_tree::Family;
 
 /// A program in the foreground that writes its process id to `file`, unless `{file}.broken` exists.
 fn program(lab: &Lab, file: &str) -> Resource {
@@ -13,7 +13,7 @@ fn program(lab: &Lab, file: &str) -> Resource {
          test ! -e {path}.broken || exit 1; exec sleep 60"
     );
     let command = ["/bin/sh", "-c", &line].map(str::to_owned);
-    let kind = Kind::Run(Run { command: command.into(), ..Run::default() });
+    let kind = ResourceSpec::Run(RunSpec { command: command.into(), ..RunSpec::default() });
     resource("sh", kind, Duration::from_secs(10))
 }
 
@@ -149,7 +149,7 @@ fn what_does_not_stop_for_a_restart_is_left_as_it_is() {
     let board = resources.board();
     wait_until("its stop has failed", || board.of(0)[0].last.is_some());
     wait_until("what depends on it runs again", || lab.tries("server") == 2);
-    assert_eq!(board.of(0)[0].health, Health::Runs);
+    assert_eq!(board.of(0)[0].health, ResourceHealth::Runs);
     std::fs::remove_file(stuck).expect("removed");
     assert_eq!(lab.stop(), Outcome::Stopped);
 }

@@ -13,7 +13,7 @@ impl Vandal {
         let end = Arc::new(AtomicBool::new(false));
         let seen = Arc::clone(&end);
         let thread = std::thread::spawn(move || {
-            let (mut socket, mut times) = (Socket::open().expect("netlink"), 0);
+            let (mut socket, mut times) = (NetlinkSocket::open().expect("netlink"), 0);
             while !seen.load(Ordering::Relaxed) {
                 for there in socket.addresses().expect("a list") {
                     if there.address == ip(text) {
@@ -108,7 +108,7 @@ fn exchange(lab: &mut Lab, pause: Duration) {
 }
 
 fn on_veth0(mut wanted: Resource, virtual_mac: Option<[u8; 6]>) -> Resource {
-    if let Kind::Address(address) = &mut wanted.kind {
+    if let ResourceSpec::Address(address) = &mut wanted.kind {
         address.interface = Some("veth0".into());
         address.virtual_mac = virtual_mac;
     }
@@ -125,7 +125,7 @@ fn an_interface_that_goes_and_returns_gets_its_addresses_back() {
         on_veth0(address("fd00:7::20"), None),
     ];
     for resource in &mut wanted {
-        if let Kind::Address(address) = &mut resource.kind {
+        if let ResourceSpec::Address(address) = &mut resource.kind {
             address.prefix = Some(if address.address.is_ipv4() { 24 } else { 64 });
         }
     }
@@ -163,7 +163,7 @@ fn a_virtual_mac_that_somebody_switches_off_or_removes_returns() {
         on_veth0(address("fd00:7::20"), Some([2, 0, 1, 2, 3, 5])),
     ];
     wanted.iter_mut().for_each(|one| {
-        if let Kind::Address(address) = &mut one.kind {
+        if let ResourceSpec::Address(address) = &mut one.kind {
             address.prefix = Some(if address.address.is_ipv4() { 24 } else { 64 });
         }
     });
@@ -236,7 +236,7 @@ fn an_address_that_nobody_vouches_for_is_removed_with_the_gate_and_without() {
 fn no_address_appears_on_a_new_interface_before_the_gate_stands_there() {
     let mut lab = Lab::new("gated");
     let mut wanted = on_veth0(address("192.168.7.20"), None);
-    if let Kind::Address(address) = &mut wanted.kind {
+    if let ResourceSpec::Address(address) = &mut wanted.kind {
         address.prefix = Some(24);
     }
     lab.run(vec![wanted]);
@@ -256,11 +256,13 @@ fn no_address_appears_on_a_new_interface_before_the_gate_stands_there() {
 
 #[test]
 fn a_claim_is_judged_by_what_ownership_rests_on() {
-    use super::super::claim::{Claim, meaning};
+    use super::super::claim::{RivalClaim, meaning};
     let mut lab = Lab::new("meaning");
-    let Kind::Address(mut wanted) = address("192.168.7.20").kind else { panic!("an address") };
-    let claim = Claim { mac: [2, 0, 0, 0, 0, 9], more: 3 };
-    let mut said = |wanted: &Address, rule, heard| {
+    let ResourceSpec::Address(mut wanted) = address("192.168.7.20").kind else {
+        panic!("an address")
+    };
+    let claim = RivalClaim { mac: [2, 0, 0, 0, 0, 9], more: 3 };
+    let mut said = |wanted: &AddressConfig, rule, heard| {
         let plan = super::super::address::resolve(&mut lab.socket, wanted, &[]).expect("a plan");
         meaning(claim, &plan, rule, heard)
     };

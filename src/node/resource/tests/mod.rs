@@ -3,13 +3,13 @@ mod address;
 mod disks;
 mod failing;
 mod guard;
-mod learn;
+mod neighbour_check;
 mod script;
 
 use super::*;
-use latido_config::{Address, Failback, Group, Kind, Resource};
+use latido_config::{AddressConfig, Failback, GroupConfig, Resource, ResourceSpec};
 use latido_platform::namespace::new_network;
-use latido_platform::netlink::{self, LinkKind, Socket};
+use latido_platform::netlink::{self, LinkKind, NetlinkSocket};
 use std::net::IpAddr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ const FOREVER: u64 = u64::MAX;
 /// A directory for scripts, a cable `veth0` – `peer0`, and the threads under test.
 struct Lab {
     dir: PathBuf,
-    socket: Socket,
+    socket: NetlinkSocket,
     veth: u32,
     peer: u32,
     vouch: Arc<[AtomicU64]>,
@@ -39,11 +39,11 @@ fn ip(text: &str) -> IpAddr {
 }
 
 fn address(text: &str) -> Resource {
-    let kind = Kind::Address(Address::new(ip(text)));
+    let kind = ResourceSpec::Address(AddressConfig::new(ip(text)));
     resource(text, kind, Duration::from_secs(5))
 }
 
-fn resource(name: &str, kind: Kind, timeout: Duration) -> Resource {
+fn resource(name: &str, kind: ResourceSpec, timeout: Duration) -> Resource {
     let (start_timeout, stop_timeout) = (timeout, timeout);
     Resource { name: name.into(), start_timeout, stop_timeout, ..Resource::new(kind) }
 }
@@ -54,16 +54,16 @@ impl Lab {
         new_network().expect("these tests need root: run them as root");
         let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
         std::fs::create_dir_all(&dir).expect("a directory");
-        let mut socket = Socket::open().expect("netlink");
+        let mut socket = NetlinkSocket::open().expect("netlink");
         let kind = LinkKind::Veth { peer: "peer0", peer_namespace: None };
         let veth = socket.add_link("veth0", kind).expect("a cable");
         let peer = socket.link("peer0").expect("asked").expect("there").index;
         for index in [veth, peer] {
             socket.set_up(index, true).expect("switched on");
         }
-        let base = netlink::Address::new(veth, ip("192.168.7.1"), 24);
+        let base = netlink::IfAddress::new(veth, ip("192.168.7.1"), 24);
         socket.add_address(&base).expect("added");
-        let mut base = netlink::Address::new(veth, ip("fd00:7::1"), 64);
+        let mut base = netlink::IfAddress::new(veth, ip("fd00:7::1"), 64);
         base.flags = netlink::Flags::NODAD;
         socket.add_address(&base).expect("added");
         let vouch = Arc::from([AtomicU64::new(FOREVER), AtomicU64::new(FOREVER)]);
@@ -75,7 +75,7 @@ impl Lab {
     }
 
     fn run_groups(&mut self, groups: Vec<(&str, Vec<Resource>)>) {
-        let group = |(name, resources): (&str, Vec<Resource>)| Group {
+        let group = |(name, resources): (&str, Vec<Resource>)| GroupConfig {
             name: name.into(),
             prefer: vec![0],
             failback: Failback::Auto,
@@ -83,14 +83,14 @@ impl Lab {
             needs: Vec::new(),
             objective: None,
         };
-        let groups: Vec<Group> = groups.into_iter().map(group).collect();
+        let groups: Vec<GroupConfig> = groups.into_iter().map(group).collect();
         let (sender, reports) = channel();
         let report = move |report| {
             // The test may have ended already.
             let _ = sender.send(report);
         };
         let dir = Some(self.dir.as_path());
-        let who = Who { node: "pi", ha_dir: dir, rule: latido_config::Rule::Majority };
+        let who = NodeContext { node: "pi", ha_dir: dir, rule: latido_config::Rule::Majority };
         let vouch = Arc::clone(&self.vouch);
         self.resources = Some(Resources::new(&groups, who, vouch, report).expect("threads"));
         self.reports = reports;
@@ -129,7 +129,7 @@ impl Lab {
         self.outcome(job)
     }
 
-    fn find(&mut self, text: &str) -> Option<netlink::Address> {
+    fn find(&mut self, text: &str) -> Option<netlink::IfAddress> {
         let all = self.socket.addresses().expect("a list");
         all.into_iter().find(|address| address.address == ip(text))
     }
@@ -146,7 +146,7 @@ impl Lab {
         std::fs::write(&path, text).expect("written");
         std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).expect("executable");
         let args = vec!["one".into(), "two".into()];
-        let kind = Kind::Script { script: path, args, script_dirs: vec![] };
+        let kind = ResourceSpec::Script { script: path, args, script_dirs: vec![] };
         resource(name, kind, timeout)
     }
 

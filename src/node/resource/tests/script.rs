@@ -227,8 +227,11 @@ fn a_script_without_an_interpreter_line_is_run_by_a_shell() {
 #[test]
 fn a_missing_script_cannot_start_but_counts_as_stopped() {
     let mut lab = Lab::new("missing");
-    let kind =
-        Kind::Script { script: "nowhere".into(), args: vec![], script_dirs: vec![lab.dir.clone()] };
+    let kind = ResourceSpec::Script {
+        script: "nowhere".into(),
+        args: vec![],
+        script_dirs: vec![lab.dir.clone()],
+    };
     lab.run(vec![resource("nowhere", kind, Duration::from_secs(5))]);
     assert_eq!(lab.probe(), Outcome::Stopped);
     // Where it is not installed nothing of it can run: the node must be able to let go.
@@ -239,18 +242,18 @@ fn a_missing_script_cannot_start_but_counts_as_stopped() {
 
 #[test]
 fn the_newest_start_or_probe_wins_and_a_stop_is_never_lost() {
-    let slots = Slots::new().expect("an eventfd");
+    let slots = WorkerSlots::new().expect("an eventfd");
     slots.put(&slots.next, 0, JobId(1));
     slots.put(&slots.next, 1, JobId(2));
     slots.put(&slots.stop, 0, JobId(3));
     slots.put(&slots.next, 0, JobId(u32::MAX));
     assert!(slots.stop_waits());
-    assert_eq!(slots.take(), Some(Job::Stop(JobId(3))));
+    assert_eq!(slots.take(), Some(WorkerJob::Stop(JobId(3))));
     assert!(!slots.stop_waits());
-    assert_eq!(slots.take(), Some(Job::Start(JobId(u32::MAX))));
+    assert_eq!(slots.take(), Some(WorkerJob::Start(JobId(u32::MAX))));
     assert_eq!(slots.take(), None);
     slots.put(&slots.next, 1, JobId(0));
-    assert_eq!(slots.take(), Some(Job::Probe(JobId(0))));
+    assert_eq!(slots.take(), Some(WorkerJob::Probe(JobId(0))));
 }
 
 #[test]

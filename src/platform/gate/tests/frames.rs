@@ -69,10 +69,10 @@ fn discovery(kind: u8, target: Ipv6Addr, extensions: &[(u8, u8)]) -> Vec<u8> {
 }
 
 struct Bench {
-    maps: Maps,
+    maps: GateMaps,
     words: SharedWords,
-    ingress: Program,
-    egress: Program,
+    ingress: BpfProgram,
+    egress: BpfProgram,
 }
 
 impl Bench {
@@ -81,9 +81,9 @@ impl Bench {
         new_network().expect("these tests need root: run them as root");
         let (maps, words) = make_maps(&groups()).expect("maps");
         let tag = Tag::of(b"bench");
-        let ingress = load(tag, Direction::Ingress, &maps.groups, &maps.deadlines)
+        let ingress = load(tag, BpfDirection::Ingress, &maps.groups, &maps.deadlines)
             .expect("the verifier accepts it");
-        let egress = load(tag, Direction::Egress, &maps.groups, &maps.deadlines)
+        let egress = load(tag, BpfDirection::Egress, &maps.groups, &maps.deadlines)
             .expect("the verifier accepts it");
         Bench { maps, words, ingress, egress }
     }
@@ -103,7 +103,7 @@ impl Bench {
 
     /// What becomes of a frame on its way in and out: true if it passes.
     fn passes(&self, frame: &[u8]) -> (bool, bool) {
-        let one = |program: &Program| match program.run(frame, 1).expect("it runs").0 {
+        let one = |program: &BpfProgram| match program.run(frame, 1).expect("it runs").0 {
             PASS => true,
             DROP => false,
             other => panic!("verdict {other}"),
@@ -272,7 +272,7 @@ fn figures_of_the_gate() {
     ];
     bench.open(250_000_000);
     for (what, frame) in &frames {
-        let best = |program: &Program| {
+        let best = |program: &BpfProgram| {
             let run = |_| program.run(frame, 1_000_000).expect("it runs").1;
             (0..5).map(run).min().expect("five")
         };

@@ -1,8 +1,8 @@
 //! Rules as `iptables-save` and `ip6tables-save` print them (iptables-extensions(8)).
-use super::rules::{Cast, Chain, Condition, Rule, Table, Verdict};
+use super::rules::{Chain, FirewallRule, FirewallTable, PacketCast, RuleCondition, RuleTarget};
 
 /// The tables that can drop a packet, each named as its command begins.
-pub(super) fn read(text: &str, v6: bool) -> Vec<Table> {
+pub(super) fn read(text: &str, v6: bool) -> Vec<FirewallTable> {
     let program = if v6 { "ip6tables" } else { "iptables" };
     let table = |name: &str| {
         let command = match name {
@@ -15,9 +15,9 @@ pub(super) fn read(text: &str, v6: bool) -> Vec<Table> {
 }
 
 /// One table; none if there is none.
-fn table(text: &str, table: &str, name: String, v6: bool) -> Option<Table> {
+fn table(text: &str, table: &str, name: String, v6: bool) -> Option<FirewallTable> {
     let lines = text.lines().skip_while(|line| line.strip_prefix('*') != Some(table)).skip(1);
-    let mut table = Table { name, v6: Some(v6), chains: Vec::new() };
+    let mut table = FirewallTable { name, v6: Some(v6), chains: Vec::new() };
     for line in lines.take_while(|line| *line != "COMMIT") {
         let mut words = words(line).into_iter();
         let Some(first) = words.next() else { continue };
@@ -71,7 +71,7 @@ fn words(line: &str) -> Vec<String> {
 }
 
 /// A rule; none if it decides nothing.
-fn rule(mut words: impl Iterator<Item = String>) -> Option<Rule> {
+fn rule(mut words: impl Iterator<Item = String>) -> Option<FirewallRule> {
     let mut conditions = Vec::new();
     let mut verdict = None;
     let mut negated = false;
@@ -97,56 +97,58 @@ fn rule(mut words: impl Iterator<Item = String>) -> Option<Rule> {
                         continue;
                     }
                     name if known.contains(&name) => continue,
-                    _ => Condition::Unknown,
+                    _ => RuleCondition::Unknown,
                 }
             }
-            "-i" => Condition::Arrives(value()),
-            "-o" => Condition::Leaves(value()),
-            "-p" => Condition::Protocol(value()),
+            "-i" => RuleCondition::Arrives(value()),
+            "-o" => RuleCondition::Leaves(value()),
+            "-p" => RuleCondition::Protocol(value()),
             "--dport" | "--sport" | "--dports" | "--sports" | "--ports" => {
-                Condition::Any(value().split(',').map(port).collect())
+                RuleCondition::Any(value().split(',').map(port).collect())
             }
             "--ctstate" | "--state" => {
                 let states = value();
-                Condition::Any(states.split(',').map(|one| Condition::State(one.into())).collect())
+                RuleCondition::Any(
+                    states.split(',').map(|one| RuleCondition::State(one.into())).collect(),
+                )
             }
             "--dst-type" | "--pkt-type" => match value().to_ascii_lowercase().as_str() {
-                "broadcast" => Condition::Cast(Cast::All),
-                "multicast" => Condition::Cast(Cast::Group),
-                "local" | "unicast" | "host" => Condition::Cast(Cast::One),
-                _ => Condition::Unknown,
+                "broadcast" => RuleCondition::Cast(PacketCast::All),
+                "multicast" => RuleCondition::Cast(PacketCast::Group),
+                "local" | "unicast" | "host" => RuleCondition::Cast(PacketCast::One),
+                _ => RuleCondition::Unknown,
             },
-            _ => Condition::Unknown,
+            _ => RuleCondition::Unknown,
         };
         conditions.push(match std::mem::take(&mut negated) {
-            true => Condition::Not(Box::new(condition)),
+            true => RuleCondition::Not(Box::new(condition)),
             false => condition,
         });
     }
-    Some(Rule { conditions, verdict: verdict? })
+    Some(FirewallRule { conditions, verdict: verdict? })
 }
 
-fn target(name: &str, goes: bool) -> Option<Verdict> {
+fn target(name: &str, goes: bool) -> Option<RuleTarget> {
     Some(match name {
         // What another program decides may pass.
-        "ACCEPT" | "NFQUEUE" => Verdict::Accept,
-        "DROP" | "REJECT" => Verdict::Drop,
-        "RETURN" => Verdict::Return,
+        "ACCEPT" | "NFQUEUE" => RuleTarget::Accept,
+        "DROP" | "REJECT" => RuleTarget::Drop,
+        "RETURN" => RuleTarget::Return,
         // Targets that count, mark or log: their names are large letters, as are no chain's of
         // somebody's own that matters here.
         "LOG" | "NFLOG" | "ULOG" | "MARK" | "CONNMARK" | "AUDIT" | "CLASSIFY" | "SET"
         | "TCPMSS" => {
             return None;
         }
-        name if goes => Verdict::Goto(name.to_owned()),
-        name => Verdict::Jump(name.to_owned()),
+        name if goes => RuleTarget::Goto(name.to_owned()),
+        name => RuleTarget::Jump(name.to_owned()),
     })
 }
 
-fn port(text: &str) -> Condition {
+fn port(text: &str) -> RuleCondition {
     let (first, last) = text.split_once(':').unwrap_or((text, text));
     match (first.parse(), last.parse()) {
-        (Ok(first), Ok(last)) => Condition::Port(first, last),
-        _ => Condition::Unknown,
+        (Ok(first), Ok(last)) => RuleCondition::Port(first, last),
+        _ => RuleCondition::Unknown,
     }
 }

@@ -10,15 +10,15 @@ mod rules;
 #[cfg(test)]
 mod tests;
 
-use super::{Level, Patient};
-use latido_config::{Config, Link, Medium, PAGE_PORT, SYNC_PORT};
-use rules::{Cast, Packet, Table};
+use super::{Diagnosis, FindingLevel};
+use latido_config::{Link, Medium, NodeConfig, PAGE_PORT, SYNC_PORT};
+use rules::{FirewallTable, Packet, PacketCast};
 use std::net::IpAddr;
 use std::process::{Command, Stdio};
 
 /// Who writes the rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Manager {
+enum FirewallManager {
     Ufw,
     Firewalld,
     /// Somebody, with this program.
@@ -26,7 +26,7 @@ enum Manager {
     Iptables,
 }
 
-pub(super) fn look(patient: &mut Patient<'_>) {
+pub(super) fn look(patient: &mut Diagnosis<'_>) {
     // Another system's rules are not in the kernel.
     if !patient.running() {
         return;
@@ -37,7 +37,7 @@ pub(super) fn look(patient: &mut Patient<'_>) {
         if ufw || patient.exists("run/firewalld") {
             let who = if ufw { "ufw is active" } else { "firewalld is active" };
             let cure = "as root the doctor looks whether it lets the heartbeats through";
-            patient.say("firewall", Level::Note, who, cure);
+            patient.say("firewall", FindingLevel::Note, who, cure);
         }
         return;
     }
@@ -46,11 +46,11 @@ pub(super) fn look(patient: &mut Patient<'_>) {
     let complaints = complaints.unwrap_or_default();
     let found = !complaints.is_empty();
     for (what, cure) in complaints {
-        patient.say("firewall", Level::Warning, what, cure);
+        patient.say("firewall", FindingLevel::Warning, what, cure);
     }
     let who = match manager {
-        Some(Manager::Ufw) => "ufw is active",
-        Some(Manager::Firewalld) => "firewalld is active",
+        Some(FirewallManager::Ufw) => "ufw is active",
+        Some(FirewallManager::Firewalld) => "firewalld is active",
         _ => "there are rules",
     };
     match patient.config {
@@ -59,14 +59,14 @@ pub(super) fn look(patient: &mut Patient<'_>) {
         }
         None if manager.is_some() => {
             let cure = "heartbeats need UDP port 694 between the nodes";
-            patient.say("firewall", Level::Note, who, cure);
+            patient.say("firewall", FindingLevel::Note, who, cure);
         }
         _ => {}
     }
 }
 
 /// All rules for packets of IP; none without the permission to read them.
-fn read() -> Vec<Table> {
+fn read() -> Vec<FirewallTable> {
     let mut tables = nft::read(&output("nft", &["-j", "list", "ruleset"]));
     tables.extend(iptables::read(&output("iptables-save", &[]), false));
     tables.extend(iptables::read(&output("ip6tables-save", &[]), true));
@@ -85,24 +85,24 @@ fn output(program: &str, args: &[&str]) -> String {
     found.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
 }
 
-fn manager(tables: &[Table]) -> Option<Manager> {
+fn manager(tables: &[FirewallTable]) -> Option<FirewallManager> {
     let chain = |beginning: &str| {
         tables.iter().flat_map(|table| &table.chains).any(|chain| chain.name.starts_with(beginning))
     };
     if chain("ufw-") {
-        return Some(Manager::Ufw);
+        return Some(FirewallManager::Ufw);
     }
     if tables.iter().any(|table| table.name.ends_with(" firewalld")) || chain("IN_public") {
-        return Some(Manager::Firewalld);
+        return Some(FirewallManager::Firewalld);
     }
     None
 }
 
 /// What each link loses, and the cure. A link is named once.
 fn complaints(
-    config: &Config,
-    tables: &[Table],
-    manager: Option<Manager>,
+    config: &NodeConfig,
+    tables: &[FirewallTable],
+    manager: Option<FirewallManager>,
 ) -> Vec<(String, String)> {
     let mut found = Vec::new();
     for link in &config.links {
@@ -142,15 +142,15 @@ fn complaints(
 
 /// What does not work if the nodes cannot connect to each other at a port.
 fn connections(
-    config: &Config,
+    config: &NodeConfig,
     (port, follows): (u16, &str),
-    tables: &[Table],
-    manager: Option<Manager>,
+    tables: &[FirewallTable],
+    manager: Option<FirewallManager>,
 ) -> Option<(String, String)> {
-    let packet = |packet| Packet { protocol: "tcp", port, cast: Cast::One, ..packet };
+    let packet = |packet| Packet { protocol: "tcp", port, cast: PacketCast::One, ..packet };
     let mut packets = config.links.iter().flat_map(packets).map(packet);
     packets.find_map(|packet| {
-        let dropped = |table: &'_ Table| Some(table.dropped(&packet)?.name.clone());
+        let dropped = |table: &'_ FirewallTable| Some(table.dropped(&packet)?.name.clone());
         let (table, chain) = tables.iter().find_map(|table| Some((table, dropped(table)?)))?;
         let what = format!(
             "{follows}: no rule lets TCP port {port} through (chain {chain} of {})",
@@ -163,13 +163,13 @@ fn connections(
 /// Both ways of a link's datagrams; none for one without IP.
 fn packets(link: &Link) -> Vec<Packet> {
     let (interface, port, cast, v6) = match &link.medium {
-        Medium::Broadcast { interface, port } => (interface, port, Cast::All, false),
+        Medium::Broadcast { interface, port } => (interface, port, PacketCast::All, false),
         Medium::Multicast { interface, port, group, .. } => {
-            (interface, port, Cast::Group, group.is_ipv6())
+            (interface, port, PacketCast::Group, group.is_ipv6())
         }
         Medium::Unicast { interface, port, peers } => {
             let v6 = |peer: &String| matches!(peer.parse(), Ok(IpAddr::V6(_)));
-            (interface, port, Cast::One, peers.iter().all(v6))
+            (interface, port, PacketCast::One, peers.iter().all(v6))
         }
         Medium::Ethernet { .. } | Medium::Serial { .. } => return Vec::new(),
     };
@@ -186,39 +186,39 @@ fn packets(link: &Link) -> Vec<Packet> {
 }
 
 /// The line that is missing, for whoever writes the rules.
-fn cure(manager: Option<Manager>, table: &str, chain: &str, packet: &Packet) -> String {
+fn cure(manager: Option<FirewallManager>, table: &str, chain: &str, packet: &Packet) -> String {
     let Packet { interface, port, input, protocol, .. } = packet;
     let by = if table.starts_with("iptables") || table.starts_with("ip6tables") {
-        Manager::Iptables
+        FirewallManager::Iptables
     } else {
-        Manager::Nft
+        FirewallManager::Nft
     };
     // What somebody has written beside a manager's rules, that manager does not open.
-    let its_own = |manager: &Manager| match manager {
-        Manager::Firewalld if by == Manager::Nft => table.ends_with(" firewalld"),
+    let its_own = |manager: &FirewallManager| match manager {
+        FirewallManager::Firewalld if by == FirewallManager::Nft => table.ends_with(" firewalld"),
         _ => {
             let filter = table.ends_with(" filter") || !table.contains(' ');
             matches!(chain, "INPUT" | "OUTPUT") && filter
         }
     };
     match manager.filter(its_own).unwrap_or(by) {
-        Manager::Ufw => {
+        FirewallManager::Ufw => {
             let way = if *input { "in" } else { "out" };
             format!("ufw allow {way} on {interface} to any port {port} proto {protocol}")
         }
-        Manager::Firewalld => format!(
+        FirewallManager::Firewalld => format!(
             "firewall-cmd --permanent --add-port={port}/{protocol} && firewall-cmd --reload (with \
              --zone=… if {interface} is not in the default zone)"
         ),
         // In the file the rule stands without the command: with it the file would not load, and
         // the machine would start without any firewall.
-        Manager::Nft => format!(
+        FirewallManager::Nft => format!(
             "`nft insert rule {table} {chain} {protocol} dport {port} accept`; to keep it, write \
              `{protocol} dport {port} accept` into /etc/nftables.conf: as a line of its own in \
              `table {table}`, `chain {chain}`, right below its line `type … hook …`. `nft -c -f \
              /etc/nftables.conf` tells whether the file is in order"
         ),
-        Manager::Iptables => format!(
+        FirewallManager::Iptables => format!(
             "{table} -I {chain} -p {protocol} --dport {port} -j ACCEPT; and keep it: \
              netfilter-persistent save"
         ),
@@ -226,7 +226,7 @@ fn cure(manager: Option<Manager>, table: &str, chain: &str, packet: &Packet) -> 
 }
 
 /// References that cannot answer make a node believe that it is cut off.
-fn references(config: &Config, tables: &[Table]) -> Option<(String, String)> {
+fn references(config: &NodeConfig, tables: &[FirewallTable]) -> Option<(String, String)> {
     let host = config.references.hosts.iter().flatten().next()?;
     let v6 = matches!(host.parse(), Ok(IpAddr::V6(_)));
     let packet = |input| Packet {
@@ -235,7 +235,7 @@ fn references(config: &Config, tables: &[Table]) -> Option<(String, String)> {
         interface: String::new(),
         protocol: if v6 { "ipv6-icmp" } else { "icmp" },
         port: 0,
-        cast: Cast::One,
+        cast: PacketCast::One,
         answer: input,
     };
     let dropped = |packet: Packet| tables.iter().any(|table| table.dropped(&packet).is_some());

@@ -1,12 +1,12 @@
 //! Rules as `nft -j list ruleset` prints them (libnftables-json(5)).
-use super::rules::{Cast, Chain, Condition, Rule, Table, Verdict};
+use super::rules::{Chain, FirewallRule, FirewallTable, PacketCast, RuleCondition, RuleTarget};
 use serde_json::Value;
 
 /// The tables that packets of IP meet; none if it is something else.
-pub(super) fn read(text: &str) -> Vec<Table> {
+pub(super) fn read(text: &str) -> Vec<FirewallTable> {
     let document: Value = serde_json::from_str(text).unwrap_or_default();
     let items = document["nftables"].as_array().map_or(&[][..], Vec::as_slice);
-    let mut tables: Vec<Table> = Vec::new();
+    let mut tables: Vec<FirewallTable> = Vec::new();
     for item in items {
         if let Some(chain) = item.get("chain")
             && let Some(table) = table_of(chain, &mut tables)
@@ -38,7 +38,7 @@ pub(super) fn read(text: &str) -> Vec<Table> {
 }
 
 /// The table that a chain or a rule belongs to.
-fn table_of<'a>(item: &Value, tables: &'a mut Vec<Table>) -> Option<&'a mut Table> {
+fn table_of<'a>(item: &Value, tables: &'a mut Vec<FirewallTable>) -> Option<&'a mut FirewallTable> {
     let family = item["family"].as_str()?;
     let v6 = match family {
         "ip" => Some(false),
@@ -50,7 +50,7 @@ fn table_of<'a>(item: &Value, tables: &'a mut Vec<Table>) -> Option<&'a mut Tabl
     };
     let name = format!("{family} {}", word(&item["table"]));
     let place = tables.iter().position(|table| table.name == name).unwrap_or_else(|| {
-        tables.push(Table { name, v6, chains: Vec::new() });
+        tables.push(FirewallTable { name, v6, chains: Vec::new() });
         tables.len() - 1
     });
     tables.get_mut(place)
@@ -64,42 +64,42 @@ fn word(value: &Value) -> String {
 }
 
 /// A rule; one with a map of verdicts is as many as that has entries.
-fn rules(expressions: &Value) -> Vec<Rule> {
+fn rules(expressions: &Value) -> Vec<FirewallRule> {
     let mut conditions = Vec::new();
     for expression in expressions.as_array().into_iter().flatten() {
         let Some((kind, value)) = expression.as_object().and_then(|one| one.iter().next()) else {
             continue;
         };
         if let Some(verdict) = verdict(kind, value) {
-            return vec![Rule { conditions, verdict }];
+            return vec![FirewallRule { conditions, verdict }];
         }
         match kind.as_str() {
             "match" => conditions.push(condition(value)),
             "vmap" => return map(&conditions, value),
             // They change or count a packet, and let it go on.
             "counter" | "log" | "mangle" | "notrack" | "meter" | "comment" => {}
-            _ => conditions.push(Condition::Unknown),
+            _ => conditions.push(RuleCondition::Unknown),
         }
     }
     Vec::new()
 }
 
-fn verdict(kind: &str, value: &Value) -> Option<Verdict> {
+fn verdict(kind: &str, value: &Value) -> Option<RuleTarget> {
     Some(match kind {
         // What another program decides may pass.
-        "accept" | "queue" => Verdict::Accept,
-        "drop" | "reject" => Verdict::Drop,
-        "return" => Verdict::Return,
-        "jump" => Verdict::Jump(word(&value["target"])),
-        "goto" => Verdict::Goto(word(&value["target"])),
+        "accept" | "queue" => RuleTarget::Accept,
+        "drop" | "reject" => RuleTarget::Drop,
+        "return" => RuleTarget::Return,
+        "jump" => RuleTarget::Jump(word(&value["target"])),
+        "goto" => RuleTarget::Goto(word(&value["target"])),
         _ => return None,
     })
 }
 
-fn map(conditions: &[Condition], map: &Value) -> Vec<Rule> {
+fn map(conditions: &[RuleCondition], map: &Value) -> Vec<FirewallRule> {
     let unknown = || {
-        let conditions = [conditions, &[Condition::Unknown]].concat();
-        vec![Rule { conditions, verdict: Verdict::Accept }]
+        let conditions = [conditions, &[RuleCondition::Unknown]].concat();
+        vec![FirewallRule { conditions, verdict: RuleTarget::Accept }]
     };
     let Some(entries) = map["data"]["set"].as_array() else { return unknown() };
     let mut rules = Vec::new();
@@ -109,49 +109,51 @@ fn map(conditions: &[Condition], map: &Value) -> Vec<Rule> {
             return unknown();
         };
         let conditions = [conditions, &[compare(&map["key"], key)]].concat();
-        rules.push(Rule { conditions, verdict });
+        rules.push(FirewallRule { conditions, verdict });
     }
     rules
 }
 
-fn condition(value: &Value) -> Condition {
+fn condition(value: &Value) -> RuleCondition {
     let right = &value["right"];
     let found = match right.as_array().or_else(|| right["set"].as_array()) {
-        Some(list) => Condition::Any(list.iter().map(|one| compare(&value["left"], one)).collect()),
+        Some(list) => {
+            RuleCondition::Any(list.iter().map(|one| compare(&value["left"], one)).collect())
+        }
         None => compare(&value["left"], right),
     };
     match value["op"].as_str() {
         Some("==" | "in") => found,
-        Some("!=") => Condition::Not(Box::new(found)),
-        _ => Condition::Unknown,
+        Some("!=") => RuleCondition::Not(Box::new(found)),
+        _ => RuleCondition::Unknown,
     }
 }
 
 /// One property of a packet, and one value.
-fn compare(left: &Value, right: &Value) -> Condition {
+fn compare(left: &Value, right: &Value) -> RuleCondition {
     let text = word(right);
     // A set with a name.
     if text.starts_with('@') {
-        return Condition::Unknown;
+        return RuleCondition::Unknown;
     }
     if let Some(key) = left["meta"]["key"].as_str() {
         return match key {
-            "iifname" | "iif" => Condition::Arrives(text),
-            "oifname" | "oif" => Condition::Leaves(text),
+            "iifname" | "iif" => RuleCondition::Arrives(text),
+            "oifname" | "oif" => RuleCondition::Leaves(text),
             "l4proto" => protocol(&text),
-            "nfproto" => Condition::V6(text == "ipv6"),
-            "protocol" if text == "ip" || text == "ip6" => Condition::V6(text == "ip6"),
+            "nfproto" => RuleCondition::V6(text == "ipv6"),
+            "protocol" if text == "ip" || text == "ip6" => RuleCondition::V6(text == "ip6"),
             // ARP and whatever else is no IP.
-            "protocol" => Condition::Any(Vec::new()),
+            "protocol" => RuleCondition::Any(Vec::new()),
             "pkttype" => cast(&text),
-            _ => Condition::Unknown,
+            _ => RuleCondition::Unknown,
         };
     }
     match left["ct"]["key"].as_str() {
-        Some("state") => return Condition::State(text),
+        Some("state") => return RuleCondition::State(text),
         // Nobody translates the addresses of heartbeats.
-        Some("status") if text == "dnat" || text == "snat" => return Condition::Any(Vec::new()),
-        Some(_) => return Condition::Unknown,
+        Some("status") if text == "dnat" || text == "snat" => return RuleCondition::Any(Vec::new()),
+        Some(_) => return RuleCondition::Unknown,
         None => {}
     }
     if left["fib"]["result"] == "type" {
@@ -159,45 +161,45 @@ fn compare(left: &Value, right: &Value) -> Condition {
     }
     let payload = &left["payload"];
     let field = payload["field"].as_str().unwrap_or_default();
-    let both = |one, other| Condition::All(vec![one, other]);
+    let both = |one, other| RuleCondition::All(vec![one, other]);
     match payload["protocol"].as_str() {
         Some("udp") if matches!(field, "dport" | "sport") => both(protocol("udp"), port(right)),
         Some("th") if matches!(field, "dport" | "sport") => port(right),
-        Some("ip") if field == "protocol" => both(Condition::V6(false), protocol(&text)),
-        Some("ip6") if field == "nexthdr" => both(Condition::V6(true), protocol(&text)),
-        Some(ip @ ("ip" | "ip6")) => both(Condition::V6(ip == "ip6"), Condition::Unknown),
-        Some("th" | "ether" | "vlan") | None => Condition::Unknown,
-        Some(name) => both(protocol(name), Condition::Unknown),
+        Some("ip") if field == "protocol" => both(RuleCondition::V6(false), protocol(&text)),
+        Some("ip6") if field == "nexthdr" => both(RuleCondition::V6(true), protocol(&text)),
+        Some(ip @ ("ip" | "ip6")) => both(RuleCondition::V6(ip == "ip6"), RuleCondition::Unknown),
+        Some("th" | "ether" | "vlan") | None => RuleCondition::Unknown,
+        Some(name) => both(protocol(name), RuleCondition::Unknown),
     }
 }
 
-fn protocol(text: &str) -> Condition {
+fn protocol(text: &str) -> RuleCondition {
     let name = match text {
         "1" => "icmp",
         "17" => "udp",
         "58" | "icmpv6" => "ipv6-icmp",
         other => other,
     };
-    Condition::Protocol(name.to_owned())
+    RuleCondition::Protocol(name.to_owned())
 }
 
-fn cast(text: &str) -> Condition {
+fn cast(text: &str) -> RuleCondition {
     match text {
-        "host" | "unicast" | "local" => Condition::Cast(Cast::One),
-        "multicast" => Condition::Cast(Cast::Group),
-        "broadcast" => Condition::Cast(Cast::All),
-        "anycast" | "other" => Condition::Any(Vec::new()),
-        _ => Condition::Unknown,
+        "host" | "unicast" | "local" => RuleCondition::Cast(PacketCast::One),
+        "multicast" => RuleCondition::Cast(PacketCast::Group),
+        "broadcast" => RuleCondition::Cast(PacketCast::All),
+        "anycast" | "other" => RuleCondition::Any(Vec::new()),
+        _ => RuleCondition::Unknown,
     }
 }
 
-fn port(value: &Value) -> Condition {
+fn port(value: &Value) -> RuleCondition {
     let number = |value: &Value| value.as_u64().and_then(|port| u16::try_from(port).ok());
     let range = &value["range"];
     let (first, last) = match (number(value), number(&range[0]), number(&range[1])) {
         (Some(port), _, _) => (port, port),
         (None, Some(first), Some(last)) => (first, last),
-        _ => return Condition::Unknown,
+        _ => return RuleCondition::Unknown,
     };
-    Condition::Port(first, last)
+    RuleCondition::Port(first, last)
 }

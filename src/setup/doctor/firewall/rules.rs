@@ -8,7 +8,7 @@ const DEPTH_MAX: u8 = 16;
 
 /// Whom a packet is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Cast {
+pub(super) enum PacketCast {
     One,
     Group,
     All,
@@ -26,33 +26,33 @@ pub(super) struct Packet {
     pub(super) protocol: &'static str,
     /// Of its sender and its receiver; 0: it has none.
     pub(super) port: u16,
-    pub(super) cast: Cast,
+    pub(super) cast: PacketCast,
     /// It answers something that this machine has sent.
     pub(super) answer: bool,
 }
 
 /// Whether a condition holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Fit {
+pub(super) enum RuleMatch {
     No,
     Maybe,
     Yes,
 }
 
-impl From<bool> for Fit {
-    fn from(yes: bool) -> Fit {
-        if yes { Fit::Yes } else { Fit::No }
+impl From<bool> for RuleMatch {
+    fn from(yes: bool) -> RuleMatch {
+        if yes { RuleMatch::Yes } else { RuleMatch::No }
     }
 }
 
 /// A condition of a rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Condition {
+pub(super) enum RuleCondition {
     /// One of these holds.
-    Any(Vec<Condition>),
+    Any(Vec<RuleCondition>),
     /// Each of these holds.
-    All(Vec<Condition>),
-    Not(Box<Condition>),
+    All(Vec<RuleCondition>),
+    Not(Box<RuleCondition>),
     /// By this name, or by its beginning and `*` or `+`.
     Arrives(String),
     Leaves(String),
@@ -62,13 +62,13 @@ pub(super) enum Condition {
     Port(u16, u16),
     /// The state that connection tracking sees.
     State(String),
-    Cast(Cast),
+    Cast(PacketCast),
     Unknown,
 }
 
 /// What a rule does with a packet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum RuleTarget {
     Accept,
     Drop,
     Return,
@@ -77,9 +77,9 @@ pub(super) enum Verdict {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Rule {
-    pub(super) conditions: Vec<Condition>,
-    pub(super) verdict: Verdict,
+pub(super) struct FirewallRule {
+    pub(super) conditions: Vec<RuleCondition>,
+    pub(super) verdict: RuleTarget,
 }
 
 /// Rules in their order.
@@ -92,12 +92,12 @@ pub(super) struct Chain {
     pub(super) devices: Vec<String>,
     /// What no rule decides is dropped.
     pub(super) drops: bool,
-    pub(super) rules: Vec<Rule>,
+    pub(super) rules: Vec<FirewallRule>,
 }
 
 /// Chains that know each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Table {
+pub(super) struct FirewallTable {
     /// As the program that lists it names it: `inet filter`.
     pub(super) name: String,
     /// Only packets of IPv6 (true) or IPv4 (false) come here.
@@ -107,7 +107,7 @@ pub(super) struct Table {
 
 /// What becomes of a packet in a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum End {
+enum ChainResult {
     /// Surely.
     Dropped,
     /// Perhaps.
@@ -116,8 +116,8 @@ enum End {
     Undecided,
 }
 
-impl Condition {
-    fn fits(&self, packet: &Packet) -> Fit {
+impl RuleCondition {
+    fn fits(&self, packet: &Packet) -> RuleMatch {
         let interface = |pattern: &str| {
             let (name, begins) = match pattern.strip_suffix(['*', '+']) {
                 Some(beginning) => (beginning, true),
@@ -125,48 +125,51 @@ impl Condition {
             };
             // It may come by any, but what answers somebody else does not come by this one.
             if packet.interface.is_empty() && pattern != "lo" {
-                return Fit::Maybe;
+                return RuleMatch::Maybe;
             }
             let whole = packet.interface == name;
-            Fit::from(whole || begins && packet.interface.starts_with(name))
+            RuleMatch::from(whole || begins && packet.interface.starts_with(name))
         };
         match self {
-            Condition::Any(some) => {
-                some.iter().map(|one| one.fits(packet)).max().unwrap_or(Fit::No)
+            RuleCondition::Any(some) => {
+                some.iter().map(|one| one.fits(packet)).max().unwrap_or(RuleMatch::No)
             }
-            Condition::All(all) => all.iter().map(|one| one.fits(packet)).min().unwrap_or(Fit::Yes),
-            Condition::Not(one) => match one.fits(packet) {
-                Fit::No => Fit::Yes,
-                Fit::Maybe => Fit::Maybe,
-                Fit::Yes => Fit::No,
+            RuleCondition::All(all) => {
+                all.iter().map(|one| one.fits(packet)).min().unwrap_or(RuleMatch::Yes)
+            }
+            RuleCondition::Not(one) => match one.fits(packet) {
+                RuleMatch::No => RuleMatch::Yes,
+                RuleMatch::Maybe => RuleMatch::Maybe,
+                RuleMatch::Yes => RuleMatch::No,
             },
-            Condition::Arrives(name) if packet.input => interface(name),
-            Condition::Leaves(name) if !packet.input => interface(name),
+            RuleCondition::Arrives(name) if packet.input => interface(name),
+            RuleCondition::Leaves(name) if !packet.input => interface(name),
             // A packet that leaves has arrived nowhere.
-            Condition::Arrives(_) | Condition::Leaves(_) => Fit::No,
-            Condition::V6(v6) => (packet.v6 == *v6).into(),
-            Condition::Protocol(name) => (packet.protocol == name).into(),
-            Condition::Port(first, last) => {
+            RuleCondition::Arrives(_) | RuleCondition::Leaves(_) => RuleMatch::No,
+            RuleCondition::V6(v6) => (packet.v6 == *v6).into(),
+            RuleCondition::Protocol(name) => (packet.protocol == name).into(),
+            RuleCondition::Port(first, last) => {
                 (packet.port != 0 && (*first..=*last).contains(&packet.port)).into()
             }
-            Condition::State(state) => match (state.to_ascii_lowercase().as_str(), packet.cast) {
-                ("established", _) if packet.answer => Fit::Yes,
+            RuleCondition::State(state) => match (state.to_ascii_lowercase().as_str(), packet.cast)
+            {
+                ("established", _) if packet.answer => RuleMatch::Yes,
                 // A connection that begins.
                 (state, _) if packet.protocol == "tcp" => (state == "new").into(),
                 // Both nodes send: what one has sent makes an answer of the other's.
-                ("established", Cast::One) => Fit::Maybe,
-                ("new", Cast::One) if !packet.answer => Fit::Maybe,
+                ("established", PacketCast::One) => RuleMatch::Maybe,
+                ("new", PacketCast::One) if !packet.answer => RuleMatch::Maybe,
                 ("new", _) => (!packet.answer).into(),
-                ("untracked", _) => Fit::Maybe,
-                _ => Fit::No,
+                ("untracked", _) => RuleMatch::Maybe,
+                _ => RuleMatch::No,
             },
-            Condition::Cast(cast) => (packet.cast == *cast).into(),
-            Condition::Unknown => Fit::Maybe,
+            RuleCondition::Cast(cast) => (packet.cast == *cast).into(),
+            RuleCondition::Unknown => RuleMatch::Maybe,
         }
     }
 }
 
-impl Table {
+impl FirewallTable {
     /// The chain in which a packet surely ends.
     pub(super) fn dropped(&self, packet: &Packet) -> Option<&Chain> {
         if self.v6.is_some_and(|v6| v6 != packet.v6) {
@@ -177,40 +180,43 @@ impl Table {
         let hooked = self.chains.iter().filter(|chain| chain.hook == Some(packet.input));
         let hooked = hooked.filter(there);
         hooked.into_iter().find(|chain| match self.walk(chain, packet, DEPTH_MAX) {
-            End::Dropped => true,
-            End::Accepted => false,
-            End::Undecided => chain.drops,
+            ChainResult::Dropped => true,
+            ChainResult::Accepted => false,
+            ChainResult::Undecided => chain.drops,
         })
     }
 
-    fn walk(&self, chain: &Chain, packet: &Packet, depth: u8) -> End {
+    fn walk(&self, chain: &Chain, packet: &Packet, depth: u8) -> ChainResult {
         // Whether it may have left the chain before.
         let mut gone = false;
         for rule in &chain.rules {
-            let fits = rule.conditions.iter().map(|one| one.fits(packet)).min().unwrap_or(Fit::Yes);
-            if fits == Fit::No {
+            let fits =
+                rule.conditions.iter().map(|one| one.fits(packet)).min().unwrap_or(RuleMatch::Yes);
+            if fits == RuleMatch::No {
                 continue;
             }
-            let sure = fits == Fit::Yes && !gone;
+            let sure = fits == RuleMatch::Yes && !gone;
             match &rule.verdict {
-                Verdict::Accept => return End::Accepted,
-                Verdict::Drop if sure => return End::Dropped,
-                Verdict::Drop => {}
-                Verdict::Return if fits == Fit::Yes => return End::Undecided,
-                Verdict::Return => gone = true,
-                Verdict::Jump(name) | Verdict::Goto(name) => {
-                    let goes = matches!(rule.verdict, Verdict::Goto(_));
+                RuleTarget::Accept => return ChainResult::Accepted,
+                RuleTarget::Drop if sure => return ChainResult::Dropped,
+                RuleTarget::Drop => {}
+                RuleTarget::Return if fits == RuleMatch::Yes => return ChainResult::Undecided,
+                RuleTarget::Return => gone = true,
+                RuleTarget::Jump(name) | RuleTarget::Goto(name) => {
+                    let goes = matches!(rule.verdict, RuleTarget::Goto(_));
                     let target = self.chains.iter().find(|chain| chain.name == *name);
-                    let Some(target) = target.filter(|_| depth > 0) else { return End::Accepted };
+                    let Some(target) = target.filter(|_| depth > 0) else {
+                        return ChainResult::Accepted;
+                    };
                     match self.walk(target, packet, depth - 1) {
-                        End::Accepted => return End::Accepted,
-                        End::Dropped if sure => return End::Dropped,
-                        _ if goes && fits == Fit::Yes => return End::Undecided,
+                        ChainResult::Accepted => return ChainResult::Accepted,
+                        ChainResult::Dropped if sure => return ChainResult::Dropped,
+                        _ if goes && fits == RuleMatch::Yes => return ChainResult::Undecided,
                         _ => gone |= goes,
                     }
                 }
             }
         }
-        End::Undecided
+        ChainResult::Undecided
     }
 }

@@ -4,7 +4,7 @@ const BROADCAST: &str = "udp = \"broadcast\"\ninterface = \"eth0\"";
 const UNICAST: &str = "udp = \"unicast\"\ninterface = \"eth0\"\npeers = [\"10.0.0.2\"]";
 
 /// The chain that drops what arrives over a link, with these rules.
-fn dropped(tables: &[Table], link: &str) -> Option<String> {
+fn dropped(tables: &[FirewallTable], link: &str) -> Option<String> {
     let link = latido_config::link_of(&format!("[[link]]\n{link}")).expect("a link");
     let mut packets = packets(&link).into_iter();
     packets.find_map(|packet| {
@@ -19,7 +19,7 @@ fn rule(expressions: &str) -> String {
     )
 }
 
-fn ruleset(policy: &str, rules: &[&str]) -> Vec<Table> {
+fn ruleset(policy: &str, rules: &[&str]) -> Vec<FirewallTable> {
     let base = r#"{"family":"inet","table":"filter","name":"input","type":"filter","hook":"input""#;
     let rules: String = rules.iter().map(|expressions| rule(expressions)).collect();
     let text = format!(
@@ -106,7 +106,7 @@ COMMIT
 #[test]
 fn ufw() {
     let shut = iptables::read(UFW, false);
-    assert_eq!(manager(&shut), Some(Manager::Ufw));
+    assert_eq!(manager(&shut), Some(FirewallManager::Ufw));
     assert_eq!(dropped(&shut, BROADCAST).as_deref(), Some("INPUT"));
     assert_eq!(dropped(&shut, UNICAST), None);
     for allowed in
@@ -138,11 +138,11 @@ fn what_the_pages_tell_each_other() {
         let name = format!("latido-firewall-{}-{}", std::process::id(), page.len());
         let file = std::env::temp_dir().join(name);
         std::fs::write(&file, text).expect("written");
-        let loaded = latido_config::load(&latido_config::Source::Latido(file.clone()));
+        let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
         std::fs::remove_file(file).expect("removed");
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     };
-    let cures = |config: &Config, tables: &[Table]| -> Vec<String> {
+    let cures = |config: &NodeConfig, tables: &[FirewallTable]| -> Vec<String> {
         complaints(config, tables, manager(tables)).into_iter().map(|(_, cure)| cure).collect()
     };
     let shut = iptables::read(UFW, false);
@@ -191,7 +191,7 @@ fn a_zone_that_is_left_by_goto() {
         nft::read(&format!(r#"{{"nftables":[{}]}}"#, items.join(",")))
     };
     let shut = read(SSH);
-    assert_eq!(manager(&shut), Some(Manager::Firewalld));
+    assert_eq!(manager(&shut), Some(FirewallManager::Firewalld));
     assert_eq!(dropped(&shut, BROADCAST).as_deref(), Some("filter_INPUT"));
     assert_eq!(dropped(&read(&udp("694")), BROADCAST), None);
 }
@@ -221,7 +221,7 @@ fn every_chain_that_a_packet_meets_can_drop_it() {
     let raw = iptables::read(raw, false);
     assert_eq!(dropped(&raw, BROADCAST).as_deref(), Some("PREROUTING"));
     let link = latido_config::link_of(&format!("[[link]]\n{BROADCAST}")).expect("a link");
-    let cure = cure(Some(Manager::Ufw), &raw[0].name, "PREROUTING", &packets(&link)[0]);
+    let cure = cure(Some(FirewallManager::Ufw), &raw[0].name, "PREROUTING", &packets(&link)[0]);
     assert!(cure.starts_with("iptables -t raw -I PREROUTING -p udp"), "{cure}");
 }
 

@@ -1,8 +1,8 @@
 //! An owner on the same machine. It sends no generation record, like the release before them.
-use super::super::super::record::Recorder;
+use super::super::super::protocol::{ChangeBatch, ChangeEntry, Hello, ReceiverReport, Welcome};
+use super::super::super::record::RecordWriter;
 use super::super::super::scratch::Scratch;
-use super::super::super::words::{Entry, Hello, News, Report, Welcome};
-use super::super::{Link, Receiver};
+use super::super::{OwnerLink, Receiver};
 use latido_config::FileSync;
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
@@ -57,7 +57,7 @@ pub(super) struct Rig {
     pub(super) here: PathBuf,
     pub(super) there: PathBuf,
     pub(super) sync: FileSync,
-    reports: Arc<Mutex<Vec<Report>>>,
+    reports: Arc<Mutex<Vec<ReceiverReport>>>,
     told: Arc<Mutex<Vec<String>>>,
     /// To the receiver that is connected.
     down: Arc<Mutex<Option<File>>>,
@@ -128,32 +128,41 @@ impl Rig {
 
     /// What `pi` has, `debian` gets.
     pub(super) fn receive(&self) -> Receiver {
-        self.receive_from(Link { node: "pi".into(), term: TERM, ssh: self.ssh(), yields: false })
+        self.receive_from(OwnerLink {
+            node: "pi".into(),
+            term: TERM,
+            ssh: self.ssh(),
+            yields: false,
+        })
     }
 
     pub(super) fn ssh(&self) -> Vec<String> {
         vec![self.dir.0.join("ssh").display().to_string()]
     }
 
-    pub(super) fn receive_from(&self, from: Link) -> Receiver {
+    pub(super) fn receive_from(&self, from: OwnerLink) -> Receiver {
         self.reports.lock().expect("no panic").clear();
         let told = Arc::clone(&self.told);
         let told = Box::new(move |text: &str| told.lock().expect("no panic").push(text.to_owned()));
         let place = self.dir.0.join("state");
-        let recorder = Arc::new(Recorder::open(&self.sync, &place, &self.dir.0));
+        let recorder = Arc::new(RecordWriter::open(&self.sync, &place, &self.dir.0));
         Receiver::start(self.sync.clone(), "debian".into(), from, (place, recorder), told)
             .expect("started")
     }
 
-    pub(super) fn send(&self, entries: Vec<Entry>) {
+    pub(super) fn send(&self, entries: Vec<ChangeEntry>) {
         let mut number = self.number.lock().expect("no panic");
         *number += 1;
-        let news =
-            News { number: *number, files: entries.len() as u64, entries, ..News::default() };
+        let news = ChangeBatch {
+            number: *number,
+            files: entries.len() as u64,
+            entries,
+            ..ChangeBatch::default()
+        };
         write(self.down.lock().expect("no panic").as_mut().expect("connected"), &news);
     }
 
-    pub(super) fn reports(&self) -> Vec<Report> {
+    pub(super) fn reports(&self) -> Vec<ReceiverReport> {
         self.reports.lock().expect("no panic").clone()
     }
 

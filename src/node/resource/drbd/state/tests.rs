@@ -56,15 +56,15 @@ response helper name:r0 peer-node-id:0 conn-name:beta volume:0 minor:0 helper:sp
 change connection name:r0 peer-node-id:0 conn-name:beta connection:Disconnecting
 change connection name:r0 peer-node-id:0 conn-name:beta connection:StandAlone";
 
-fn read(lines: &str) -> Data {
-    let mut picture = Picture::default();
+fn read(lines: &str) -> DrbdResource {
+    let mut picture = DrbdState::default();
     lines.lines().for_each(|line| picture.read(line));
     assert!(picture.is_complete());
     picture.of("r0").expect("it is up")
 }
 
 /// The same with another state of its disk and of its connection.
-fn lone(disk: &str, peer_disk: &str) -> Data {
+fn lone(disk: &str, peer_disk: &str) -> DrbdResource {
     let lines = COPIED.replace("Connected role:Secondary", "Connecting role:Unknown");
     let lines =
         lines.replace("SyncTarget peer-disk:UpToDate", &format!("Off peer-disk:{peer_disk}"));
@@ -85,7 +85,7 @@ fn what_changes_is_added_to_what_is_known() {
     let taken = "change connection name:r0 peer-node-id:0 conn-name:peer role:Primary";
     let data = read(&format!("{COPIED}\n{done}\n{taken}"));
     assert_eq!(data.ready(false), Ready::Taken("peer".into()));
-    let mut picture = Picture::default();
+    let mut picture = DrbdState::default();
     COPIED.lines().for_each(|line| picture.read(line));
     picture.read("destroy resource name:r0");
     assert_eq!(picture.of("r0"), None);

@@ -1,0 +1,417 @@
+//! The states in a report. JSON has each as one word, and so have people on the screen.
+//!
+//! Two releases talk to each other here: a word that this one does not know is kept as it came,
+//! and shown; it equals no state that is known.
+use super::companions::{SyncRole, UplinkState};
+use super::conditions::Quality;
+use super::watched::ServiceHealth;
+use crate::{Level, SilenceCause};
+use latido_config::Cost;
+use latido_core::Rule;
+use latido_core::generation::Relation;
+use latido_core::io::{LinkState, NodeState, Phase, Proof};
+use latido_core::replica::Integrity;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::fmt;
+use std::ops::Deref;
+
+/// A state that is written as one word.
+pub trait Worded: Copy + PartialEq + 'static {
+    /// All of them.
+    const ALL: &'static [Self];
+
+    /// Its word.
+    fn word(self) -> &'static str;
+}
+
+/// A state as a report has it.
+///
+/// It reads like the text that it is in JSON (`state == "alive"`), and compares with the state
+/// itself (`state == NodeState::Alive`).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StateWord<T> {
+    /// This state.
+    Known(T),
+    /// A word of another release, or none (empty).
+    Other(String),
+}
+
+impl<T: Worded> StateWord<T> {
+    /// The state; `None`: this release does not know the word, or nothing was said.
+    pub fn known(&self) -> Option<T> {
+        match self {
+            StateWord::Known(state) => Some(*state),
+            StateWord::Other(_) => None,
+        }
+    }
+
+    /// Whether nothing was said.
+    pub fn is_unsaid(&self) -> bool {
+        self.as_str().is_empty()
+    }
+
+    /// The word.
+    pub fn as_str(&self) -> &str {
+        match self {
+            StateWord::Known(state) => state.word(),
+            StateWord::Other(word) => word,
+        }
+    }
+}
+
+impl<T> Default for StateWord<T> {
+    /// Nothing was said.
+    fn default() -> StateWord<T> {
+        StateWord::Other(String::new())
+    }
+}
+
+impl<T: Worded> Deref for StateWord<T> {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        self.as_str()
+    }
+}
+
+impl<T: Worded> fmt::Display for StateWord<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.as_str())
+    }
+}
+
+impl<T: Worded> From<T> for StateWord<T> {
+    fn from(state: T) -> StateWord<T> {
+        StateWord::Known(state)
+    }
+}
+
+impl<T: Worded> From<&str> for StateWord<T> {
+    fn from(word: &str) -> StateWord<T> {
+        let known = T::ALL.iter().find(|state| state.word() == word);
+        known.map_or_else(|| StateWord::Other(word.to_owned()), |state| StateWord::Known(*state))
+    }
+}
+
+impl<T: Worded> From<String> for StateWord<T> {
+    fn from(word: String) -> StateWord<T> {
+        StateWord::from(word.as_str())
+    }
+}
+
+impl<T: Worded> PartialEq<T> for StateWord<T> {
+    fn eq(&self, state: &T) -> bool {
+        self.known() == Some(*state)
+    }
+}
+
+impl<T: Worded> PartialEq<str> for StateWord<T> {
+    fn eq(&self, word: &str) -> bool {
+        self.as_str() == word
+    }
+}
+
+impl<T: Worded> PartialEq<&str> for StateWord<T> {
+    fn eq(&self, word: &&str) -> bool {
+        self.as_str() == *word
+    }
+}
+
+impl<T: Worded> Serialize for StateWord<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.as_str())
+    }
+}
+
+impl<'de, T: Worded> Deserialize<'de> for StateWord<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<StateWord<T>, D::Error> {
+        String::deserialize(deserializer).map(StateWord::from)
+    }
+}
+
+/// What is different there, so that a node is not heard although it runs and its frames come, or
+/// frames that are most likely its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mismatch {
+    /// Its key: ours does not open its frames.
+    Key,
+    /// The name that it calls its cluster by.
+    Cluster,
+    /// The names that its file calls the nodes by.
+    Nodes,
+    /// Its own name: it runs under ours.
+    Name,
+}
+
+/// What a fence device's latest self-test came to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SelfTest {
+    /// It has not ended yet.
+    Pending,
+    /// The device could switch the node off.
+    Passed,
+    /// It could not.
+    Failed,
+}
+
+/// Whether a node has power, as its fence device says.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PowerState {
+    /// It has.
+    On,
+    /// It has none.
+    Off,
+}
+
+/// What resets this machine when the engine no longer vouches for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WatchdogKind {
+    /// Nothing.
+    None,
+    /// A watchdog device.
+    Device,
+    /// The kernel's own timer in the place of a device (softdog).
+    Software,
+    /// The service manager, by its watchdog for services.
+    Manager,
+    /// This machine itself, when a stop hangs.
+    Reboot,
+}
+
+/// What a resource is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ResourceKind {
+    /// An IP address.
+    Address,
+    /// A service of the service manager.
+    Service,
+    /// A script.
+    Script,
+    /// A program that Latido runs in the foreground.
+    Program,
+    /// An OCF resource agent.
+    Ocf,
+    /// A file system.
+    Mount,
+    /// A DRBD resource.
+    Drbd,
+    /// A route.
+    Route,
+    /// The address that this machine's own packets come from.
+    Source,
+}
+
+/// How a resource is on the node that reports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ResourceState {
+    /// It runs.
+    Running,
+    /// It does not run, as it should be.
+    Stopped,
+    /// It has failed, and is being started again.
+    Failed,
+    /// It has failed, and nothing is done about it: maintenance.
+    LeftAlone,
+    /// It cannot be asked.
+    Unknown,
+    /// It runs although its group does not.
+    Stray,
+    /// It runs without its group, and waits for its promotion.
+    Unpromoted,
+}
+
+/// The words of a type, each state once; the compiler asks for those that are missing. Without
+/// words: it has a method that tells them.
+macro_rules! words {
+    ($type:ident { $($state:ident),+ $(,)? }) => {
+        impl Worded for $type {
+            const ALL: &'static [$type] = &[$($type::$state),+];
+
+            fn word(self) -> &'static str {
+                match self {
+                    $($type::$state)|+ => $type::word(self),
+                }
+            }
+        }
+    };
+    ($type:ident { $($state:ident => $word:literal),+ $(,)? }) => {
+        impl Worded for $type {
+            const ALL: &'static [$type] = &[$($type::$state),+];
+
+            fn word(self) -> &'static str {
+                match self {
+                    $($type::$state => $word,)+
+                }
+            }
+        }
+    };
+}
+
+words!(NodeState {
+    Unknown => "unknown",
+    Seen => "seen",
+    Alive => "alive",
+    Late => "late",
+    Dead => "dead",
+    Left => "left",
+});
+words!(LinkState {
+    Down => "down",
+    OneWay => "one-way",
+    Up => "up",
+});
+words!(Phase {
+    Unknown => "unknown",
+    Stopped => "stopped",
+    Starting => "starting",
+    Running => "running",
+    Stopping => "stopping",
+    Blocked => "blocked",
+});
+words!(Rule {
+    AssumeDead => "assume-dead",
+    Fencing => "fencing",
+    Majority => "majority",
+});
+words!(Proof {
+    Fence => "fence",
+    Goodbye => "goodbye",
+    Word => "word",
+});
+words!(SilenceCause { Us, Key, Hung, Carrier, Lines, Noise, Silent });
+words!(Cost { Nodes, Rule, Times, References, Group, Nothing });
+words!(Level {
+    Error => "error",
+    Warning => "warning",
+    Notice => "notice",
+    Info => "info",
+    Debug => "debug",
+});
+words!(Mismatch {
+    Key => "key",
+    Cluster => "cluster",
+    Nodes => "nodes",
+    Name => "name",
+});
+words!(SelfTest {
+    Pending => "pending",
+    Passed => "passed",
+    Failed => "failed",
+});
+words!(PowerState {
+    On => "on",
+    Off => "off",
+});
+words!(WatchdogKind {
+    None => "none",
+    Device => "device",
+    Software => "software",
+    Manager => "manager",
+    Reboot => "reboot",
+});
+words!(ResourceState {
+    Running => "running",
+    Stopped => "stopped",
+    Failed => "failed",
+    LeftAlone => "left-alone",
+    Unknown => "unknown",
+    Stray => "stray",
+    Unpromoted => "unpromoted",
+});
+words!(Quality {
+    Good => "good",
+    Bad => "bad",
+    Unknown => "unknown",
+});
+words!(Integrity {
+    Empty => "empty",
+    Foreign => "foreign",
+    Partial => "partial",
+    Damaged => "damaged",
+    Altered => "altered",
+    Complete => "complete",
+});
+words!(Relation {
+    Equal => "equal",
+    Older => "older",
+    Newer => "newer",
+    Diverged => "diverged",
+    Unrelated => "unrelated",
+});
+words!(SyncRole {
+    Sends => "sends",
+    Receives => "receives",
+    Waits => "waits",
+});
+words!(UplinkState {
+    Up => "up",
+    Down => "down",
+    Unknown => "unknown",
+});
+words!(ServiceHealth {
+    Well => "well",
+    Failing => "failing",
+    Untested => "untested",
+    Unknown => "unknown",
+});
+words!(ResourceKind {
+    Address => "address",
+    Service => "service",
+    Script => "script",
+    Program => "program",
+    Ocf => "ocf",
+    Mount => "mount",
+    Drbd => "drbd",
+    Route => "route",
+    Source => "source",
+});
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_state_is_one_word_and_a_strange_one_is_kept() {
+        let alive: StateWord<NodeState> = serde_json::from_str(r#""alive""#).expect("a word");
+        assert!(alive == NodeState::Alive && alive == "alive" && alive.len() == 5);
+        assert_eq!(alive, StateWord::Known(NodeState::Alive));
+        let dozing: StateWord<NodeState> = serde_json::from_str(r#""dozing""#).expect("a word");
+        assert_eq!((dozing.known(), format!("{dozing:<8}|")), (None, "dozing  |".to_owned()));
+        assert_eq!(serde_json::to_string(&dozing).expect("written"), r#""dozing""#);
+        assert_eq!(StateWord::<Phase>::default().as_str(), "");
+    }
+
+    fn each_is_read_back<T: Worded + fmt::Debug>() {
+        for state in T::ALL {
+            assert_eq!(
+                StateWord::from(state.word()),
+                StateWord::Known(*state),
+                "two states share a word"
+            );
+        }
+    }
+
+    #[test]
+    fn every_word_means_one_state() {
+        each_is_read_back::<NodeState>();
+        each_is_read_back::<LinkState>();
+        each_is_read_back::<Phase>();
+        each_is_read_back::<Rule>();
+        each_is_read_back::<Proof>();
+        each_is_read_back::<SilenceCause>();
+        each_is_read_back::<Cost>();
+        each_is_read_back::<Level>();
+        each_is_read_back::<Mismatch>();
+        each_is_read_back::<SelfTest>();
+        each_is_read_back::<PowerState>();
+        each_is_read_back::<WatchdogKind>();
+        each_is_read_back::<ResourceKind>();
+        each_is_read_back::<Quality>();
+        each_is_read_back::<ResourceState>();
+        each_is_read_back::<Integrity>();
+        each_is_read_back::<Relation>();
+        each_is_read_back::<SyncRole>();
+        each_is_read_back::<UplinkState>();
+        each_is_read_back::<ServiceHealth>();
+    }
+}

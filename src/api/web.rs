@@ -1,0 +1,41 @@
+//! What the companion `desk` has to know, and may not read itself: it has no rights, and faces the
+//! network.
+use latido_config::WebConfig;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+/// Everything that the desk works by. It has secrets in it: it goes over the control socket alone.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct DeskReport {
+    /// True.
+    pub ok: bool,
+    /// The cluster's name.
+    pub cluster: String,
+    /// This node.
+    pub node: String,
+    /// All nodes, in the order in which they tell people something.
+    pub nodes: Vec<String>,
+    /// What is to be done.
+    pub desk: WebConfig,
+    /// Keys by which the desks of the cluster know each other, each with its number; the first one
+    /// seals.
+    pub keys: Vec<(u8, [u8; 32])>,
+    /// Who may log in, each with the hash of the password.
+    pub users: Vec<(String, String)>,
+    /// Certificate and key of the page, as PEM, if they were given.
+    pub certificate: Option<(String, String)>,
+    /// The one directory that it may write to.
+    pub place: PathBuf,
+    /// Services are watched on this node.
+    pub watches: bool,
+    /// What could not be read, each with what to do.
+    pub troubles: Vec<String>,
+}
+
+impl std::fmt::Debug for DeskReport {
+    /// Without the secrets.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "DeskReport({}, {})", self.cluster, self.node)
+    }
+}

@@ -1,0 +1,184 @@
+//! Asks each check when it is due, and tells the engine what has come of it.
+use crate::{CheckError, CheckResult, RiseFall};
+use latido_api::checks::{CheckFinding, CheckId, PlacedCheck};
+use latido_api::{Client, ClientError, ControlRequest, Order};
+use latido_config::Question;
+use latido_platform::{clock, thread};
+use std::io::Write as _;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::{Duration, Instant};
+
+/// Between two looks at the list of checks.
+const LOOK: Duration = Duration::from_secs(1);
+/// What has not changed is told again after this time.
+const REMIND: Duration = Duration::from_secs(60);
+/// The first questions of all checks are spread over so much time, at most.
+const SPREAD: Duration = Duration::from_secs(1);
+/// Questions under way at once: each takes a thread.
+const THREADS_MAX: usize = 128;
+/// Bytes of such a thread's stack; only what is used takes memory.
+const STACK: usize = 128 << 10;
+
+/// A check that is asked now.
+struct ActiveCheck {
+    placed: PlacedCheck,
+    /// When it is asked next.
+    next: Instant,
+    /// A question is under way.
+    waits: bool,
+    verdict: RiseFall,
+    /// What the engine has heard of it, and when.
+    told: Option<(CheckFinding, Instant)>,
+}
+
+/// An answer, and to which run of which check.
+type FinishedCheck = (CheckId, u64, CheckResult);
+
+/// All the checks of this process.
+pub(super) struct CheckLoop {
+    client: Client,
+    /// Whose programs are asked here; `None`: everything but those of named users.
+    user: Option<String>,
+    checks: Vec<ActiveCheck>,
+    under_way: usize,
+    sender: Sender<FinishedCheck>,
+    answers: Receiver<FinishedCheck>,
+}
+
+impl CheckLoop {
+    pub(super) fn new(client: Client, user: Option<String>) -> CheckLoop {
+        let (sender, answers) = channel();
+        CheckLoop { client, user, checks: Vec::new(), under_way: 0, sender, answers }
+    }
+
+    /// Looks at the list, then asks and tells until it is time for the next look.
+    pub(super) fn turn(&mut self) -> Result<(), ClientError> {
+        self.look()?;
+        let end = Instant::now() + LOOK;
+        loop {
+            let now = Instant::now();
+            if now >= end {
+                return Ok(());
+            }
+            let full = !self.begin(now);
+            let due = self.checks.iter().filter(|one| !one.waits && !full).map(|one| one.next);
+            let until = due.min().map_or(end, |due| due.min(end));
+            if let Ok(heard) = self.answers.recv_timeout(until.saturating_duration_since(now)) {
+                self.under_way -= 1;
+                self.take(heard)?;
+            }
+        }
+    }
+
+    /// What is asked from now on. A resource that was started anew since the last look is another
+    /// one: what was counted before says nothing about it.
+    fn look(&mut self) -> Result<(), ClientError> {
+        let listed = self.client.checks()?.checks;
+        // The engine takes a companion that prints nothing for a dead one. It logs no empty lines.
+        let _ = std::io::stdout().write_all(b"\n").and_then(|()| std::io::stdout().flush());
+        let mut before = std::mem::take(&mut self.checks);
+        let now = Instant::now();
+        for placed in listed {
+            if !placed.active || !self.is_ours(&placed) {
+                continue;
+            }
+            let same = |one: &ActiveCheck| one.placed.place == placed.place && one.placed == placed;
+            let known = before.iter().position(same).map(|at| before.swap_remove(at));
+            self.checks.push(known.unwrap_or_else(|| ActiveCheck {
+                next: now + offset(&placed),
+                placed,
+                waits: false,
+                verdict: RiseFall::default(),
+                told: None,
+            }));
+        }
+        Ok(())
+    }
+
+    fn is_ours(&self, check: &PlacedCheck) -> bool {
+        let user = match &check.check.question {
+            Question::Exec { user, .. } => user.as_deref(),
+            _ => None,
+        };
+        user == self.user.as_deref()
+    }
+
+    /// Asks what is due. False: no more can be asked at once.
+    fn begin(&mut self, now: Instant) -> bool {
+        for one in self.checks.iter_mut().filter(|one| !one.waits && one.next <= now) {
+            if self.under_way >= THREADS_MAX {
+                return false;
+            }
+            one.next = now + one.placed.check.every;
+            let (place, run) = (one.placed.place, one.placed.run);
+            let (check, sender) = (one.placed.check.clone(), self.sender.clone());
+            let question = move || _ = sender.send((place, run, crate::ask(&check, None)));
+            match thread::start("check", STACK, question) {
+                Ok(_) => {
+                    one.waits = true;
+                    self.under_way += 1;
+                }
+                Err(error) => say(&one.placed, &format!("not asked: no thread: {error}")),
+            }
+        }
+        true
+    }
+
+    fn take(&mut self, (place, run, answer): FinishedCheck) -> Result<(), ClientError> {
+        let same = |one: &&mut ActiveCheck| one.placed.place == place && one.placed.run == run;
+        let Some(one) = self.checks.iter_mut().find(same) else { return Ok(()) };
+        one.waits = false;
+        let (counts, text) = match answer {
+            Ok(text) => (Some(true), text),
+            Err(CheckError::Bad(text)) => (Some(false), text),
+            Err(CheckError::NotAsked(text)) => (None, format!("not asked: {text}")),
+        };
+        let news = one.told.as_ref().is_none_or(|(told, _)| told.text != text);
+        let steps = (one.placed.check.rise, one.placed.check.fall);
+        match counts {
+            Some(well) => one.verdict.count(well, steps, is_young(&one.placed)),
+            None if news => say(&one.placed, &text),
+            None => {}
+        }
+        let failed = one.verdict.failed;
+        let finding = CheckFinding { place, run, text, well: counts == Some(true), failed };
+        let known =
+            |(told, at): &(CheckFinding, Instant)| *told == finding && at.elapsed() < REMIND;
+        let tells = match failed {
+            // Each time: a maintenance may have ended, in which nothing was done about it.
+            true => counts == Some(false),
+            false => !one.told.as_ref().is_some_and(known),
+        };
+        if !tells {
+            return Ok(());
+        }
+        let request =
+            ControlRequest { finding: Some(finding.clone()), ..ControlRequest::of(Order::Checked) };
+        one.told = Some((finding, Instant::now()));
+        match self.client.send(&request) {
+            // The list has changed meanwhile: the next look shows it.
+            Ok(_) | Err(ClientError::Refused(_)) => Ok(()),
+            Err(lost) => Err(lost),
+        }
+    }
+}
+
+/// For the log.
+fn say(check: &PlacedCheck, text: &str) {
+    let PlacedCheck { group, resource, check, .. } = check;
+    println!("{group}/{resource}: {}: {text}", check.question.text());
+}
+
+/// When a check is asked first: not all of them at once.
+fn offset(check: &PlacedCheck) -> Duration {
+    let CheckId(group, resource, number) = check.place;
+    let place = (group * 7 + resource * 5 + number * 3) % 16;
+    check.check.every.min(SPREAD) * u32::try_from(place).unwrap_or(0) / 16
+}
+
+/// The resource was started a moment ago: a database that reads its journal first answers nobody
+/// meanwhile, and would never come to an end if it was started again for that.
+fn is_young(check: &PlacedCheck) -> bool {
+    let since = clock::now().micros().saturating_sub(check.run);
+    Duration::from_micros(since) < check.patience
+}

@@ -1,0 +1,201 @@
+//! Reaches who should answer: names, connections and datagrams, none of which takes longer than the
+//! question may.
+use super::answer::{CheckError, CheckLimit, not_asked};
+use super::dns;
+use latido_platform::thread;
+use socket2::{Domain, SockRef, Socket, Type};
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs, UdpSocket};
+use std::os::fd::AsFd;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::sync_channel;
+use std::time::Duration;
+
+/// Bytes of the thread's stack that looks a name up; `getaddrinfo` needs a good part of them.
+const STACK: usize = 256 << 10;
+/// More names than these are not looked up at once: a silent name server keeps each for half a
+/// minute, however short the patience of who asked is.
+const LOOK_UPS_MAX: usize = 32;
+static LOOK_UPS: AtomicUsize = AtomicUsize::new(0);
+/// A datagram may be lost: it is sent again after this time.
+const AGAIN: Duration = Duration::from_secs(1);
+/// Longest line of an answer that is read, in bytes.
+const LINE_MAX: u64 = 4096;
+
+/// A way out of this machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Egress {
+    /// The index of its interface.
+    pub index: u32,
+    /// The mark of its packets, by which the kernel finds its router: ip-rule(8).
+    pub mark: u32,
+    /// The name server that is asked for hosts; `None`: that of this machine.
+    pub names: Option<Ipv4Addr>,
+}
+
+impl Egress {
+    /// Has a socket use this way. It takes CAP_NET_ADMIN.
+    ///
+    /// # Errors
+    /// The kernel's.
+    pub fn lead(&self, socket: &impl AsFd) -> io::Result<()> {
+        let name = rustix::net::netdevice::index_to_name_inlined(socket, self.index)?;
+        let socket = SockRef::from(socket);
+        socket.bind_device(Some(name.as_bytes()))?;
+        socket.set_mark(self.mark)
+    }
+}
+
+/// The addresses of a host.
+pub(super) fn find(
+    host: &str,
+    port: u16,
+    limit: CheckLimit,
+) -> Result<Vec<SocketAddr>, CheckError> {
+    if let Ok(address) = host.parse::<IpAddr>() {
+        return Ok(vec![SocketAddr::new(address, port)]);
+    }
+    if let Some(server) = limit.way().and_then(|way| way.names) {
+        let found = dns::find((&server.to_string(), super::DNS_PORT), host, limit)?;
+        return Ok(found.into_iter().map(|address| SocketAddr::new(address, port)).collect());
+    }
+    if LOOK_UPS.fetch_add(1, Ordering::AcqRel) >= LOOK_UPS_MAX {
+        LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
+        return not_asked(format!("{host} is not looked up: no name server answers"));
+    }
+    let (sender, found) = sync_channel(1);
+    let name = host.to_owned();
+    let look_up = move || {
+        let found = (name.as_str(), port).to_socket_addrs().map(Vec::from_iter);
+        LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
+        // Nobody waits for it any more if it took too long.
+        let _ = sender.send(found);
+    };
+    if let Err(error) = thread::start("look-up", STACK, look_up) {
+        LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
+        return not_asked(format!("no thread is to be had: {error}"));
+    }
+    match found.recv_timeout(limit.left()?) {
+        Ok(Ok(addresses)) if !addresses.is_empty() => Ok(addresses),
+        Ok(Ok(_)) => not_asked(format!("{host} has no address")),
+        Ok(Err(error)) => not_asked(format!("{host} is not found: {error}")),
+        Err(_) => not_asked(format!("{host} is not found: no name server answers in time")),
+    }
+}
+
+/// A connection whose every step ends with the question's time.
+pub(super) struct TimedStream {
+    stream: TcpStream,
+    limit: CheckLimit,
+}
+
+impl TimedStream {
+    /// To the first of a host's addresses that takes one.
+    pub(super) fn open(
+        host: &str,
+        port: u16,
+        limit: CheckLimit,
+    ) -> Result<TimedStream, CheckError> {
+        let addresses = find(host, port, limit)?;
+        let mut last = None;
+        for (tried, address) in addresses.iter().enumerate() {
+            // So that a silent one leaves some of the time to the others.
+            let rest = u32::try_from(addresses.len() - tried).unwrap_or(u32::MAX);
+            match connect(address, limit.left()? / rest, limit) {
+                Ok(stream) => return Ok(TimedStream { stream, limit }),
+                Err(error) => last = Some(limit.judge(&error)),
+            }
+        }
+        Err(last.unwrap_or(CheckError::NotAsked(format!("{host} has no address"))))
+    }
+
+    /// Only so much longer.
+    pub(super) fn hurry(&mut self, rest: Duration) {
+        if self.limit.left().is_ok_and(|left| left > rest) {
+            self.limit = CheckLimit::within(rest);
+        }
+    }
+
+    /// Our own end of it.
+    pub(super) fn local(&self) -> IpAddr {
+        self.stream.local_addr().map_or(Ipv4Addr::LOCALHOST.into(), |address| address.ip())
+    }
+}
+
+impl Read for TimedStream {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.stream.set_read_timeout(Some(self.limit.left_io()?))?;
+        self.stream.read(buffer)
+    }
+}
+
+impl Write for TimedStream {
+    fn write(&mut self, buffer: &[u8]) -> io::Result<usize> {
+        self.stream.set_write_timeout(Some(self.limit.left_io()?))?;
+        self.stream.write(buffer)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+fn connect(address: &SocketAddr, within: Duration, limit: CheckLimit) -> io::Result<TcpStream> {
+    let Some(way) = limit.way() else { return TcpStream::connect_timeout(address, within) };
+    let socket = Socket::new(Domain::for_address(*address), Type::STREAM, None)?;
+    way.lead(&socket)?;
+    socket.connect_timeout(&(*address).into(), within)?;
+    Ok(socket.into())
+}
+
+/// Reads a line, or as much of it as matters; `None` at the end.
+pub(super) fn line(reader: &mut impl BufRead) -> io::Result<Option<Vec<u8>>> {
+    let mut line = Vec::new();
+    reader.take(LINE_MAX).read_until(b'\n', &mut line)?;
+    Ok((!line.is_empty()).then_some(line))
+}
+
+/// Reads from it in small steps: what answers has little to say.
+pub(super) fn reader<R: Read>(from: R) -> BufReader<R> {
+    BufReader::with_capacity(2048, from)
+}
+
+/// Sends a request until `accept` takes one of the answers.
+pub(super) fn exchange<T>(
+    (host, port): (&str, u16),
+    request: &[u8],
+    limit: CheckLimit,
+    mut accept: impl FnMut(&[u8]) -> Option<T>,
+) -> Result<T, CheckError> {
+    let addresses = find(host, port, limit)?;
+    let Some(address) = addresses.first() else { return not_asked(format!("{host}: no address")) };
+    let any: IpAddr = match address {
+        SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
+        SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+    };
+    let judge = |error: io::Error| limit.judge(&error);
+    // Connected: the kernel takes nothing from anybody else, and tells that nobody listens there.
+    let socket = UdpSocket::bind((any, 0)).map_err(judge)?;
+    if let Some(way) = limit.way() {
+        way.lead(&socket).map_err(|error| CheckError::NotAsked(error.to_string()))?;
+    }
+    socket.connect(address).map_err(judge)?;
+    let mut buffer = [0; 4096];
+    loop {
+        socket.send(request).map_err(judge)?;
+        let round = CheckLimit::within(limit.left()?.min(AGAIN));
+        while let Ok(left) = round.left() {
+            socket.set_read_timeout(Some(left)).map_err(judge)?;
+            match socket.recv(&mut buffer) {
+                Ok(length) => {
+                    if let Some(accepted) = accept(&buffer[..length]) {
+                        return Ok(accepted);
+                    }
+                }
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => break,
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) => return Err(judge(error)),
+            }
+        }
+    }
+}

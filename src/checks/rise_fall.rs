@@ -1,0 +1,53 @@
+//! What a row of answers comes to.
+
+/// Whether something counts as failed: after `fall` bad answers in a row, until `rise`
+/// good ones in a row.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RiseFall {
+    /// The check counts as failed.
+    pub failed: bool,
+    /// Answers in a row that speak against it.
+    against: u32,
+    /// It has answered well since its start.
+    proven: bool,
+}
+
+impl RiseFall {
+    /// Counts one more answer. A bad one does not count as long as the resource is `young` and has
+    /// not answered well yet.
+    pub fn count(&mut self, well: bool, (rise, fall): (u32, u32), young: bool) {
+        self.proven |= well;
+        if well != self.failed || (young && !self.proven) {
+            self.against = 0;
+            return;
+        }
+        self.against += 1;
+        if self.against >= if well { rise } else { fall } {
+            (self.failed, self.against) = (!well, 0);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn single_answers_against_it_change_nothing() {
+        let steps = (2, 3);
+        let mut verdict = RiseFall::default();
+        // One letter for each answer, and what it counts as afterwards.
+        let answers = "--+---+-++-";
+        let failed = "00000111100";
+        for (place, (answer, expected)) in answers.chars().zip(failed.chars()).enumerate() {
+            verdict.count(answer == '+', steps, false);
+            assert_eq!(verdict.failed, expected == '1', "after answer {place} of {answers}");
+        }
+        let mut verdict = RiseFall::default();
+        (0..9).for_each(|_| verdict.count(false, steps, true));
+        assert!(!verdict.failed, "it is still starting");
+        verdict.count(true, steps, true);
+        (0..3).for_each(|_| verdict.count(false, steps, true));
+        assert!(verdict.failed, "it had started");
+    }
+}

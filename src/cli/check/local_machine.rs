@@ -1,0 +1,117 @@
+//! What a configuration finds on this machine, where that is one of its nodes.
+use super::{
+    direct_links, drbd, duplicate_addresses, interfaces, notify, ocf, page, programs, serial, sync,
+    uplink,
+};
+use latido_config::{Diagnostic, GroupConfig, NodeConfig, ResourceSpec, Severity, about};
+use latido_node::{fence, link, resource};
+
+/// What was found out, and the word of the configuration that it is about.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct HostFinding {
+    severity: Severity,
+    word: String,
+    pub(super) message: String,
+    pub(super) cure: String,
+}
+
+impl HostFinding {
+    pub(super) fn warning(word: &str, message: impl Into<String>, cure: impl Into<String>) -> Self {
+        let (message, cure) = (message.into(), cure.into());
+        HostFinding { severity: Severity::Warning, word: word.to_owned(), message, cure }
+    }
+
+    /// The same with its place in the file.
+    pub(super) fn say(self, config: &NodeConfig) -> Diagnostic {
+        about(&config.source, &self.word, self.severity, &self.message, &self.cure)
+    }
+}
+
+/// The key and the value by which a file names a service or a script.
+pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
+    match kind {
+        ResourceSpec::Service { name, .. } => Some(("service", name.clone())),
+        ResourceSpec::Script { script, .. } => Some(("script", script.display().to_string())),
+        ResourceSpec::Run(run) => run.command.first().map(|program| ("run", program.clone())),
+        ResourceSpec::Ocf(ocf) => Some(("ocf", ocf.title())),
+        ResourceSpec::Mount(mount) => Some(("mount", mount.directory.display().to_string())),
+        ResourceSpec::Drbd(name) => Some(("drbd", name.clone())),
+        ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => None,
+    }
+}
+
+/// Services and scripts that are not on this machine, each with the words that name it.
+fn missing(config: &NodeConfig) -> Vec<HostFinding> {
+    let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
+    let mut found = Vec::new();
+    let mut alone = config.clone();
+    for group in &config.groups {
+        for resource in &group.resources {
+            let Some((key, name)) = written(&resource.kind) else { continue };
+            // A group is often called after its service: its own line is where the key stands.
+            let pair = format!("{key} = \"{name}\"");
+            let word = if text.contains(&pair) { pair } else { name };
+            alone.groups = vec![GroupConfig { resources: vec![resource.clone()], ..group.clone() }];
+            for why in resource::missing(&alone) {
+                let cure = "install it or correct its name: it cannot run here";
+                found.push(HostFinding::warning(&word, why, cure));
+            }
+        }
+    }
+    found
+}
+
+/// An error where it must not run here, warnings about what is missing or does not fit; and what is
+/// worth knowing, a sentence for each. `node`: the index of this machine's.
+pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<String>) {
+    let mut found = Vec::new();
+    let mut notes = Vec::new();
+    if let Err(why) = resource::refuse_own(config) {
+        let (message, cure) = why.split_once(": ").unwrap_or((&why, "see `ip address`"));
+        let word = message.split(' ').next().unwrap_or_default();
+        found.push(HostFinding {
+            severity: Severity::Error,
+            ..HostFinding::warning(word, message, cure)
+        });
+    }
+    if let Some(here) = interfaces::LocalNetwork::look(config) {
+        found.extend(interfaces::look(config, &here));
+        found.extend(direct_links::look(config, &here));
+        found.extend(duplicate_addresses::taken(config, node, &here));
+        found.extend(uplink::look(config, node, &here));
+        notes.extend(interfaces::on_loopback(config, &here));
+    }
+    found.extend(serial::missing(config));
+    found.extend(programs::missing(config));
+    found.extend(sync::look(config));
+    found.extend(page::look(config));
+    found.extend(drbd::look(config));
+    found.extend(notify::look(config));
+    // Of Heartbeat's scripts this was said with their lines.
+    if !config.source.is_heartbeat() {
+        found.extend(missing(config));
+        found.extend(ocf::look(config));
+    }
+    for (group, name) in resource::started_at_boot(config) {
+        let message = format!(
+            "{name} of group {group} also starts when this machine boots: it would run on two nodes"
+        );
+        let cure = format!("`systemctl disable {name}` on every node: Latido starts it");
+        found.push(HostFinding::warning(&name, message, cure));
+    }
+    for link in &config.links {
+        let named = |one: &HostFinding| Some(one.word.as_str()) == link.medium.interface();
+        if !found.iter().any(named)
+            && let Some(why) = link::unsuitable(link)
+        {
+            let message = format!("link {}: {}", why.link, why.why);
+            let word = link.medium.interface().unwrap_or_default();
+            found.push(HostFinding::warning(word, message, why.cure));
+        }
+    }
+    for name in fence::missing(config) {
+        let message = format!("the fence device's program {name} is not on this machine");
+        found.push(HostFinding::warning(name, message, "install it: without it nobody is fenced"));
+    }
+    (found.into_iter().map(|one| one.say(config)).collect(), notes)
+}

@@ -1,0 +1,119 @@
+//! Steps that need somebody at the machines: cables, lamps, a button.
+use super::disruptive_steps::{moved, restore};
+use super::{Drill, DrillOutcome};
+use latido_api::report::Report;
+use latido_config::{Medium, NodeConfig, ResourceSpec};
+use latido_core::io::{LinkState, NodeState};
+
+const HANDS: &str = "it needs somebody at the machines: --hands";
+
+/// Each cable is pulled and plugged in again: the right link must go, and nothing else happen.
+pub(super) fn cables(drill: &Drill, report: &Report) -> DrillOutcome {
+    if !drill.args.hands {
+        return DrillOutcome::LeftOut(HANDS.into());
+    }
+    if report.links.len() < 2 {
+        return DrillOutcome::LeftOut("with one link a pulled cable parts the nodes".into());
+    }
+    for link in &report.links {
+        // A group may leave with the cable: each begins as the first did.
+        let tried = drill
+            .settled()
+            .and_then(|now| cable(drill, &link.name, &now))
+            .and_then(|now| restore(drill, report, &now));
+        if let Err(why) = tried {
+            return DrillOutcome::failed(why, "docs/link-test.md; the cable's label");
+        }
+    }
+    let names: Vec<&str> = report.links.iter().map(|link| link.name.as_str()).collect();
+    DrillOutcome::Passed(format!("gone and back, one by one: {}", names.join(", ")))
+}
+
+fn cable(drill: &Drill, link: &str, before: &Report) -> Result<Report, String> {
+    let wait = drill.args.wait;
+    drill.ask(&format!("pull the cable of {link} (within {wait} s)"));
+    drill.until(|now| (!carries(now, link)).then_some(())).ok_or_else(|| {
+        format!("{link} still works after {wait} s: another cable, or none pulled")
+    })?;
+    let alone =
+        |now: &Report| now.nodes.iter().any(|node| !node.me && node.state == NodeState::Dead);
+    drill.ask(&format!("{link} is gone. Plug it in again"));
+    let mut parted = false;
+    drill
+        .until(|now| {
+            parted |= alone(now);
+            carries(now, link).then_some(())
+        })
+        .ok_or_else(|| format!("{link} has not come back after {wait} s"))?;
+    drill.ask(&format!("{link} is back"));
+    if parted {
+        return Err(format!(
+            "without {link} the nodes had lost each other: the others do not work"
+        ));
+    }
+    let after = drill.settled()?;
+    // A group leaves a node whose clients cannot reach it: that is right.
+    let serves = drill.config.as_ref().is_none_or(|config| serves(config, link));
+    match moved(before, &after) {
+        Some(moved) if !serves => Err(format!("without {link}, which serves no client, {moved}")),
+        _ => Ok(after),
+    }
+}
+
+/// Whether a peer is heard on this link, and hears us.
+fn carries(report: &Report, link: &str) -> bool {
+    let paths = report.nodes.iter().filter(|node| !node.me).flat_map(|node| &node.links);
+    paths.filter(|path| path.name == link).any(|path| path.state == LinkState::Up)
+}
+
+/// Whether clients reach an address by the interface of this link.
+fn serves(config: &NodeConfig, link: &str) -> bool {
+    let medium = config.links.iter().find(|one| one.name == link).map(|link| &link.medium);
+    let Some(interface) = medium.and_then(Medium::interface) else { return false };
+    let resources = config.groups.iter().flat_map(|group| &group.resources);
+    resources.into_iter().any(|resource| match &resource.kind {
+        // Without a name it is where the route leads: it may be this one.
+        ResourceSpec::Address(address) => {
+            address.interface.as_ref().is_none_or(|name| name == interface)
+        }
+        _ => false,
+    })
+}
+
+/// The button switches over once; lamps are for eyes.
+pub(super) fn panel(drill: &Drill, report: &Report) -> DrillOutcome {
+    let Some(panel) = drill.config.as_ref().map(|config| &config.panel) else {
+        return DrillOutcome::LeftOut("the configuration cannot be read".into());
+    };
+    if panel.button.is_none() {
+        return DrillOutcome::LeftOut("no button in [panel]; lamps: docs/hardware-tests.md".into());
+    }
+    if !drill.args.hands {
+        return DrillOutcome::LeftOut(HANDS.into());
+    }
+    let wait = drill.args.wait;
+    drill.ask(&format!("hold this node's button for three seconds (within {wait} s)"));
+    let Some(moved) = drill.until(|now| moved(report, now)) else {
+        let why = format!("nothing has moved after {wait} s");
+        return DrillOutcome::failed(
+            why,
+            "the log names a pin that cannot be used, and what it refuses",
+        );
+    };
+    drill.ask("let go");
+    let after = match drill.settled() {
+        Ok(after) => after,
+        Err(why) => return DrillOutcome::failed(why, "see `latido status` and the log"),
+    };
+    let once = after.groups.iter().zip(&report.groups);
+    if let Some((group, _)) =
+        once.into_iter().find(|(now, then)| now.term.count > then.term.count + 1)
+    {
+        let why = format!("{} has moved more than once", group.name);
+        return DrillOutcome::failed(why, "a button that bounces for longer than 60 ms");
+    }
+    match restore(drill, report, &after) {
+        Ok(()) => DrillOutcome::Passed(format!("{moved}, once, and back")),
+        Err(why) => DrillOutcome::failed(why, "see `latido status` and the log"),
+    }
+}

@@ -1,0 +1,183 @@
+//! Steps that look, and change nothing.
+use super::{Drill, DrillOutcome};
+use crate::linktest::asked;
+use latido_api::report::{NodeReport, Report};
+use latido_api::span;
+use latido_api::states::{SelfTest, WatchdogKind};
+use latido_core::io::{NodeState, Phase};
+use latido_core::time::Duration;
+
+/// Why this is not a pair in which every node is there and every group runs.
+pub(super) fn disorder(report: &Report) -> Option<String> {
+    if report.shutting_down {
+        return Some(format!("{} is ending", report.node));
+    }
+    if !report.ready {
+        return Some(format!("{} has just started and waits for its peers", report.node));
+    }
+    if let Some(node) = report.nodes.iter().find(|node| !node.me && node.state != NodeState::Alive)
+    {
+        return Some(format!("{} is {}", node.name, node.state));
+    }
+    if let Some(node) = report.nodes.iter().find(|node| node.standby) {
+        return Some(format!("{} is in standby", node.name));
+    }
+    if let Some(node) = report.nodes.iter().find(|node| !node.me && node.fence.proof.is_some()) {
+        return Some(format!("{} was off and is not back", node.name));
+    }
+    for group in &report.groups {
+        if group.owner.is_none() || group.state != Phase::Running {
+            return Some(format!("{} is {}", group.name, group.state));
+        }
+        let owner = group.owner.as_ref();
+        if group.prefer.len() > 1 && !group.candidates.iter().any(|node| Some(node) != owner) {
+            return Some(format!("no other node could take {}", group.name));
+        }
+    }
+    None
+}
+
+pub(super) fn state(_: &Drill, report: &Report) -> DrillOutcome {
+    if let Some(why) = disorder(report) {
+        return DrillOutcome::failed(
+            why,
+            "see `latido status`; a node in standby: `latido failback`",
+        );
+    }
+    if let [first, rest @ ..] = &report.problems[..] {
+        let more = if rest.is_empty() { String::new() } else { format!(" (and {})", rest.len()) };
+        return DrillOutcome::failed(
+            format!("{first}{more}"),
+            "mend what `latido status` names first",
+        );
+    }
+    let names: Vec<&str> = report.nodes.iter().map(|node| node.name.as_str()).collect();
+    let groups = report.groups.len();
+    let plural = if groups == 1 { " runs" } else { "s run" };
+    DrillOutcome::Passed(format!("{} are there, {groups} group{plural}", names.join(" and ")))
+}
+
+/// Each link, by what the daemon has heard on it.
+pub(super) fn links(_: &Drill, report: &Report) -> DrillOutcome {
+    let mut works = Vec::new();
+    for link in &report.links {
+        let Some(verdict) = asked(report, |name| name == link.name) else { continue };
+        if !verdict.ok {
+            let cure = verdict.hints.first().cloned();
+            let cure = cure.unwrap_or_else(|| "its cable, and the peer's end".into());
+            return DrillOutcome::failed(format!("{}: {}", link.name, verdict.text), cure);
+        }
+        let trips = verdict.heard_by.iter().filter_map(|(_, trip)| *trip);
+        let trip = trips.max().map(|trip| format!(" {}", span(Duration::from_micros(trip))));
+        works.push(format!(
+            "{}{}{}",
+            link.name,
+            trip.unwrap_or_default(),
+            loss(report, &link.name)
+        ));
+    }
+    DrillOutcome::Passed(format!("both ways on {}", works.join(", ")))
+}
+
+/// The worst that a link has lost lately, if anything.
+fn loss(report: &Report, link: &str) -> String {
+    let links = report.nodes.iter().flat_map(|node| &node.links);
+    let lost = links.filter(|one| one.name == link).filter_map(|one| one.loss_ppm).max();
+    match lost.unwrap_or_default() {
+        0 => String::new(),
+        ppm => format!(" ({:.1} % lost)", f64::from(ppm) / 1e4),
+    }
+}
+
+pub(super) fn health(drill: &Drill, report: &Report) -> DrillOutcome {
+    if let Some(why) = report.unfit.first() {
+        return DrillOutcome::failed(why, "a machine that is not fit hands over: docs/hardware.md");
+    }
+    match &drill.config {
+        Some(config) if config.health.is_none() => DrillOutcome::LeftOut("no [health] here".into()),
+        _ => DrillOutcome::Passed("this machine feels well".into()),
+    }
+}
+
+pub(super) fn watchdog(_: &Drill, report: &Report) -> DrillOutcome {
+    let watchdog = &report.watchdog;
+    let Some(line) = watchdog.line() else {
+        return DrillOutcome::LeftOut("no [watchdog] here".into());
+    };
+    if let Some(error) = &watchdog.error {
+        return DrillOutcome::failed(format!("it cannot be petted: {error}"), "look at its driver");
+    }
+    if watchdog.kind == WatchdogKind::Reboot {
+        let cure = watchdog.remarks.first().cloned();
+        return DrillOutcome::failed(line, cure.unwrap_or_else(|| "latido watchdog setup".into()));
+    }
+    let proven = if watchdog.bitten { "; it did so the last time" } else { "" };
+    DrillOutcome::Passed(line + proven)
+}
+
+/// The devices' own tests: they do not switch.
+pub(super) fn fence(_: &Drill, report: &Report) -> DrillOutcome {
+    let devices = |node: &NodeReport| {
+        let name = node.name.clone();
+        node.fence.devices.clone().into_iter().map(move |device| (name.clone(), device))
+    };
+    let all: Vec<_> = report.nodes.iter().filter(|node| !node.me).flat_map(devices).collect();
+    if all.is_empty() {
+        return DrillOutcome::LeftOut("no [[fence]] for the other node".into());
+    }
+    if let Some((node, device)) = all.iter().find(|(_, device)| device.test != SelfTest::Passed) {
+        let why = device.error.as_deref().unwrap_or("its self-test has not ended yet");
+        return DrillOutcome::failed(format!("{} ({node}): {why}", device.name), "docs/fencing.md");
+    }
+    let told = all.iter().map(|(node, device)| {
+        let power = device.power.as_ref().map(|power| format!(", power {power}"));
+        format!("{}: ready for {node}{}", device.name, power.unwrap_or_default())
+    });
+    DrillOutcome::Passed(told.collect::<Vec<_>>().join("; "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_api::report::GroupReport;
+
+    fn pair() -> Report {
+        let node = |name: &str, me| NodeReport {
+            name: name.into(),
+            state: if me { "" } else { "alive" }.into(),
+            me,
+            ..NodeReport::default()
+        };
+        let group = GroupReport {
+            name: "web".into(),
+            owner: Some("pi".into()),
+            state: "running".into(),
+            prefer: vec!["pi".into(), "laptop".into()],
+            candidates: vec!["pi".into(), "laptop".into()],
+            ..GroupReport::default()
+        };
+        Report {
+            node: "pi".into(),
+            ready: true,
+            nodes: vec![node("pi", true), node("laptop", false)],
+            groups: vec![group],
+            ..Report::default()
+        }
+    }
+
+    #[test]
+    fn a_pair_in_order_is_one_in_which_all_are_there_and_everything_runs() {
+        assert_eq!(disorder(&pair()), None);
+        let changed = |change: fn(&mut Report)| {
+            let mut report = pair();
+            change(&mut report);
+            disorder(&report).expect("out of order")
+        };
+        assert_eq!(changed(|report| report.nodes[1].state = "late".into()), "laptop is late");
+        assert_eq!(changed(|report| report.nodes[0].standby = true), "pi is in standby");
+        assert_eq!(changed(|report| report.groups[0].state = "starting".into()), "web is starting");
+        let alone = changed(|report| report.groups[0].candidates.truncate(1));
+        assert_eq!(alone, "no other node could take web");
+        assert!(changed(|report| report.ready = false).contains("waits for its peers"));
+    }
+}

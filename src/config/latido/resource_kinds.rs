@@ -1,0 +1,248 @@
+//! Reads the kinds of resources that are neither address, service nor script.
+use super::super::diagnostic::{At, Diagnostics, Located};
+use super::super::resource_kinds::{Mount, Ocf, Route, RunSpec};
+use super::super::{ResourceSpec, values};
+use super::table::TomlTable;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use toml::de::DeValue;
+
+/// Limits of a process, as systemd and `ulimit` know them.
+const LIMITS: [&str; 8] = ["nofile", "nproc", "core", "memlock", "as", "stack", "fsize", "cpu"];
+
+/// `{ run = ["/usr/sbin/vsftpd", "/etc/vsftpd.conf"] }`.
+pub(super) fn run(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
+    let command = table.strings("run", report)?;
+    let Some(program) = command.first() else {
+        let cure = "name the program and its arguments: `run = [\"/usr/sbin/vsftpd\"]`";
+        report.error(table.at("run"), "there is nothing to run", cure);
+        return None;
+    };
+    if !program.value.starts_with('/') {
+        let message = format!("`{}` is not a full path", program.value);
+        report.error(program.at, message, "start it with `/`");
+    }
+    let text = |key, report: &mut Diagnostics| table.string(key, report).map(|it| it.value);
+    let directory = table.string("directory", report).map(|path| full_path(path, report));
+    Some(ResourceSpec::Run(RunSpec {
+        command: command.into_iter().map(|word| word.value).collect(),
+        user: text("user", report),
+        group: text("group", report),
+        directory,
+        env: texts(table, "env", report),
+        limits: limits(table, report),
+    }))
+}
+
+/// `{ mount = "/srv/data", device = "/dev/drbd0", type = "ext4" }`.
+pub(super) fn mount(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
+    let directory = table.string("mount", report).map(|path| full_path(path, report))?;
+    if directory == std::path::Path::new("/") {
+        let cure = "a directory of its own, such as \"/srv/data\"";
+        report.error(table.at("mount"), "nothing is mounted over the whole machine", cure);
+    }
+    if !table.has("device") {
+        let cure = "add `device = \"/dev/…\"`: what is mounted there";
+        report.error(table.at("mount"), "this mount has no device", cure);
+    }
+    let text = |key, report: &mut Diagnostics| table.string(key, report).map(|it| it.value);
+    Some(ResourceSpec::Mount(Mount {
+        directory,
+        device: text("device", report)?,
+        fs: text("type", report),
+        options: text("options", report).unwrap_or_default(),
+        fsck: table.boolean("fsck", report).unwrap_or(false),
+    }))
+}
+
+/// `{ drbd = "r0" }`.
+pub(super) fn drbd(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
+    let name = table.string("drbd", report)?;
+    let odd = |c: char| c.is_whitespace() || c.is_control() || c == '/';
+    if name.value.is_empty() || name.value.starts_with('-') || name.value.contains(odd) {
+        let message = format!("`{}` is no DRBD resource", name.value);
+        report.error(name.at, message, "its name as `drbdadm status` shows it, such as \"r0\"");
+    }
+    Some(ResourceSpec::Drbd(name.value))
+}
+
+/// `{ source = "192.168.0.20" }`.
+pub(super) fn source(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
+    let text = table.string("source", report)?;
+    match text.value.trim().parse() {
+        Ok(address) => Some(ResourceSpec::Source(address)),
+        Err(_) => {
+            let message = format!("`{}` is no address", text.value);
+            report.error(text.at, message, "an address of this group, such as \"192.168.0.20\"");
+            None
+        }
+    }
+}
+
+/// `{ route = "default via 192.168.1.1 dev eth0" }`.
+pub(super) fn route(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
+    let text = table.string("route", report)?;
+    match parse_route(&text.value) {
+        Ok(route) => Some(ResourceSpec::Route(route)),
+        Err((message, cure)) => {
+            report.error(text.at, message, cure);
+            None
+        }
+    }
+}
+
+/// As `ip route add` takes it. The error is what is wrong, and the cure.
+pub(in super::super) fn parse_route(text: &str) -> Result<Route, (String, String)> {
+    const CURE: &str =
+        "such as \"default via 192.168.1.1 dev eth0\" or \"10.8.0.0/24 via 10.0.0.2\"";
+    let wrong = |message: String| (message, CURE.to_owned());
+    let mut words = text.split_whitespace();
+    let to = match words.next() {
+        None => return Err(wrong("this route leads nowhere".into())),
+        Some("default") => None,
+        Some(network) => {
+            let (address, bits) = network.split_once('/').unwrap_or((network, ""));
+            let address: IpAddr =
+                address.parse().map_err(|_| wrong(format!("`{network}` is no network")))?;
+            let whole = if address.is_ipv4() { 32 } else { 128 };
+            let bits = match bits {
+                "" => whole,
+                bits => values::prefix(bits, address)
+                    .map_err(|cure| (format!("`/{bits}` is no prefix length"), cure))?,
+            };
+            Some((address, bits))
+        }
+    };
+    let mut route = Route { to, via: None, dev: None, metric: None, src: None, table: None };
+    while let Some(word) = words.next() {
+        let Some(value) = words.next() else {
+            return Err(wrong(format!("nothing stands after `{word}`")));
+        };
+        let address = || value.parse().map_err(|_| wrong(format!("`{value}` is no address")));
+        let number = || value.parse().map_err(|_| wrong(format!("`{value}` is no number")));
+        match word {
+            "via" => route.via = Some(address()?),
+            "src" => route.src = Some(address()?),
+            "metric" => route.metric = Some(number()?),
+            "table" => route.table = Some(number()?),
+            "dev" => {
+                values::interface(value)
+                    .map_err(|cure| (format!("`{value}` is no interface"), cure))?;
+                route.dev = Some(value.to_owned());
+            }
+            other => return Err(wrong(format!("`{other}` is not understood in a route"))),
+        }
+    }
+    if route.via.is_none() && route.dev.is_none() {
+        return Err(wrong("this route has neither a next machine nor an interface".into()));
+    }
+    Ok(route)
+}
+
+/// `{ ocf = "heartbeat:Filesystem", device = "…", directory = "…" }`: whatever is no key of every
+/// resource (`common`) is a parameter of the agent.
+pub(super) fn ocf(
+    table: &TomlTable,
+    common: &[&str],
+    report: &mut Diagnostics,
+) -> Option<ResourceSpec> {
+    let title = table.string("ocf", report)?;
+    let name = title.value.strip_prefix("ocf:").unwrap_or(&title.value);
+    let (provider, agent) = name.split_once(':').unwrap_or(("heartbeat", name));
+    let odd = |c: char| c == '/' || c == ':' || c.is_whitespace() || c.is_control();
+    if [provider, agent].iter().any(|part| part.is_empty() || part.contains(odd)) {
+        let message = format!("`{}` is no OCF agent", title.value);
+        let cure = "its provider and its name, such as \"heartbeat:Filesystem\"; `ls \
+                    /usr/lib/ocf/resource.d/*` lists them";
+        report.error(title.at, message, cure);
+        return None;
+    }
+    let mut params = texts(table, "params", report);
+    for key in table.table.keys() {
+        let key: &str = key.get_ref();
+        if !common.contains(&key) && !["ocf", "params", "promotable"].contains(&key) {
+            params.extend(text_of(table, key, report).map(|value| (key.to_owned(), value)));
+        }
+    }
+    params.sort();
+    Some(ResourceSpec::Ocf(Ocf {
+        provider: provider.to_owned(),
+        agent: agent.to_owned(),
+        params,
+        promotable: table.boolean("promotable", report).unwrap_or(false),
+    }))
+}
+
+/// A text, number or truth value as a text.
+fn text_of(table: &TomlTable, key: &str, report: &mut Diagnostics) -> Option<String> {
+    let value = table.value(key)?;
+    plain(value.value).or_else(|| value.wrong("a text, a number, true or false", report))
+}
+
+fn plain(value: &DeValue) -> Option<String> {
+    match value {
+        DeValue::String(text) if !text.contains('\0') => Some(text.to_string()),
+        DeValue::Integer(number) => Some(number.to_string()),
+        DeValue::Float(number) => Some(number.as_str().to_string()),
+        DeValue::Boolean(yes) => Some(yes.to_string()),
+        _ => None,
+    }
+}
+
+/// An inline table of texts.
+pub(super) fn texts(
+    table: &TomlTable,
+    key: &'static str,
+    report: &mut Diagnostics,
+) -> Vec<(String, String)> {
+    let Some(inner) = table.table(key, "a table of names and values", report) else {
+        return Vec::new();
+    };
+    let mut texts = Vec::new();
+    for name in inner.table.keys() {
+        let name: &str = name.get_ref();
+        if name.is_empty() || name.contains(['=', '\0']) {
+            report.error(inner.at(name), format!("`{name}` is no name"), "letters, digits and `_`");
+        }
+        texts.extend(text_of(&inner, name, report).map(|value| (name.to_owned(), value)));
+    }
+    texts.sort();
+    texts
+}
+
+fn limits(table: &TomlTable, report: &mut Diagnostics) -> Vec<(String, u64)> {
+    let Some(inner) = table.table("limits", "a table of limits", report) else { return Vec::new() };
+    let mut limits = Vec::new();
+    for name in inner.table.keys() {
+        let name: &str = name.get_ref();
+        if !LIMITS.contains(&name) {
+            let message = format!("there is no limit `{name}`");
+            report.error(inner.at(name), message, format!("known here: {}", LIMITS.join(", ")));
+            continue;
+        }
+        let Some(text) = text_of(&inner, name, report) else { continue };
+        match text.as_str() {
+            "unlimited" | "infinity" => limits.push((name.to_owned(), u64::MAX)),
+            text => match text.replace('_', "").parse() {
+                Ok(limit) => limits.push((name.to_owned(), limit)),
+                Err(_) => {
+                    let cure = "a number, or \"unlimited\"";
+                    report.error(inner.at(name), format!("`{text}` is no limit"), cure);
+                }
+            },
+        }
+    }
+    limits.sort();
+    limits
+}
+
+fn full_path(path: Located<String>, report: &mut Diagnostics) -> PathBuf {
+    check_path(&path.value, path.at, report);
+    PathBuf::from(path.value)
+}
+
+fn check_path(path: &str, at: At, report: &mut Diagnostics) {
+    if !path.starts_with('/') {
+        report.error(at, format!("`{path}` is not a full path"), "start it with `/`");
+    }
+}

@@ -1,0 +1,396 @@
+//! `[page]`, `[metrics]` and `[[notify]]`.
+use super::super::diagnostic::{Diagnostics, Located};
+use super::super::suggest::did_you_mean;
+use super::super::web::{
+    InlinedFile, Login, Mail, Metrics, Mqtt, Notify, NotifyMethod, PAGE_PORT, Page, Security, Tls,
+    WebConfig, Webhook,
+};
+use super::resource_kinds;
+use super::table::{TomlTable, keys_of};
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use std::time::Duration;
+use toml::de::DeValue;
+
+/// What people can be told of.
+const EVENTS: [&str; 9] =
+    ["node", "takeover", "switchover", "group", "resource", "link", "fence", "condition", "watch"];
+/// Ready-made texts for web servers.
+const TEMPLATES: [&str; 6] = ["ntfy", "gotify", "slack", "discord", "telegram", "json"];
+/// What a text of one's own can have in braces.
+const PLACEHOLDERS: [&str; 7] = ["title", "text", "level", "cluster", "node", "subject", "secret"];
+/// The keys that say how people are told; each belongs to one way.
+const WAYS: [(&str, &[&str]); 5] = [
+    ("mail", &["from", "server", "security", "user", "password_file", "ca"]),
+    ("webhook", &["template", "headers", "secret_file", "ca"]),
+    ("mqtt", &["topic", "discovery", "user", "password_file", "ca"]),
+    ("exec", &[]),
+    ("ping", &["every"]),
+];
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// Reads all of it.
+pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> WebConfig {
+    let page = page(document, report);
+    let metrics = document.table("metrics", "[metrics]", report).map(|table| {
+        table.only(keys_of("[metrics]"), report);
+        Metrics { listen: listen(&table, report).unwrap_or_default() }
+    });
+    let tables = document.tables("notify", "[[notify]]", report);
+    let notify = tables.into_iter().filter_map(|table| notify(&table, document, report)).collect();
+    WebConfig { page, metrics, notify, ddns: super::ddns::read(document, report) }
+}
+
+fn page(document: &TomlTable, report: &mut Diagnostics) -> Option<Page> {
+    let table = document.table("page", "[page]", report)?;
+    table.only(keys_of("[page]"), report);
+    let given = (path(&table, "certificate", report), path(&table, "key", report));
+    let tls = match given {
+        (Some(certificate), Some(key)) => Some(Tls::Given { certificate, key }),
+        (None, None) => (table.boolean("tls", report) == Some(true)).then_some(Tls::Own),
+        _ => {
+            let cure = "name both: `certificate = \"/etc/ssl/page.pem\"` and `key = …`";
+            report.error(table.at, "a certificate needs its key, and a key its certificate", cure);
+            None
+        }
+    };
+    let nodes = table.strings("nodes", report).unwrap_or_default();
+    Some(Page {
+        listen: listen(&table, report).unwrap_or_else(Page::usual_listen),
+        login: table.boolean("login", report).unwrap_or(false),
+        users: path(&table, "users", report).unwrap_or_else(|| Page::USERS.into()),
+        tls,
+        nodes: nodes.into_iter().map(|node| node.value).collect(),
+    })
+}
+
+/// One address, or a list of them; the port may be left out.
+fn listen(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<SocketAddr>> {
+    let written = match table.value("listen")?.value {
+        DeValue::String(_) => table.string("listen", report).into_iter().collect(),
+        _ => table.strings("listen", report)?,
+    };
+    let mut addresses = Vec::new();
+    for Located { value, at } in written {
+        let address = value.parse().ok();
+        let address = address.or_else(|| {
+            let host = value.trim_start_matches('[').trim_end_matches(']');
+            Some(SocketAddr::new(host.parse::<IpAddr>().ok()?, PAGE_PORT))
+        });
+        match address {
+            Some(address) => addresses.push(address),
+            None => report.error(
+                at,
+                format!("`{value}` is no address to listen on"),
+                "\"0.0.0.0:7694\" for everybody, \"127.0.0.1:7694\" for this machine alone",
+            ),
+        }
+    }
+    Some(addresses)
+}
+
+pub(super) fn path<'a>(
+    table: &TomlTable<'a>,
+    key: &'a str,
+    report: &mut Diagnostics,
+) -> Option<PathBuf> {
+    let path = table.string(key, report)?;
+    if !path.value.starts_with('/') {
+        report.error(path.at, format!("`{}` is not a full path", path.value), "start it with `/`");
+    }
+    Some(path.value.into())
+}
+
+/// A file that the daemon reads for the desk.
+pub(super) fn enclosed<'a>(
+    table: &TomlTable<'a>,
+    key: &'a str,
+    report: &mut Diagnostics,
+) -> Option<InlinedFile> {
+    path(table, key, report).map(|file| InlinedFile { file, text: String::new() })
+}
+
+fn notify(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> Option<Notify> {
+    table.only(keys_of("[[notify]]"), report);
+    let found: Vec<&(&str, &[&str])> = WAYS.iter().filter(|(key, _)| table.has(key)).collect();
+    let [(key, own)] = found[..] else {
+        let all = WAYS.map(|(key, _)| format!("`{key} = …`")).join(", ");
+        let cure = format!("write one of {all}; a second way is a second [[notify]]");
+        report.error(table.at, "a [[notify]] is one way to tell people", cure);
+        return None;
+    };
+    let others = WAYS.iter().flat_map(|(_, keys)| *keys);
+    for other in others.filter(|other| table.has(other) && !own.contains(other)) {
+        report.error(table.at(other), format!("`{other}` means nothing for {key}"), "remove it");
+    }
+    let way = match *key {
+        "mail" => NotifyMethod::Mail(mail(table, report)?),
+        "webhook" => NotifyMethod::Webhook(webhook(table, report)?),
+        "mqtt" => NotifyMethod::Mqtt(mqtt(table, report)?),
+        "exec" => NotifyMethod::Exec { command: command(table, report)? },
+        _ => ping(table, report)?,
+    };
+    let mut span = |key: &'static str, longest: Duration| {
+        let span = table.duration(key, report)?;
+        if span.value > longest {
+            let most = super::super::format_duration(longest);
+            report.error(span.at, format!("`{key}` is out of range"), format!("at most {most}"));
+        }
+        Some(span.value)
+    };
+    let gather = span("gather", HOUR).unwrap_or(Notify::GATHER);
+    let repeat = span("repeat", HOUR * 24 * 31).filter(|span| !span.is_zero());
+    let texts = |texts: Option<Vec<Located<String>>>| {
+        texts.unwrap_or_default().into_iter().map(|text| text.value).collect()
+    };
+    let events = table.strings("events", report);
+    for event in events.iter().flatten().filter(|one| !EVENTS.contains(&one.value.as_str())) {
+        let others = format!("one of {}", EVENTS.join(", "));
+        let cure = did_you_mean(&event.value, &EVENTS, &others);
+        report.error(event.at, format!("nobody can be told of \"{}\"", event.value), cure);
+    }
+    let groups = groups(table, document, report);
+    Some(Notify {
+        way,
+        events: texts(events),
+        groups: texts(groups),
+        gather,
+        quiet: quiet(table, report),
+        repeat,
+        over: table.boolean("over", report).unwrap_or(true),
+        language: word(table, "language", &["en", "es"], report).unwrap_or("en").to_owned(),
+    })
+}
+
+fn groups(
+    table: &TomlTable,
+    document: &TomlTable,
+    report: &mut Diagnostics,
+) -> Option<Vec<Located<String>>> {
+    let wanted = table.strings("groups", report)?;
+    let names = group_names(document);
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    for group in wanted.iter().filter(|group| !names.contains(&group.value.as_str())) {
+        let cure = did_you_mean(&group.value, &names, "name a [[group]]");
+        report.warning(group.at, format!("there is no group \"{}\"", group.value), cure);
+    }
+    Some(wanted)
+}
+
+/// The names of all groups.
+pub(super) fn group_names(document: &TomlTable) -> Vec<String> {
+    // What is wrong with the groups themselves is said elsewhere.
+    let mut elsewhere = Diagnostics::default();
+    let groups = document.tables("group", "[[group]]", &mut elsewhere);
+    let names = groups.iter().filter_map(|group| group.string("name", &mut elsewhere));
+    names.map(|name| name.value).collect()
+}
+
+/// One of these words.
+pub(super) fn word<'a>(
+    table: &TomlTable<'a>,
+    key: &'a str,
+    words: &[&'static str],
+    report: &mut Diagnostics,
+) -> Option<&'static str> {
+    let written = table.string(key, report)?;
+    let found = words.iter().find(|word| **word == written.value);
+    if found.is_none() {
+        let others = format!("one of {}", words.join(", "));
+        let cure = did_you_mean(&written.value, words, &others);
+        report.error(written.at, format!("`{key}` cannot be \"{}\"", written.value), cure);
+    }
+    found.copied()
+}
+
+/// `"22:00-07:00"`
+fn quiet(table: &TomlTable, report: &mut Diagnostics) -> Option<(u16, u16)> {
+    let written = table.string("quiet", report)?;
+    let clock = |text: &str| {
+        let (hours, minutes) = text.trim().split_once(':')?;
+        let (hours, minutes): (u16, u16) = (hours.parse().ok()?, minutes.parse().ok()?);
+        (hours < 24 && minutes < 60).then_some(hours * 60 + minutes)
+    };
+    let hours =
+        written.value.split_once('-').and_then(|(from, to)| Some((clock(from)?, clock(to)?)));
+    if hours.is_none() {
+        let message = format!("`{}` are no hours", written.value);
+        report.error(written.at, message, "such as \"22:00-07:00\"");
+    }
+    hours
+}
+
+fn login(table: &TomlTable, report: &mut Diagnostics) -> Option<Login> {
+    let (user, password) = (table.string("user", report), path(table, "password_file", report));
+    match (user, password) {
+        (Some(user), Some(password_file)) => {
+            Some(Login { user: user.value, password_file, password: String::new() })
+        }
+        (None, None) => None,
+        _ => {
+            let cure = "write both `user` and `password_file`: a file that only root can read";
+            report.error(table.at, "a name needs a password, and a password a name", cure);
+            None
+        }
+    }
+}
+
+fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
+    let to = match table.value("mail")?.value {
+        DeValue::String(_) => table.string("mail", report).into_iter().collect(),
+        _ => table.strings("mail", report)?,
+    };
+    let from = table.string("from", report);
+    for address in to.iter().chain(&from).filter(|address| !is_address(&address.value)) {
+        let message = format!("`{}` is no mail address", address.value);
+        report.error(address.at, message, "such as \"admin@example.org\"");
+    }
+    if to.is_empty() {
+        report.error(table.at("mail"), "nobody gets this mail", "name an address");
+    }
+    let server = table.string("server", report);
+    let own = server.is_none();
+    for key in ["security", "user", "ca"].into_iter().filter(|key| own && table.has(key)) {
+        let cure = "add `server = \"smtp.example.org\"`, or remove it: this machine's own \
+                    `sendmail` needs none";
+        report.error(table.at(key), format!("`{key}` belongs to a mail server"), cure);
+    }
+    let security = match word(table, "security", &["starttls", "tls", "none"], report) {
+        Some("tls") => Security::Tls,
+        Some("none") => Security::None,
+        _ => Security::StartTls,
+    };
+    Some(Mail {
+        to: to.into_iter().map(|address| address.value).collect(),
+        from: from.map(|address| address.value),
+        server: server.map(|server| server.value),
+        security,
+        login: login(table, report),
+        ca: enclosed(table, "ca", report),
+    })
+}
+
+/// Whether a mail server would try it.
+fn is_address(text: &str) -> bool {
+    let odd = |c: char| c.is_control() || c.is_whitespace() || "<>,;\"".contains(c);
+    let parts = text.split_once('@');
+    parts.is_some_and(|(name, host)| !name.is_empty() && !host.is_empty()) && !text.contains(odd)
+}
+
+fn url(table: &TomlTable, key: &'static str, report: &mut Diagnostics) -> Option<String> {
+    let url = table.string(key, report)?;
+    let rest = url.value.strip_prefix("https://").or_else(|| url.value.strip_prefix("http://"));
+    let odd = |c: char| c.is_control() || c == ' ';
+    if rest.is_none_or(|rest| rest.is_empty() || rest.contains(odd)) {
+        let message = format!("`{}` is no web address", url.value);
+        report.error(url.at, message, "it begins with https:// or http://");
+    }
+    Some(url.value)
+}
+
+/// What the servers that everybody uses want to have.
+fn usual_template(url: &str) -> &'static str {
+    const SERVERS: [(&str, &str); 5] = [
+        ("https://ntfy.sh/", "ntfy"),
+        ("https://hooks.slack.com/", "slack"),
+        ("https://discord.com/", "discord"),
+        ("https://discordapp.com/", "discord"),
+        ("https://api.telegram.org/", "telegram"),
+    ];
+    let found = SERVERS.iter().find(|(server, _)| url.starts_with(server));
+    found.map_or("json", |(_, template)| template)
+}
+
+fn webhook(table: &TomlTable, report: &mut Diagnostics) -> Option<Webhook> {
+    let url = url(table, "webhook", report)?;
+    let template = table.string("template", report);
+    if let Some(template) = &template
+        && !TEMPLATES.contains(&template.value.as_str())
+        && !template.value.contains('{')
+    {
+        let own = "or a text of your own with {title}, {text}, {level}, {cluster}, {node}";
+        let others = format!("one of {}, {own}", TEMPLATES.join(", "));
+        let cure = did_you_mean(&template.value, &TEMPLATES, &others);
+        report.error(template.at, format!("there is no template \"{}\"", template.value), cure);
+    }
+    for word in template.iter().flat_map(|template| placeholders(&template.value)) {
+        if !PLACEHOLDERS.contains(&word) {
+            let others = format!("it is sent as it stands; known are {}", PLACEHOLDERS.join(", "));
+            let cure = did_you_mean(word, &PLACEHOLDERS, &others);
+            report.warning(table.at("template"), format!("nothing is called `{{{word}}}`"), cure);
+        }
+    }
+    let template = template.map_or_else(|| usual_template(&url).to_owned(), |it| it.value);
+    let headers = resource_kinds::texts(table, "headers", report);
+    let secret = enclosed(table, "secret_file", report);
+    let uses = |text: &String| text.contains("{secret}");
+    let used = uses(&url) || uses(&template) || headers.iter().any(|(_, value)| uses(value));
+    if used && secret.is_none() {
+        let cure = "add `secret_file = \"/etc/latido/…\"`: a file that only root can read";
+        report.error(table.at, "nothing says what `{secret}` is", cure);
+    }
+    Some(Webhook { url, template, headers, secret, ca: enclosed(table, "ca", report) })
+}
+
+/// The words in braces; what JSON has there begins with a quotation mark or a blank.
+fn placeholders(template: &str) -> impl Iterator<Item = &str> {
+    let words = template.split('{').skip(1).filter_map(|part| Some(part.split_once('}')?.0));
+    words.filter(|word| !word.is_empty() && word.chars().all(|c| c.is_ascii_lowercase()))
+}
+
+fn mqtt(table: &TomlTable, report: &mut Diagnostics) -> Option<Mqtt> {
+    let written = table.string("mqtt", report)?;
+    let (tls, rest) = match written.value.split_once("://") {
+        Some(("mqtts", rest)) => (true, rest),
+        Some(("mqtt", rest)) => (false, rest),
+        Some(_) => {
+            let message = format!("`{}` is no broker", written.value);
+            report.error(
+                written.at,
+                message,
+                "such as \"mqtt://broker.lan\", or mqtts:// with TLS",
+            );
+            return None;
+        }
+        None => (false, written.value.as_str()),
+    };
+    let has_port = rest.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+    let port = if has_port { "" } else { [":1883", ":8883"][usize::from(tls)] };
+    let mut topic = |key: &'static str, usual: &str| {
+        let Some(written) = table.string(key, report) else { return usual.to_owned() };
+        if written.value.contains(['+', '#', '\0']) {
+            let message = format!("`{}` is no topic to publish to", written.value);
+            report.error(written.at, message, "leave out `+` and `#`: they stand for many topics");
+        }
+        written.value
+    };
+    let (topic, discovery) = (topic("topic", "latido"), topic("discovery", "homeassistant"));
+    Some(Mqtt {
+        broker: format!("{rest}{port}"),
+        tls,
+        login: login(table, report),
+        topic,
+        discovery,
+        ca: enclosed(table, "ca", report),
+    })
+}
+
+fn command(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<String>> {
+    let words = table.strings("exec", report)?;
+    if !words.first().is_some_and(|program| program.value.starts_with('/')) {
+        let cure = "name it by its full path: `exec = [\"/usr/local/bin/tell\"]`";
+        report.error(table.at("exec"), "no program is called", cure);
+    }
+    Some(words.into_iter().map(|word| word.value).collect())
+}
+
+fn ping(table: &TomlTable, report: &mut Diagnostics) -> Option<NotifyMethod> {
+    let url = url(table, "ping", report)?;
+    let every = table.duration("every", report);
+    if let Some(every) = &every
+        && !(Duration::from_secs(10)..=HOUR * 24).contains(&every.value)
+    {
+        report.error(every.at, "`every` is out of range", "from 10s to 24h");
+    }
+    Some(NotifyMethod::Ping { url, every: every.map_or(HOUR / 12, |every| every.value) })
+}

@@ -1,0 +1,183 @@
+//! The kinds of resources besides addresses, services and scripts: what each is told, its name, and
+//! how `latido.toml` writes it.
+use super::migrate::{quote, quote_path};
+use super::{GroupConfig, ResourceSpec};
+use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+/// A program that Latido starts in the foreground, and whose end it notices at once.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunSpec {
+    /// Its path and its arguments.
+    pub command: Vec<String>,
+    /// Whom it runs as; `None`: root.
+    pub user: Option<String>,
+    /// Its group; `None`: the user's.
+    pub group: Option<String>,
+    /// Where it starts; `None`: `/`.
+    pub directory: Option<PathBuf>,
+    /// What it is told besides what every script is told: names and values.
+    pub env: Vec<(String, String)>,
+    /// Its limits, as `ulimit` and systemd call them: `nofile`, `core`.
+    pub limits: Vec<(String, u64)>,
+}
+
+/// An OCF resource agent of `/usr/lib/ocf/resource.d`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ocf {
+    /// Its directory there: `heartbeat`.
+    pub provider: String,
+    /// Its name: `Filesystem`.
+    pub agent: String,
+    /// What it gets as `OCF_RESKEY_…`: names and values.
+    pub params: Vec<(String, String)>,
+    /// It runs on every node, and is promoted on the group's owner.
+    pub promotable: bool,
+}
+
+/// A file system.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Mount {
+    /// Where it is mounted.
+    pub directory: PathBuf,
+    /// What: a device, `UUID=…`, `LABEL=…`, `host:/path`.
+    pub device: String,
+    /// Its type; `None`: it is found out.
+    pub fs: Option<String>,
+    /// As `mount -o` takes them; empty: none.
+    pub options: String,
+    /// It is checked before it is mounted.
+    pub fsck: bool,
+}
+
+/// A route that exists where the group is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Route {
+    /// Where it leads; `None`: everywhere else (`default`).
+    pub to: Option<(IpAddr, u8)>,
+    /// The next machine on the way.
+    pub via: Option<IpAddr>,
+    /// The interface.
+    pub dev: Option<String>,
+    /// Of several the one with the lowest number counts.
+    pub metric: Option<u32>,
+    /// The address that packets on it come from.
+    pub src: Option<IpAddr>,
+    /// The table it stands in; `None`: the main one.
+    pub table: Option<u32>,
+}
+
+impl Route {
+    /// As `ip route` writes it.
+    pub fn text(&self) -> String {
+        let mut text = match &self.to {
+            Some((network, bits)) => format!("{network}/{bits}"),
+            None => "default".to_owned(),
+        };
+        let mut add = |word: &str, value: Option<String>| {
+            text.extend(value.map(|value| format!(" {word} {value}")));
+        };
+        add("via", self.via.map(|via| via.to_string()));
+        add("dev", self.dev.clone());
+        add("src", self.src.map(|src| src.to_string()));
+        add("metric", self.metric.map(|metric| metric.to_string()));
+        add("table", self.table.map(|table| table.to_string()));
+        text
+    }
+}
+
+/// The condition that tells how the data of a DRBD resource is on a node.
+pub fn drbd_condition(name: &str) -> String {
+    format!("drbd:{name}")
+}
+
+impl GroupConfig {
+    /// All conditions that must be good where it runs, if there is such a node: those that it
+    /// names, and that the data of its DRBD resources is the newest.
+    pub fn conditions(&self) -> Vec<String> {
+        let data = self.resources.iter().filter_map(|resource| match &resource.kind {
+            ResourceSpec::Drbd(name) => Some(drbd_condition(name)),
+            _ => None,
+        });
+        self.needs.iter().cloned().chain(data).collect()
+    }
+}
+
+impl RunSpec {
+    /// What people call it: the program's name.
+    pub(super) fn name(&self) -> String {
+        let program = self.command.first().map_or("", String::as_str);
+        program.rsplit('/').next().unwrap_or(program).to_owned()
+    }
+
+    pub(super) fn fields(&self) -> Vec<String> {
+        let words: Vec<String> = self.command.iter().map(|word| quote(word)).collect();
+        let mut fields = vec![format!("run = [{}]", words.join(", "))];
+        fields.extend(self.user.iter().map(|user| format!("user = {}", quote(user))));
+        fields.extend(self.group.iter().map(|group| format!("group = {}", quote(group))));
+        fields.extend(self.directory.iter().map(|dir| format!("directory = {}", quote_path(dir))));
+        if !self.env.is_empty() {
+            fields.push(format!("env = {}", table(&self.env)));
+        }
+        if !self.limits.is_empty() {
+            let limits = self.limits.iter().map(|(name, limit)| format!("{name} = {limit}"));
+            fields.push(format!("limits = {{ {} }}", limits.collect::<Vec<_>>().join(", ")));
+        }
+        fields
+    }
+}
+
+impl Ocf {
+    /// As Pacemaker's people write it: `heartbeat:Filesystem`.
+    pub fn title(&self) -> String {
+        format!("{}:{}", self.provider, self.agent)
+    }
+
+    /// The same with its parameters, in a fixed order: what makes it this one and no other.
+    pub(super) fn identity(&self) -> String {
+        let mut params: Vec<String> =
+            self.params.iter().map(|(name, value)| format!(" {name}={value}")).collect();
+        params.sort();
+        self.title() + &params.concat()
+    }
+
+    pub(super) fn fields(&self) -> Vec<String> {
+        let mut fields = vec![format!("ocf = {}", quote(&self.title()))];
+        if !self.params.is_empty() {
+            fields.push(format!("params = {}", table(&self.params)));
+        }
+        if self.promotable {
+            fields.push("promotable = true".to_owned());
+        }
+        fields
+    }
+}
+
+impl Mount {
+    /// Whether it is a disk, which only one node may write to.
+    pub(super) fn is_disk(&self) -> bool {
+        self.device.starts_with("/dev/") || self.device.contains('=')
+    }
+
+    pub(super) fn fields(&self) -> Vec<String> {
+        let mut fields = vec![
+            format!("mount = {}", quote_path(&self.directory)),
+            format!("device = {}", quote(&self.device)),
+        ];
+        fields.extend(self.fs.iter().map(|fs| format!("type = {}", quote(fs))));
+        if !self.options.is_empty() {
+            fields.push(format!("options = {}", quote(&self.options)));
+        }
+        if self.fsck {
+            fields.push("fsck = true".to_owned());
+        }
+        fields
+    }
+}
+
+/// An inline table of texts.
+fn table(entries: &[(String, String)]) -> String {
+    let entry = |(name, value): &(String, String)| format!("{} = {}", quote(name), quote(value));
+    format!("{{ {} }}", entries.iter().map(entry).collect::<Vec<_>>().join(", "))
+}

@@ -1,0 +1,151 @@
+//! The latest reports of the companions, as the engine keeps them.
+use super::facts::Facts;
+use latido_api::companions::{SyncReport, UplinkState, UplinksReport};
+use latido_api::history::Journal;
+use latido_api::protocol::{ControlReply, ControlRequest};
+use latido_api::watched::WatchesReport;
+use latido_config::{FileSync, UPLINK_CONDITION};
+use latido_core::time::Duration;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+
+/// What a companion has told holds for so long: it tells it again all ten seconds.
+const HOLDS: std::time::Duration = std::time::Duration::from_secs(30);
+
+/// What was told last. Shared by the server and whoever reports.
+#[derive(Clone, Debug, Default)]
+pub struct CompanionReports(Arc<Mutex<ReportTable>>);
+
+#[derive(Debug, Default)]
+struct ReportTable {
+    syncs: BTreeMap<String, (SyncReport, Instant)>,
+    uplinks: Option<(UplinksReport, Instant)>,
+    /// The way out that somebody wants to be used.
+    wanted: Option<String>,
+    watches: Option<(WatchesReport, Instant)>,
+    /// How often somebody has said `reload`.
+    reloads: u64,
+    on_record: Option<OnRecord>,
+}
+
+/// What is called with a group's name when its generation record may have changed.
+#[derive(Clone)]
+struct OnRecord(Arc<dyn Fn(&str) + Send + Sync>);
+
+impl std::fmt::Debug for OnRecord {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("OnRecord")
+    }
+}
+
+impl CompanionReports {
+    /// The watched services; `None`: nobody asks them.
+    pub fn watches(&self) -> Option<WatchesReport> {
+        let table = self.lock();
+        let fresh = table.watches.as_ref().filter(|(_, at)| at.elapsed() < HOLDS);
+        fresh.map(|(report, _)| report.clone())
+    }
+
+    /// The companion `monitor` reads its files and its keys again when it hears of it.
+    pub(super) fn count_reload(&self) {
+        self.lock().reloads += 1;
+    }
+
+    /// Has this called, on the server's thread, whenever the companion `sync` speaks of a group.
+    pub(crate) fn on_record(&self, call: impl Fn(&str) + Send + Sync + 'static) {
+        self.lock().on_record = Some(OnRecord(Arc::new(call)));
+    }
+
+    /// The files of each group.
+    pub fn syncs(&self) -> Vec<SyncReport> {
+        let table = self.lock();
+        let fresh = table.syncs.values().filter(|(_, at)| at.elapsed() < HOLDS);
+        fresh.map(|(report, _)| report.clone()).collect()
+    }
+
+    /// The companion `sync` has ended, and its connections with it: what it has said of the other
+    /// nodes does not hold any more.
+    pub(crate) fn forget_sync_peers(&self) {
+        self.lock().syncs.values_mut().for_each(|(report, _)| report.peers.clear());
+    }
+
+    /// The ways out; `None`: nobody asks them.
+    pub fn uplinks(&self) -> Option<UplinksReport> {
+        let table = self.lock();
+        let fresh = table.uplinks.as_ref().filter(|(_, at)| at.elapsed() < HOLDS);
+        fresh.map(|(report, _)| report.clone())
+    }
+
+    /// Whether a companion tells this condition.
+    pub(super) fn has(&self, condition: &str) -> bool {
+        let mut syncs = self.syncs().into_iter().map(|sync| FileSync::condition(&sync.group));
+        let uplinks = || condition == UPLINK_CONDITION && self.uplinks().is_some();
+        syncs.any(|known| known == condition) || uplinks()
+    }
+
+    /// Somebody wants this way out to be used; `None`: the best one. The companion hears it when it
+    /// tells something next.
+    pub(super) fn want_uplink(&self, name: Option<String>) {
+        self.lock().wanted = name;
+    }
+
+    fn lock(&self) -> MutexGuard<'_, ReportTable> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Notes what a companion tells, and the condition that follows from it.
+pub(super) fn tell(
+    request: &ControlRequest,
+    journal: Option<&Journal>,
+    facts: &Facts,
+) -> ControlReply {
+    if let Some(watches) = &request.watches {
+        let mut told = facts.told.lock();
+        told.watches = Some((watches.clone(), Instant::now()));
+        // By these two it knows when to ask for the status, and when to read its files.
+        return ControlReply::done(Some(format!(
+            "{} {}",
+            journal.map_or(0, Journal::last),
+            told.reloads
+        )));
+    }
+    let group = request.sync.as_ref().map(|sync| &sync.group).or(request.name.as_ref());
+    let on_record = facts.told.lock().on_record.clone();
+    if let Some((group, OnRecord(call))) = group.zip(on_record) {
+        call(group);
+    }
+    let lasts = Some(Duration::from_millis(HOLDS.as_millis() as u64));
+    let mut conditions = Vec::new();
+    if let Some(sync) = &request.sync {
+        if !facts.names.groups.contains(&sync.group) {
+            return ControlReply::no(
+                format!("there is no group {}", sync.group),
+                "ask for the settings",
+            );
+        }
+        conditions.push((FileSync::condition(&sync.group), sync.behind.clone()));
+        let told = (sync.clone(), Instant::now());
+        facts.told.lock().syncs.insert(sync.group.clone(), told);
+    }
+    let mut wanted = None;
+    if let Some(uplinks) = &request.uplinks {
+        // Until something has answered, or nothing has for long enough, it is unknown.
+        if uplinks.ways.iter().any(|way| way.state != UplinkState::Unknown) {
+            // Why it is bad: that follows `none` with some delay.
+            conditions.push((UPLINK_CONDITION.to_owned(), request.why.clone()));
+        }
+        let mut told = facts.told.lock();
+        told.uplinks = Some((uplinks.clone(), Instant::now()));
+        wanted = told.wanted.clone();
+    }
+    for (name, bad) in conditions {
+        let why = bad.as_deref().unwrap_or_default();
+        if let Err(why) = facts.conditions.tell(&name, bad.is_some(), why, lasts) {
+            return ControlReply::no(why, "see `latido status`");
+        }
+    }
+    // For the companion `uplink`: the way out that somebody wants.
+    ControlReply::done(wanted)
+}

@@ -1,0 +1,170 @@
+//! From where the frames of a cluster come that has our name and our key: a copied file.
+use super::Snapshot;
+use super::facts::Facts;
+use latido_api::Names;
+use latido_api::states::Mismatch;
+use latido_core::id::NodeId;
+use latido_core::io::{NodeState, Stranger};
+use latido_core::time::{Duration, Instant};
+use latido_node::reachability::Origin;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// A stranger is reported for so long after its last frame. The core takes note of a few of its
+/// frames only, so this is much longer than a heartbeat.
+const STRANGER: Duration = Duration::from_millis(600_000);
+
+/// The sentence about another cluster that was heard lately with our key, or with our name, too.
+pub(super) fn stranger(snapshot: &Snapshot, facts: &Facts) -> Option<String> {
+    let stranger = lately(snapshot).filter(|it| facts.authenticated || it.same_voters)?;
+    let other = &snapshot.status.nodes[stranger.node.index()];
+    let missing = !matches!(other.state, NodeState::Alive | NodeState::Late);
+    let text = if missing && stranger.node != snapshot.status.me && is_copied(snapshot, facts) {
+        other_names(stranger.node, &facts.names)
+    } else {
+        latido_node::logging::other_cluster(stranger, &facts.names)
+    };
+    Some(match facts.copy.words().filter(|_| is_copied(snapshot, facts)) {
+        Some(sender) => format!("{text}. Its frames come from {sender}"),
+        None => text,
+    })
+}
+
+/// Somebody has our cluster's name and our key, and its number is that of a node that we miss.
+/// Mostly it is that node, and its file writes the nodes' names in another way.
+fn other_names(node: NodeId, names: &Names) -> String {
+    let (node, nodes) = (names.node(node), names.nodes.join(", "));
+    format!(
+        "somebody runs with our cluster's name and key, but by a file that calls the nodes \
+         otherwise than this one ({nodes}): most likely {node}, with or without a domain or with \
+         other capitals there. Write the same names into both files, each as `uname -n` prints it \
+         on that node, and start Latido anew where you changed them. Only if it is another cluster \
+         (a copied file): give that one another name in [cluster], and a key of its own"
+    )
+}
+
+/// Whether the stranger that was heard has our cluster's name, too.
+pub(super) fn is_copied(snapshot: &Snapshot, facts: &Facts) -> bool {
+    let ours = latido_config::tag_of(&facts.names.cluster);
+    lately(snapshot).is_some_and(|stranger| stranger.tag == ours)
+}
+
+/// A node that runs sends more often than this.
+const RUNS: Duration = Duration::from_millis(60_000);
+
+/// What keeps a missing node from being heard although it runs: since it was heard last, frames
+/// have come that are its own, or most likely are.
+pub(super) fn refused(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> Option<Mismatch> {
+    let status = &snapshot.status;
+    let there = |node: NodeId| {
+        let state = status.nodes[node.index()].state;
+        node == status.me || matches!(state, NodeState::Alive | NodeState::Late)
+    };
+    if there(node) {
+        return None;
+    }
+    let known = &status.nodes[node.index()];
+    let since =
+        |at: Instant| known.state == NodeState::Unknown || snapshot.at.since(at) < known.silence;
+    let now = |at: Option<Instant>| at.is_some_and(|at| snapshot.at.since(at) < RUNS && since(at));
+    if let Some(stranger) = lately(snapshot).filter(|it| it.node == node && since(it.at)) {
+        if stranger.same_voters {
+            return Some(Mismatch::Cluster);
+        }
+        if is_copied(snapshot, facts) {
+            return Some(Mismatch::Nodes);
+        }
+    }
+    if now(known.unsealed) {
+        return Some(Mismatch::Key);
+    }
+    // If several nodes are missing, it is not known which of them uses our name.
+    let mut others = (0..facts.names.nodes.len()).filter_map(NodeId::new).filter(|it| *it != node);
+    let is_node = node.index() < facts.names.nodes.len();
+    (is_node && now(status.namesake) && others.all(there)).then_some(Mismatch::Name)
+}
+
+fn lately(snapshot: &Snapshot) -> Option<Stranger> {
+    snapshot.status.stranger.filter(|stranger| snapshot.at.since(stranger.at) < STRANGER)
+}
+
+/// The latest sender. The engine notes it, whoever asks for a report reads it.
+#[derive(Clone, Debug, Default)]
+pub struct CopySender(Arc<Mutex<Option<Origin>>>);
+
+impl CopySender {
+    /// A frame came from there. Never waits: another one comes.
+    pub fn note(&self, origin: Origin) {
+        if let Ok(mut known) = self.0.try_lock() {
+            *known = Some(origin);
+        }
+    }
+
+    /// Its address, and the Ethernet address of the machine, as far as they are known.
+    pub(crate) fn words(&self) -> Option<String> {
+        let known = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        known.and_then(latido_node::logging::origin)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_node_with_other_names_is_told_from_a_copied_file() {
+        let names = Names {
+            cluster: "shop".into(),
+            nodes: vec!["alfa".into(), "beta".into()],
+            ..Names::default()
+        };
+        let facts = Facts { names, authenticated: true, ..Facts::default() };
+        let (alfa, beta) = (NodeId::default(), NodeId::new(1).expect("a node"));
+        let mut snapshot = Snapshot::default();
+        snapshot.status.me = alfa;
+        let tag = latido_config::tag_of("shop");
+        let mut stranger = Stranger { node: beta, tag, ..Stranger::default() };
+        snapshot.status.stranger = Some(stranger);
+        let text = |snapshot: &Snapshot| stranger_text(snapshot, &facts);
+        let told = text(&snapshot);
+        assert!(told.contains("most likely beta") && told.contains("alfa, beta"), "{told}");
+        snapshot.status.nodes[1].state = NodeState::Alive;
+        assert!(text(&snapshot).contains("another cluster is on this network"));
+        // With our voters, under another name: the node itself, since it was heard last.
+        stranger.same_voters = true;
+        stranger.at = Instant::from_micros(9_000_000);
+        snapshot.at = Instant::from_micros(10_000_000);
+        snapshot.status.stranger = Some(stranger);
+        snapshot.status.nodes[1].state = NodeState::Left;
+        snapshot.status.nodes[1].silence = Duration::from_millis(5_000);
+        assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Cluster));
+        snapshot.status.nodes[1].silence = Duration::from_millis(500);
+        assert_eq!(refused(beta, &snapshot, &facts), None, "that was before it left");
+        // By a file with other names for the nodes.
+        snapshot.status.nodes[1].silence = Duration::from_millis(5_000);
+        snapshot.status.stranger = Some(Stranger { same_voters: false, ..stranger });
+        assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Nodes));
+    }
+
+    fn stranger_text(snapshot: &Snapshot, facts: &Facts) -> String {
+        stranger(snapshot, facts).expect("it is told")
+    }
+
+    #[test]
+    fn a_node_with_another_key_or_with_our_name_is_not_off() {
+        let names = Names { nodes: vec!["alfa".into(), "beta".into()], ..Names::default() };
+        let facts = Facts { names, ..Facts::default() };
+        let beta = NodeId::new(1).expect("a node");
+        let mut snapshot = Snapshot { at: Instant::from_micros(10_000_000), ..Snapshot::default() };
+        snapshot.status.nodes[1].state = NodeState::Left;
+        snapshot.status.nodes[1].silence = Duration::from_millis(5_000);
+        assert_eq!(refused(beta, &snapshot, &facts), None);
+        // The card of this node was copied for the other one.
+        snapshot.status.namesake = Some(Instant::from_micros(9_000_000));
+        assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Name));
+        snapshot.status.nodes[1].unsealed = Some(Instant::from_micros(9_000_000));
+        assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Key));
+        snapshot.status.namesake = None;
+        snapshot.status.nodes[1].unsealed = Some(Instant::from_micros(4_000_000));
+        assert_eq!(refused(beta, &snapshot, &facts), None, "that was before it left");
+    }
+}

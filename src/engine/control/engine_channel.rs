@@ -1,0 +1,157 @@
+//! Between the engine and the server's thread: three bounded wait-free queues, and a bell each way.
+use heapless::spsc::{Consumer, Producer, Queue};
+use latido_core::io::{Command, Reply, Status};
+use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
+use latido_core::time::Instant;
+use latido_node::link::LinesSeen;
+use rustix::event::{EventfdFlags, eventfd};
+use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// Requests and answers that may be under way at once; more than clients.
+const QUEUE: usize = 32;
+/// Snapshots that may be under way at once.
+const SNAPSHOTS: usize = 3;
+
+/// What the engine knows at one moment.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Snapshot {
+    /// When it was taken.
+    pub at: Instant,
+    /// The core's view.
+    pub status: Status,
+    /// Why each link is down, as the kernel's `errno`; 0: it is not, or nobody knows.
+    pub link_errno: [i32; LINKS_MAX],
+    /// The modem lines of the serial links that have any.
+    pub lines: [Option<LinesSeen>; LINKS_MAX],
+    /// How good each path is.
+    pub quality: latido_node::link_stats::Qualities,
+    /// From where each node's frames come, if any come by UDP.
+    pub sources: [Option<SocketAddr>; VOTERS_MAX],
+}
+
+/// What the server shares with the engine besides the queues.
+#[derive(Debug)]
+pub(super) struct Wakeups {
+    /// Rings the engine.
+    pub(super) engine: OwnedFd,
+    /// Rings the server.
+    pub(super) server: OwnedFd,
+    /// Somebody waits for a snapshot.
+    pub(super) wanted: AtomicBool,
+    /// The engine was told by a signal to read the configuration again.
+    pub(super) reload: AtomicBool,
+    /// Another configuration waits for the next engine.
+    pub(super) restart: AtomicBool,
+    /// The server's thread is to end.
+    pub(super) end: AtomicBool,
+}
+
+pub(super) fn ring(bell: &OwnedFd) {
+    // The descriptor does not block. If its counter is full, the other side has not yet answered an
+    // earlier call, and will wake anyway.
+    let _ = rustix::io::write(bell, &1u64.to_ne_bytes());
+}
+
+pub(super) fn hush(bell: &OwnedFd) {
+    let _ = rustix::io::read(bell, &mut [0u8; 8]);
+}
+
+/// The engine's end. Every call returns at once.
+pub struct EnginePort {
+    commands: Consumer<'static, (u32, Command)>,
+    replies: Producer<'static, (u32, Reply)>,
+    snapshots: Producer<'static, Snapshot>,
+    bells: Arc<Wakeups>,
+}
+
+/// The server's end of the queues.
+pub(super) struct ServerPort {
+    pub(super) commands: Producer<'static, (u32, Command)>,
+    pub(super) replies: Consumer<'static, (u32, Reply)>,
+    pub(super) snapshots: Consumer<'static, Snapshot>,
+    pub(super) bells: Arc<Wakeups>,
+}
+
+pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
+    let flags = EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC;
+    let bells = Arc::new(Wakeups {
+        engine: eventfd(0, flags)?,
+        server: eventfd(0, flags)?,
+        wanted: AtomicBool::new(false),
+        reload: AtomicBool::new(false),
+        restart: AtomicBool::new(false),
+        end: AtomicBool::new(false),
+    });
+    // Leaked on purpose, once for each daemon: both ends live as long as the process.
+    let commands: &'static mut Queue<(u32, Command), QUEUE> = Box::leak(Box::default());
+    let replies: &'static mut Queue<(u32, Reply), QUEUE> = Box::leak(Box::default());
+    let snapshots: &'static mut Queue<Snapshot, SNAPSHOTS> = Box::leak(Box::default());
+    let (commands_in, commands_out) = commands.split();
+    let (replies_in, replies_out) = replies.split();
+    let (snapshots_in, snapshots_out) = snapshots.split();
+    let port = EnginePort {
+        commands: commands_out,
+        replies: replies_in,
+        snapshots: snapshots_in,
+        bells: bells.clone(),
+    };
+    let peer =
+        ServerPort { commands: commands_in, replies: replies_out, snapshots: snapshots_out, bells };
+    Ok((port, peer))
+}
+
+impl AsFd for EnginePort {
+    /// Readable when a command waits or a snapshot is wanted; see [`EnginePort::hush`].
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.bells.engine.as_fd()
+    }
+}
+
+impl EnginePort {
+    /// Makes the descriptor unreadable again; to be called before [`EnginePort::take`].
+    pub fn hush(&self) {
+        hush(&self.bells.engine);
+    }
+
+    /// The next command with its id. `None`: none waits.
+    pub fn take(&mut self) -> Option<(u32, Command)> {
+        self.commands.dequeue()
+    }
+
+    /// Hands the core's reply to whoever gave the command.
+    pub fn answer(&mut self, id: u32, reply: Reply) {
+        // There are fewer clients than places, and each has one command under way.
+        let _ = self.replies.enqueue((id, reply));
+        ring(&self.bells.server);
+    }
+
+    /// Whether the engine is to end, so that the next one takes up another configuration.
+    pub fn restarts(&self) -> bool {
+        self.bells.restart.load(Ordering::Acquire)
+    }
+
+    /// Whether somebody waits for a snapshot.
+    pub fn wanted(&self) -> bool {
+        self.bells.wanted.load(Ordering::Acquire)
+    }
+
+    /// Publishes a snapshot, if one is wanted.
+    pub fn publish(&mut self, snapshot: &Snapshot) {
+        if self.bells.wanted.swap(false, Ordering::AcqRel) {
+            // The queue is full only if the server has not taken the last snapshots yet; those are
+            // recent enough.
+            let _ = self.snapshots.enqueue(*snapshot);
+            ring(&self.bells.server);
+        }
+    }
+
+    /// Has the configuration read again, on the server's thread (after SIGHUP).
+    pub fn ask_reload(&self) {
+        self.bells.reload.store(true, Ordering::Release);
+        ring(&self.bells.server);
+    }
+}

@@ -1,0 +1,95 @@
+//! The socket by which the `fence-peer` handler reaches the daemon, for root alone.
+//!
+//! The handler sends one line, `RESOURCE SECONDS HOST`, where 0 seconds leave the limit to the
+//! daemon. It gets one line: DRBD's exit code, a space, and the reason.
+use latido_api::Level;
+use latido_node::logging::Logger;
+use latido_node::resource::drbd::HANDLER_SOCKET;
+use rustix::fd::{AsFd, BorrowedFd};
+use std::fs;
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Bytes of the longest line.
+const LINE_MAX: u64 = 1024;
+/// The handler sends its line, and takes the answer, within this time.
+const PROMPT: Duration = Duration::from_secs(2);
+/// Calls that are taken in one turn.
+const AT_ONCE: usize = 64;
+
+pub(super) struct HandlerSocket {
+    path: PathBuf,
+    listener: Option<UnixListener>,
+    /// It cannot be opened, and that was logged.
+    failed: bool,
+}
+
+/// A handler that waits.
+#[derive(Debug)]
+pub(super) struct HandlerConn {
+    stream: UnixStream,
+    pub(super) resource: String,
+    pub(super) limit: Option<Duration>,
+    /// DRBD's name of the peer; may be empty.
+    pub(super) peer: String,
+}
+
+impl HandlerSocket {
+    pub(super) fn new(runtime: &Path) -> HandlerSocket {
+        HandlerSocket { path: runtime.join(HANDLER_SOCKET), listener: None, failed: false }
+    }
+
+    pub(super) fn fd(&self) -> Option<BorrowedFd<'_>> {
+        self.listener.as_ref().map(AsFd::as_fd)
+    }
+
+    /// The calls that have come. Opens the socket, at first and when somebody has removed it.
+    pub(super) fn visitors(&mut self, teller: &Logger) -> Vec<HandlerConn> {
+        if self.listener.is_none() || !self.path.exists() {
+            let opened = self.open();
+            if let Err(error) = &opened
+                && !self.failed
+            {
+                let path = self.path.display();
+                let why =
+                    format!("DRBD's fence-peer handler cannot reach the daemon at {path}: {error}");
+                teller.say(Level::Error, why);
+            }
+            (self.failed, self.listener) = (opened.is_err(), opened.ok());
+        }
+        let streams = std::iter::from_fn(|| self.listener.as_ref()?.accept().ok());
+        streams.take(AT_ONCE).filter_map(|(stream, _)| HandlerConn::read(stream)).collect()
+    }
+
+    /// It gets its name only when it is private.
+    fn open(&self) -> io::Result<UnixListener> {
+        let hidden = self.path.with_extension("new");
+        let _ = fs::remove_file(&hidden);
+        let listener = UnixListener::bind(&hidden)?;
+        fs::set_permissions(&hidden, fs::Permissions::from_mode(0o600))?;
+        fs::rename(&hidden, &self.path)?;
+        listener.set_nonblocking(true)?;
+        Ok(listener)
+    }
+}
+
+impl HandlerConn {
+    fn read(stream: UnixStream) -> Option<HandlerConn> {
+        stream.set_read_timeout(Some(PROMPT)).ok()?;
+        stream.set_write_timeout(Some(PROMPT)).ok()?;
+        let mut line = String::new();
+        BufReader::new((&stream).take(LINE_MAX)).read_line(&mut line).ok()?;
+        let mut words = line.split_whitespace().map(|word| word.replace(char::is_control, "?"));
+        let (resource, seconds) = (words.next()?, words.next()?.parse::<u16>().ok()?);
+        let limit = (seconds > 0).then(|| Duration::from_secs(seconds.into()));
+        Some(HandlerConn { stream, resource, limit, peer: words.next().unwrap_or_default() })
+    }
+
+    pub(super) fn answer(mut self, code: u8, text: &str) {
+        // A handler that has gone needs no answer.
+        let _ = self.stream.write_all(format!("{code} {text}\n").as_bytes());
+    }
+}

@@ -1,0 +1,602 @@
+//! The loop itself: wait, read the clock once, drain every link, then let the timers decide.
+mod links;
+mod peer_death;
+mod restart;
+mod timer;
+
+use super::gate::LeaseGate;
+use super::group_ids;
+use super::interfaces::SensorEvent;
+use super::recorder_dumps::DumpSender;
+use super::watchdog::WatchdogFeeder;
+use super::wires::Wires;
+use crate::control::{EnginePort, LinkProblems, Snapshot};
+
+use latido_core::MEMORY_MAX;
+use latido_core::id::{GroupSet, JobId, LinkSet, NodeId};
+use latido_core::io::{Command, Fenced, Input, Output, Watchdog};
+use latido_core::limits::{FRAME_MAX, LINKS_MAX, VOTERS_MAX};
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::FrameBuf;
+use latido_core::witness::power::SwitchRequest;
+use latido_node::fence::{self, Fences, SelfFencer};
+use latido_node::link::{Port, Ports};
+use latido_node::link_stats::StatsRecorder;
+use latido_node::logging::systemd::SdNotify;
+use latido_node::logging::{Notice, NoticeSender};
+use latido_node::reachability::{Diagnoser, GuardFinding, Guards};
+use latido_node::resource::{JobResult, Resources};
+use latido_node::run_dir::{MemoryFile, SharedDeadlines};
+use latido_platform::clock;
+use latido_platform::mailbox::Mailbox;
+use latido_platform::signal::{self, Signals};
+use latido_recorder::RecordedCluster;
+use rustix::event::epoll::{Event, EventData, EventFlags};
+use rustix::fd::{AsFd, OwnedFd};
+use rustix::time::{TimerfdClockId, TimerfdFlags, timerfd_create};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+/// Events taken from the kernel at once: all descriptors there are.
+const EVENTS: usize = 2 * LINKS_MAX + 8;
+/// The id of commands that come from a signal: nobody waits for their reply.
+const NOBODY: u32 = u32::MAX;
+
+/// Tokens of the descriptors in the epoll set; links are `0..LINKS_MAX`.
+const OPENER: u64 = 100;
+const REPORTS: u64 = 101;
+const SENSES: u64 = 102;
+const CONTROL: u64 = 103;
+const SIGNALS: u64 = 104;
+const TIMER: u64 = 105;
+const GUARDIAN: u64 = 106;
+const FENCES: u64 = 107;
+const FINDINGS: u64 = 108;
+const KEYS: u64 = 109;
+
+/// What the loop works with.
+pub(super) struct EngineParts {
+    pub(super) cluster: RecordedCluster,
+    pub(super) groups: usize,
+    /// What this node owns it has for the time of a lease.
+    pub(super) leased: bool,
+    pub(super) interval: Duration,
+    pub(super) dead: Duration,
+    pub(super) resources: Resources,
+    pub(super) ports: Ports,
+    pub(super) reports: Mailbox<JobResult>,
+    pub(super) senses: Mailbox<SensorEvent>,
+    // Before the threads that put into it: none of them may wait for it when they are to end.
+    pub(super) findings: Mailbox<GuardFinding>,
+    pub(super) guards: Guards,
+    pub(super) inquest: Diagnoser,
+    pub(super) recorder: StatsRecorder,
+    pub(super) control: EnginePort,
+    /// What the other nodes tell of their files.
+    pub(super) files: crate::control::OtherFiles,
+    /// Who sends for another cluster of our name.
+    pub(super) copy: crate::control::CopySender,
+    pub(super) troubles: LinkProblems,
+    pub(super) signals: Signals,
+    pub(super) guardian: Option<OwnedFd>,
+    /// Notes that the list of voters is in force.
+    pub(super) voters: std::sync::mpsc::SyncSender<()>,
+    /// Notes the longest leases, and says which order was carried out last.
+    pub(super) leases: super::leases::LeaseWriter,
+    /// Notes what people want beyond a reboot.
+    pub(super) wishes: super::admin_state::AdminStopWriter,
+    pub(super) notify: SdNotify,
+    pub(super) tongue: NoticeSender,
+    pub(super) vouch: SharedDeadlines,
+    pub(super) shared: Arc<[AtomicU64]>,
+    pub(super) gate: LeaseGate,
+    pub(super) fences: Fences,
+    pub(super) fenced: Mailbox<fence::FenceResult>,
+    pub(super) own: Option<SelfFencer>,
+    pub(super) ring: super::keys::KeyInbox,
+    pub(super) watchdog: WatchdogFeeder,
+    /// Writes down what needs explaining.
+    pub(super) flight: DumpSender,
+    pub(super) wires: Wires,
+    /// Has files copied before a switchover.
+    pub(super) copier: std::sync::mpsc::SyncSender<super::file_sync::CopyOrder>,
+    /// Requests about DRBD disks, for their thread.
+    pub(super) disks: super::drbd::SharedDisks,
+}
+
+/// The loop's state.
+pub(super) struct Engine {
+    parts: EngineParts,
+    timer: OwnedFd,
+    /// Links whose interface has a carrier (serial lines always).
+    carrier: LinkSet,
+    link_errno: [i32; LINKS_MAX],
+    /// Serial links whose modem lines say that the other end is gone.
+    lines_down: LinkSet,
+    /// Runs of bytes on each serial link that were no frame, and when the last one came.
+    noise: [(u64, Option<Instant>); LINKS_MAX],
+    /// From where each node's frames came, on each link.
+    sources: [[Option<SocketAddr>; LINKS_MAX]; VOTERS_MAX],
+    frame: Box<FrameBuf>,
+    received: Box<FrameBuf>,
+    remembered: Box<[u8; MEMORY_MAX]>,
+    now: Instant,
+    armed: Instant,
+    next_pet: Instant,
+    /// A fence that nothing here can carry out.
+    unarmed: Option<(NodeId, JobId)>,
+    /// Copies for a switchover that found their queue full.
+    unqueued: [Option<JobId>; latido_core::limits::GROUPS_MAX],
+    /// What a witness is asked.
+    asked: Option<SwitchRequest>,
+    /// The note of the longest leases that is being written.
+    noting: Option<JobId>,
+    /// Another machine runs as a copy (clone) of this node. So this engine has emptied its memory
+    /// file, and writes nothing more to it.
+    forgotten: bool,
+    leave: restart::ExitTimer,
+    exit: Option<u8>,
+}
+
+impl Engine {
+    pub(super) fn new(parts: EngineParts) -> io::Result<Engine> {
+        let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
+        let timer = timerfd_create(TimerfdClockId::Boottime, flags)?;
+        let now = clock::now();
+        let engine = Engine {
+            timer,
+            carrier: LinkSet(u8::MAX),
+            link_errno: [0; LINKS_MAX],
+            lines_down: LinkSet::EMPTY,
+            noise: [(0, None); LINKS_MAX],
+            sources: [[None; LINKS_MAX]; VOTERS_MAX],
+            frame: Box::new([0; FRAME_MAX]),
+            received: Box::new([0; FRAME_MAX]),
+            remembered: Box::new([0; MEMORY_MAX]),
+            now,
+            armed: Instant::NEVER,
+            next_pet: now,
+            unarmed: None,
+            unqueued: [None; latido_core::limits::GROUPS_MAX],
+            asked: None,
+            noting: None,
+            forgotten: false,
+            leave: restart::ExitTimer::default(),
+            exit: None,
+            parts,
+        };
+        let parts = &engine.parts;
+        let descriptors = [
+            (OPENER, parts.ports.opener_fd()),
+            (REPORTS, parts.reports.as_fd()),
+            (SENSES, parts.senses.as_fd()),
+            (FINDINGS, parts.findings.as_fd()),
+            (CONTROL, parts.control.as_fd()),
+            (SIGNALS, parts.signals.as_fd()),
+            (TIMER, engine.timer.as_fd()),
+            (KEYS, parts.ring.as_fd()),
+            (FENCES, parts.fenced.as_fd()),
+        ];
+        for (token, fd) in descriptors {
+            parts.ports.watch(token, fd)?;
+        }
+        if let Some(guardian) = &parts.guardian {
+            parts.ports.watch(GUARDIAN, guardian.as_fd())?;
+        }
+        Ok(engine)
+    }
+
+    /// Ends everything but the gate, which comes last. `orderly`: no other engine follows.
+    pub(super) fn dismiss(mut self, orderly: bool) -> LeaseGate {
+        if orderly {
+            self.parts.fences.finish();
+            self.parts.watchdog.finish(self.parts.cluster.not_stopped().1);
+            self.parts.flight.finish();
+        }
+        self.parts.gate
+    }
+
+    /// Runs until the core says that the end has come; the exit code.
+    pub(super) fn run(&mut self, memory: &mut MemoryFile) -> u8 {
+        let mut events =
+            [Event { flags: EventFlags::empty(), data: EventData::new_u64(0) }; EVENTS];
+        self.now = clock::now();
+        self.inherit_leases();
+        // What was sensed and opened before the loop began belongs before the first frame.
+        self.senses();
+        self.take_opened(memory);
+        self.feed(Input::Tick, memory);
+        // What our predecessor vouched for ends soon.
+        self.vouch();
+        self.parts.notify.ready();
+        loop {
+            self.arm();
+            let count = match self.parts.ports.wait(&mut events[..]) {
+                Ok(count) => count,
+                Err(rustix::io::Errno::INTR) => continue,
+                Err(error) => {
+                    log::error!("the engine cannot wait for events: {error}");
+                    return 1;
+                }
+            };
+            self.now = clock::now();
+            self.note_lateness();
+            let ready = events.get(..count).unwrap_or_default();
+            // Links first: no timer decides before what has arrived is read.
+            let mut read = LinkSet::EMPTY;
+            for link in ready.iter().filter_map(|event| Ports::link_of(event.data.u64())) {
+                self.read_link(link, memory);
+                read.set(link, true);
+            }
+            for event in ready {
+                self.other_ready(event.data.u64(), memory);
+            }
+            self.take_noted(memory);
+            self.ask_witness(memory);
+            self.feed(Input::Tick, memory);
+            // What follows may have been sent after this turn began, and counts from its receipt.
+            self.now = clock::now();
+            for link in self.parts.ports.with_copies(read).iter() {
+                self.read_link(link, memory);
+            }
+            self.vouch();
+            self.publish();
+            self.parts.cluster.keep();
+            if self.exit.is_none() {
+                self.exit = self.leave.exit(self.now);
+                if self.exit.is_some() {
+                    self.vouch_for(self.parts.cluster.succession());
+                }
+            }
+            if let Some(code) = self.exit {
+                return code;
+            }
+        }
+    }
+
+    /// The leases of the engine before this one: what runs under one that has ended since is not
+    /// adopted, and its orderly stop would take too long.
+    fn inherit_leases(&self) {
+        for group in group_ids(self.parts.groups).filter(|_| self.parts.leased) {
+            let end = Instant::from_micros(self.parts.vouch.get(group.index()));
+            if end != Instant::from_micros(0) {
+                let end = self.parts.cluster.must_end(group, end);
+                self.parts.resources.set_lease(group, end);
+            }
+        }
+    }
+
+    fn other_ready(&mut self, token: u64, memory: &mut MemoryFile) {
+        match token {
+            OPENER => self.take_opened(memory),
+            REPORTS => {
+                self.parts.reports.hush();
+                while let Some(JobResult { group, job, outcome }) = self.parts.reports.take() {
+                    // What the job did to the files was told before its end.
+                    self.senses();
+                    self.feed(Input::Report { group, job, outcome }, memory);
+                }
+            }
+            SENSES => self.senses_ready(memory),
+            FINDINGS => self.findings(memory),
+            CONTROL => {
+                self.parts.control.hush();
+                while let Some((id, command)) = self.parts.control.take() {
+                    self.feed(Input::Command { id, command }, memory);
+                }
+                if self.parts.control.restarts() {
+                    self.leave.wish(self.now, self.parts.interval);
+                }
+            }
+            FENCES => self.take_fenced(memory),
+            KEYS => {
+                while let Some(keys) = self.parts.ring.take() {
+                    self.feed(Input::Keys { keys: &keys }, memory);
+                }
+            }
+            SIGNALS => self.signals(memory),
+            // Setting it anew makes it unreadable again: no need to read it.
+            TIMER => self.armed = Instant::default(),
+            GUARDIAN => {
+                self.parts.tongue.tell(self.now, Notice::SupervisorGone);
+                if let Some(guardian) = self.parts.guardian.take() {
+                    self.parts.ports.forget(guardian.as_fd());
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn signals(&mut self, memory: &mut MemoryFile) {
+        while let Some(number) = self.parts.signals.take() {
+            match number {
+                signal::TERMINATE | signal::INTERRUPT => {
+                    self.parts.tongue.tell(self.now, Notice::AskedToEnd);
+                    self.parts.notify.stopping();
+                    let command = Command::Shutdown;
+                    self.feed(Input::Command { id: NOBODY, command }, memory);
+                }
+                signal::HANGUP => self.parts.control.ask_reload(),
+                _ => {}
+            }
+        }
+    }
+
+    fn findings(&mut self, memory: &mut MemoryFile) {
+        self.parts.findings.hush();
+        while let Some(finding) = self.parts.findings.take() {
+            match finding {
+                GuardFinding::Reached(reached) => self.feed(Input::References { reached }, memory),
+                GuardFinding::Apart(reached, of) => self.feed(Input::Apart { reached, of }, memory),
+                GuardFinding::Confirmed(asking, references)
+                    if self.parts.guards.is_present(asking) =>
+                {
+                    self.feed(Input::Confirmed { references }, memory);
+                }
+                GuardFinding::Confirmed(..) => {}
+                GuardFinding::Answered(group) => self.feed(Input::Answered { group }, memory),
+                GuardFinding::Contested(group) => self.feed(Input::Contested { group }, memory),
+            }
+        }
+    }
+
+    fn senses_ready(&mut self, memory: &mut MemoryFile) {
+        self.senses();
+        self.act(memory);
+        self.drop_lost(memory);
+    }
+
+    fn senses(&mut self) {
+        self.parts.senses.hush();
+        while let Some(sense) = self.parts.senses.take() {
+            match sense {
+                SensorEvent::Able(group, able) => {
+                    self.parts.cluster.handle(self.now, Input::Able { group, able });
+                }
+                SensorEvent::Suits(group, suits) => {
+                    self.parts.cluster.handle(self.now, Input::Suits { group, suits });
+                }
+                SensorEvent::Failing(group, failing) => {
+                    self.parts.cluster.handle(self.now, Input::Failing { group, failing });
+                }
+                SensorEvent::Maintained(on) => {
+                    self.parts.cluster.handle(self.now, Input::Maintained { on });
+                }
+                SensorEvent::Carrier(link, carrier) => {
+                    self.carrier.set(link, carrier);
+                    let up = carrier && self.parts.ports.get(link).is_some();
+                    self.parts.cluster.handle(self.now, Input::Link { link, up });
+                }
+                SensorEvent::CarrierLost(link) => {
+                    self.carrier.set(link, false);
+                    self.parts.cluster.handle(self.now, Input::CarrierLost { link });
+                }
+                SensorEvent::Replica(group, replica) => {
+                    self.parts.cluster.handle(self.now, Input::Replica { group, replica });
+                }
+                SensorEvent::Copied(group, job, all) => {
+                    self.parts.cluster.handle(self.now, Input::Copied { group, job, all });
+                }
+                SensorEvent::Beat(node) => {
+                    self.parts.cluster.handle(self.now, Input::Beat { node })
+                }
+                SensorEvent::Disk(step) => {
+                    self.parts.cluster.handle(self.now, Input::Disk { step })
+                }
+                SensorEvent::Gone(link) => self.parts.ports.lose(link, None),
+            }
+        }
+    }
+
+    fn feed(&mut self, input: Input<'_>, memory: &mut MemoryFile) {
+        self.parts.cluster.handle(self.now, input);
+        self.act(memory);
+        if self.parts.ports.has_lost() {
+            self.drop_lost(memory);
+        }
+    }
+
+    /// The note of the longest leases stands on the disk.
+    fn take_noted(&mut self, memory: &mut MemoryFile) {
+        let done = JobId(self.parts.leases.1.load(Ordering::Acquire));
+        if let Some(number) = self.noting.take_if(|number| *number == done) {
+            self.feed(Input::Noted { number }, memory);
+        }
+    }
+
+    /// What a witness is to be asked. A thread that waits for its answer has time until the next
+    /// heartbeat wakes this loop.
+    fn ask_witness(&mut self, memory: &mut MemoryFile) {
+        let request = self.parts.fences.post().wanted();
+        if self.asked != request {
+            self.asked = request;
+            self.feed(Input::Power { request }, memory);
+        }
+    }
+
+    fn take_fenced(&mut self, memory: &mut MemoryFile) {
+        self.parts.fenced.hush();
+        while let Some(fence::FenceResult { node, request, confirmed }) = self.parts.fenced.take() {
+            let outcome = if confirmed { Fenced::Confirmed } else { Fenced::Failed };
+            self.feed(Input::Fenced { node, request, outcome }, memory);
+        }
+    }
+
+    /// Carries out everything that the core says.
+    fn act(&mut self, memory: &mut MemoryFile) {
+        self.drain(memory);
+        while let Some((node, request)) = self.unarmed.take() {
+            let outcome = Fenced::Failed;
+            self.parts.cluster.handle(self.now, Input::Fenced { node, request, outcome });
+            self.drain(memory);
+        }
+        for group in group_ids(self.parts.groups) {
+            if let Some(job) = self.unqueued[group.index()].take() {
+                self.parts.cluster.handle(self.now, Input::Copied { group, job, all: false });
+                self.drain(memory);
+            }
+        }
+    }
+
+    fn drain(&mut self, memory: &mut MemoryFile) {
+        while let Some(output) = self.parts.cluster.poll(&mut self.frame) {
+            match output {
+                Output::Remember if self.forgotten => {}
+                Output::Remember => self.remember(memory),
+                Output::Stop { group, job } => self.parts.resources.stop(group, job),
+                Output::Probe { group, job } => {
+                    // As for a start: what is found vouched for is kept alive from then on.
+                    self.vouch();
+                    self.parts.resources.probe(group, job);
+                }
+                Output::Start { group, job } => {
+                    // Vouched for before the worker looks.
+                    self.vouch();
+                    self.parts.resources.start(group, job);
+                }
+                Output::Copy { group, to, job } => {
+                    if self.parts.copier.try_send((group, to, job)).is_err() {
+                        self.unqueued[group.index()] = Some(job);
+                    }
+                }
+                Output::Transmit { links, len } => self.transmit(links, usize::from(len)),
+                // Full: it is being noted.
+                Output::InForce => drop(self.parts.voters.try_send(())),
+                Output::Note { number } => {
+                    self.noting = Some(number);
+                    let order = super::leases::LeaseWrite::of(&self.parts.cluster, number);
+                    // One at a time: there is room.
+                    let _ = self.parts.leases.0.try_send(order);
+                }
+                Output::Fence { node, request } => {
+                    if !self.parts.fences.fence(node, request) {
+                        self.unarmed = Some((node, request));
+                    }
+                }
+                Output::Power { number, outcome } => {
+                    self.parts.fences.post().answered(number, outcome);
+                }
+                Output::Watchdog(Watchdog::Reset(_)) => {
+                    if let Some(own) = &self.parts.own {
+                        own.reset();
+                    }
+                }
+                Output::Watchdog(Watchdog::Pet) => {
+                    self.parts.watchdog.pet(self.now, &self.parts.notify);
+                }
+                Output::Ask { on, groups, every } => self.parts.guards.ask(on, groups, every),
+                Output::Announce { group } => self.parts.resources.announce(group),
+                Output::Reply { id: NOBODY, reply: _ } => {}
+                Output::Reply { id, reply } => self.parts.control.answer(id, reply),
+                Output::Event(event) => {
+                    self.note_return(event);
+                    self.note_death(event);
+                    if let latido_core::io::Event::HeldBack(
+                        group,
+                        _,
+                        latido_core::io::Doubt::Answers,
+                    ) = event
+                    {
+                        self.parts.guards.held_back(group);
+                    }
+                    self.parts.tongue.tell(self.now, Notice::Core(event));
+                    self.parts.flight.tell(self.now, event);
+                }
+                Output::Restart => {
+                    // The next engine must not take this memory for its own.
+                    let _ = memory.write(&[]);
+                    self.forgotten = true;
+                    self.exit = Some(super::EXIT_AGAIN);
+                }
+                Output::Renew => self.exit = Some(super::EXIT_AGAIN),
+                Output::Exit => self.exit = Some(0),
+            }
+        }
+    }
+
+    /// A way to another node is back: behind it may be clients who still send to whoever owned the
+    /// address before it was cut. What is not owned here is not announced.
+    fn note_return(&self, event: latido_core::io::Event) {
+        use latido_core::io::{Event, LinkState};
+        match event {
+            Event::NodeAlive(node) => {
+                self.parts.resources.set_heard(true);
+                self.parts.inquest.close(node);
+            }
+            Event::NodeDead(..) | Event::NodeDeaf(_) | Event::NodeLeft(_) => {
+                self.parts.resources.set_heard(false);
+            }
+            _ => {}
+        }
+        if matches!(event, Event::NodeAlive(_) | Event::PeerLink(_, _, LinkState::Up)) {
+            group_ids(self.parts.groups).for_each(|group| self.parts.resources.announce(group));
+        }
+    }
+
+    /// Groups that may still run here although this engine is ending: those given to the others
+    /// all the same, and those that are blocked.
+    pub(super) fn not_stopped(&self) -> (GroupSet, GroupSet) {
+        self.parts.cluster.not_stopped()
+    }
+
+    fn remember(&mut self, memory: &mut MemoryFile) {
+        self.parts.wishes.note(self.parts.cluster.wishes());
+        let len = self.parts.cluster.memory(&mut self.remembered[..]);
+        // What does not fit is not written either, and counts for as little.
+        let bytes = len.and_then(|len| self.remembered.get(..len));
+        let written = bytes.map_or(Err(io::ErrorKind::FileTooLarge.into()), |it| memory.write(it));
+        if let Err(error) = written {
+            let errno = error.raw_os_error().unwrap_or(rustix::io::Errno::FBIG.raw_os_error());
+            self.parts.tongue.tell(self.now, Notice::CannotRemember(errno));
+            self.parts.cluster.handle(self.now, Input::NotRemembered);
+        }
+    }
+
+    /// Stores until when each group may run here: for the kernel's gate, for the resources'
+    /// threads, and for the next engine of this boot.
+    fn vouch(&mut self) {
+        self.vouch_for(Duration::ZERO);
+    }
+
+    /// The same, and so much longer.
+    fn vouch_for(&mut self, longer: Duration) {
+        for group in group_ids(self.parts.groups) {
+            let until = self.parts.cluster.vouched_until(group).map(|until| until + longer);
+            self.parts.gate.vouch(group.index(), until);
+            if self.parts.leased && until.is_some() {
+                self.parts.resources.set_lease(group, self.parts.cluster.stopped_until(group));
+            }
+            self.parts.vouch.set(group.index(), until.map_or(0, Instant::micros));
+            if let Some(word) = self.parts.shared.get(group.index()) {
+                let until = until.map(|until| self.parts.gate.renewed_until(until));
+                word.store(until.map_or(0, Instant::micros), Ordering::Release);
+            }
+        }
+    }
+
+    fn publish(&mut self) {
+        self.parts.ring.note(&self.parts.cluster);
+        self.parts.disks.iter().for_each(|disks| disks.show(&self.parts.cluster));
+        if self.parts.wishes.waits {
+            self.parts.wishes.note(self.parts.cluster.wishes());
+        }
+        if self.parts.control.wanted() {
+            let status = self.parts.cluster.status();
+            let lines = self.parts.ports.each(Port::lines);
+            let quality = self.parts.recorder.look(self.now);
+            let link_errno = self.link_errno;
+            let sources = self.sources.map(|links| links.into_iter().flatten().next());
+            let snapshot = Snapshot { at: self.now, status, link_errno, lines, quality, sources };
+            self.parts.control.publish(&snapshot);
+        }
+        if let Some(interval) = self.parts.notify.watchdog_interval()
+            && self.now >= self.next_pet
+            && !self.parts.watchdog.is_manager()
+        {
+            self.next_pet = self.now + latido_config::span(interval).ratio(1, 2);
+            self.parts.notify.watchdog();
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! What the loop does with its links: frames come and go, ports are opened and lost.
+use super::Engine;
+use crate::control::LinkProblem;
+use latido_core::id::{LinkId, LinkSet};
+use latido_core::io::Input;
+use latido_node::link::{LossCause, Received};
+use latido_node::logging::Notice;
+use latido_node::reachability::Origin;
+use latido_node::run_dir::MemoryFile;
+
+/// Frames taken from one link before the others and the timers get their turn.
+const FRAMES_PER_TURN: usize = 64;
+
+impl Engine {
+    /// Gives the core what has come on a link.
+    pub(super) fn read_link(&mut self, link: LinkId, memory: &mut MemoryFile) {
+        for _ in 0..FRAMES_PER_TURN {
+            match self.parts.ports.receive(link, &mut self.received) {
+                Received::Frame(len) => self.take_frame(link, len, memory),
+                Received::Lines(up) => {
+                    self.lines_down.set(link, !up);
+                    let up = up && self.carrier.contains(link);
+                    let lines = if up { Input::Link { link, up } } else { Input::HungUp { link } };
+                    self.parts.cluster.handle(self.now, lines);
+                    self.act(memory);
+                }
+                Received::Nothing | Received::Lost(_) => break,
+            }
+        }
+        self.note_noise(link);
+        self.drop_lost(memory);
+    }
+
+    fn take_frame(&mut self, link: LinkId, len: usize, memory: &mut MemoryFile) {
+        let Some(bytes) = self.received.get(..len) else { return };
+        let port = self.parts.ports.get(link);
+        let address = port.and_then(|port| port.source());
+        let origin = Origin { address, mac: port.and_then(|port| port.source_mac()) };
+        self.parts.cluster.handle(self.now, Input::Frame { link, bytes });
+        if let Some(heard) = self.parts.cluster.received() {
+            self.sources[heard.node.index()][link.index()] = address;
+            self.parts.recorder.heard(self.now, &heard);
+            self.parts.guards.heard(self.now, link, origin, true);
+        } else if self.parts.cluster.is_worthless(link) {
+            self.parts.guards.heard(self.now, link, origin, false);
+        }
+        if self.parts.cluster.is_copy() {
+            self.parts.copy.note(origin);
+            self.parts.tongue.tell(self.now, Notice::CopyFrom(link, origin));
+        }
+        if let Some((node, piece)) = self.parts.cluster.piece() {
+            self.parts.files.put(node, piece);
+        }
+        self.act(memory);
+    }
+
+    pub(super) fn take_opened(&mut self, memory: &mut MemoryFile) {
+        while let Some((link, opened)) = self.parts.ports.take_opened() {
+            match opened {
+                Ok(()) => {
+                    self.link_errno[link.index()] = 0;
+                    self.parts.troubles.note(link, None);
+                    let up = self.carrier.contains(link);
+                    self.feed(Input::Link { link, up }, memory);
+                }
+                Err(error) => {
+                    let trouble = LinkProblem { why: error.why, cure: error.cure };
+                    self.parts.troubles.note(link, Some(trouble));
+                }
+            }
+        }
+    }
+
+    /// Sends the frame that the core has just built.
+    pub(super) fn transmit(&mut self, links: LinkSet, len: usize) {
+        self.parts.wires.beat();
+        self.leave.sent = self.now;
+        if let Some(frame) = self.frame.get(..len) {
+            self.parts.ports.send(links, frame);
+        }
+    }
+
+    /// Closes links that were lost; they are opened again.
+    pub(super) fn drop_lost(&mut self, memory: &mut MemoryFile) {
+        while let Some((link, loss)) = self.parts.ports.drop_lost() {
+            if let Some(loss) = loss {
+                self.link_errno[link.index()] = errno(loss);
+                self.parts.tongue.tell(self.now, Notice::LinkTrouble(link, errno(loss)));
+            }
+            self.feed(Input::Link { link, up: false }, memory);
+        }
+    }
+}
+
+/// The kernel's number for why a link was lost.
+fn errno(loss: LossCause) -> i32 {
+    match loss {
+        LossCause::Interface => rustix::io::Errno::NODEV.raw_os_error(),
+        LossCause::HangUp => rustix::io::Errno::NXIO.raw_os_error(),
+        LossCause::Failed(error) => error.raw_os_error(),
+    }
+}

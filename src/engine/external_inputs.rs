@@ -1,0 +1,108 @@
+//! Brings to the core and to the workers what is told of this node from outside: carriers,
+//! conditions, maintenance. All of it goes the same way: how well this node could serve a group.
+use super::drbd;
+use super::interfaces::SensorEvent;
+use super::startup::Startup;
+use crate::control::Conditions;
+use crate::control::facts::Facts;
+use crate::supervisor;
+use latido_config::{Durability, NodeConfig, replace_file};
+use latido_core::id::GroupId;
+use latido_node::resource::Orders;
+use latido_platform::mailbox::Sender;
+use latido_platform::{clock, thread};
+use std::io;
+use std::path::Path;
+
+/// What was told, in the runtime directory: it holds for the next engine, too.
+const FILE: &str = "conditions";
+const STACK: usize = 128 << 10;
+/// What `[health]` finds is a condition that every group needs.
+pub(super) const HEALTH: &str = "health";
+
+impl Startup<'_> {
+    /// Reads what an earlier engine was told, and starts to pass on what is told from now on;
+    /// before the first group is claimed, how its data is.
+    ///
+    /// # Errors
+    /// No thread is to be had.
+    pub(super) fn told(
+        &self,
+        facts: &Facts,
+        sender: Sender<SensorEvent>,
+    ) -> io::Result<drbd::SharedDisks> {
+        let (config, runtime, conditions) = (self.config, self.runtime.path(), &facts.conditions);
+        if let Ok(saved) = std::fs::read(runtime.join(FILE)) {
+            conditions.recall(&saved);
+        }
+        let first = !supervisor::is_started_again();
+        let people = (self.teller, &self.defects);
+        let disks = drbd::start((config, self.me), runtime, (conditions, &sender), people, first)?;
+        if first {
+            super::file_sync::recall(config, (&self.options.state_dir, self.me), conditions);
+        }
+        let orders = facts.orders.clone().ok_or(io::ErrorKind::NotConnected)?;
+        start(config, runtime, conditions, orders, sender).map(|()| disks)
+    }
+}
+
+fn start(
+    config: &NodeConfig,
+    runtime: &Path,
+    conditions: &Conditions,
+    orders: Orders,
+    sender: Sender<SensorEvent>,
+) -> io::Result<()> {
+    super::roles::watch(config, runtime, orders.clone())?;
+    let file = runtime.join(FILE);
+    let needs = |group: &latido_config::GroupConfig| {
+        let always = [HEALTH, super::programs::FAILFAST].map(str::to_owned);
+        group.conditions().into_iter().chain(always).collect()
+    };
+    let needs: Vec<Vec<String>> = config.groups.iter().map(needs).collect();
+    let conditions = conditions.clone();
+    let mut told = (vec![true; needs.len()], false);
+    // Before the first group is claimed.
+    pass_on(&conditions, &needs, &orders, &sender, &mut told);
+    thread::start("conditions", STACK, move || {
+        let mut seen = 0;
+        loop {
+            seen = conditions.wait(seen);
+            if !pass_on(&conditions, &needs, &orders, &sender, &mut told) {
+                return;
+            }
+            if let Err(error) = replace_file(&file, &conditions.save(), 0o600, Durability::Process)
+            {
+                log::warn!(
+                    "{}: {error}: conditions are forgotten when Latido starts anew",
+                    file.display()
+                );
+            }
+        }
+    })?;
+    Ok(())
+}
+
+/// Tells what has changed. False: the engine has ended.
+fn pass_on(
+    conditions: &Conditions,
+    needs: &[Vec<String>],
+    orders: &Orders,
+    sender: &Sender<SensorEvent>,
+    (suited, maintained): &mut (Vec<bool>, bool),
+) -> bool {
+    let now = conditions.maintained(clock::now()).is_some();
+    if std::mem::replace(maintained, now) != now {
+        orders.maintain(now);
+        if !sender.put(SensorEvent::Maintained(now)) {
+            return false;
+        }
+    }
+    for ((id, needs), told) in GroupId::all().zip(needs).zip(suited) {
+        let suits = conditions.suit(needs);
+        if std::mem::replace(told, suits) != suits && !sender.put(SensorEvent::Suits(id, suits)) {
+            return false;
+        }
+    }
+    true
+}

@@ -1,0 +1,280 @@
+//! The engine's side of `[[sync]]`: the settings of the companion `sync`, the generation records
+//! that the core is told, and how starts, stops and switchovers wait for the companion.
+use super::interfaces::SensorEvent;
+use super::last_good;
+use crate::control::{CompanionReports, Conditions};
+use latido_api::replica::{FileTime, RecordFile, ReplicaRecord};
+use latido_api::{ControlReply, SyncSettings};
+use latido_config::{
+    ConfigSource, Durability, FileSync, NodeConfig, SYNC_DOOR, replace_file, sync_key,
+};
+use latido_core::id::{GroupId, JobId, NodeId};
+use latido_node::resource::{DataPhase, Resources};
+use latido_node::run_dir::{RuntimeDir, uncopied_file};
+use latido_platform::mailbox::Sender;
+use latido_platform::thread::{self, lock};
+use std::io::{self, BufRead, BufReader, Write};
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+/// Between two looks whether there is something else to do.
+const LOOK: Duration = Duration::from_millis(20);
+/// A disk that hangs delays the daemon's start, or a group's, by no more than this.
+const DISK: Duration = Duration::from_secs(2);
+/// Files are copied for a switchover as long as that makes progress, up to this.
+const COPYING: Duration = Duration::from_secs(86_400);
+const STACK: usize = 256 << 10;
+
+/// What the core asks for before a switchover: the group, the next owner, and the job's number.
+pub(super) type CopyOrder = (GroupId, NodeId, JobId);
+
+/// Where the companion `sync` keeps what must outlive a reboot.
+fn place(state_dir: &Path, config: &NodeConfig, me: usize) -> PathBuf {
+    let node = config.nodes.get(me).map_or("", String::as_str);
+    state_dir.join(format!("sync-{}-{node}", config.cluster.replace('/', "_")))
+}
+
+/// The nodes that may own a group.
+fn members(config: &NodeConfig, group: &str) -> Vec<String> {
+    let group = config.groups.iter().find(|known| known.name == group);
+    let prefer = group.into_iter().flat_map(|group| &group.prefer);
+    prefer.filter_map(|node| config.nodes.get(*node).cloned()).collect()
+}
+
+/// After a start of this machine: files that are copies of another node's make this node a poor
+/// place for their group. That decides where the other node's release has no generation records.
+pub(super) fn recall(
+    config: &NodeConfig,
+    (state_dir, me): (&Path, usize),
+    conditions: &Conditions,
+) {
+    for group in config.syncs.iter().map(|sync| &sync.group) {
+        let file = FileSync::copies(&place(state_dir, config, me), group);
+        if let Ok(copies) = std::fs::read_to_string(file) {
+            let why = format!("{copies}, and were not compared since the start");
+            // Its name is good, and there are not that many.
+            let _ = conditions.tell(&FileSync::condition(group), true, &why, None);
+        }
+    }
+}
+
+/// What the control socket's thread asks when the companion `sync` does.
+pub(super) fn sync_hook(
+    (source, state_dir): (ConfigSource, PathBuf),
+    me: usize,
+    runtime: RuntimeDir,
+) -> Box<dyn FnMut() -> Result<SyncSettings, ControlReply> + Send> {
+    Box::new(move || {
+        let config = in_force(&source, &runtime)?;
+        let node = config.nodes.get(me).cloned().unwrap_or_default();
+        let mut keys = config.keys.derived(sync_key);
+        keys.retain(|_| config.keys.authenticated);
+        Ok(SyncSettings {
+            ok: true,
+            cluster: config.cluster.clone(),
+            members: config.syncs.iter().map(|sync| members(&config, &sync.group)).collect(),
+            place: place(&state_dir, &config, me),
+            runtime: runtime.path().to_owned(),
+            nodes: config.nodes.clone(),
+            syncs: config.syncs.clone(),
+            keys,
+            node,
+        })
+    })
+}
+
+/// The configuration that is in force.
+pub(super) fn in_force(
+    source: &ConfigSource,
+    runtime: &RuntimeDir,
+) -> Result<NodeConfig, ControlReply> {
+    let none = || ControlReply::no("no copy of the configuration is left", "start Latido anew");
+    last_good::recall(source, runtime).ok_or_else(none)
+}
+
+/// This node's copies of the groups' files.
+pub(super) struct LocalCopies {
+    groups: Vec<LocalCopy>,
+    nodes: Vec<String>,
+    runtime: PathBuf,
+    conditions: Conditions,
+    /// Locked while a record is read and told: an older one must not overtake a newer one.
+    senses: Mutex<Sender<SensorEvent>>,
+}
+
+/// One of them.
+struct LocalCopy {
+    id: GroupId,
+    name: String,
+    record: Arc<RecordFile>,
+}
+
+impl LocalCopies {
+    /// Reads the records and tells the core. `first`: the daemon has just started, so anything may
+    /// have happened to the files.
+    pub(super) fn load(
+        (config, me): (&NodeConfig, usize),
+        (state_dir, runtime): (&Path, &Path),
+        (senses, conditions): (Sender<SensorEvent>, Conditions),
+        first: bool,
+    ) -> Arc<LocalCopies> {
+        let (place, mut groups) = (place(state_dir, config, me), Vec::new());
+        for (id, group) in GroupId::all().zip(&config.groups) {
+            let sync = config.syncs.iter().find(|sync| sync.group == group.name);
+            let Some(sync) = sync.filter(|_| group.prefer.contains(&me)) else { continue };
+            let record = Arc::new(RecordFile::new(sync, &place, runtime));
+            let mut others = members(config, &sync.group);
+            others.retain(|node| *node != config.nodes[me]);
+            if first || !record.refresh() {
+                record.load(&others);
+                let file = record.clone();
+                within(DISK, move || file.verify());
+            }
+            groups.push(LocalCopy { id, name: sync.group.clone(), record });
+        }
+        let (nodes, runtime) = (config.nodes.clone(), runtime.to_owned());
+        let copies = Arc::new(LocalCopies {
+            groups,
+            nodes,
+            runtime,
+            conditions,
+            senses: Mutex::new(senses),
+        });
+        copies.groups.iter().for_each(|group| copies.tell(&group.name));
+        copies
+    }
+
+    /// Tells the core the record of a group as it is now.
+    fn tell(&self, group: &str) {
+        if let Some(LocalCopy { id, record, .. }) = self.of(group) {
+            let senses = lock(&self.senses);
+            record.refresh();
+            senses.put(SensorEvent::Replica(*id, record.with(ReplicaRecord::replica)));
+        }
+    }
+
+    /// Has the workers wait for the companion when one of these groups starts or was stopped.
+    pub(super) fn join(self: &Arc<Self>, resources: &Resources) {
+        if self.groups.is_empty() {
+            return;
+        }
+        let copies = self.clone();
+        resources.tell_carrier(move |group, moment, limit, given_up| {
+            let Some(copied) = copies.of(group) else { return };
+            match moment {
+                DataPhase::Begins => copies.begins(copied, limit, given_up),
+                DataPhase::Ended => copies.ended(copied, limit, given_up),
+            }
+            copies.tell(group);
+        });
+    }
+
+    /// Tells the core of each change that the companion reports, and starts the thread that has
+    /// files copied before a switchover; where the core's orders go.
+    ///
+    /// # Errors
+    /// The thread cannot be started.
+    pub(super) fn follow(
+        self: &Arc<Self>,
+        told: &CompanionReports,
+    ) -> io::Result<SyncSender<CopyOrder>> {
+        let (orders, waiting) = sync_channel::<CopyOrder>(2 * self.groups.len());
+        if self.groups.is_empty() {
+            return Ok(orders);
+        }
+        let copies = self.clone();
+        told.on_record(move |group| copies.tell(group));
+        let copies = self.clone();
+        thread::start("switchover", STACK, move || {
+            for order @ (group, _, job) in waiting {
+                let own = copies.clone();
+                if thread::start("copy-first", STACK, move || own.copy_first(order)).is_err() {
+                    lock(&copies.senses).put(SensorEvent::Copied(group, job, false));
+                }
+            }
+        })?;
+        Ok(orders)
+    }
+
+    fn of(&self, group: &str) -> Option<&LocalCopy> {
+        self.groups.iter().find(|copied| copied.name == group)
+    }
+
+    fn copy_first(&self, (id, to, job): CopyOrder) {
+        let Some(copied) = self.groups.iter().find(|copied| copied.id == id) else { return };
+        let (group, node) = (&copied.name, self.nodes.get(to.index()).map_or("", String::as_str));
+        let done = self.ask(&format!("copy {node} {group}"), COPYING, &|| false).flatten();
+        if let Err(why) = &done {
+            log::warn!(target: "sync", "{group}: its files: {why}");
+        }
+        lock(&self.senses).put(SensorEvent::Copied(id, job, done.is_ok()));
+    }
+
+    fn begins(&self, copied: &LocalCopy, limit: Duration, given_up: &dyn Fn() -> bool) {
+        let _ = std::fs::remove_file(uncopied_file(&self.runtime, &copied.name));
+        // The owner's files lag behind nobody's, and the companion may not have started yet.
+        let _ = self.conditions.tell(&FileSync::condition(&copied.name), false, "", None);
+        let line = format!("begins {} {}", limit.as_millis(), copied.name);
+        if self.ask(&line, limit, given_up).is_err() {
+            // Without the companion nothing of another node is written here, either.
+            let record = copied.record.clone();
+            within(DISK, move || _ = record.update(|it| it.serve(FileTime::now())));
+        }
+    }
+
+    fn ended(&self, copied: &LocalCopy, limit: Duration, given_up: &dyn Fn() -> bool) {
+        let line = format!("ended {} {}", limit.as_millis(), copied.name);
+        // The companion keeps to the limit itself, and then says what is missing. If it does not
+        // answer, the record goes on saying that this node wrote last.
+        if let Err(why) = self.ask(&line, limit + DISK, given_up).flatten() {
+            let group = &copied.name;
+            log::warn!(target: "sync", "{group}: its files: {why}");
+            let file = uncopied_file(&self.runtime, group);
+            let _ = replace_file(&file, why.as_bytes(), 0o644, Durability::Process);
+        }
+    }
+
+    /// Sends a line to the companion and waits for its answer: one line, empty if all is well. The
+    /// outer error: there is no answer.
+    fn ask(
+        &self,
+        line: &str,
+        limit: Duration,
+        given_up: &dyn Fn() -> bool,
+    ) -> Result<Result<(), String>, String> {
+        let say = |error: io::Error| format!("the companion `sync` does not answer: {error}");
+        let end = Instant::now() + limit;
+        let mut stream = UnixStream::connect(self.runtime.join(SYNC_DOOR)).map_err(say)?;
+        stream.set_read_timeout(Some(LOOK)).map_err(say)?;
+        stream.set_write_timeout(Some(LOOK)).map_err(say)?;
+        writeln!(stream, "{line}").map_err(say)?;
+        let (mut answers, mut answer) = (BufReader::new(stream), String::new());
+        loop {
+            match answers.read_line(&mut answer) {
+                Ok(0) => return Err("the companion `sync` has ended".to_owned()),
+                Ok(_) if answer.trim().is_empty() => return Ok(Ok(())),
+                Ok(_) => return Ok(Err(answer.trim().to_owned())),
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
+                Err(error) => return Err(say(error)),
+            }
+            if given_up() || Instant::now() >= end {
+                return Err("not everything was copied in time".to_owned());
+            }
+        }
+    }
+}
+
+/// Does something that may wait for a disk, and waits for it at most so long.
+fn within(limit: Duration, work: impl FnOnce() + Send + 'static) {
+    let (done, ended) = sync_channel(1);
+    let started = thread::start("record", STACK, move || {
+        work();
+        let _ = done.send(());
+    });
+    if started.is_ok() {
+        let _ = ended.recv_timeout(limit);
+    }
+}

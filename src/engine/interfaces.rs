@@ -1,0 +1,224 @@
+//! Watches the interfaces: which links have a carrier, and which groups this node could serve.
+//!
+//! This is a thread of its own, because the kernel may take a while to answer. The engine is told
+//! only what has changed.
+use latido_config::{AddressConfig, NodeConfig, ResourceSpec};
+use latido_core::id::{GroupId, JobId, LinkId, NodeId};
+use latido_core::replica::Replica;
+use latido_core::time::Duration;
+use latido_platform::mailbox::Sender;
+use latido_platform::netlink::{NetChange, NetlinkMonitor, NetlinkSocket};
+use latido_platform::thread;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use std::io;
+
+/// How long to wait before the interfaces are listed again when that has failed.
+const AGAIN: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
+
+/// What changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SensorEvent {
+    /// The interface of a link has a carrier, or has none.
+    Carrier(LinkId, bool),
+    /// The same of a link that is a cable from machine to machine, while its interface is switched
+    /// on: the other end has no power, or the cable is unplugged.
+    CarrierLost(LinkId),
+    /// The interface of a link was removed: its socket is bound to nothing.
+    Gone(LinkId),
+    /// Something about a DRBD resource and a peer.
+    Disk(latido_core::outdating::Step),
+    /// The heartbeat wire of a node changed.
+    Beat(NodeId),
+    /// The clients of a group can be served through its addresses' interfaces, or not.
+    Able(GroupId, bool),
+    /// The conditions that a group needs are good here, or one is not.
+    Suits(GroupId, bool),
+    /// A resource of a group fails again and again, or does not any more.
+    Failing(GroupId, Option<Duration>),
+    /// People are at work on this machine, or are done.
+    Maintained(bool),
+    /// This node's copy of a group's files.
+    Replica(GroupId, Replica),
+    /// The files of a group were copied for a switchover, or could not be.
+    Copied(GroupId, JobId, bool),
+}
+
+/// The addresses of a group, and whether its clients could be served through them when the engine
+/// was last told. An address that names no interface stands with the one that was found for it.
+type ServedAddresses = (Vec<(AddressConfig, Option<u32>)>, bool);
+
+/// A link that is on a network interface.
+struct WatchedLink {
+    interface: String,
+    /// It is a cable from machine to machine.
+    direct: bool,
+    /// Whether it had a carrier when that was last told.
+    carrier: bool,
+}
+
+struct CarrierWatcher {
+    /// Each link; `None`: a serial line.
+    links: Vec<Option<WatchedLink>>,
+    groups: Vec<ServedAddresses>,
+    netlink: NetlinkSocket,
+    /// The interfaces could not be listed; that has to be tried again.
+    failed: bool,
+    sender: Sender<SensorEvent>,
+}
+
+/// Starts watching. Everything counts as connected until the first report says otherwise; that
+/// report is made before this returns.
+///
+/// # Errors
+/// No netlink socket or no thread is to be had.
+pub(super) fn watch(config: &NodeConfig, sender: Sender<SensorEvent>) -> io::Result<()> {
+    let watched = |link: &latido_config::Link| {
+        let interface = link.medium.interface()?.to_owned();
+        Some(WatchedLink { interface, direct: link.direct, carrier: true })
+    };
+    let mut watch = CarrierWatcher {
+        links: config.links.iter().map(watched).collect(),
+        groups: config.groups.iter().map(|group| (addresses(group), true)).collect(),
+        netlink: NetlinkSocket::open()?,
+        failed: false,
+        sender,
+    };
+    // Changes of addresses matter only where an interface is found by its route. The lifetime of
+    // our own addresses changes several times a second, and would wake this thread each time.
+    let mut monitor =
+        if watch.needs_routes() { NetlinkMonitor::open()? } else { NetlinkMonitor::links_only()? };
+    watch.look();
+    thread::start("senses", 128 << 10, move || {
+        loop {
+            let mut fds = [PollFd::from_borrowed_fd(monitor.fd(), PollFlags::IN)];
+            let again = watch.failed.then_some(&AGAIN);
+            if poll(&mut fds, again).is_err_and(|error| error != rustix::io::Errno::INTR) {
+                log::error!("interfaces are no longer watched: poll failed");
+                return;
+            }
+            let mut changed = watch.failed;
+            while let Some(change) = monitor.next() {
+                match change {
+                    NetChange::Link { name, gone: true, .. } => {
+                        watch.gone(name.as_str());
+                        changed = true;
+                    }
+                    NetChange::Link { .. } | NetChange::Overrun => changed = true,
+                    // An address may bring the route by which an interface is found.
+                    NetChange::Address { .. } => changed = true,
+                }
+            }
+            if changed && !watch.look() {
+                return;
+            }
+        }
+    })?;
+    Ok(())
+}
+
+fn addresses(group: &latido_config::GroupConfig) -> Vec<(AddressConfig, Option<u32>)> {
+    let address = |resource: &latido_config::Resource| match &resource.kind {
+        ResourceSpec::Address(address) => Some((address.clone(), None)),
+        _ => None,
+    };
+    group.resources.iter().filter_map(address).collect()
+}
+
+impl CarrierWatcher {
+    /// Tells the engine that the interface `name` was removed.
+    fn gone(&mut self, name: &str) {
+        for (index, link) in self.links.iter().enumerate() {
+            if let (Some(link), Some(id)) = (link, LinkId::new(index))
+                && link.interface == name
+            {
+                self.sender.put(SensorEvent::Gone(id));
+            }
+        }
+    }
+
+    /// Whether an address names no interface, so that the route to it decides.
+    fn needs_routes(&self) -> bool {
+        let mut addresses = self.groups.iter().flat_map(|group| &group.0);
+        addresses.any(|(address, _)| address.interface.is_none())
+    }
+
+    /// Lists the interfaces and tells the engine what has changed. False: the engine has ended.
+    fn look(&mut self) -> bool {
+        let known = match self.netlink.links() {
+            Ok(known) => known,
+            Err(error) => {
+                log::warn!("cannot list the interfaces: {error}; trying again");
+                self.failed = true;
+                return true;
+            }
+        };
+        self.failed = false;
+        let carrier = |name: &str| known.iter().any(|link| link.name == name && link.carrier);
+        for (index, link) in self.links.iter_mut().enumerate() {
+            let (Some(link), Some(id)) = (link, LinkId::new(index)) else { continue };
+            let now = carrier(&link.interface);
+            if std::mem::replace(&mut link.carrier, now) == now {
+                continue;
+            }
+            // Who switches an interface off by hand, or takes it out, says nothing of the peer.
+            let on = known.iter().any(|known| known.name == link.interface && known.up);
+            let lost = !now && link.direct && on;
+            let sense =
+                if lost { SensorEvent::CarrierLost(id) } else { SensorEvent::Carrier(id, now) };
+            if !self.sender.put(sense) {
+                return false;
+            }
+        }
+        for (index, (addresses, told)) in self.groups.iter_mut().enumerate() {
+            let Some(id) = GroupId::new(index) else { continue };
+            let netlink = &mut self.netlink;
+            let mut reached =
+                |(address, found): &mut (AddressConfig, Option<u32>)| match &address.interface {
+                    Some(name) => carrier(name),
+                    None => {
+                        *found = interface_towards(netlink, address, *found);
+                        known.iter().any(|link| Some(link.index) == *found && link.carrier)
+                    }
+                };
+            // Of ways out one is enough, and none if clients come in elsewhere: whether any leads
+            // out is a condition.
+            let (mut all, mut any) = (true, addresses.is_empty());
+            for place in addresses.iter_mut() {
+                let now = reached(place);
+                all &= now || place.0.spare;
+                any |= now;
+            }
+            let now = all && any;
+            if std::mem::replace(told, now) != now && !self.sender.put(SensorEvent::Able(id, now)) {
+                return false;
+            }
+        }
+        true
+    }
+}
+
+/// The interface to which the route to an address leads; `before`: what was found last time.
+fn interface_towards(
+    netlink: &mut NetlinkSocket,
+    address: &AddressConfig,
+    before: Option<u32>,
+) -> Option<u32> {
+    match netlink.route_to(address.address, None) {
+        // While this machine has the address itself, the route to it is local and says nothing.
+        // Then what was found before counts. An engine that was started again has found nothing
+        // yet: it takes the interface that has the address.
+        Ok(Some(route)) if route.local => before.or_else(|| interface_with(netlink, address)),
+        Ok(route) => route.map(|route| route.index),
+        Err(error) => {
+            log::warn!("cannot look up the way to {}: {error}", address.address);
+            before
+        }
+    }
+}
+
+/// The interface that has the address as a group's.
+fn interface_with(netlink: &mut NetlinkSocket, address: &AddressConfig) -> Option<u32> {
+    let all = netlink.addresses().unwrap_or_default();
+    let mut here = all.iter().filter(|place| place.address == address.address);
+    here.find(|place| !place.is_the_machines()).map(|place| place.index)
+}

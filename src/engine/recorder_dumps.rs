@@ -1,0 +1,316 @@
+//! Writes the flight recorder's tape to a file after something that people will ask about:
+//! `latido explain` reads it.
+//!
+//! What belongs together is one file. It is written a moment after the first event, so that what
+//! followed is in it, and again when more follows.
+use latido_api::{Level, Names};
+use latido_config::{Durability, NodeConfig, replace_file};
+use latido_core::io::{Event, Reason as ClaimReason, StopReason, Subject};
+use latido_core::time::{Duration, Instant};
+use latido_node::logging::{self, Logger};
+use latido_platform::{clock, thread};
+use latido_recorder::{Dump, DumpHeader, DumpReason, RecordedCluster, Tape, records};
+use std::io;
+use std::mem::{Discriminant, discriminant};
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::time::SystemTime;
+
+/// Reading frames takes some room, and all of it is locked into memory.
+const STACK: usize = 256 << 10;
+/// Events that may wait: those of all groups at once.
+const WAITING: usize = 128;
+/// So many seconds after an event its record is written. When more follows it is written again, and
+/// each time it takes longer until then: a flash card wears out.
+const AFTER_S: [u64; 4] = [1, 4, 16, 30];
+/// What happens so soon after the first event belongs to the same record.
+const TOGETHER: Duration = Duration::from_millis(60_000);
+/// What happens again and again is recorded anew only after such a pause.
+const REPEATED: Duration = Duration::from_millis(3_600_000);
+/// So often it is recorded before that: what is tried again by itself, and everything else.
+const FIRST: [u32; 2] = [1, 4];
+/// At an orderly end a record that is not written yet is waited for so long.
+const LAST: std::time::Duration = std::time::Duration::from_secs(2);
+/// So many records are kept.
+const KEPT: usize = 16;
+
+/// The engine's end: tells what has happened, without waiting.
+pub(super) struct DumpSender {
+    events: SyncSender<(Instant, Event)>,
+    ended: Receiver<()>,
+}
+
+/// What an event means for the records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum DumpTrigger {
+    /// People will ask why.
+    Asked,
+    /// The same, but it may come again and again.
+    Repeated,
+    /// This machine is about to be reset.
+    Last,
+    /// It shows how something ended that is recorded already.
+    Sequel,
+}
+
+impl DumpSender {
+    /// Has what led to `event` written down, if it is worth it.
+    pub(super) fn tell(&self, now: Instant, event: Event) {
+        if weight(event).is_some() {
+            // Full: a record is about to be written, and has this event in it.
+            let _ = self.events.try_send((now, event));
+        }
+    }
+
+    /// Waits until all is written.
+    pub(super) fn finish(self) {
+        drop(self.events);
+        let _ = self.ended.recv_timeout(LAST);
+    }
+}
+
+fn weight(event: Event) -> Option<DumpTrigger> {
+    match event {
+        Event::Claim(_, _, ClaimReason::OwnerDead(_))
+        | Event::Stopping(_, StopReason::LeaseOver)
+        | Event::Rival(..) => Some(DumpTrigger::Asked),
+        Event::HeldBack(..)
+        | Event::NobodyAble(_)
+        | Event::StartFailed(_)
+        | Event::StopFailed(..)
+        | Event::FenceFailed(_)
+        | Event::FenceUnseen(_) => Some(DumpTrigger::Repeated),
+        Event::Reset(_) => Some(DumpTrigger::Last),
+        Event::Running(..)
+        | Event::Released(_)
+        | Event::ClaimWithdrawn(_)
+        | Event::Proven(..)
+        | Event::NodeAlive(_) => Some(DumpTrigger::Sequel),
+        _ => None,
+    }
+}
+
+/// Starts the thread that writes.
+///
+/// # Errors
+/// No thread is to be had.
+pub(super) fn start(
+    config: &NodeConfig,
+    (me, state_dir): (usize, &Path),
+    node: &RecordedCluster,
+    teller: &Logger,
+) -> io::Result<DumpSender> {
+    let (events, orders) = sync_channel(WAITING);
+    let (end, ended) = sync_channel(1);
+    let names = Names::of(config);
+    let head = DumpHeader {
+        boot: clock::boot().unwrap_or_default(),
+        node: config.nodes.get(me).cloned().unwrap_or_default(),
+        cluster: names.cluster.clone(),
+        nodes: names.nodes.clone(),
+        witnesses: names.witnesses.clone(),
+        links: names.links.clone(),
+        groups: names.groups.clone(),
+        ..DumpHeader::default()
+    };
+    let mut clerk = DumpWriter {
+        dir: records::dir(state_dir),
+        tape: node.tape(),
+        text_len: node.text_len(),
+        head,
+        names,
+        teller: teller.clone(),
+        open: None,
+        repeated: Vec::new(),
+    };
+    thread::start("flight", STACK, move || {
+        clerk.work(&orders);
+        let _ = end.try_send(());
+    })?;
+    Ok(DumpSender { events, ended })
+}
+
+/// A record that may still grow.
+#[derive(Default)]
+struct OpenDump {
+    path: Option<PathBuf>,
+    /// So often it was written.
+    written: usize,
+    reasons: Vec<DumpReason>,
+}
+
+/// Something that may happen again and again.
+struct RepeatedEvent {
+    what: (Discriminant<Event>, Subject),
+    last: Instant,
+    count: u32,
+}
+
+struct DumpWriter {
+    dir: PathBuf,
+    tape: Tape,
+    text_len: usize,
+    head: DumpHeader,
+    names: Names,
+    teller: Logger,
+    open: Option<OpenDump>,
+    /// What has happened within the last hour.
+    repeated: Vec<RepeatedEvent>,
+}
+
+impl DumpWriter {
+    fn work(&mut self, orders: &Receiver<(Instant, Event)>) {
+        while let Ok((at, event)) = orders.recv() {
+            let due = self.take(at, event);
+            let begun = std::time::Instant::now();
+            let mut last = weight(event) == Some(DumpTrigger::Last);
+            while due && !last {
+                let left = self.pause().checked_sub(begun.elapsed()).unwrap_or_default();
+                // What waits already is in the tape: a stream of events delays nothing.
+                if left.is_zero() {
+                    break;
+                }
+                let Ok((at, event)) = orders.recv_timeout(left) else { break };
+                self.take(at, event);
+                last = weight(event) == Some(DumpTrigger::Last);
+            }
+            if due && let Err(error) = self.write() {
+                let text = format!(
+                    "cannot keep a record of what has just happened in {}: {error}; `latido \
+                     explain` will not know of it: make room there, or make it writable",
+                    self.dir.display()
+                );
+                self.teller.say(Level::Warning, text);
+            }
+        }
+    }
+
+    /// Whether a record is to be written for this event.
+    fn take(&mut self, at: Instant, event: Event) -> bool {
+        let weight = weight(event);
+        let first = self.open.as_ref().and_then(|open| open.reasons.first());
+        let together = first.is_some_and(|first| at.since(first.at) < TOGETHER);
+        if weight == Some(DumpTrigger::Sequel) {
+            return together;
+        }
+        let often = FIRST[usize::from(weight != Some(DumpTrigger::Repeated))];
+        if self.count(at, event) > often {
+            return false;
+        }
+        if !together {
+            self.open = None;
+        }
+        let open = self.open.get_or_insert_with(OpenDump::default);
+        open.reasons.push(DumpReason { at, text: logging::event(event, &self.names).text });
+        true
+    }
+
+    /// How often this has happened without a pause of an hour.
+    fn count(&mut self, at: Instant, event: Event) -> u32 {
+        let what = (discriminant(&event), event.subject());
+        self.repeated.retain(|known| at.since(known.last) < REPEATED);
+        let place = self.repeated.iter().position(|known| known.what == what);
+        let mut often = match place {
+            Some(place) => self.repeated.swap_remove(place),
+            None => RepeatedEvent { what, last: at, count: 0 },
+        };
+        (often.last, often.count) = (at, often.count.saturating_add(1));
+        let count = often.count;
+        self.repeated.push(often);
+        count
+    }
+
+    /// How long after an event the record is written.
+    fn pause(&self) -> std::time::Duration {
+        let written = self.open.as_ref().map_or(0, |open| open.written);
+        std::time::Duration::from_secs(AFTER_S[written.min(AFTER_S.len() - 1)])
+    }
+
+    /// Writes the tape as it is now, over what was written of the same before.
+    fn write(&mut self) -> io::Result<()> {
+        let Some(open) = &mut self.open else { return Ok(()) };
+        let parts = self.tape.copy();
+        let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        let head = DumpHeader {
+            at: clock::now(),
+            wall: u64::try_from(wall.as_micros()).unwrap_or(u64::MAX),
+            reasons: open.reasons.clone(),
+            ..self.head.clone()
+        };
+        let record = Dump::new(head, self.text_len, parts);
+        let first = open.reasons.first().map_or(Instant::NEVER, |first| first.at);
+        if open.path.is_some() && record.began() > first {
+            // So much has come since that the beginning is gone: the file has it.
+            return Ok(());
+        }
+        std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;
+        let path = match &open.path {
+            Some(path) => path,
+            None => open.path.insert(records::next(&self.dir)?),
+        };
+        open.written += 1;
+        replace_file(path, &record.encode(), 0o600, Durability::PowerCut)?;
+        records::thin_out(&self.dir, KEPT);
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_core::id::{GroupId, NodeId, Term};
+    use latido_core::io::Doubt;
+
+    fn clerk(dir: PathBuf) -> DumpWriter {
+        let settings = logging::LogSettings::new(latido_config::Log::default());
+        let (teller, _) = logging::start(settings, Names::default()).expect("a log");
+        DumpWriter {
+            dir,
+            tape: Tape::default(),
+            text_len: 0,
+            head: DumpHeader::default(),
+            names: Names::default(),
+            teller,
+            open: None,
+            repeated: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn what_belongs_together_is_one_record_and_sixteen_are_kept() {
+        let dir = std::env::temp_dir().join(format!("latido-flight-{}", std::process::id()));
+        let mut clerk = clerk(dir.join("flight"));
+        let (group, node) = (GroupId::default(), NodeId::default());
+        let (term, minute) =
+            (Term::default(), |count: u64| Instant::from_micros(count * 60_000_000));
+        let taken = |group| Event::Claim(group, term, ClaimReason::OwnerDead(node));
+        let numbers = || records::all(&dir.join("flight")).into_iter().map(|(number, _)| number);
+        assert!(!clerk.take(minute(1), Event::Running(group, term)), "nothing is open");
+        for (count, group) in (2..22).zip(GroupId::all()) {
+            assert!(clerk.take(minute(count), taken(group)));
+            clerk.write().expect("written");
+            assert!(clerk.take(minute(count), Event::Running(group, term)));
+            assert_eq!(clerk.pause().as_secs(), AFTER_S[1]);
+            clerk.write().expect("written again");
+        }
+        assert_eq!(numbers().collect::<Vec<_>>(), (5..=20).collect::<Vec<_>>());
+        clerk.dir = "/dev/null/flight".into();
+        assert!(clerk.take(minute(25), taken(group)) && clerk.write().is_err());
+        std::fs::remove_dir_all(&dir).expect("removed");
+    }
+
+    #[test]
+    fn what_never_ends_does_not_push_out_how_it_began() {
+        let mut clerk = clerk("/dev/null/flight".into());
+        let (group, node) = (GroupId::default(), NodeId::default());
+        let minute = |count: u64| Instant::from_micros(count * 60_000_000);
+        let held = Event::HeldBack(group, node, Doubt::Answers);
+        assert!(clerk.take(minute(30), held) && !clerk.take(minute(40), held));
+        assert!(!clerk.take(minute(99), held), "it never ended");
+        assert!(clerk.take(minute(200), held));
+        let taken = Event::Claim(group, Term::default(), ClaimReason::OwnerDead(node));
+        let recorded = (300..320).filter(|count| clerk.take(minute(*count), taken)).count();
+        assert_eq!(recorded, 4);
+    }
+}

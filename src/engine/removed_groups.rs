@@ -1,0 +1,110 @@
+//! Groups that a reload has taken out of the file here. They were stopped for all nodes, as by
+//! `latido stop --group`, because a node with the old file would have started them. But no person
+//! has ordered that stop. So a group that is in the file again, or whose reload was broken off, is
+//! started again.
+use super::last_good::write;
+use latido_api::report::Report;
+use latido_api::{Client, ClientError, Order};
+use latido_config::NodeConfig;
+use latido_core::io::NodeState;
+use latido_platform::thread;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// Between the first two looks, and between two at most.
+const LOOK: Duration = Duration::from_millis(200);
+const LONGEST: Duration = Duration::from_secs(10);
+/// Once all nodes are there, their frames have said by then what is stopped.
+const HEARD: Duration = Duration::from_secs(1);
+
+fn file(place: &Path) -> PathBuf {
+    place.join("dismissed")
+}
+
+fn noted(place: &Path) -> Vec<String> {
+    let text = std::fs::read_to_string(file(place)).unwrap_or_default();
+    text.lines().map(str::to_owned).collect()
+}
+
+/// Notes that these groups are about to be stopped only because the file lacks them.
+pub(super) fn note(names: &[String], place: &Path) -> io::Result<()> {
+    let mut all = noted(place);
+    all.extend(names.iter().filter(|name| !noted(place).contains(name)).cloned());
+    write(&file(place), &all.join("\n"))
+}
+
+/// They are started again, or somebody has said something of them since.
+pub(super) fn forget(names: &[String], place: &Path) {
+    let mut all = noted(place);
+    all.retain(|name| !names.contains(name));
+    if let Err(error) = write(&file(place), &all.join("\n")) {
+        log::warn!("{} cannot be written: {error}", file(place).display());
+    }
+}
+
+/// Has those started again that stand in the file in force.
+pub(super) fn watch(config: &NodeConfig, place: &Path) -> io::Result<()> {
+    let in_force = |name: &String| config.groups.iter().any(|group| group.name == *name);
+    let back: Vec<String> = noted(place).into_iter().filter(in_force).collect();
+    if back.is_empty() {
+        return Ok(());
+    }
+    let place = place.to_owned();
+    let undo = move || DismissedGroups { left: back, ..DismissedGroups::default() }.run(&place);
+    thread::start("dismissed", 256 << 10, undo).map(drop)
+}
+
+/// Groups that may still be stopped only because a file lacked them.
+#[derive(Default)]
+struct DismissedGroups {
+    left: Vec<String>,
+    /// They were seen not to be stopped.
+    free: bool,
+    /// Since when every node is there.
+    whole: Option<Instant>,
+}
+
+impl DismissedGroups {
+    fn run(mut self, place: &Path) {
+        let mut pause = LOOK;
+        while !self.left.is_empty() {
+            std::thread::sleep(pause);
+            // A node that is away may stay away for long, and still say when it returns that they
+            // are stopped.
+            pause = (pause * 2).min(LONGEST);
+            // This engine may not answer yet.
+            let ask = || -> Result<Report, ClientError> { Client::connect(place)?.status() };
+            let Ok(status) = ask() else { continue };
+            let done = self.look(&status, place);
+            self.left.retain(|name| !done.contains(name));
+            forget(&done, place);
+        }
+    }
+
+    /// Returns those with which nothing is left to do.
+    fn look(&mut self, status: &Report, place: &Path) -> Vec<String> {
+        let there = status.nodes.iter().all(|node| node.me || node.state == NodeState::Alive);
+        let returned = there && self.whole.is_none();
+        self.whole = there.then(|| self.whole.unwrap_or_else(Instant::now));
+        let named = status.groups.iter().filter(|group| self.left.contains(&group.name));
+        let stopped = named.filter(|group| group.stopped_by_hand);
+        let stopped: Vec<String> = stopped.map(|group| group.name.clone()).collect();
+        let known = std::mem::replace(&mut self.free, true);
+        if self.whole.is_some_and(|since| since.elapsed() > HEARD) && stopped.is_empty() {
+            return self.left.clone();
+        }
+        // What was free and is stopped although no node has returned was stopped by somebody.
+        if stopped.is_empty() || known && !returned {
+            return stopped;
+        }
+        let start = |mut client: Client| client.order(Order::StartGroup, &stopped);
+        match Client::connect(place).and_then(start) {
+            Ok(_) => stopped,
+            Err(_) => {
+                self.free = known;
+                Vec::new()
+            }
+        }
+    }
+}

@@ -1,0 +1,317 @@
+//! What runs here when the configuration changes.
+//!
+//! What is in both files goes on. What is only in the old one is stopped, in the opposite order of
+//! its start, and what is only in the new one is started, while this engine still owns the group:
+//! nobody else takes it meanwhile. What another node runs in another group is not started: the
+//! reload is refused. If something does not stop or start all of it is taken back, and the old
+//! configuration stays in force. The next engine finds everything as its configuration wants it;
+//! what is not, such as an address that has got another interface, it puts right.
+use super::{last_good, reload_conflicts, removed_groups};
+use latido_api::report::{GroupReport, Report};
+use latido_api::{Client, ClientError, ControlReply, Order};
+use latido_config::{GroupConfig, NodeConfig, Resource, identity};
+use latido_core::io::Phase;
+use latido_node::resource::{GroupChange, GroupChanger, Leftovers, is_same};
+use latido_node::run_dir::RuntimeDir;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Between two looks whether a group is stopped.
+const LOOK: Duration = Duration::from_millis(10);
+
+/// By then every script has said whether it runs, or was given up.
+const LOOKED: Duration = Duration::from_secs(120);
+
+/// When another node has read a new file, this node notices it within this time plus so many
+/// heartbeat intervals.
+const NOTICED: (Duration, u32) = (Duration::from_millis(300), 2);
+/// Within this time it also knows what is in that file: each heartbeat carries a piece of it.
+const KNOWN: (Duration, u32) = (Duration::from_secs(2), 10);
+
+/// One change of the configuration on its way into force.
+pub(super) struct ConfigChange {
+    pub(super) old: NodeConfig,
+    pub(super) new: NodeConfig,
+    pub(super) place: Arc<RuntimeDir>,
+    pub(super) parts: GroupChanger,
+    /// Where it is noted what is started before it is in force.
+    pub(super) leftovers: Arc<Leftovers>,
+}
+
+impl ConfigChange {
+    /// Changes what runs, and leaves the new configuration for the next engine. May take as long as
+    /// scripts do.
+    pub(super) fn carry_out(&self) -> ControlReply {
+        if let Some(refusal) = self.looking().or_else(|| self.taken()) {
+            return refusal;
+        }
+        let steps: Vec<GroupChange> =
+            self.old.groups.iter().map(|group| self.step(group)).collect();
+        let begun = self.begun(&steps);
+        let mut new = begun.iter().flat_map(|group| &group.resources);
+        if let Some(resource) = new.find(|resource| self.leftovers.has(resource)) {
+            let what = identity(resource);
+            return ControlReply::no(
+                format!(
+                    "nothing was changed: {what}, which was left running here, is being stopped"
+                ),
+                "reload again in a moment; `latido status` says if it does not stop",
+            );
+        }
+        if let Err(error) = self.leftovers.begin(begun) {
+            let (why, cure) = self.no_room(&error);
+            return ControlReply::no(why, cure);
+        }
+        let dismissed = match self.dismiss() {
+            Ok(dismissed) => dismissed,
+            Err(failed) => {
+                self.leftovers.settle();
+                return ControlReply::no(
+                    format!("nothing was changed: {failed}"),
+                    "stop it by hand, then reload again",
+                );
+            }
+        };
+        // Groups without any change are waited for, too: a start that is broken off by the end of
+        // this engine would be a service that a reload has disturbed.
+        let mut stopped = match self.parts.change(steps) {
+            Ok(stopped) => stopped,
+            Err(failed) => {
+                let why = format!("nothing was changed: {failed}");
+                let cure = "mend it (`latido check`), then reload again";
+                return self.take_back(&dismissed, &why, cure);
+            }
+        };
+        if let Err(error) = last_good::replace(&self.new, &self.renamed(), &self.place) {
+            let (why, cure) = self.no_room(&error);
+            return self.take_back(&dismissed, &why, cure);
+        }
+        self.leftovers.settle();
+        stopped.extend(dismissed.iter().map(|name| format!("group {name}")));
+        let note = match stopped.is_empty() {
+            true => "read; the engine starts anew and keeps what runs".to_owned(),
+            false => format!("stopped: {}", stopped.join(", ")),
+        };
+        ControlReply { restarts: true, ..ControlReply::done(Some(note)) }
+    }
+
+    /// Why, and the cure.
+    fn no_room(&self, error: &std::io::Error) -> (String, &'static str) {
+        let path = self.place.path().display();
+        let why = format!("nothing was changed: it cannot be kept in {path}: {error}");
+        (why, "make room there (`df`), then reload again")
+    }
+
+    /// Waits until this engine has looked what runs here: before that its workers do not know what
+    /// they would have to stop. The refusal, if that takes too long.
+    fn looking(&self) -> Option<ControlReply> {
+        let asked = Instant::now();
+        loop {
+            // An engine that does not answer is ending; what follows finds that out, too.
+            let status =
+                Client::connect(self.place.path()).and_then(|mut one| one.status()).ok()?;
+            let group = status.groups.iter().find(|group| group.local == Phase::Unknown)?;
+            if asked.elapsed() > LOOKED {
+                let name = &group.name;
+                return Some(ControlReply::no(
+                    format!("nothing was changed: it is still being found out what of {name} runs"),
+                    format!("a script of {name} hangs when asked for its status: see the log"),
+                ));
+            }
+            std::thread::sleep(LOOK);
+        }
+    }
+
+    /// What will have been started when the old configuration is still in force.
+    fn begun(&self, steps: &[GroupChange]) -> Vec<GroupConfig> {
+        let ours = || self.old.groups.iter().flat_map(|group| &group.resources);
+        let new = |(group, step): (&GroupConfig, &GroupChange)| {
+            let new = step.next.resources.iter().zip(&step.new).filter(|(_, new)| **new);
+            let new = new.map(|(resource, _)| resource);
+            let new = new.filter(|new| !ours().any(|ours| is_same(ours, new)));
+            GroupConfig { resources: new.cloned().collect(), ..group.clone() }
+        };
+        let groups = self.old.groups.iter().zip(steps).map(new);
+        groups.filter(|group| !group.resources.is_empty()).collect()
+    }
+
+    /// Groups that go on under another name: before, now.
+    fn renamed(&self) -> Vec<(&str, &str)> {
+        let names = |group: &'_ GroupConfig| {
+            let twin = twin(group, &self.old, &self.new)?;
+            (twin.name != group.name).then_some(twin.name.as_str())
+        };
+        let old = self.old.groups.iter();
+        old.filter_map(|group| Some((group.name.as_str(), names(group)?))).collect()
+    }
+
+    /// The refusal, if a group that runs here would get something that another node runs.
+    fn taken(&self) -> Option<ControlReply> {
+        let asked = Instant::now();
+        loop {
+            // An engine that does not answer is ending; what follows finds that out, too.
+            let status =
+                Client::connect(self.place.path()).and_then(|mut one| one.status()).ok()?;
+            let refusal = self.old.groups.iter().find_map(|group| self.taken_of(group, &status))?;
+            // Who has just read the new file, too, may still have to say that it is free there.
+            let differs = status.nodes.iter().any(|node| node.config_differs);
+            let (least, beats) = if differs { KNOWN } else { NOTICED };
+            if asked.elapsed() > least + self.old.timing.interval * beats {
+                return Some(refusal);
+            }
+            std::thread::sleep(LOOK);
+        }
+    }
+
+    fn taken_of(&self, group: &GroupConfig, status: &Report) -> Option<ControlReply> {
+        let known = status.groups.iter().find(|known| known.name == group.name)?;
+        let twin = twin(group, &self.old, &self.new).filter(|_| known.local != Phase::Stopped)?;
+        let added = twin.resources.iter().zip(missing(&twin.resources, &group.resources));
+        added.filter(|(_, new)| *new).find_map(|(resource, _)| {
+            let (node, other) = reload_conflicts::holder(resource, group, &self.old, status)?;
+            let (what, name) = (identity(resource), &twin.name);
+            let together = format!("`latido takeover --group {other}`, then reload again");
+            let known = self.old.groups.iter().find(|known| known.name == other);
+            let cure = match known.map(|known| self.gets_ours(known, status)) {
+                // That node would refuse this file, too: it would get something that runs here.
+                Some(true) => together,
+                Some(false) => format!("reload {node} with the same file first; or {together}"),
+                None => format!("reload {node} with the same file first"),
+            };
+            let why = format!("{name} would get {what}, which {node} runs in {other}");
+            Some(ControlReply::no(format!("nothing was changed: {why}"), cure))
+        })
+    }
+
+    /// Whether `group`, which runs elsewhere, gets something that runs here.
+    fn gets_ours(&self, group: &GroupConfig, status: &Report) -> bool {
+        let Some(twin) = twin(group, &self.old, &self.new) else { return false };
+        let runs_here = |one: &&GroupConfig| {
+            let here = status.groups.iter().find(|known| known.name == one.name);
+            one.name != group.name && here.is_some_and(|known| known.local != Phase::Stopped)
+        };
+        let mut ours = self.old.groups.iter().filter(runs_here).flat_map(|one| &one.resources);
+        ours.any(|ours| twin.resources.iter().any(|gets| is_same(ours, gets)))
+    }
+
+    /// Stops groups that are gone for good, as `latido stop --group` does: a node that still has
+    /// the old file would start them as soon as they are free. Returns which.
+    fn dismiss(&self) -> Result<Vec<String>, String> {
+        let say = |error: ClientError| error.to_string();
+        let mut client = Client::connect(self.place.path()).map_err(say)?;
+        let status = client.status().map_err(say)?;
+        let goes = |group: &&GroupConfig| {
+            let here = status.groups.iter().find(|known| known.name == group.name);
+            let runs =
+                here.is_some_and(|known| known.local != Phase::Stopped && !known.stopped_by_hand);
+            runs && twin(group, &self.old, &self.new).is_none()
+        };
+        let gone: Vec<String> =
+            self.old.groups.iter().filter(goes).map(|group| group.name.clone()).collect();
+        if gone.is_empty() {
+            return Ok(Vec::new());
+        }
+        removed_groups::note(&gone, self.place.path()).map_err(|error| error.to_string())?;
+        // Refused for a node of an earlier version: that one takes nothing which we do not know.
+        if client.order(Order::StopGroup, &gone).is_err() {
+            return Ok(Vec::new());
+        }
+        loop {
+            let status = client.status().map_err(say)?;
+            let known = || status.groups.iter().filter(|group| gone.contains(&group.name));
+            let stuck = |group: &&GroupReport| {
+                group.local == Phase::Blocked || group.may_still_run_on.contains(&status.node)
+            };
+            if let Some(group) = known().find(stuck) {
+                let why = format!("group {} could not be stopped; its log names why", group.name);
+                if client.order(Order::StartGroup, &gone).is_ok() {
+                    removed_groups::forget(&gone, self.place.path());
+                }
+                return Err(why);
+            }
+            if let Some(group) = known().find(|group| !group.stopped_by_hand) {
+                return Err(format!("somebody has started group {} again meanwhile", group.name));
+            }
+            if known().all(|group| group.local == Phase::Stopped) {
+                return Ok(gone);
+            }
+            std::thread::sleep(LOOK);
+        }
+    }
+
+    /// All is as it was; what is not, the answer says.
+    fn take_back(&self, dismissed: &[String], why: &str, cure: &str) -> ControlReply {
+        if !dismissed.is_empty() {
+            let client = Client::connect(self.place.path());
+            // If nobody answers the engine is ending: the next one sees to it.
+            if client.and_then(|mut it| it.order(Order::StartGroup, dismissed)).is_ok() {
+                removed_groups::forget(dismissed, self.place.path());
+            }
+        }
+        match self.parts.take_back() {
+            Ok(()) => {
+                self.leftovers.settle();
+                ControlReply::no(why, cure)
+            }
+            // The next engine tries again, and gives away what it cannot start.
+            Err(failed) => ControlReply {
+                restarts: true,
+                ..ControlReply::no(
+                    format!("{why}; and what ran before does not run again: {failed}"),
+                    format!("see `latido status`; {cure}"),
+                )
+            },
+        }
+    }
+
+    /// How `group` changes, if it runs here.
+    fn step(&self, group: &GroupConfig) -> GroupChange {
+        let Some(twin) = twin(group, &self.old, &self.new) else {
+            let next = GroupConfig { resources: Vec::new(), ..group.clone() };
+            return GroupChange { gone: vec![true; group.resources.len()], next, new: Vec::new() };
+        };
+        GroupChange {
+            gone: missing(&group.resources, &twin.resources),
+            next: twin.clone(),
+            new: missing(&twin.resources, &group.resources),
+        }
+    }
+}
+
+/// Which resources of `from` are not `within`.
+fn missing(from: &[Resource], within: &[Resource]) -> Vec<bool> {
+    let has = |one: &Resource| within.iter().any(|other| is_same(one, other));
+    from.iter().map(|one| !has(one)).collect()
+}
+
+/// What the new configuration makes of `group`: the group of its name, or else the new one that
+/// holds most of it, if that has more of this group than of any other that goes. `None`: it goes.
+pub(super) fn twin<'a>(
+    group: &GroupConfig,
+    old: &NodeConfig,
+    new: &'a NodeConfig,
+) -> Option<&'a GroupConfig> {
+    if let Some(named) = new.groups.iter().find(|twin| twin.name == group.name) {
+        return Some(named);
+    }
+    let heir = closest(group, &new.groups, &old.groups)?;
+    let origin = closest(heir, &old.groups, &new.groups)?;
+    (origin.name == group.name).then_some(heir)
+}
+
+/// The first of those `groups` that shares the most resources with `group` and whose name is not
+/// among the `others`.
+fn closest<'a>(
+    group: &GroupConfig,
+    groups: &'a [GroupConfig],
+    others: &[GroupConfig],
+) -> Option<&'a GroupConfig> {
+    let shared = |one: &GroupConfig| {
+        let missing = missing(&group.resources, &one.resources);
+        missing.iter().filter(|missing| !**missing).count()
+    };
+    let free = |one: &&GroupConfig| others.iter().all(|other| other.name != one.name);
+    let alike = groups.iter().filter(free).filter(|one| shared(one) > 0);
+    // Of several that are as close, `max_by_key` takes the last.
+    alike.rev().max_by_key(|one| shared(one))
+}

@@ -1,0 +1,177 @@
+//! The ways out of this node: what the companion `uplink` works by, which one somebody wants, and
+//! what is left of them when the daemon ends.
+use super::file_sync::in_force;
+use latido_api::{ControlReply, UplinkSettings};
+use latido_config::{ConfigSource, Durability, NodeConfig, Uplink, replace_file};
+use latido_node::run_dir::RuntimeDir;
+use latido_platform::netlink::NetlinkSocket;
+use latido_platform::process::{Child, ProcessGroup};
+use latido_platform::uplink_routes;
+use log::{info, warn};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+/// Tells the next engine, in the runtime directory, that there may be rules and routes to remove.
+const NOTE: &str = "ways";
+/// The companion is gone this long after it was killed.
+const GONE: Duration = Duration::from_secs(2);
+/// Between two looks whether it is.
+const LOOK: Duration = Duration::from_millis(1);
+
+/// The ways out that a node has.
+pub(super) fn ways_of<'a>(
+    config: &'a NodeConfig,
+    node: &'a str,
+) -> impl Iterator<Item = &'a Uplink> {
+    let has = move |way: &&Uplink| way.nodes.is_empty() || way.nodes.iter().any(|it| it == node);
+    config.uplinks.iter().filter(has)
+}
+
+/// Rules and routes that the companion sets, for as long as this daemon runs.
+pub(super) struct UplinkRouting {
+    /// This node has ways out.
+    has: bool,
+    note: PathBuf,
+    companion: ProcessGroup,
+    over: AtomicBool,
+}
+
+impl UplinkRouting {
+    /// Removes what an earlier engine with another configuration has left.
+    pub(super) fn new(config: &NodeConfig, node: &str, runtime: &Path) -> UplinkRouting {
+        let has = ways_of(config, node).next().is_some();
+        let (companion, over) = (ProcessGroup::default(), AtomicBool::new(false));
+        let ways = UplinkRouting { has, note: runtime.join(NOTE), companion, over };
+        match has {
+            true => {
+                if let Err(error) = std::fs::write(&ways.note, "") {
+                    warn!("{}: {error}", ways.note.display());
+                }
+            }
+            false if ways.note.exists() => ways.remove(),
+            false => {}
+        }
+        ways
+    }
+
+    /// This is the companion that sets them.
+    pub(super) fn begun(&self, companion: &Child) {
+        self.companion.set(companion);
+    }
+
+    /// It has ended. True: there is to be no other.
+    pub(super) fn ended(&self) -> bool {
+        self.companion.clear();
+        self.over.load(Ordering::Acquire)
+    }
+
+    /// The daemon ends: the machine's own routes decide again.
+    pub(super) fn end(&self) {
+        if !self.has {
+            return;
+        }
+        self.over.store(true, Ordering::Release);
+        self.companion.cut_off();
+        let end = Instant::now() + GONE;
+        while self.companion.is_set() && Instant::now() < end {
+            std::thread::sleep(LOOK);
+        }
+        self.remove();
+    }
+
+    fn remove(&self) {
+        let removed =
+            NetlinkSocket::open().and_then(|mut socket| Ok(uplink_routes::remove(&mut socket)?));
+        match removed {
+            Ok(false) => {}
+            Ok(true) => info!(target: "uplink", "this machine's own routes decide again"),
+            Err(error) => warn!(
+                target: "uplink",
+                "rules and routes of the ways out are left (`ip rule show protocol 76`): {error}"
+            ),
+        }
+        let _ = std::fs::remove_file(&self.note);
+    }
+}
+
+/// Removes the rules and routes that a daemon has left which was killed. False: there were none.
+pub fn remove_left(runtime: &Path) -> bool {
+    let note = runtime.join(NOTE);
+    let removed = note.exists()
+        && NetlinkSocket::open()
+            .is_ok_and(|mut it| uplink_routes::remove(&mut it).unwrap_or(false));
+    if removed {
+        let _ = std::fs::remove_file(note);
+    }
+    removed
+}
+
+/// Where it stands which way out somebody wants.
+fn place(config: &NodeConfig, state_dir: &Path, node: &str) -> PathBuf {
+    state_dir.join(format!("uplink-{}-{node}", config.cluster.replace('/', "_")))
+}
+
+/// What the control socket's thread asks when the companion `uplink` does.
+pub(super) fn settings_hook(
+    (source, state_dir): (ConfigSource, PathBuf),
+    me: usize,
+    runtime: RuntimeDir,
+) -> Box<dyn FnMut() -> Result<UplinkSettings, ControlReply> + Send> {
+    Box::new(move || {
+        let config = in_force(&source, &runtime)?;
+        let node = config.nodes.get(me).cloned().unwrap_or_default();
+        let uplinks: Vec<Uplink> = ways_of(&config, &node).cloned().collect();
+        let place = place(&config, &state_dir, &node);
+        let wanted = std::fs::read_to_string(&place).ok().map(|name| name.trim().to_owned());
+        let is_there = |name: &String| uplinks.iter().any(|known| known.name == *name);
+        let by_hand = wanted.clone().filter(is_there);
+        if wanted.is_some() && by_hand.is_none() {
+            // Else a way that gets this name some day is used by a choice that nobody recalls.
+            let _ = note(&place, None);
+        }
+        Ok(UplinkSettings { ok: true, node, uplinks, by_hand })
+    })
+}
+
+/// What it does when somebody wants a way out to be used, or (`None`) the best one that works.
+#[allow(clippy::type_complexity)]
+pub(super) fn wish_hook(
+    (source, state_dir): (ConfigSource, PathBuf),
+    me: usize,
+    runtime: RuntimeDir,
+) -> Box<dyn FnMut(Option<&str>) -> Result<(), ControlReply> + Send> {
+    Box::new(move |wanted| {
+        let config = in_force(&source, &runtime)?;
+        let node = config.nodes.get(me).cloned().unwrap_or_default();
+        let known: Vec<&str> = ways_of(&config, &node).map(|way| &*way.name).collect();
+        if known.is_empty() {
+            let cure = "describe them as [[uplink]]: docs/uplink.md";
+            return Err(ControlReply::no(format!("{node} has no ways out to choose from"), cure));
+        }
+        if let Some(name) = wanted.filter(|name| !known.contains(name)) {
+            let cure = format!("the ways out of {node} are: {}", known.join(", "));
+            return Err(ControlReply::no(format!("there is no way out called {name}"), cure));
+        }
+        let place = place(&config, &state_dir, &node);
+        note(&place, wanted).map_err(|error| {
+            let why = format!("{}: {error}", place.display());
+            ControlReply::no(why, "make it writable, or use --state-dir")
+        })
+    })
+}
+
+/// Notes it so that it is there after a power cut, too.
+fn note(place: &Path, wanted: Option<&str>) -> io::Result<()> {
+    let Some(name) = wanted else {
+        return match std::fs::remove_file(place) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            Ok(()) | Err(_) => Ok(()),
+        };
+    };
+    if let Some(dir) = place.parent() {
+        std::fs::create_dir_all(dir)?;
+    }
+    replace_file(place, format!("{name}\n").as_bytes(), 0o600, Durability::PowerCut)
+}

@@ -1,0 +1,136 @@
+//! Gathers what the companion `desk` works by: passwords, certificates and keys that only root can
+//! read. The desk gets them over its connection, and has no right to any file.
+use super::last_good;
+use latido_api::{ControlReply, DeskReport};
+use latido_config::{ConfigSource, NodeConfig, NotifyMethod, Tls, WebConfig, desk_key};
+use latido_node::run_dir::RuntimeDir;
+use latido_platform::user::User;
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
+use std::path::{Path, PathBuf};
+
+/// More than this of a file is not read, in bytes.
+const FILE_MAX: u64 = 256 << 10;
+
+/// Where the desk keeps what it must not forget: what people were told, what the other nodes have
+/// seen.
+pub(super) fn place(state_dir: &Path, config: &NodeConfig, me: usize) -> PathBuf {
+    let node = config.nodes.get(me).map_or("", String::as_str);
+    state_dir.join(format!("desk-{}-{node}", config.cluster.replace('/', "_")))
+}
+
+/// Makes that directory, or that of another companion without rights, for the user that they run
+/// as.
+///
+/// # Errors
+/// It cannot be made.
+pub(super) fn make_place(path: &Path) -> std::io::Result<()> {
+    std::fs::DirBuilder::new().recursive(true).mode(0o755).create(path)?;
+    std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o700))?;
+    // That user has to pass the state directory, which a service manager may have made for root
+    // alone. What else is in it has permissions of its own.
+    if let Some(above) = path.parent()
+        && let Ok(mode) = above.metadata().map(|known| known.permissions().mode())
+        && mode & 0o001 == 0
+    {
+        std::fs::set_permissions(above, std::fs::Permissions::from_mode(mode | 0o001))?;
+    }
+    match User::without_rights() {
+        Ok(user) if rustix::process::geteuid().is_root() => {
+            chown(path, Some(user.uid), Some(user.gid))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// What the control socket's thread asks when the desk does.
+pub(super) fn hook(
+    (source, state_dir): (ConfigSource, PathBuf),
+    me: usize,
+    runtime: RuntimeDir,
+) -> Box<dyn FnMut() -> Result<DeskReport, ControlReply> + Send> {
+    Box::new(move || {
+        let config = last_good::recall(&source, &runtime).ok_or_else(|| {
+            ControlReply::no("no copy of the configuration is left", "start Latido anew")
+        })?;
+        Ok(gather(&config, me, place(&state_dir, &config, me)))
+    })
+}
+
+fn gather(config: &NodeConfig, me: usize, place: PathBuf) -> DeskReport {
+    let mut troubles = Vec::new();
+    let mut desk = config.desk.clone();
+    complete(&mut desk, &mut troubles);
+    DeskReport {
+        ok: true,
+        cluster: config.cluster.clone(),
+        node: config.nodes.get(me).cloned().unwrap_or_default(),
+        nodes: config.nodes.clone(),
+        keys: config.keys.derived(desk_key),
+        users: users(&desk),
+        certificate: certificate(&desk, &mut troubles),
+        desk,
+        place,
+        watches: config.monitor.is_wanted(),
+        troubles,
+    }
+}
+
+/// Fills in passwords and certificates.
+fn complete(desk: &mut WebConfig, troubles: &mut Vec<String>) {
+    for ddns in &mut desk.ddns {
+        ddns.login.password = read_secret(&ddns.login.password_file, troubles);
+        if let Some(ca) = &mut ddns.ca {
+            ca.text = read(&ca.file, troubles);
+        }
+    }
+    for notify in &mut desk.notify {
+        let (login, secret, ca) = match &mut notify.way {
+            NotifyMethod::Mail(mail) => (mail.login.as_mut(), None, mail.ca.as_mut()),
+            NotifyMethod::Mqtt(mqtt) => (mqtt.login.as_mut(), None, mqtt.ca.as_mut()),
+            NotifyMethod::Webhook(hook) => (None, hook.secret.as_mut(), hook.ca.as_mut()),
+            NotifyMethod::Exec { .. } | NotifyMethod::Ping { .. } => continue,
+        };
+        if let Some(login) = login {
+            login.password = read_secret(&login.password_file, troubles);
+        }
+        if let Some(secret) = secret {
+            secret.text = read_secret(&secret.file, troubles);
+        }
+        if let Some(ca) = ca {
+            ca.text = read(&ca.file, troubles);
+        }
+    }
+}
+
+fn read_secret(path: &Path, troubles: &mut Vec<String>) -> String {
+    read(path, troubles).trim().to_owned()
+}
+
+fn read(path: &Path, troubles: &mut Vec<String>) -> String {
+    use std::io::Read;
+    let mut text = String::new();
+    let file = std::fs::File::open(path);
+    if let Err(error) = file.and_then(|file| file.take(FILE_MAX).read_to_string(&mut text)) {
+        troubles.push(format!("{}: {error}: make it, or name another file", path.display()));
+    }
+    text
+}
+
+/// `name:hash`, a line for each: `latido page user add` writes them. Without the file nobody can
+/// log in, which the page says.
+fn users(desk: &WebConfig) -> Vec<(String, String)> {
+    let Some(page) = &desk.page else { return Vec::new() };
+    let text = std::fs::read_to_string(&page.users).unwrap_or_default();
+    let user = |line: &str| {
+        let (name, hash) = line.trim().split_once(':')?;
+        Some((name.to_owned(), hash.to_owned()))
+    };
+    text.lines().filter(|line| !line.starts_with('#')).filter_map(user).collect()
+}
+
+fn certificate(desk: &WebConfig, troubles: &mut Vec<String>) -> Option<(String, String)> {
+    match desk.page.as_ref()?.tls.as_ref()? {
+        Tls::Own => None,
+        Tls::Given { certificate, key } => Some((read(certificate, troubles), read(key, troubles))),
+    }
+}

@@ -1,0 +1,177 @@
+//! Sends alerts: by a program, or as mon's own `mail.alert` and `file.alert` would.
+use super::super::alert::{Alert, AlertKind, detail, summary};
+use super::super::now::in_words;
+use super::super::scheduler::RunResult;
+use super::super::service_state::one_line;
+use super::programs::{ProgramRole, ServiceCall, user};
+use latido_api::{Client, ControlReply, ControlRequest, Order};
+use latido_config::monitor::{AlertBy, MonPlan};
+use std::io::Write as _;
+use std::net::{ToSocketAddrs, UdpSocket};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
+/// Sends one alert. `runtime`: where the engine's socket is.
+pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunResult, String> {
+    let call = ServiceCall::of(plan, alert)?;
+    if !call.service.alerts().any(|line| line == alert.line) {
+        return Err("it is no longer in the configuration".to_owned());
+    }
+    let (by, arguments) = plan.alert_by(&alert.line)?;
+    let (options, rest) = options(&arguments);
+    let option = |name: &str| options.iter().find(|(known, _)| *known == name).map(|it| it.1);
+    let said = one_line(option("-S").unwrap_or(summary(&alert.output)));
+    match by {
+        AlertBy::Program(program) => {
+            let mut command = call.command(&program);
+            let (hosts, time) = (call.hosts().join(" "), alert.time.to_string());
+            command.args(["-s", &alert.service, "-g", &alert.watch, "-h", &hosts, "-t", &time]);
+            command.args(alert.occasion.names().option).args(&arguments);
+            call.run(command, &alert.output, ProgramRole::Alert)
+        }
+        AlertBy::Mail => {
+            let sendmail = AlertBy::sendmail().ok_or("this machine has no sendmail")?;
+            let mut command = call.command(&sendmail);
+            command.args(["-oi", "-t"]);
+            command.args(option("-f").iter().flat_map(|from| ["-f", from, "-F", from]));
+            call.run(command, &mail(alert, &call, (&rest.join(","), &said)), ProgramRole::Alert)
+        }
+        AlertBy::File => {
+            let name = rest.first().map_or("file", String::as_str);
+            let file = plan.path("logdir").join(option("-d").unwrap_or_default()).join(name);
+            append(plan, &file, &entry(alert, &call, &said))
+        }
+        AlertBy::Restart([]) => {
+            restart(&rest.iter().map(String::as_str).collect::<Vec<_>>(), runtime)
+        }
+        AlertBy::Restart(names) if fails_here(alert, &call.hosts()) => restart(names, runtime),
+        AlertBy::Restart(_) | AlertBy::Notify => Ok(RunResult::of(0, String::new())),
+    }
+}
+
+/// The options at the beginning, each with its value, and the other arguments.
+fn options(mut arguments: &[String]) -> (Vec<(&str, &str)>, &[String]) {
+    let mut options = Vec::new();
+    while let Some((name, glued)) = arguments.first().and_then(|word| word.split_at_checked(2))
+        && name.starts_with('-')
+    {
+        let takes_next = glued.is_empty() && !["-u", "-T", "-O"].contains(&name);
+        let value = arguments.get(1).filter(|_| takes_next);
+        options.push((name, value.map_or(glued, String::as_str)));
+        arguments = &arguments[1 + usize::from(value.is_some())..];
+    }
+    (options, arguments)
+}
+
+/// `Sat Dec 26 06:07:50`
+fn short_time(alert: &Alert) -> String {
+    in_words(alert.time).split_whitespace().take(4).collect::<Vec<_>>().join(" ")
+}
+
+/// As mon's `mail.alert` writes it: people have filters for its subject.
+fn mail(alert: &Alert, call: &ServiceCall, (to, said): (&str, &str)) -> String {
+    let Alert { watch, service, .. } = alert;
+    let word = if alert.occasion == AlertKind::Up { "UPALERT" } else { "ALERT" };
+    format!(
+        "To: {to}\nSubject: {word} {watch}/{service}: {} ({})\nX-Mailer: latido\n\
+         Auto-Submitted: auto-generated\nMIME-Version: 1.0\n\
+         Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n\
+         Summary output        : {said}\n\nGroup                 : {watch}\n\
+         Service               : {service}\nTime noticed          : {}\n\
+         Members               : {}\n\nDetailed text (if any) follows:\n\
+         -------------------------------\n{}",
+        in_head(said),
+        short_time(alert),
+        in_words(alert.time),
+        call.hosts().join(" "),
+        lines(detail(&alert.output)),
+    )
+}
+
+/// As mon's `file.alert` writes it. A line with a dot ends it, so none of the monitor's is one.
+fn entry(alert: &Alert, call: &ServiceCall, said: &str) -> String {
+    let Alert { watch, service, time, .. } = alert;
+    let without_end = |line| if line == ".\n" { "..\n" } else { line };
+    let status = alert.variables.iter().find(|(name, _)| name == "MON_OPSTATUS");
+    format!(
+        "{} {watch} {service} {time} ({}) {said}\nDESCR={}\nOPSTATUS={}\n{}.\n",
+        alert.occasion.names().variable,
+        short_time(alert),
+        call.service.settings.text("description").unwrap_or_default(),
+        status.map_or(String::new(), |(_, status)| one_line(status)),
+        lines(detail(&alert.output)).split_inclusive('\n').map(without_end).collect::<String>(),
+    )
+}
+
+/// Text from outside, line by line without what steers a terminal.
+fn lines(text: &str) -> String {
+    text.lines().map(|line| latido_checks::plain(line) + "\n").collect()
+}
+
+/// A text for the head of a mail, which has ASCII only: RFC 2047, in words that are short enough.
+fn in_head(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_owned();
+    }
+    let word = |letters: &[char]| {
+        let bytes = String::from_iter(letters).into_bytes();
+        format!(
+            "=?utf-8?Q?{}?=",
+            bytes.iter().map(|byte| format!("={byte:02X}")).collect::<String>()
+        )
+    };
+    text.chars().collect::<Vec<_>>().chunks(5).map(word).collect::<Vec<_>>().join("\n ")
+}
+
+/// Adds lines to the file that this keyword names.
+pub(super) fn log(plan: &MonPlan, keyword: &str, text: &str) -> Result<RunResult, String> {
+    append(plan, &plan.path(keyword), &lines(text))
+}
+
+/// With the rights of the user that alerts run as.
+fn append(plan: &MonPlan, file: &Path, text: &str) -> Result<RunResult, String> {
+    let user = user(plan, ProgramRole::Alert)?;
+    // A FIFO must not hold it up, and root follows no link that somebody has put in its place.
+    let is_root = user.as_ref().is_some_and(|user| user.uid == 0);
+    let flags = libc::O_NONBLOCK | if is_root { libc::O_NOFOLLOW } else { 0 };
+    let write = || {
+        let mut options = std::fs::File::options();
+        options.append(true).create(true).custom_flags(flags).open(file)?.write_all(text.as_bytes())
+    };
+    let written = user.as_ref().map_or_else(write, |user| user.does(&write));
+    let (file, name) = (file.display(), user.as_ref().map_or("this user", |user| &user.name));
+    written.map_err(|error| {
+        format!("{name} cannot add to {file}: {error}; allow it, or set `alert_user` in [monitor]")
+    })?;
+    Ok(RunResult::of(0, String::new()))
+}
+
+/// Whether one of the hosts that have failed is this machine: a web server is not started anew here
+/// because the standby has none.
+fn fails_here(alert: &Alert, hosts: &[String]) -> bool {
+    let failed = summary(&alert.output).split_whitespace();
+    let mut failed = failed.filter(|word| hosts.iter().any(|host| host == word));
+    failed.any(|host| {
+        let mut addresses = (host, 0).to_socket_addrs().into_iter().flatten();
+        addresses.any(|address| UdpSocket::bind(address).is_ok())
+    })
+}
+
+/// Has the engine stop and start the resource with one of these names.
+fn restart(names: &[&str], runtime: &Path) -> Result<RunResult, String> {
+    let first = names.first().ok_or("name a resource behind it")?;
+    let ask = || {
+        let mut client = Client::connect(runtime)?;
+        let status = client.status()?;
+        // People are at work, and have asked that nothing is done about what fails.
+        if status.maintenance.is_some() {
+            return Ok(ControlReply::done(None));
+        }
+        let all = status.groups.into_iter().flat_map(|group| group.resources);
+        let is_meant = |resource: &String| names.iter().any(|it| AlertBy::restarts(it, resource));
+        let name = all.map(|resource| resource.name).find(is_meant).or(Some((*first).to_owned()));
+        let by = Some("an alert".to_owned());
+        client.send(&ControlRequest { name, by, ..ControlRequest::of(Order::RestartResource) })
+    };
+    ask().map(|_| RunResult::of(0, String::new())).map_err(|error| error.to_string())
+}

@@ -1,0 +1,193 @@
+//! Runs other people's monitors and alerts by mon's contract: mon(8), "MONITOR PROGRAMS".
+use super::super::alert::Alert;
+use super::super::monitors;
+use super::super::scheduler::RunResult;
+use latido_config::format_duration;
+use latido_config::monitor::{MonPlan, MonitorBy, Service, Watch};
+use latido_platform::permissions::refuse_strangers;
+use latido_platform::process::{ChildExit, Launch, file_of, spawn_connected, wait_readable};
+use latido_platform::thread::lock;
+use latido_platform::user::User;
+use rustix::io::Errno;
+use std::os::fd::AsFd;
+use std::path::Path;
+use std::process::Command;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+/// Seconds that a program may take, unless `timeout` says otherwise.
+const PATIENCE: u64 = 300;
+/// Between two looks at a program whose end the kernel does not announce.
+const LOOK: Duration = Duration::from_millis(200);
+/// A program that prints more than is kept gets so much time to print the next part.
+const FLOOD: Duration = Duration::from_millis(10);
+/// A user is looked up no more often than this: that reads all groups of the machine.
+const USER_KNOWN: Duration = Duration::from_secs(10);
+/// The exit code of what was killed, as a shell has it: this, and the number of the signal.
+const KILLED: i32 = 128;
+/// The exit code of what took too long, as timeout(1) has it.
+const TOO_LATE: i32 = 124;
+
+/// A service of the plan, for which something is run.
+pub(super) struct ServiceCall<'a> {
+    plan: &'a MonPlan,
+    watch: &'a Watch,
+    pub(super) service: &'a Service,
+    job: &'a Alert,
+}
+
+/// What is run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ProgramRole {
+    /// Nothing that it starts outlives it.
+    Monitor,
+    /// It may start a server.
+    Alert,
+}
+
+impl<'a> ServiceCall<'a> {
+    pub(super) fn of(plan: &'a MonPlan, job: &'a Alert) -> Result<ServiceCall<'a>, String> {
+        let found = plan.watch(&job.watch).zip(plan.service(&job.watch, &job.service));
+        let (watch, service) = found.ok_or("it is no longer in the configuration")?;
+        Ok(ServiceCall { plan, watch, service, job })
+    }
+
+    /// Those of the job's hosts that the watch has.
+    pub(super) fn hosts(&self) -> Vec<String> {
+        self.watch.hosts.iter().filter(|host| self.job.hosts.contains(host)).cloned().collect()
+    }
+
+    /// A program with the variables that mon gives it.
+    pub(super) fn command(&self, program: &Path) -> Command {
+        let mut command = Command::new(program);
+        command.envs(self.service.environment.iter().filter_map(|line| line.split_once('=')));
+        for (name, value) in self.job.variables.iter().filter(|(name, _)| is_mons(name)) {
+            command.env(name, value.replace('\0', " "));
+        }
+        command.env("MON_GROUP", &self.watch.name).env("MON_SERVICE", &self.service.name);
+        command.envs(self.service.settings.text("description").map(|it| ("MON_DESCRIPTION", it)));
+        for keyword in ["statedir", "logdir", "cfbasedir"] {
+            command.env(format!("MON_{}", keyword.to_ascii_uppercase()), self.plan.path(keyword));
+        }
+        command
+    }
+
+    /// Runs it with this input, and waits for its end.
+    pub(super) fn run(
+        &self,
+        mut command: Command,
+        input: &str,
+        role: ProgramRole,
+    ) -> Result<RunResult, String> {
+        let user = user(self.plan, role)?;
+        let program = command.get_program().to_string_lossy().into_owned();
+        if user.as_ref().is_some_and(|user| user.uid == 0) {
+            refuse_strangers(Path::new(&program)).map_err(|why| format!("{program} {why}"))?;
+        }
+        command.envs(user.iter().flat_map(User::environment));
+        let launch = Launch { user: user.as_ref(), ..Launch::default() };
+        let started =
+            file_of(input.as_bytes()).and_then(|it| spawn_connected(command, it, &launch));
+        let name = user.as_ref().map_or("this user", |user| &user.name);
+        let (mut child, pipe) =
+            started.map_err(|error| format!("{program} cannot be run as {name}: {error}"))?;
+        let patience =
+            Duration::from_secs(self.plan.settings.seconds("timeout").unwrap_or(PATIENCE));
+        let (deadline, mut output, mut open) = (Instant::now() + patience, Vec::new(), true);
+        let end = loop {
+            // In this order: what it printed before its end is in the pipe when the end is seen.
+            let end = child.ended();
+            let flood = read(&pipe, &mut output, &mut open);
+            let left = deadline.saturating_duration_since(Instant::now());
+            if end.is_some() || left.is_zero() {
+                break end;
+            }
+            let news = [child.fd(), (open && !flood).then(|| pipe.as_fd())];
+            wait_readable(&news, Some(left.min(if flood { FLOOD } else { LOOK })));
+        };
+        match (end, role) {
+            (Some(_), ProgramRole::Alert) => {}
+            // Most leave nothing behind, and looking through all processes costs more than they do.
+            (Some(_), ProgramRole::Monitor) if !open => child.kill_group(),
+            _ => _ = child.kill(Duration::ZERO),
+        }
+        let output = String::from_utf8_lossy(&output).into_owned();
+        let broken = |code, why: String| RunResult::of(code, format!("{why}\n{output}"));
+        Ok(match end {
+            Some(ChildExit::Exited(code)) => RunResult::of(code, output),
+            Some(ChildExit::Signalled(signal)) => {
+                broken(KILLED + signal, format!("{program} was killed by signal {signal}"))
+            }
+            None => {
+                let time = format_duration(patience);
+                broken(TOO_LATE, format!("{program} was not done after {time} and was killed"))
+            }
+        })
+    }
+}
+
+/// Reads what waits in the pipe, a bounded part of it. Whether that was more than is kept.
+fn read(pipe: &impl AsFd, output: &mut Vec<u8>, open: &mut bool) -> bool {
+    let mut part = [0; 8192];
+    for _ in 0..16 {
+        match rustix::io::read(pipe, &mut part) {
+            Ok(count @ 1..) => output.extend_from_slice(&part[..count]),
+            Err(Errno::AGAIN | Errno::INTR) => break,
+            Ok(0) | Err(_) => {
+                *open = false;
+                break;
+            }
+        }
+    }
+    output.truncate(RunResult::LONGEST);
+    output.len() == RunResult::LONGEST
+}
+
+fn is_mons(name: &str) -> bool {
+    name.starts_with("MON_") && name.chars().all(|c| c.is_ascii_uppercase() || c == '_')
+}
+
+/// Whom programs run as; `None`: as this process, which is not root.
+pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, String> {
+    /// For each role: the name that was asked for, who was found, and when.
+    type Known = (Option<String>, User, Instant);
+    static KNOWN: Mutex<[Option<Known>; 2]> = Mutex::new([None, None]);
+    if !rustix::process::geteuid().is_root() {
+        return Ok(None);
+    }
+    let own = plan.settings.text("alert_user").filter(|_| role == ProgramRole::Alert);
+    let name = own.or(plan.settings.text("user"));
+    let kept = &mut lock(&KNOWN)[role as usize];
+    let is_good = |it: &&Known| it.0.as_deref() == name && it.2.elapsed() < USER_KNOWN;
+    if let Some((_, user, _)) = kept.as_ref().filter(is_good) {
+        return Ok(Some(user.clone()));
+    }
+    let user = match name {
+        Some(name) => User::find(name, None)?,
+        // Debian's mon runs as a user of its own, who owns its directories.
+        None => User::find("mon", None).or_else(|_| User::without_rights())?,
+    };
+    *kept = Some((name.map(str::to_owned), user.clone(), Instant::now()));
+    Ok(Some(user))
+}
+
+/// Runs the monitor of a service.
+pub(super) fn monitor(plan: &MonPlan, job: &Alert) -> Result<RunResult, String> {
+    let call = ServiceCall::of(plan, job)?;
+    if let Some(check) = &call.service.check {
+        return Ok(monitors::by_check(
+            check,
+            &call.hosts(),
+            user(plan, ProgramRole::Monitor)?.as_ref(),
+        ));
+    }
+    let line = call.service.settings.text("monitor").unwrap_or_default();
+    match plan.monitor_by(line)? {
+        (MonitorBy::Program(program, arguments), with_hosts) => {
+            let mut command = call.command(&program);
+            command.args(arguments).args(call.hosts().iter().filter(|_| with_hosts));
+            call.run(command, "", ProgramRole::Monitor)
+        }
+        (MonitorBy::Builtin(_), _) => Err("its program is gone: `latido reload`".to_owned()),
+    }
+}

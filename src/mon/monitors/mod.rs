@@ -1,0 +1,152 @@
+//! The monitors that are built in, and the checks of `latido.toml`. Each answers as mon's programs
+//! do: the hosts that have failed on the first line, and below it why.
+mod dns;
+mod machine;
+mod services;
+mod snmp;
+
+use super::scheduler::RunResult;
+use latido_checks::{CheckError, CheckLimit, CheckResult};
+use latido_config::monitor::{Builtin, EACH_HOST, MonitorKind, Service, words};
+use latido_config::{Check, Question};
+use latido_platform::thread::lock;
+use latido_platform::user::User;
+use std::net::ToSocketAddrs;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// So many hosts of one service are asked at once.
+const AT_ONCE: usize = 32;
+const STACK: usize = 128 << 10;
+/// So many more threads may be started for that, by all services together.
+static SPARE: AtomicUsize = AtomicUsize::new(512);
+
+/// Asks a service, unless that takes a program. `builtin`: the `monitor` lines that take none.
+pub(super) fn by_itself(
+    service: &Service,
+    builtin: &[String],
+    hosts: &[String],
+) -> Option<RunResult> {
+    if let Some(check) = &service.check {
+        let is_program = matches!(check.question, Question::Exec { .. });
+        return (!is_program).then(|| by_check(check, hosts, None));
+    }
+    let line =
+        service.settings.text("monitor").filter(|line| builtin.iter().any(|it| it == line))?;
+    let alone = line.strip_suffix(";;");
+    let words = words(alone.unwrap_or(line))?;
+    let (name, arguments) = words.split_first()?;
+    let builtin = Builtin::of(name, arguments)?.ok()?;
+    let is_local = matches!(builtin.monitor, MonitorKind::Processes | MonitorKind::Room { .. });
+    let added = hosts.iter().filter(|_| alone.is_none() && !is_local);
+    Some(by_builtin(&builtin, &builtin.arguments.iter().chain(added).cloned().collect::<Vec<_>>()))
+}
+
+fn by_builtin(builtin: &Builtin, subjects: &[String]) -> RunResult {
+    let limit = || CheckLimit::within(builtin.timeout);
+    let answers = match &builtin.monitor {
+        MonitorKind::Dns(wanted) => return dns::ask(wanted, subjects, builtin.timeout),
+        MonitorKind::Processes => machine::processes(subjects),
+        MonitorKind::Room { mounted } => each(subjects, &|word| machine::room(word, *mounted)),
+        MonitorKind::Snmp(community) => {
+            each_host(subjects, &|host| snmp::ask((host, builtin.port), community, limit()))
+        }
+        _ => each_host(subjects, &|host| services::ask(builtin, host)),
+    };
+    let mut outcome = sum_up(subjects, &answers);
+    if matches!(builtin.monitor, MonitorKind::Ping { any: true, .. })
+        && answers.iter().any(Result::is_ok)
+    {
+        outcome.exit = Some(0);
+    }
+    outcome
+}
+
+/// Whether a check is asked of each host.
+pub(super) fn is_for_each(check: &Check) -> bool {
+    check.question != for_host(check, "").question
+}
+
+/// `user`: whom a program runs as for which nobody is named.
+pub(super) fn by_check(check: &Check, hosts: &[String], user: Option<&User>) -> RunResult {
+    let alone = [check.question.text()];
+    let subjects = if is_for_each(check) { hosts } else { &alone };
+    let ask = |host: &str| latido_checks::ask(&for_host(check, host), user);
+    let answers = if is_for_each(check) { each_host(hosts, &ask) } else { each(subjects, &ask) };
+    sum_up(subjects, &answers)
+}
+
+fn for_host(check: &Check, name: &str) -> Check {
+    let mut check = check.clone();
+    match &mut check.question {
+        Question::Service { host, .. } | Question::Icmp { host } | Question::Dns { host, .. } => {
+            *host = host.replace(EACH_HOST, name);
+        }
+        Question::Http { url, .. } => *url = url.replace(EACH_HOST, &in_url(name)),
+        Question::Exec { command, .. } => {
+            command.iter_mut().for_each(|word| *word = word.replace(EACH_HOST, name));
+        }
+    }
+    check
+}
+
+/// An IPv6 address stands in brackets.
+fn in_url(host: &str) -> String {
+    if host.contains(':') { format!("[{host}]") } else { host.to_owned() }
+}
+
+/// As [`each`]. A host whose name nobody knows has failed, as it has for its clients.
+fn each_host(hosts: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<CheckResult> {
+    each(hosts, &|host| match ask(host) {
+        Err(CheckError::NotAsked(why)) if (host, 0).to_socket_addrs().is_err() => bad(why),
+        answer => answer,
+    })
+}
+
+/// The answer for each. They are asked at the same time: one that hangs holds up no other.
+fn each(subjects: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<CheckResult> {
+    let (next, answers) =
+        (AtomicUsize::new(0), Mutex::new(vec![Ok(String::new()); subjects.len()]));
+    let work = || {
+        loop {
+            let at = next.fetch_add(1, Ordering::Relaxed);
+            let Some(answer) = subjects.get(at).map(|subject| ask(subject)) else { return };
+            lock(&answers)[at] = answer;
+        }
+    };
+    let wanted = subjects.len().clamp(1, AT_ONCE) - 1;
+    let take = |spare: usize| Some(spare.saturating_sub(wanted));
+    let spare = SPARE.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
+    let helpers = spare.unwrap_or(0).min(wanted);
+    std::thread::scope(|scope| {
+        for _ in 0..helpers {
+            // Without it the others do its share.
+            let _ = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, work);
+        }
+        work();
+    });
+    SPARE.fetch_add(helpers, Ordering::Relaxed);
+    std::mem::take(&mut lock(&answers))
+}
+
+fn sum_up(subjects: &[String], answers: &[CheckResult]) -> RunResult {
+    let (mut failed, mut detail) = (Vec::new(), String::new());
+    for (subject, answer) in subjects.iter().zip(answers) {
+        let Err(trouble) = answer else { continue };
+        failed.push(subject.as_str());
+        detail.push_str(&format!("{subject}: {}\n", trouble.text()));
+    }
+    match failed.is_empty() {
+        true => RunResult::of(0, String::new()),
+        // That `curl` is missing says nothing about the service.
+        false if !answers.iter().any(|answer| matches!(answer, Err(CheckError::Bad(_)))) => {
+            RunResult::not_run(detail.lines().next().unwrap_or_default())
+        }
+        false => RunResult::of(1, format!("{}\n{detail}", failed.join(" "))),
+    }
+}
+
+/// It does not work.
+fn bad<T>(why: impl Into<String>) -> Result<T, CheckError> {
+    Err(CheckError::Bad(why.into()))
+}

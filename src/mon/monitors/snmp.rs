@@ -1,0 +1,81 @@
+//! mon's `process.monitor`: asks Net-SNMP's agent whether the `proc` lines of `snmpd.conf` hold.
+//!
+//! That takes one kind of request of SNMP version 1 (RFC 1157), for one column of one table.
+use super::super::service_state::one_line;
+use super::bad;
+use latido_checks::{CheckLimit, CheckResult};
+use latido_platform::seal::random;
+
+/// UCD-SNMP-MIB::prErrMessage, 1.3.6.1.4.1.2021.2.1.101: empty for each process that is well.
+const MESSAGES: [u8; 10] = [0x2b, 6, 1, 4, 1, 0x8f, 0x65, 2, 1, 101];
+const ROWS_MAX: usize = 200;
+/// Tags of the Basic Encoding Rules (X.690), and of SNMP.
+const INTEGER: u8 = 2;
+const TEXT: u8 = 4;
+const NULL: u8 = 5;
+const NAME: u8 = 6;
+const SEQUENCE: u8 = 0x30;
+const GET_NEXT: u8 = 0xa1;
+const RESPONSE: u8 = 0xa2;
+
+pub(super) fn ask(agent: (&str, u16), community: &str, limit: CheckLimit) -> CheckResult {
+    let (mut name, mut wrong) = (MESSAGES.to_vec(), Vec::new());
+    for row in 0..ROWS_MAX {
+        // Positive, and no shorter in any other encoding.
+        let number = [0x40, random::<1>()[0], random::<1>()[0]];
+        let zero = value(INTEGER, &[0]);
+        let binding = value(SEQUENCE, &[value(NAME, &name), value(NULL, &[])].concat());
+        let parts =
+            [value(INTEGER, &number), zero.clone(), zero.clone(), value(SEQUENCE, &binding)];
+        let parts = [zero, value(TEXT, community.as_bytes()), value(GET_NEXT, &parts.concat())];
+        let mut is_ours = |reply: &[u8]| read(reply, &number).is_some();
+        let reply =
+            latido_checks::exchange(agent, &value(SEQUENCE, &parts.concat()), limit, &mut is_ours)?;
+        match read(&reply, &number).filter(|(next, _)| next.starts_with(&MESSAGES) && *next != name)
+        {
+            Some((next, message)) => {
+                wrong.extend(
+                    (!message.is_empty()).then(|| String::from_utf8_lossy(message).into_owned()),
+                );
+                name = next.to_vec();
+            }
+            None if row == 0 => return bad("its agent shows no `proc` line to this community"),
+            None => break,
+        }
+    }
+    if wrong.is_empty() { Ok(String::new()) } else { bad(one_line(&wrong.join("; "))) }
+}
+
+fn value(tag: u8, content: &[u8]) -> Vec<u8> {
+    let [high, low] = u16::try_from(content.len()).unwrap_or(u16::MAX).to_be_bytes();
+    let head = if content.len() < 128 { vec![tag, low] } else { vec![tag, 0x82, high, low] };
+    [&head, content].concat()
+}
+
+/// Takes the next value off: its tag and its content.
+fn take<'a>(bytes: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
+    let (&[tag, first], rest) = bytes.split_first_chunk()?;
+    let (length, rest) = match first {
+        0..=0x7f => (usize::from(first), rest),
+        0x81 => rest.split_first().map(|(length, rest)| (usize::from(*length), rest))?,
+        0x82 => {
+            rest.split_first_chunk().map(|(it, rest)| (u16::from_be_bytes(*it).into(), rest))?
+        }
+        _ => return None,
+    };
+    let (content, rest) = rest.split_at_checked(length)?;
+    *bytes = rest;
+    Some((tag, content))
+}
+
+/// The name and the value in the response to the request with this number.
+fn read<'a>(mut reply: &'a [u8], number: &[u8]) -> Option<(&'a [u8], &'a [u8])> {
+    let mut message = take(&mut reply)?.1;
+    let (_version, _community) = (take(&mut message)?, take(&mut message)?);
+    let mut response = take(&mut message).filter(|(tag, _)| *tag == RESPONSE)?.1;
+    take(&mut response).filter(|(_, own)| *own == number)?;
+    let (_error, _index) = (take(&mut response)?, take(&mut response)?);
+    let mut bindings = take(&mut response)?.1;
+    let mut binding = take(&mut bindings)?.1;
+    Some((take(&mut binding)?.1, take(&mut binding)?.1))
+}

@@ -1,0 +1,207 @@
+//! Several watchers in virtual time, through every order of takeovers and restarts.
+use super::super::virtual_time::SimSite;
+use super::super::{Trap, downtime};
+use latido_api::history::Span;
+use latido_config::monitor::MonPlan;
+use latido_config::plan_of;
+use proptest::collection::vec;
+use proptest::prelude::*;
+
+const START: u64 = 1_800_000_000;
+
+/// One service that is asked all ten seconds, and alerted once for each outage.
+fn plan(more: &str) -> MonPlan {
+    let text = format!(
+        "[[watch]]\nname = \"w\"\nmonitor = \"m\"\ninterval = \"10s\"\n{more}\n\
+         [[watch.period]]\nalert = \"a\"\nupalert = \"u\"\nnumalerts = 1\n"
+    );
+    plan_of(&text).expect("valid")
+}
+
+fn pass(site: &mut SimSite, seconds: u64, fails: bool) {
+    (0..seconds).for_each(|_| site.second(&|_, _, _, _| (fails.into(), "w\n".to_owned())));
+}
+
+fn lines(site: &SimSite) -> String {
+    site.sent.iter().map(|sent| sent.line.as_str()).collect()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 64, failure_persistence: None, ..ProptestConfig::default()
+    })]
+
+    /// One node always lives, and has had the time to hear what the others knew.
+    #[test]
+    fn each_outage_has_one_alert_and_one_upalert_whatever_befalls_the_nodes(
+        on in prop::sample::select(vec!["", "on = \"standby\"", "on = \"all\""]),
+        phases in vec(vec((0..5_u8, 0..3_usize, 2..15_u64), 0..5), 2..8),
+    ) {
+        let mut site = SimSite::new(&plan(on), 3, START);
+        pass(&mut site, 20, false);
+        for (phase, faults) in phases.iter().enumerate() {
+            let fails = phase % 2 == 0;
+            for &(fault, node, seconds) in faults {
+                let alive = site.boards.iter().flatten().count();
+                match fault {
+                    0 if alive > 1 => site.kill(node),
+                    1 if alive > 1 || site.boards[node].is_none() => site.start(node),
+                    2 => site.owner = Some(node),
+                    3 => site.owner = None,
+                    _ => site.alerts_hang = !site.alerts_hang,
+                }
+                pass(&mut site, seconds, fails);
+            }
+            site.alerts_hang = false;
+            pass(&mut site, 40, fails);
+            prop_assert_eq!(lines(&site), &"au".repeat(4)[..=phase]);
+        }
+    }
+}
+
+#[test]
+fn after_a_power_cut_of_all_nodes_the_outage_goes_on_and_is_counted() {
+    let mut site = SimSite::new(&plan(""), 2, START);
+    pass(&mut site, 100, false);
+    pass(&mut site, 100, true);
+    (0..2).for_each(|node| site.kill(node));
+    site.start(1);
+    pass(&mut site, 100, true);
+    pass(&mut site, 700, false);
+    assert_eq!(lines(&site), "au");
+    let ledger = &site.boards[1].as_ref().expect("it is on").ledger;
+    let counted = downtime::count(ledger, Span { from: 0.0, to: site.time() as f64 });
+    let down = counted[0].1.down(false);
+    assert!((190.0..=210.0).contains(&down) && counted[0].0 == "w/w", "{counted:?}");
+}
+
+#[test]
+fn what_stays_as_it_is_writes_nothing_to_the_disk() {
+    for fails in [false, true] {
+        let mut site = SimSite::new(&plan("on = \"all\""), 2, START);
+        pass(&mut site, 60, fails);
+        let before = site.disks.clone();
+        pass(&mut site, 3600, fails);
+        assert_eq!(site.disks, before);
+    }
+}
+
+#[test]
+fn a_circle_of_dependencies_keeps_no_single_failure_secret() {
+    let mut site = SimSite::new(&plan("depend = \"SELF:w && nobody:knows\""), 1, START);
+    pass(&mut site, 30, true);
+    assert_eq!(lines(&site), "a");
+}
+
+#[test]
+fn the_outage_of_a_service_that_was_taken_out_ends_with_it() {
+    let mut site = SimSite::new(&plan(""), 1, START);
+    pass(&mut site, 100, true);
+    site.boards[0].as_mut().expect("it is on").follow(MonPlan::default(), false, &site.now);
+    pass(&mut site, 1000, true);
+    let ledger = &site.boards[0].as_ref().expect("it is on").ledger;
+    let counted = downtime::count(ledger, Span { from: 0.0, to: site.time() as f64 });
+    assert!((90.0..=130.0).contains(&counted[0].1.down(false)), "{counted:?}");
+}
+
+#[test]
+fn a_node_watches_by_itself_when_the_owners_watcher_is_not_reached() {
+    let mut site = SimSite::new(&plan(""), 2, START);
+    site.is_cut = true;
+    pass(&mut site, 45, true);
+    assert_eq!(site.sent.iter().map(|sent| sent.node).collect::<Vec<_>>(), [0, 1]);
+    let report = site.boards[1].as_mut().expect("it is on").report(&site.now);
+    assert!(report.troubles[0].contains("TCP port 7696"), "{report:?}");
+}
+
+#[test]
+fn a_power_cut_is_no_reason_to_miss_traps_that_have_come() {
+    let text = "[[watch]]\nname = 'w'\ntraptimeout = '10m'";
+    let mut site = SimSite::new(&plan_of(text).expect("valid"), 1, START);
+    for minute in 0..60 {
+        pass(&mut site, 120, false);
+        site.trap(0, &Trap { watch: "w".into(), service: "w".into(), ..Trap::default() });
+        pass(&mut site, 1, false);
+        if minute % 7 == 6 {
+            site.start(0);
+        }
+    }
+    assert_eq!(lines(&site), "");
+}
+
+#[test]
+fn other_times_of_a_period_repeat_no_alert_and_lose_no_upalert() {
+    let mut site = SimSite::new(&plan(""), 1, START);
+    pass(&mut site, 30, true);
+    let changed = plan_of(&(plan("").tables() + "when = 'hr {0-23}'")).expect("valid");
+    site.boards[0].as_mut().expect("it is on").follow(changed, false, &site.now);
+    pass(&mut site, 30, true);
+    pass(&mut site, 30, false);
+    assert_eq!(lines(&site), "au");
+}
+
+#[test]
+fn a_flood_of_one_services_alerts_is_bounded_and_leaves_room_for_the_others() {
+    let flood = "[[watch]]\nname = 'f'\ntraptimeout = '1d'\n[[watch.period]]\nalert = 'f'";
+    let mut site = SimSite::new(&plan_of(&(plan("").tables() + flood)).expect("valid"), 1, START);
+    pass(&mut site, 5, false);
+    site.alerts_hang = true;
+    let (watch, service, detail) = ("f".into(), "f".into(), "x".repeat(60_000));
+    let trap = Trap { watch, service, status: 1, detail, ..Trap::default() };
+    (0..2000).for_each(|_| assert!(site.trap(0, &trap)));
+    pass(&mut site, 20, true);
+    assert!(site.disks[0].len() < 1 << 20);
+    site.alerts_hang = false;
+    pass(&mut site, 1, true);
+    assert!(lines(&site).contains('a'));
+}
+
+#[test]
+fn what_a_node_saw_before_it_died_is_no_failure_when_it_is_back() {
+    let mut site = SimSite::new(&plan("on = \"all\""), 2, START);
+    pass(&mut site, 30, true);
+    site.kill(1);
+    pass(&mut site, 30, false);
+    for _ in 0..10 {
+        // In each of the seconds between two questions, and gone before it has asked.
+        site.start(1);
+        pass(&mut site, 2, false);
+        site.kill(1);
+        pass(&mut site, 9, false);
+    }
+    assert_eq!(lines(&site), "au");
+}
+
+#[test]
+fn the_startup_alert_is_sent_once_whoever_hears_late_of_the_owner() {
+    let plan = plan_of(&(plan("").tables() + "startupalert = 's'")).expect("valid");
+    for (owner, unaware) in (0..9).map(|pair| (pair / 3, pair % 3)) {
+        for seconds in 0..8 {
+            let mut site = SimSite::new(&plan, 3, START);
+            (site.owner, site.unaware) = (Some(owner), Some(unaware));
+            pass(&mut site, seconds, false);
+            site.unaware = None;
+            pass(&mut site, 20, false);
+            assert_eq!(lines(&site), "s", "{owner} owns, {unaware} hears it after {seconds} s");
+        }
+    }
+}
+
+#[test]
+fn an_alert_of_a_dead_node_is_sent_once_whoever_hears_late_of_the_next_owner() {
+    let mut site = SimSite::new(&plan(""), 3, START);
+    site.alerts_hang = true;
+    pass(&mut site, 20, true);
+    site.kill(0);
+    (site.owner, site.unaware, site.alerts_hang) = (Some(2), Some(1), false);
+    pass(&mut site, 20, true);
+    assert_eq!(lines(&site), "a");
+}
+
+#[test]
+fn services_are_watched_though_nobody_ever_owns_the_group() {
+    let mut site = SimSite::new(&plan(""), 2, START);
+    site.owner = None;
+    pass(&mut site, 10, true);
+    assert_eq!(lines(&site), "a");
+}

@@ -1,0 +1,402 @@
+//! The thread of one node: tests its devices, and fences it.
+use super::program::{BuiltinDevice, FenceAction, FenceProgram};
+use super::relay::{ActionResult, GpioRelay};
+use super::status::{FenceStatus, Test};
+use super::witness::{PowerMailbox, WitnessRelay};
+use super::{FenceResult, FenceSlot};
+use latido_config::{DeviceKind, NodeConfig, Rule};
+use latido_core::id::{JobId, NodeId};
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{Child, ChildExit, spawn, spawn_told, wait_readable};
+use log::{Level, error, info, warn};
+use rustix::fd::AsFd;
+use std::cell::RefCell;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Between two tries, at most; it is taken from the time of the try before.
+const PAUSE: Duration = Duration::from_secs(1);
+/// Between two looks whether the power has gone.
+const LOOK: Duration = Duration::from_millis(200);
+/// Between SIGTERM and SIGKILL, at most; it is part of the time limit.
+const GRACE: Duration = Duration::from_millis(500);
+/// After a failed self-test the next comes at the latest so soon.
+const TEST_AGAIN: Duration = Duration::from_secs(60);
+
+/// What may break a program off.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum FenceAbort {
+    /// A waiting request, or the end of the daemon.
+    Any,
+    /// Only the end of the daemon.
+    OnQuit,
+    /// Only a waiting request: a node is not left without power.
+    OnRequest,
+}
+
+/// Why a program did not do what it should.
+enum AgentError {
+    /// In words.
+    Because(String),
+    /// It was broken off.
+    Aborted,
+}
+
+struct AgentOutput {
+    end: ChildExit,
+    head: Vec<u8>,
+    last: String,
+}
+
+/// A node's thread.
+pub(super) struct FenceWorker<R> {
+    node: NodeId,
+    name: String,
+    programs: Vec<FenceProgram>,
+    /// When each is to be tested.
+    due: Vec<Instant>,
+    /// Why the word of a device proves nothing: it does not know the node.
+    strange: Vec<Option<String>>,
+    /// Groups start elsewhere on its word.
+    proves: bool,
+    slot: Arc<FenceSlot>,
+    board: FenceStatus,
+    report: R,
+}
+
+impl<R: Fn(FenceResult)> FenceWorker<R> {
+    pub(super) fn new(
+        config: &NodeConfig,
+        me: usize,
+        node: NodeId,
+        slot: Arc<FenceSlot>,
+        (board, post): (FenceStatus, Arc<PowerMailbox>),
+        report: R,
+    ) -> Self {
+        let name = |index: usize| config.nodes.get(index).cloned().unwrap_or_default();
+        let programs: Vec<FenceProgram> = config
+            .devices_of(node.index())
+            .map(|device| FenceProgram {
+                device: device.clone(),
+                me: name(me),
+                node: name(node.index()),
+                hand: match &device.kind {
+                    DeviceKind::Gpio(relay) => {
+                        Some(BuiltinDevice::Relay(RefCell::new(GpioRelay::new(relay.clone()))))
+                    }
+                    DeviceKind::Witness(name) => {
+                        let place = config.witnesses.iter().position(|known| known == name);
+                        place.and_then(latido_core::Config::witness).map(|witness| {
+                            BuiltinDevice::Remote(WitnessRelay {
+                                witness,
+                                node,
+                                post: post.clone(),
+                            })
+                        })
+                    }
+                    _ => None,
+                },
+            })
+            .collect();
+        let due = vec![Instant::now(); programs.len()];
+        let (strange, name) = (vec![None; programs.len()], name(node.index()));
+        let proves = config.rule != Rule::AssumeDead;
+        FenceWorker { node, name, programs, due, strange, proves, slot, board, report }
+    }
+
+    pub(super) fn run(&mut self) {
+        while !self.slot.quits() {
+            if let Some(request) = self.slot.take() {
+                self.fence(request);
+                continue;
+            }
+            let now = Instant::now();
+            let first = self.due.iter().enumerate().min_by_key(|(_, due)| **due);
+            match first.map(|(index, due)| (index, *due)) {
+                Some((index, due)) if due <= now => self.test(index),
+                due => self.wait(due.map(|(_, due)| due - now)),
+            }
+        }
+    }
+
+    fn wait(&self, limit: Option<Duration>) {
+        wait_readable(&[Some(self.slot.wake.as_fd())], limit);
+        self.slot.wake.clear();
+    }
+
+    /// Waits, unless the daemon ends.
+    fn pause(&self, until: Instant) {
+        while !self.slot.quits() {
+            let left = until.saturating_duration_since(Instant::now());
+            if left.is_zero() {
+                return;
+            }
+            self.wait(Some(left));
+        }
+    }
+
+    fn fence(&mut self, request: JobId) {
+        let (node, name) = (self.node, self.name.clone());
+        self.board.begun(node);
+        let mut last = String::new();
+        for index in 0..self.programs.len() {
+            let device = self.programs[index].device.name();
+            let tries = self.programs[index].device.tries;
+            if let Some(why) = self.useless(index) {
+                warn!(target: "event", "{device}: not used to fence node {name}: {why}");
+                last = format!("{device}: {why}");
+                continue;
+            }
+            for attempt in 1..=tries {
+                let deadline = Instant::now() + self.programs[index].device.timeout;
+                match self.off(&self.programs[index], deadline) {
+                    Ok(()) => {
+                        (self.report)(FenceResult { node, request, confirmed: true });
+                        info!(target: "event", "{device}: node {name} is off: confirmed");
+                        self.board.ended(node, Ok(device));
+                        self.on(index);
+                        return;
+                    }
+                    Err(AgentError::Aborted) => return,
+                    Err(AgentError::Because(why)) => {
+                        warn!(
+                            target: "event",
+                            "{device}: node {name} is not proven to be off, try {attempt} of \
+                             {tries}: {why}"
+                        );
+                        last = format!("{device}: {why}");
+                    }
+                }
+                if attempt < tries {
+                    self.pause((Instant::now() + PAUSE).min(deadline));
+                }
+                if self.slot.quits() {
+                    return;
+                }
+            }
+            // What failed is tested soon, so that it shows when it works again.
+            self.due[index] = Instant::now();
+        }
+        error!(target: "event", "node {name} could not be fenced: every device failed; {last}");
+        self.board.ended(node, Err(last));
+        (self.report)(FenceResult { node, request, confirmed: false });
+    }
+
+    /// Why a device is not asked at all: its word would prove nothing, and it would be asked again
+    /// and again. By hand, which is all there is under assume-dead, it does what it can.
+    fn useless(&self, index: usize) -> Option<String> {
+        let device = &self.programs[index].device;
+        let hollow = device.proves_nothing().filter(|_| self.proves && !device.counts());
+        hollow.map(|what| format!("it {what}")).or_else(|| self.strange[index].clone())
+    }
+
+    /// Switches the node off, and makes sure that it is.
+    fn off(&self, program: &FenceProgram, deadline: Instant) -> Result<(), AgentError> {
+        let action = program.deadly();
+        let ran = self.act(program, action, deadline, FenceAbort::OnQuit);
+        if !program.asks_status() {
+            return match ran? {
+                AgentOutput { end: ChildExit::Exited(0), .. } => Ok(()),
+                ran => Err(AgentError::Because(told(action, &ran))),
+            };
+        }
+        // What counts is what the device says afterwards, whatever the order came to.
+        let mut why = match ran {
+            Ok(AgentOutput { end: ChildExit::Exited(0), .. }) => {
+                "the device still says that it is on".to_owned()
+            }
+            Ok(ran) => told(action, &ran),
+            Err(AgentError::Because(why)) => why,
+            Err(AgentError::Aborted) => return Err(AgentError::Aborted),
+        };
+        while Instant::now() < deadline {
+            let ran = match self.act(program, FenceAction::Status, deadline, FenceAbort::OnQuit) {
+                Err(AgentError::Because(_)) => break,
+                ran => ran?,
+            };
+            match FenceProgram::power(ran.end) {
+                Some(false) => return Ok(()),
+                Some(true) => {}
+                None => why = format!("{why}; {}", told(FenceAction::Status, &ran)),
+            }
+            self.pause((Instant::now() + LOOK).min(deadline));
+            if self.slot.quits() {
+                return Err(AgentError::Aborted);
+            }
+            if FenceProgram::power(ran.end).is_none() {
+                break;
+            }
+        }
+        Err(AgentError::Because(why))
+    }
+
+    /// Switches the node on again. What comes of it changes nothing about the proof.
+    fn on(&mut self, index: usize) {
+        let program = &self.programs[index];
+        if !program.device.on || program.deadly() == FenceAction::Reset {
+            return;
+        }
+        let (device, name) = (program.device.name(), &self.name);
+        let mut why = String::new();
+        for _ in 0..program.device.tries {
+            let deadline = Instant::now() + program.device.timeout;
+            match self.act(program, FenceAction::On, deadline, FenceAbort::OnRequest) {
+                Ok(AgentOutput { end: ChildExit::Exited(0), .. }) => {
+                    info!(target: "event", "{device}: node {name} is switched on again");
+                    self.due[index] = Instant::now() + program.device.test_every;
+                    return;
+                }
+                Ok(ran) => why = told(FenceAction::On, &ran),
+                Err(AgentError::Because(because)) => why = because,
+                Err(AgentError::Aborted) => return,
+            }
+            if self.slot.quits() || self.slot.waits() {
+                break;
+            }
+            self.pause((Instant::now() + PAUSE).min(deadline));
+        }
+        warn!(target: "event", "{device}: node {name} stays off: {why}; switch it on by hand");
+        self.board.dark(self.node, why);
+    }
+
+    fn test(&mut self, index: usize) {
+        let result = match self.monitor(index) {
+            Ok(power) => Ok(power),
+            Err(AgentError::Because(why)) => Err(why),
+            // A request came: it is tested afterwards.
+            Err(AgentError::Aborted) => return,
+        };
+        let program = &self.programs[index];
+        let every = program.device.test_every;
+        let next = if result.is_ok() { every } else { every.min(TEST_AGAIN) };
+        let (device, name) = (program.device.name(), &self.name);
+        let before = self.board.tested(self.node, index, result.clone());
+        match (&result, before) {
+            (Ok(_), Test::Pending) => {
+                info!(target: "event", "{device}: could fence node {name}: self-test passed");
+            }
+            (Ok(_), Test::Failed(_)) => {
+                info!(target: "event", "{device}: could fence node {name} again: self-test passed");
+            }
+            (Err(_), Test::Failed(_)) | (Ok(_), Test::Good) => {}
+            (Err(why), _) => error!(
+                target: "event",
+                "{device}: could not fence node {name} if it were needed: the self-test failed: \
+                 {why}; mend it now"
+            ),
+        }
+        self.due[index] = Instant::now() + next;
+    }
+
+    /// A self-test: whether the node has power, as far as it tells.
+    fn monitor(&mut self, index: usize) -> Result<Option<bool>, AgentError> {
+        let program = &self.programs[index];
+        let deadline = Instant::now() + program.device.timeout;
+        let ran = self.act(program, FenceAction::Monitor, deadline, FenceAbort::Any)?;
+        if ran.end != ChildExit::Exited(0) {
+            return Err(AgentError::Because(told(FenceAction::Monitor, &ran)));
+        }
+        let unknown = program.unknown(&ran.head);
+        self.strange[index].clone_from(&unknown);
+        if let Some(why) = unknown {
+            return Err(AgentError::Because(why));
+        }
+        let program = &self.programs[index];
+        if !program.asks_status() {
+            return Ok(None);
+        }
+        let ran = self.act(program, FenceAction::Status, deadline, FenceAbort::Any)?;
+        match FenceProgram::power(ran.end) {
+            None => Err(AgentError::Because(told(FenceAction::Status, &ran))),
+            power => Ok(power),
+        }
+    }
+
+    /// Runs a program until it ends, its time is over or it is broken off.
+    fn act(
+        &self,
+        program: &FenceProgram,
+        action: FenceAction,
+        deadline: Instant,
+        abort: FenceAbort,
+    ) -> Result<AgentOutput, AgentError> {
+        if let Some(hand) = &program.hand {
+            let ran = |code| AgentOutput {
+                end: ChildExit::Exited(code),
+                head: Vec::new(),
+                last: String::new(),
+            };
+            return match hand.act(action, deadline, &|| self.aborts(abort)) {
+                ActionResult::Done(Some(false)) if action == FenceAction::Status => Ok(ran(2)),
+                ActionResult::Done(_) => Ok(ran(0)),
+                ActionResult::Failed(why) => Err(AgentError::Because(why)),
+                ActionResult::Aborted => Err(AgentError::Aborted),
+            };
+        }
+        let grace = GRACE.min(program.device.timeout / 4);
+        let left = deadline.saturating_duration_since(Instant::now());
+        let (command, told) = program.command(action, left);
+        let started = if told.is_empty() { spawn(command) } else { spawn_told(command, &told) };
+        let (mut child, pipe) = started.map_err(|error| {
+            AgentError::Because(format!("`{}` could not be run: {error}", action.word()))
+        })?;
+        let label = format!("fence {} {}", self.name, action.word());
+        let quiet = matches!(action, FenceAction::Monitor | FenceAction::Status);
+        let level = if quiet { Level::Debug } else { Level::Info };
+        let mut output = ScriptOutput::new(pipe, "fence", label, level);
+        let end = loop {
+            // In this order: what it printed before its end is in the pipe when the end is seen.
+            let end = child.ended();
+            output.read();
+            if let Some(end) = end {
+                break Some(end);
+            }
+            if self.aborts(abort) {
+                child.kill(grace);
+                return Err(AgentError::Aborted);
+            }
+            let left = deadline.saturating_duration_since(Instant::now() + grace);
+            if left.is_zero() {
+                break self.overdue(&mut child, grace);
+            }
+            child.wait_for_news(output.fd(), &self.slot.wake, left);
+            self.slot.wake.clear();
+        };
+        output.read();
+        output.finish();
+        let last = output.last().to_owned();
+        match end {
+            Some(end) => Ok(AgentOutput { end, head: output.head().to_vec(), last }),
+            None => {
+                let limit = latido_config::format_duration(program.device.timeout);
+                let said = if last.is_empty() { "it had printed nothing" } else { &last };
+                let word = action.word();
+                Err(AgentError::Because(format!("`{word}` was not done within {limit}: {said}")))
+            }
+        }
+    }
+
+    /// Kills what takes too long. A last-moment end counts for nothing.
+    fn overdue(&self, child: &mut Child, grace: Duration) -> Option<ChildExit> {
+        child.kill(grace);
+        None
+    }
+
+    fn aborts(&self, abort: FenceAbort) -> bool {
+        match abort {
+            FenceAbort::Any => self.slot.waits() || self.slot.quits(),
+            FenceAbort::OnQuit => self.slot.quits(),
+            FenceAbort::OnRequest => self.slot.waits(),
+        }
+    }
+}
+
+/// What a program that did not end with 0 has said.
+fn told(action: FenceAction, ran: &AgentOutput) -> String {
+    let word = action.word();
+    let how = match ran.end {
+        ChildExit::Exited(code) => format!("`{word}` ended with exit code {code}"),
+        ChildExit::Signalled(signal) => format!("`{word}` was killed by signal {signal}"),
+    };
+    if ran.last.is_empty() { how } else { format!("{how}: {}", ran.last) }
+}

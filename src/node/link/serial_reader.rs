@@ -1,0 +1,123 @@
+//! Takes in what arrives on a serial line, in a thread of its own.
+//!
+//! Reading a terminal waits for the kernel's worker that hands over what has arrived, even if it
+//! must not block, and so does asking with poll or epoll whether there is anything (`n_tty_read`,
+//! `n_tty_poll`: `tty_buffer_flush_work`). That worker has ordinary priority: on a busy machine it
+//! took up to 350 ms, and for so long the engine would send no heartbeat on any link. So the engine
+//! reads a pipe, which never makes it wait.
+use latido_platform::{sched, tty};
+use rustix::event::{EventfdFlags, PollFd, PollFlags, eventfd, poll};
+use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
+use rustix::io::Errno;
+use rustix::pipe::{PipeFlags, pipe_with};
+use serialport::TTYPort;
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI32, Ordering};
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+const BUFFER: usize = 512;
+/// A UART brings 16 bytes at a time. The engine is woken for the end of a frame, or so many bytes.
+const GATHERED: usize = 64;
+/// Reading needs little.
+const STACK: usize = 64 * 1024;
+/// After a line that was readable without anything to read.
+const PAUSE: Duration = Duration::from_millis(10);
+
+/// The engine's end. The port is not used any more once this is dropped.
+#[derive(Debug)]
+pub(super) struct SerialReader {
+    bytes: OwnedFd,
+    stop: Arc<OwnedFd>,
+    /// Why the line cannot be read any more.
+    error: Arc<AtomicI32>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl SerialReader {
+    /// Begins to read, with real-time `priority` if there is one. `at_once`: not only whole frames
+    /// matter, but also when bytes come.
+    pub(super) fn start(
+        port: Arc<TTYPort>,
+        priority: Option<u8>,
+        at_once: bool,
+    ) -> io::Result<SerialReader> {
+        let (bytes, out) = pipe_with(PipeFlags::CLOEXEC | PipeFlags::NONBLOCK)?;
+        let stop = Arc::new(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?);
+        let error = Arc::new(AtomicI32::new(0));
+        let (told, failed) = (Arc::clone(&stop), Arc::clone(&error));
+        let work = move || {
+            if let Some(priority) = priority {
+                // The engine has told of a refusal: it asks for the same.
+                let _ = sched::realtime(priority);
+            }
+            let gathered = if at_once { 1 } else { GATHERED };
+            let Err(errno) = carry(&port, &told, &out, gathered) else { return };
+            failed.store(errno.raw_os_error(), Ordering::Release);
+        };
+        let thread = Some(latido_platform::thread::start("serial", STACK, work)?);
+        Ok(SerialReader { bytes, stop, error, thread })
+    }
+
+    /// Readable when there is something to take, or the line has ended.
+    pub(super) fn fd(&self) -> BorrowedFd<'_> {
+        self.bytes.as_fd()
+    }
+
+    /// Takes what has come; never waits. `Err(AGAIN)`: nothing; any other error ended the line.
+    pub(super) fn take(&self, buffer: &mut [u8]) -> Result<usize, Errno> {
+        let len = rustix::io::read(&self.bytes, buffer)?;
+        match self.error.load(Ordering::Acquire) {
+            _ if len > 0 => Ok(len),
+            0 => Err(Errno::IO),
+            error => Err(Errno::from_raw_os_error(error)),
+        }
+    }
+
+    /// Whether the line has ended: its device is gone, or the other end of a pseudo-terminal.
+    pub(super) fn has_ended(&self) -> bool {
+        self.thread.as_ref().is_none_or(JoinHandle::is_finished)
+    }
+}
+
+impl Drop for SerialReader {
+    fn drop(&mut self) {
+        let _ = rustix::io::write(&*self.stop, &1_u64.to_ne_bytes());
+        // Whoever opens the device again must find it closed.
+        if let Some(thread) = self.thread.take() {
+            let _ = thread.join();
+        }
+    }
+}
+
+/// Reads until told to stop; an error is the line's end.
+fn carry(port: &TTYPort, stop: &OwnedFd, out: &OwnedFd, gathered: usize) -> Result<(), Errno> {
+    let line = tty::descriptor(port);
+    let (mut buffer, mut held) = ([0; BUFFER], 0);
+    loop {
+        let mut fds = [PollFd::new(&line, PollFlags::IN), PollFd::new(stop, PollFlags::IN)];
+        match poll(&mut fds, None) {
+            Ok(_) => {}
+            Err(Errno::INTR) => continue,
+            Err(error) => return Err(error),
+        }
+        if !fds[1].revents().is_empty() {
+            return Ok(());
+        }
+        let gone = PollFlags::HUP | PollFlags::ERR | PollFlags::NVAL;
+        let gone = fds[0].revents().intersects(gone);
+        match rustix::io::read(line, buffer.get_mut(held..).unwrap_or_default()) {
+            Ok(0) | Err(Errno::AGAIN) if gone => return Err(Errno::IO),
+            Ok(0) | Err(Errno::AGAIN | Errno::INTR) => std::thread::sleep(PAUSE),
+            Ok(len) => held += len,
+            Err(error) => return Err(error),
+        }
+        let bytes = buffer.get(..held).unwrap_or_default();
+        if held >= gathered || bytes.contains(&0) {
+            // Nobody reads: lost, as in a UART that overruns.
+            let _ = rustix::io::write(out, bytes);
+            held = 0;
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Other machines that have an address which is in service here.
+use latido_core::id::GroupId;
+use latido_core::time::{Duration, Instant};
+use latido_platform::neighbour::AddressHolder;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// How long a claim counts. Every minute the address is asked for, and who has it claims it again.
+const LATELY: Duration = Duration::from_millis(150_000);
+/// Rivals that are kept; more would help nobody.
+const MOST: usize = 32;
+
+/// A machine that claims such an address.
+#[derive(Clone, Copy, Debug)]
+pub struct Rival {
+    /// The group.
+    pub group: GroupId,
+    /// The interface by which that was heard.
+    pub interface: u32,
+    /// The address, and who has it.
+    pub holder: AddressHolder,
+    /// When it claimed it last.
+    pub at: Instant,
+    /// The other node was heard then, so it was not that one.
+    pub certain: bool,
+    /// How many claims followed each other.
+    count: u32,
+}
+
+/// Noted by the thread that keeps the addresses.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Rivals(Arc<Mutex<Vec<Rival>>>);
+
+impl Rivals {
+    pub(super) fn note(&self, new: Rival) {
+        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        known.retain(|one| new.at.since(one.at) < LATELY);
+        let same = |one: &&mut Rival| {
+            (one.holder.address, one.holder.mac) == (new.holder.address, new.holder.mac)
+        };
+        if let Some(one) = known.iter_mut().find(same) {
+            *one = Rival { count: one.count.saturating_add(1), ..new };
+        } else if known.len() < MOST {
+            known.push(new);
+        }
+    }
+
+    /// Those that claim an address again and again: once is what a handover may look like.
+    pub(super) fn at(&self, now: Instant) -> Vec<Rival> {
+        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let lasting = |one: &&Rival| one.count > 1 && now.since(one.at) < LATELY;
+        known.iter().filter(lasting).copied().collect()
+    }
+}
+
+impl Rival {
+    /// A claim that was heard just now.
+    pub fn new(
+        group: GroupId,
+        interface: u32,
+        holder: AddressHolder,
+        at: Instant,
+        certain: bool,
+    ) -> Self {
+        Rival { group, interface, holder, at, certain, count: 1 }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn who_claims_an_address_again_and_again_is_a_rival() {
+        let rivals = Rivals::default();
+        let second = |second: u64| Instant::from_micros(second * 1_000_000);
+        let claim = |at: u64, last: u8| {
+            let mac = [2, 0, 0, 0, 0, last];
+            let holder = AddressHolder { address: [10, 0, 0, 20].into(), mac, sender: mac };
+            rivals.note(Rival::new(GroupId::default(), 2, holder, second(at), true));
+        };
+        claim(100, 1);
+        assert!(rivals.at(second(101)).is_empty(), "a handover");
+        claim(110, 1);
+        claim(111, 2);
+        let found = rivals.at(second(112));
+        assert_eq!(found.iter().map(|one| one.holder.mac[5]).collect::<Vec<_>>(), [1]);
+        assert!(rivals.at(second(300)).is_empty(), "it is over");
+        for last in 0..=u8::MAX {
+            claim(400, last);
+            claim(401, last);
+        }
+        assert_eq!(rivals.at(second(402)).len(), MOST);
+    }
+}

@@ -1,0 +1,363 @@
+//! Which machine is the other node: where its frames came from, and which Ethernet addresses answer
+//! for it on the LAN.
+//!
+//! When the other node is silent, two things are looked at: who answers for its addresses, and
+//! whether the references answer. Both can mislead. A router that answers ARP for everybody is not
+//! the owner of an address, and a reference that is the silent node itself says nothing of the way
+//! to the clients.
+//!
+//! The rule `assume-dead` has exactly two nodes: "the other node" is always the same one.
+use latido_core::id::LinkId;
+use latido_core::limits::LINKS_MAX;
+use latido_platform::neighbour::AddressHolder;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
+
+/// An Ethernet address.
+pub(super) type MacBytes = [u8; 6];
+
+/// From where a frame came: by UDP, or as an Ethernet frame.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Origin {
+    /// The sender's address and port.
+    pub address: Option<SocketAddr>,
+    /// The sender's Ethernet address.
+    pub mac: Option<[u8; 6]>,
+}
+
+/// Shared between the engine, which notes what is new, and the threads that ask.
+#[derive(Clone, Debug, Default)]
+pub(super) struct PeerAddresses(Arc<AddressesShared>);
+
+#[derive(Debug, Default)]
+struct AddressesShared {
+    known: Mutex<KnownAddresses>,
+    /// Counts what has changed.
+    version: AtomicU64,
+    /// When the other node was heard last, in microseconds.
+    heard_at: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+struct KnownAddresses {
+    /// From where its frames came, on each link; and those in its name that were not opened.
+    origins: [[Origin; LINKS_MAX]; 2],
+    /// Addresses that are no references, because they say nothing of the way to the clients: those
+    /// that our links send to, and those that move with a group.
+    named: Vec<IpAddr>,
+    /// Ethernet addresses that move with a group.
+    moving: Vec<MacBytes>,
+    /// References that were found to be the other node's machine.
+    found: Vec<IpAddr>,
+    neighbourhoods: Vec<Neighbourhood>,
+    warnings: Vec<String>,
+}
+
+/// Which machines are on the Ethernet of one interface.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Neighbourhood {
+    /// The interface.
+    pub(super) index: u32,
+    /// Ethernet addresses of the other node.
+    pub(super) peer: Vec<MacBytes>,
+    /// Those of machines that answer for addresses which they do not have.
+    pub(super) proxies: Vec<MacBytes>,
+}
+
+impl PeerAddresses {
+    /// `named`: addresses of the other node, or of whatever moves, that are known from the start.
+    /// `moving`: Ethernet addresses that move with a group.
+    pub(super) fn new(named: Vec<IpAddr>, moving: Vec<MacBytes>) -> PeerAddresses {
+        let known = KnownAddresses { named, moving, ..KnownAddresses::default() };
+        PeerAddresses(Arc::new(AddressesShared {
+            known: Mutex::new(known),
+            ..AddressesShared::default()
+        }))
+    }
+
+    /// A frame came from there: one of the other node, or (not `opened`) one in its name. For the
+    /// engine: never waits, never allocates. False: not noted, to be tried again.
+    pub(super) fn note(&self, link: LinkId, origin: Origin, opened: bool) -> bool {
+        let mut known = match self.0.known.try_lock() {
+            Ok(known) => known,
+            Err(TryLockError::Poisoned(poisoned)) => poisoned.into_inner(),
+            Err(TryLockError::WouldBlock) => return false,
+        };
+        known.origins[usize::from(!opened)][link.index()] = origin;
+        self.0.version.fetch_add(1, Ordering::Release);
+        true
+    }
+
+    /// Has the threads find out again what they know: it may have changed.
+    pub(super) fn renew(&self) {
+        self.0.version.fetch_add(1, Ordering::Release);
+    }
+
+    pub(super) fn heard(&self, at: u64) {
+        self.0.heard_at.store(at, Ordering::Release);
+    }
+
+    pub(super) fn heard_at(&self) -> u64 {
+        self.0.heard_at.load(Ordering::Acquire)
+    }
+
+    /// A number that changes when something new is known.
+    pub(super) fn version(&self) -> u64 {
+        self.0.version.load(Ordering::Acquire)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, KnownAddresses> {
+        self.0.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Its addresses: where its frames came from, and what else its machine answers for.
+    pub(super) fn addresses(&self) -> Vec<IpAddr> {
+        let known = self.lock();
+        sorted(known.heard_from(0).chain(known.found.iter().copied()))
+    }
+
+    /// The same, and where frames in its name came from that prove nothing.
+    pub(super) fn suspected(&self) -> Vec<IpAddr> {
+        let known = self.lock();
+        let all = known.heard_from(0).chain(known.heard_from(1));
+        sorted(all.chain(known.found.iter().copied()))
+    }
+
+    /// Ethernet addresses that its frames came from on a link.
+    pub(super) fn macs(&self, link: LinkId) -> Vec<MacBytes> {
+        let known = self.lock();
+        known.origins.iter().filter_map(|origins| origins[link.index()].mac).collect()
+    }
+
+    /// Whether a host is the other node's machine (or moves between the two): whether it answers
+    /// says nothing of our own connection when that node is silent.
+    pub(super) fn is_the_peer(&self, host: IpAddr) -> bool {
+        let known = self.lock();
+        let listed = known.named.contains(&host) || known.found.contains(&host);
+        listed || known.heard_from(0).any(|address| address == host)
+    }
+
+    /// The other node's machine has these addresses, too.
+    pub(super) fn note_found(&self, found: Vec<IpAddr>) {
+        let mut known = self.lock();
+        if known.found != found {
+            known.found = found;
+            self.0.version.fetch_add(1, Ordering::Release);
+        }
+    }
+
+    pub(super) fn note_neighbourhood(&self, neighbourhood: Neighbourhood) {
+        let mut known = self.lock();
+        known.neighbourhoods.retain(|one| one.index != neighbourhood.index);
+        known.neighbourhoods.push(neighbourhood);
+    }
+
+    pub(super) fn neighbourhood(&self, index: u32) -> Neighbourhood {
+        let known = self.lock();
+        let found = known.neighbourhoods.iter().find(|one| one.index == index).cloned();
+        found.unwrap_or(Neighbourhood { index, ..Neighbourhood::default() })
+    }
+
+    /// Whether an answer that was heard on an interface is one of the other node's machine.
+    pub(super) fn speaks_for_the_peer(&self, index: u32, holder: &AddressHolder) -> bool {
+        let known = self.lock();
+        let heard = known.origins.iter().flatten().filter_map(|origin| origin.mac);
+        let mut certain = heard.chain(known.moving.iter().copied());
+        let certain = certain.any(|mac| mac == holder.mac || mac == holder.sender);
+        let place = known.neighbourhoods.iter().find(|one| one.index == index);
+        certain || place.is_none_or(|place| place.believes(holder))
+    }
+
+    /// What was noticed that somebody should mend.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        self.lock().warnings.clone()
+    }
+
+    /// Returns those that are new.
+    pub(super) fn warn(&self, warnings: Vec<String>) -> Vec<String> {
+        let mut known = self.lock();
+        let news = warnings.iter().filter(|one| !known.warnings.contains(one)).cloned().collect();
+        known.warnings = warnings;
+        news
+    }
+}
+
+fn sorted(all: impl Iterator<Item = IpAddr>) -> Vec<IpAddr> {
+    let mut all: Vec<IpAddr> = all.collect();
+    all.sort_unstable();
+    all.dedup();
+    all
+}
+
+impl KnownAddresses {
+    /// Where its frames came from (0), or others in its name (1).
+    fn heard_from(&self, which: usize) -> impl Iterator<Item = IpAddr> {
+        let all = self.origins.get(which).into_iter().flatten();
+        all.filter_map(|origin| origin.address).map(|address| address.ip().to_canonical())
+    }
+}
+
+impl Neighbourhood {
+    /// Whether an answer may come from the other node's machine. While its Ethernet address is not
+    /// known here, that is every machine which does not answer for everybody.
+    fn believes(&self, holder: &AddressHolder) -> bool {
+        let is = |list: &[MacBytes]| list.contains(&holder.mac) || list.contains(&holder.sender);
+        is(&self.peer) || self.peer.is_empty() && !is(&self.proxies)
+    }
+}
+
+/// Why an address is asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum AddressRole {
+    /// It moves with a group.
+    Group,
+    /// The other node's frames came from there.
+    Peer,
+    /// It is a reference: is it the other node's, too?
+    Reference,
+    /// It is this machine's own: nobody should answer.
+    Own,
+    /// Probably nobody has it.
+    Free,
+}
+
+/// A machine said that it has an address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct SeenClaim {
+    pub(super) address: IpAddr,
+    pub(super) role: AddressRole,
+    pub(super) mac: MacBytes,
+}
+
+/// Machines that answer for everybody: for at least two addresses that are not theirs. For a single
+/// one a machine may answer because it has that address.
+pub(super) fn proxies(claims: &[SeenClaim]) -> Vec<MacBytes> {
+    let count = |mac: MacBytes, wanted: &[AddressRole]| {
+        claims.iter().filter(|one| one.mac == mac && wanted.contains(&one.role)).count()
+    };
+    let mut found: Vec<MacBytes> = claims.iter().map(|one| one.mac).collect();
+    found.sort_unstable();
+    found.dedup();
+    // With a free one among them: two machines may have been given the same addresses.
+    found.retain(|mac| {
+        count(*mac, &[AddressRole::Free]) > 0
+            && count(*mac, &[AddressRole::Free, AddressRole::Own]) > 1
+    });
+    found
+}
+
+/// Who answers in this role, and not for everybody.
+pub(super) fn claimants(
+    claims: &[SeenClaim],
+    role: AddressRole,
+    proxies: &[MacBytes],
+) -> Vec<MacBytes> {
+    let all = claims.iter().filter(|one| one.role == role).map(|one| one.mac);
+    let mut found: Vec<MacBytes> = all.filter(|mac| !proxies.contains(mac)).collect();
+    found.sort_unstable();
+    found.dedup();
+    found
+}
+
+/// How the other node looks on this Ethernet while it is well, and who else answers for an address
+/// that it answers for. `heard`: what its frames came from.
+pub(super) fn peer(
+    claims: &[SeenClaim],
+    proxies: &[MacBytes],
+    heard: &[MacBytes],
+) -> (Vec<MacBytes>, Vec<MacBytes>) {
+    let mut known = claimants(claims, AddressRole::Peer, proxies);
+    known.extend(heard);
+    let (mut peer, mut others) = (known.clone(), Vec::new());
+    let moving = claims.iter().filter(|one| one.role == AddressRole::Group);
+    for address in moving.clone().map(|one| one.address) {
+        let holders = moving.clone().filter(|one| one.address == address).map(|one| one.mac);
+        let holders = holders.filter(|mac| !proxies.contains(mac));
+        if holders.clone().any(|mac| known.contains(&mac)) {
+            others.extend(holders.filter(|mac| !known.contains(mac)));
+        } else {
+            // The address lives on another of its cards than the one that its frames come from.
+            peer.extend(holders);
+        }
+    }
+    for list in [&mut peer, &mut others] {
+        list.sort_unstable();
+        list.dedup();
+    }
+    others.retain(|mac| !peer.contains(mac));
+    (peer, others)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PI: MacBytes = [2, 0, 0, 0, 0, 1];
+    const ROUTER: MacBytes = [2, 0, 0, 0, 0, 9];
+    const VIRTUAL: MacBytes = [2, 0, 0, 0, 1, 0];
+
+    fn claims(list: &[(AddressRole, u8, MacBytes)]) -> Vec<SeenClaim> {
+        let claim = |(role, host, mac): &(AddressRole, u8, MacBytes)| SeenClaim {
+            address: IpAddr::from([10, 0, 0, *host]),
+            role: *role,
+            mac: *mac,
+        };
+        list.iter().map(claim).collect()
+    }
+
+    #[test]
+    fn whoever_answers_for_what_it_cannot_have_answers_for_everybody() {
+        use AddressRole::{Free, Group, Own, Peer};
+        type Case<'a> = (&'a [(AddressRole, u8, MacBytes)], &'a [MacBytes]);
+        let cases: [Case<'_>; 5] = [
+            (&[(Group, 20, PI), (Peer, 1, PI)], &[]),
+            // A machine that happens to have that address.
+            (&[(Free, 200, PI)], &[]),
+            // A copy of this machine, with all of its addresses.
+            (&[(Own, 2, PI), (Own, 3, PI)], &[]),
+            (&[(Own, 2, ROUTER), (Free, 200, ROUTER), (Group, 20, PI)], &[ROUTER]),
+            (&[(Free, 163, ROUTER), (Free, 200, ROUTER)], &[ROUTER]),
+        ];
+        for (list, expected) in cases {
+            assert_eq!(proxies(&claims(list)), expected, "{list:?}");
+        }
+    }
+
+    #[test]
+    fn the_other_node_is_known_by_what_it_answers_for() {
+        use AddressRole::{Group, Peer};
+        // By the address that its frames came from, and the rest is somebody else's.
+        let list = claims(&[(Peer, 1, PI), (Group, 20, PI), (Group, 20, ROUTER)]);
+        assert_eq!(peer(&list, &[], &[]), (vec![PI], vec![ROUTER]));
+        // An Ethernet address that moves with a group is its, too.
+        let list = claims(&[(Peer, 1, PI), (Group, 20, PI), (Group, 21, VIRTUAL)]);
+        assert_eq!(peer(&list, &[], &[]), (vec![PI, VIRTUAL], vec![]));
+        // By a group's address alone: its frames come by a serial cable.
+        assert_eq!(peer(&claims(&[(Group, 20, PI)]), &[], &[]), (vec![PI], vec![]));
+        // Who answers for everybody is nobody.
+        let list = claims(&[(Peer, 1, ROUTER), (Group, 20, ROUTER)]);
+        assert_eq!(peer(&list, &[ROUTER], &[]), (vec![], vec![]));
+        assert_eq!(peer(&list, &[ROUTER], &[PI]), (vec![PI], vec![]));
+    }
+
+    #[test]
+    fn an_answer_counts_when_it_is_the_other_nodes_or_may_be() {
+        let whereabouts = PeerAddresses::default();
+        let says = |mac| {
+            let holder = AddressHolder { address: IpAddr::from([10, 0, 0, 20]), mac, sender: mac };
+            whereabouts.speaks_for_the_peer(2, &holder)
+        };
+        assert!(says(PI) && says(ROUTER), "nothing is known yet");
+        let known = Neighbourhood { index: 2, peer: vec![], proxies: vec![ROUTER] };
+        whereabouts.note_neighbourhood(known);
+        assert!(says(PI) && !says(ROUTER));
+        let known = Neighbourhood { index: 2, peer: vec![PI], proxies: vec![] };
+        whereabouts.note_neighbourhood(known);
+        assert!(says(PI) && !says(ROUTER));
+        // A frame in its name came from there.
+        let origin = Origin { address: None, mac: Some(ROUTER) };
+        assert!(whereabouts.note(LinkId::default(), origin, false));
+        assert!(says(PI) && says(ROUTER));
+    }
+}

@@ -1,0 +1,373 @@
+//! The sockets and the frames of the prober: which addresses are asked for on which interface.
+use super::ReferenceStatus;
+use super::peer_identity::{AddressRole, MacBytes, SeenClaim};
+use latido_config::{AddressConfig, Link as Way, NodeConfig, Resource, Rule, micros};
+use latido_core::id::{GroupId, LinkId};
+use latido_platform::neighbour::{
+    self, ADVERTISEMENT, ARP_SENDER_AT, AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, TARGET_END_AT,
+};
+use latido_platform::netlink::{self, Interface, NetlinkSocket};
+use latido_platform::packet;
+use log::{debug, warn};
+use std::io;
+use std::net::{IpAddr, Ipv4Addr};
+
+/// Frames taken before the next probes are due.
+const FRAMES_PER_TURN: usize = 256;
+const FRAME_MAX: usize = 128;
+/// Answers that are kept of one round.
+const CLAIMS_MAX: usize = 512;
+/// Addresses that nobody should have, asked for on each interface.
+const FREE: usize = 3;
+
+/// One interface and family, and the socket that probes there.
+pub(super) struct ProbeSocket {
+    pub(super) index: u32,
+    pub(super) name: String,
+    pub(super) socket: packet::PacketSocket,
+    pub(super) questions: Vec<AddressProbe>,
+    /// Which machine has answered for which address since this round began.
+    pub(super) claims: Vec<SeenClaim>,
+}
+
+/// "Who has this address?"
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct AddressProbe {
+    pub(super) role: AddressRole,
+    /// The group that it moves with.
+    pub(super) group: Option<GroupId>,
+    pub(super) address: IpAddr,
+    frame: Vec<u8>,
+}
+
+impl ProbeSocket {
+    /// Asks what is `wanted`; false: it cannot be asked, as when the interface has changed.
+    pub(super) fn send(&self, wanted: impl Fn(&AddressProbe) -> bool) -> bool {
+        let mut good = true;
+        for question in self.questions.iter().filter(|question| wanted(question)) {
+            if let Err(error) = self.socket.send(self.index, &question.frame) {
+                debug!(target: "reference", "cannot probe {}: {error}", question.address);
+                good = false;
+            }
+        }
+        good
+    }
+
+    /// Takes the answers that have come; those about groups are returned. `own`: Ethernet addresses
+    /// of this machine, whose answers are its own kernel's.
+    pub(super) fn hear(&mut self, own: &[MacBytes]) -> Vec<(AddressHolder, Option<GroupId>)> {
+        let mut buffer = [0; FRAME_MAX];
+        let mut heard = Vec::new();
+        for _ in 0..FRAMES_PER_TURN {
+            let Ok(Some(frame)) = self.socket.receive(&mut buffer) else { break };
+            let Some(holder) = neighbour::holder(frame) else { continue };
+            if own.contains(&holder.mac) || own.contains(&holder.sender) {
+                continue;
+            }
+            for question in self.questions.iter().filter(|one| one.address == holder.address) {
+                let claim =
+                    SeenClaim { address: holder.address, role: question.role, mac: holder.mac };
+                if self.claims.len() < CLAIMS_MAX && !self.claims.contains(&claim) {
+                    self.claims.push(claim);
+                }
+                heard.push((holder, question.group));
+            }
+        }
+        heard
+    }
+}
+
+/// What the configuration says of the addresses that are probed.
+pub(super) struct ProbeSettings {
+    /// Addresses that move, each with its group.
+    pub(super) addresses: Vec<(GroupId, AddressConfig)>,
+    pub(super) links: Vec<Way>,
+    /// After so long a silence the other node is late, in microseconds.
+    pub(super) warn: u64,
+    /// Whether the prober learns which machine is the other node. That matters only where its
+    /// silence decides; elsewhere only the groups' addresses are asked for.
+    pub(super) learns: bool,
+}
+
+impl ProbeSettings {
+    pub(super) fn of(config: &NodeConfig) -> ProbeSettings {
+        let groups = config.groups.iter().zip(GroupId::all());
+        let addresses = groups.flat_map(|(group, id)| {
+            let addresses = group.resources.iter().filter_map(Resource::address);
+            addresses.map(move |address| (id, address.clone()))
+        });
+        ProbeSettings {
+            addresses: addresses.collect(),
+            links: config.links.clone(),
+            warn: micros(config.timing.warn),
+            learns: config.rule == Rule::AssumeDead,
+        }
+    }
+}
+
+/// Opens the sockets and makes the frames for all interfaces.
+pub(super) struct Planner {
+    addresses: Vec<ProbedAddress>,
+    links: Vec<Way>,
+    netlink: NetlinkSocket,
+    references: ReferenceStatus,
+    learns: bool,
+    /// Addresses of our own interfaces: an answer from there is our own kernel's.
+    pub(super) macs: Vec<MacBytes>,
+    /// The log has said which addresses cannot be probed.
+    said: bool,
+}
+
+/// An address of a group.
+struct ProbedAddress {
+    group: GroupId,
+    address: AddressConfig,
+    /// The interface that was found for it, if it names none.
+    found: Option<u32>,
+    /// There is a socket that asks for it.
+    placed: bool,
+}
+
+/// Questions for one interface and family.
+struct ProbePlan {
+    link: Interface,
+    mac: MacBytes,
+    v6: bool,
+    questions: Vec<AddressProbe>,
+}
+
+impl Planner {
+    /// # Errors
+    /// No netlink socket is to be had.
+    pub(super) fn new(settings: ProbeSettings, references: ReferenceStatus) -> io::Result<Planner> {
+        let wanted =
+            |(group, address)| ProbedAddress { group, address, found: None, placed: false };
+        Ok(Planner {
+            addresses: settings.addresses.into_iter().map(wanted).collect(),
+            links: settings.links,
+            netlink: NetlinkSocket::open()?,
+            references,
+            learns: settings.learns,
+            macs: Vec::new(),
+            said: false,
+        })
+    }
+
+    /// Whether an address had no place when it was looked for: it may have one now.
+    pub(super) fn lacks(&self) -> bool {
+        self.addresses.iter().any(|wanted| !wanted.placed)
+    }
+
+    /// Ethernet addresses that the other node's frames came from on an interface.
+    pub(super) fn heard_on(&self, name: &str) -> Vec<MacBytes> {
+        let links = self.links.iter().zip(LinkId::all());
+        let there = links.filter(|(link, _)| link.medium.interface() == Some(name));
+        there.flat_map(|(_, link)| self.references.whereabouts.macs(link)).collect()
+    }
+
+    /// Opens the sockets and makes the frames.
+    pub(super) fn places(&mut self) -> Vec<ProbeSocket> {
+        let links = match self.netlink.links() {
+            Ok(links) => links,
+            Err(error) => {
+                warn!(target: "reference", "addresses cannot be probed: {error}");
+                return Vec::new();
+            }
+        };
+        self.macs = links.iter().filter_map(|link| link.mac).collect();
+        let mut plans = Vec::new();
+        let mut missing = self.groups(&links, &mut plans);
+        if self.learns {
+            self.others(&links, &mut plans);
+        }
+        let mut places = Vec::new();
+        for plan in plans {
+            match open(plan.link.index, &plan.questions) {
+                Ok(socket) => places.push(ProbeSocket {
+                    index: plan.link.index,
+                    name: plan.link.name,
+                    socket,
+                    questions: plan.questions,
+                    claims: Vec::new(),
+                }),
+                Err(error) => missing.push(format!("those on {} ({error})", plan.link.name)),
+            }
+        }
+        // A missing interface is told of elsewhere, and one that has just come is no news.
+        if !missing.is_empty() && !std::mem::replace(&mut self.said, true) {
+            let missing = missing.join(", ");
+            warn!(
+                target: "reference",
+                "addresses that cannot be probed before a takeover (no Ethernet interface that is \
+                 up leads to them): {missing}"
+            );
+        }
+        places
+    }
+
+    /// Questions for the groups' addresses; returns those that cannot be asked for.
+    fn groups(&mut self, links: &[Interface], plans: &mut Vec<ProbePlan>) -> Vec<String> {
+        let mut missing = Vec::new();
+        for wanted in &mut self.addresses {
+            let address = wanted.address.address;
+            let mut ours = false;
+            let found = match &wanted.address.interface {
+                Some(name) => links.iter().find(|link| link.name == *name),
+                None => {
+                    match self.netlink.route_to(address, None) {
+                        // While it is ours, the way to it ends here: what was found before counts.
+                        Ok(Some(route)) if route.local => ours = true,
+                        Ok(route) => wanted.found = route.map(|route| route.index),
+                        Err(_) => {}
+                    }
+                    links.iter().find(|link| Some(link.index) == wanted.found)
+                }
+            };
+            let question =
+                |mac| AddressProbe::new(AddressRole::Group, Some(wanted.group), address, mac);
+            wanted.placed = found.is_some_and(|link| put(plans, link, address, question));
+            // Nobody probes for what this node has: it is looked for again before it is probed.
+            if !wanted.placed && !ours {
+                missing.push(address.to_string());
+            }
+        }
+        missing
+    }
+
+    /// Questions by which the machines there are told apart.
+    fn others(&mut self, links: &[Interface], plans: &mut Vec<ProbePlan>) {
+        for host in self.references.look().into_iter().flat_map(|seen| seen.addresses) {
+            let Ok(Some(route)) = self.netlink.route_to(host, None) else { continue };
+            let link = links.iter().find(|link| link.index == route.index);
+            if let Some(link) = link.filter(|_| !route.local && route.gateway.is_none()) {
+                put(plans, link, host, |mac| {
+                    AddressProbe::new(AddressRole::Reference, None, host, mac)
+                });
+            }
+        }
+        let own = self.netlink.addresses().unwrap_or_default();
+        let peers = self.references.whereabouts.suspected();
+        let moving: Vec<IpAddr> = self.addresses.iter().map(|one| one.address.address).collect();
+        for plan in plans {
+            let mac = plan.mac;
+            let mut first = Vec::new();
+            let mut ask = |role, address: IpAddr| {
+                if address.is_ipv6() == plan.v6 {
+                    first.push(AddressProbe::new(role, None, address, mac));
+                }
+            };
+            let here = own.iter().filter(|one| one.index == plan.link.index);
+            let here: Vec<_> = here.filter(|one| !moving.contains(&one.address)).collect();
+            here.iter().for_each(|one| ask(AddressRole::Own, one.address));
+            let taken = |address: &IpAddr| {
+                let known = own.iter().any(|one| one.address == *address);
+                known || peers.contains(address) || moving.contains(address)
+            };
+            free(&here, &plan.questions, taken)
+                .into_iter()
+                .for_each(|one| ask(AddressRole::Free, one));
+            let theirs = peers.iter().filter(|one| !own.iter().any(|own| own.address == **one));
+            theirs.for_each(|one| ask(AddressRole::Peer, *one));
+            // Asked in this order, a machine that answers for everybody has shown itself before it
+            // answers for a group's address.
+            first.append(&mut plan.questions);
+            plan.questions = first;
+        }
+    }
+}
+
+impl AddressProbe {
+    fn new(
+        role: AddressRole,
+        group: Option<GroupId>,
+        address: IpAddr,
+        mac: MacBytes,
+    ) -> AddressProbe {
+        AddressProbe { role, group, address, frame: neighbour::probe(mac, address) }
+    }
+}
+
+/// Puts a question to its interface; false: nothing can be asked there.
+fn put(
+    plans: &mut Vec<ProbePlan>,
+    link: &Interface,
+    address: IpAddr,
+    question: impl FnOnce(MacBytes) -> AddressProbe,
+) -> bool {
+    let usable = link.up && !link.no_arp && !link.loopback;
+    let Some(mac) = link.mac.filter(|_| usable) else { return false };
+    let v6 = address.is_ipv6();
+    let question = question(mac);
+    match plans.iter_mut().find(|plan| plan.link.index == link.index && plan.v6 == v6) {
+        Some(plan) => plan.questions.push(question),
+        None => plans.push(ProbePlan { link: link.clone(), mac, v6, questions: vec![question] }),
+    }
+    true
+}
+
+/// Addresses of the networks there that probably nobody has.
+fn free(
+    own: &[&netlink::IfAddress],
+    questions: &[AddressProbe],
+    taken: impl Fn(&IpAddr) -> bool,
+) -> Vec<IpAddr> {
+    // Without an address of our own there: the network of a group's, as large as usual.
+    let mut networks: Vec<(IpAddr, u8)> = own.iter().map(|one| (one.address, one.prefix)).collect();
+    if networks.is_empty() {
+        let usual = |address: IpAddr| if address.is_ipv4() { 24 } else { 64 };
+        networks.extend(questions.first().map(|one| (one.address, usual(one.address))));
+    }
+    let asked = |address: &IpAddr| questions.iter().any(|one| one.address == *address);
+    let mut found = Vec::new();
+    for (address, prefix) in networks.into_iter().filter(|(_, prefix)| *prefix > 0) {
+        // Odd steps through the network, from the top: routers and pools begin below.
+        let candidates = (1..64_u32).map(|step| member(address, prefix, step));
+        let good: Vec<IpAddr> =
+            candidates.flatten().filter(|one| !taken(one) && !asked(one)).collect();
+        let before = found.len();
+        for address in good {
+            if found.len() - before < FREE && !found.contains(&address) {
+                found.push(address);
+            }
+        }
+    }
+    found.truncate(2 * FREE);
+    found
+}
+
+/// An address in the network of another one; `None`: its first or its last.
+fn member(address: IpAddr, prefix: u8, step: u32) -> Option<IpAddr> {
+    match address {
+        IpAddr::V4(v4) => {
+            let hosts = u32::MAX.checked_shr(prefix.into()).unwrap_or(0);
+            let host = hosts.checked_sub(step.wrapping_mul(37) & hosts)?;
+            let whole = host != 0 && host != hosts;
+            whole.then(|| Ipv4Addr::from(u32::from(v4) & !hosts | host).into())
+        }
+        IpAddr::V6(v6) => {
+            let hosts = u128::MAX.checked_shr(prefix.into()).unwrap_or(0);
+            let host = 0x4c61_7469_646f_0000_u128 | u128::from(step);
+            let whole = hosts > u128::from(u32::MAX);
+            whole.then(|| std::net::Ipv6Addr::from(u128::from(v6) & !hosts | host & hosts).into())
+        }
+    }
+}
+
+/// A socket that hears of these addresses, and of nothing else.
+fn open(index: u32, questions: &[AddressProbe]) -> io::Result<packet::PacketSocket> {
+    let last = |address: IpAddr| match address {
+        IpAddr::V4(v4) => u32::from(v4),
+        IpAddr::V6(v6) => (u128::from(v6) & u128::from(u32::MAX)) as u32,
+    };
+    let values: Vec<u32> = questions.iter().map(|question| last(question.address)).collect();
+    let v6 = questions.first().is_some_and(|question| question.address.is_ipv6());
+    let (ethertype, also, at) = match v6 {
+        false => (ETHERTYPE_ARP, &[][..], ARP_SENDER_AT),
+        true => (ETHERTYPE_IPV6, &ADVERTISEMENT[..], TARGET_END_AT),
+    };
+    // Bound last: nothing comes in before the filter is there.
+    let socket = packet::PacketSocket::sender()?;
+    socket.only(also, at, &values)?;
+    socket.listen(index, ethertype)?;
+    Ok(socket)
+}

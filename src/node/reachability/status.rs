@@ -1,0 +1,88 @@
+//! What is known of each reference, for `latido status`.
+use super::address_conflicts::{Rival, Rivals};
+use super::peer_identity::PeerAddresses;
+use latido_config::References;
+use latido_core::time::Instant;
+use latido_platform::neighbour::AddressHolder;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// Shared between the thread that asks and those who want to see. Neither is the engine's.
+#[derive(Clone, Debug, Default)]
+pub struct ReferenceStatus {
+    seen: Arc<Mutex<Vec<ReferenceState>>>,
+    /// What is known of the other node's machine.
+    pub(super) whereabouts: PeerAddresses,
+    rivals: Rivals,
+}
+
+/// One reference.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ReferenceState {
+    /// Its host, or its hosts.
+    pub name: String,
+    /// Whether it answers; `None`: not known yet.
+    pub reached: Option<bool>,
+    /// Since when.
+    pub since: Instant,
+    /// Round trip of the last answer, in microseconds.
+    pub rtt: Option<u64>,
+    /// What stands in the way, if the kernel or a name server says so.
+    pub why: Option<String>,
+    /// Its addresses, as far as they are known.
+    pub addresses: Vec<IpAddr>,
+    /// It is one of the two nodes: it says nothing when the other one is silent.
+    pub node: bool,
+}
+
+impl ReferenceStatus {
+    /// Whether this machine, which has an address at the Ethernet address `ours`, leaves it to
+    /// `holder`, who has it, too: if that may be the other node. Of two that ask this, one does.
+    pub fn gives_way(&self, interface: u32, ours: [u8; 6], holder: &AddressHolder) -> bool {
+        holder.mac < ours && self.whereabouts.speaks_for_the_peer(interface, holder)
+    }
+
+    pub(super) fn of(references: &References, whereabouts: PeerAddresses) -> ReferenceStatus {
+        let seen = |index: usize| ReferenceState {
+            name: references.name(index),
+            addresses: references.hosts[index]
+                .iter()
+                .filter_map(|host| host.parse().ok())
+                .collect(),
+            ..ReferenceState::default()
+        };
+        let seen = Arc::new(Mutex::new((0..references.hosts.len()).map(seen).collect()));
+        ReferenceStatus { seen, whereabouts, rivals: Rivals::default() }
+    }
+
+    /// Another machine says that it has an address which is in service here.
+    pub fn note_rival(&self, rival: Rival) {
+        self.rivals.note(rival);
+    }
+
+    /// Those that do so again and again.
+    pub fn rivals(&self, now: Instant) -> Vec<Rival> {
+        self.rivals.at(now)
+    }
+
+    /// All references, in the order of the configuration.
+    pub fn look(&self) -> Vec<ReferenceState> {
+        self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// What was noticed on the LAN that somebody should mend, each with what to do.
+    pub fn warnings(&self) -> Vec<String> {
+        self.whereabouts.warnings()
+    }
+
+    /// The known addresses of each reference that has any and is no node.
+    pub(super) fn apart(&self) -> Vec<Vec<IpAddr>> {
+        let all = self.look().into_iter().filter(|seen| !seen.node && !seen.addresses.is_empty());
+        all.map(|seen| seen.addresses).collect()
+    }
+
+    pub(super) fn change(&self, index: usize, change: impl FnOnce(&mut ReferenceState)) {
+        let mut all = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        all.get_mut(index).map(change);
+    }
+}

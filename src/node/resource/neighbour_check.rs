@@ -1,0 +1,204 @@
+//! Makes sure that neighbours have learnt where an address lives now.
+//!
+//! An announcement may be lost or ignored. So the gateway and the neighbours that are named are
+//! asked from the address: an ordinary ARP request, which everybody has to take up (RFC 826), and
+//! a ping. The answer to a ping goes where the neighbour believes that the address lives: when it
+//! reaches us, it has learnt.
+use super::address::{AddressPlan, on_link};
+use super::announce::ArpSender;
+use super::listeners::{HeardFrame, Subscription};
+use latido_platform::neighbour::AddressHolder;
+use latido_platform::netlink::NetlinkSocket;
+use latido_platform::packet;
+use std::net::{IpAddr, Ipv4Addr};
+
+/// How long an answer is waited for before the next attempt, in microseconds.
+const WAITS: [u64; 8] =
+    [50_000, 100_000, 200_000, 400_000, 800_000, 1_600_000, 3_200_000, 6_400_000];
+/// An address of nobody (RFC 5737): the way there is the way to everywhere.
+const ELSEWHERE: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1));
+
+/// The asking after one takeover.
+pub(super) struct NeighbourCheck {
+    asker: ArpSender,
+    targets: Vec<CheckedNeighbour>,
+    ident: u16,
+    begun: u64,
+}
+
+struct CheckedNeighbour {
+    address: Ipv4Addr,
+    /// Its own Ethernet address, once it has answered.
+    mac: Option<[u8; 6]>,
+    /// Attempts so far, and when the next one is due.
+    tries: usize,
+    next: u64,
+}
+
+/// What came of asking one neighbour.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Learnt {
+    /// It has learnt: after so many microseconds and attempts.
+    Yes(Ipv4Addr, u64, usize),
+    /// It answers ARP, but no ping came back.
+    Unknown(Ipv4Addr),
+    /// It does not answer at all.
+    Silent(Ipv4Addr),
+}
+
+impl NeighbourCheck {
+    /// Begins to ask, at the next [turn](Self::turn): what is [wanted](Self::wanted) has to be
+    /// heard by then. `None`: there is nobody to be asked.
+    pub(super) fn begin(
+        netlink: &mut NetlinkSocket,
+        plan: &AddressPlan,
+        mac: [u8; 6],
+        now: u64,
+    ) -> Option<NeighbourCheck> {
+        let IpAddr::V4(address) = plan.address.address else { return None };
+        let targets = targets(netlink, plan);
+        if targets.is_empty() {
+            return None;
+        }
+        let target = |address| CheckedNeighbour { address, mac: None, tries: 0, next: now };
+        Some(NeighbourCheck {
+            asker: ArpSender { index: plan.address.index, mac, address },
+            targets: targets.into_iter().map(target).collect(),
+            ident: (now & 0xffff) as u16, // whatever it is, as long as it differs
+            begun: now,
+        })
+    }
+
+    /// What is to be heard for its sake.
+    pub(super) fn wanted(&self) -> impl Iterator<Item = Subscription> {
+        let index = self.asker.index;
+        self.targets.iter().flat_map(move |target| {
+            [
+                Subscription::holder(index, target.address.into()),
+                Subscription::echo(index, target.address),
+            ]
+        })
+    }
+
+    /// When the next attempt is due.
+    pub(super) fn next(&self) -> u64 {
+        self.targets.iter().map(|target| target.next).min().unwrap_or(u64::MAX)
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.targets.is_empty()
+    }
+
+    /// Takes what was heard and makes the attempts that are due; returns what became certain.
+    pub(super) fn turn(
+        &mut self,
+        packets: &packet::PacketSocket,
+        heard: &[HeardFrame],
+        now: u64,
+    ) -> Vec<Learnt> {
+        let mut results = Vec::new();
+        for heard in heard {
+            match heard {
+                HeardFrame::Holder(index, holder) if *index == self.asker.index => {
+                    self.hear_arp(packets, *holder);
+                }
+                HeardFrame::Echo(index, frame) if *index == self.asker.index => {
+                    results.extend(self.hear_echo(frame, now));
+                }
+                HeardFrame::Holder(..) | HeardFrame::Echo(..) => {}
+            }
+        }
+        let (asker, ident) = (self.asker, self.ident);
+        self.targets.retain_mut(|target| {
+            if now < target.next {
+                return true;
+            }
+            let Some(wait) = WAITS.get(target.tries) else {
+                results.push(match target.mac {
+                    Some(_) => Learnt::Unknown(target.address),
+                    None => Learnt::Silent(target.address),
+                });
+                return false;
+            };
+            target.tries += 1;
+            target.next = now + wait;
+            // What cannot be sent now is tried again as what was lost.
+            let _ = asker.ask(packets, target.address, target.mac);
+            target.ping(asker, packets, ident);
+            true
+        });
+        results
+    }
+
+    fn hear_arp(&mut self, packets: &packet::PacketSocket, holder: AddressHolder) {
+        let wanted = |target: &&mut CheckedNeighbour| IpAddr::V4(target.address) == holder.address;
+        let Some(target) = self.targets.iter_mut().find(wanted) else { return };
+        if target.mac.replace(holder.mac) != Some(holder.mac) && target.tries > 0 {
+            target.ping(self.asker, packets, self.ident);
+        }
+    }
+
+    fn hear_echo(&mut self, frame: &[u8], now: u64) -> Option<Learnt> {
+        let (from, _) = self.asker.answer(frame, self.ident)?;
+        let at = self.targets.iter().position(|target| target.address == from)?;
+        let target = self.targets.swap_remove(at);
+        Some(Learnt::Yes(from, now.saturating_sub(self.begun), target.tries))
+    }
+}
+
+impl CheckedNeighbour {
+    fn ping(&self, asker: ArpSender, packets: &packet::PacketSocket, ident: u16) {
+        if let Some(mac) = self.mac {
+            let number = self.tries as u16; // at most as many as there are waits
+            let _ = asker.ping(packets, (self.address, mac), (ident, number));
+        }
+    }
+}
+
+/// The gateway and the neighbours that are named, as far as they are on this link.
+fn targets(netlink: &mut NetlinkSocket, plan: &AddressPlan) -> Vec<Ipv4Addr> {
+    let lan = plan.lan.index;
+    let mut found = plan.wanted.announcing.neighbours.clone();
+    let way = netlink.route_to(ELSEWHERE, Some(lan)).ok().flatten();
+    if let Some(IpAddr::V4(gateway)) = way.and_then(|route| route.gateway) {
+        found.push(gateway);
+    }
+    found.sort_unstable();
+    found.dedup();
+    found.retain(|target| {
+        let target = IpAddr::V4(*target);
+        let route = netlink.route_to(target, Some(lan)).ok().flatten();
+        target != plan.address.address && route.is_some_and(|route| on_link(&route, lan))
+    });
+    found
+}
+
+impl Learnt {
+    /// For people; true: somebody has to look.
+    pub(super) fn told(self, address: IpAddr) -> (bool, String) {
+        match self {
+            Learnt::Yes(neighbour, micros, tries) => {
+                let (ms, times) = (micros as f64 / 1000.0, if tries == 1 { "" } else { "s" });
+                let told = format!("{ms:.1} ms and {tries} question{times}");
+                (false, format!("{neighbour} has learnt where {address} lives now, after {told}"))
+            }
+            Learnt::Unknown(neighbour) => (
+                true,
+                format!(
+                    "nobody knows whether {neighbour} has learnt where {address} lives now: it \
+                     answers ARP, but no ping from {address} came back. If it answers no pings at \
+                     all, switch this question off with `announce_check = false`; else its packets \
+                     still go to the other node: look at its ARP table"
+                ),
+            ),
+            Learnt::Silent(neighbour) => (
+                true,
+                format!(
+                    "{neighbour} does not answer {address}, neither ARP nor ping. If it is \
+                     switched off, nothing is to be done; else it may still send to the other \
+                     node: look at the network between, and at its ARP table"
+                ),
+            ),
+        }
+    }
+}

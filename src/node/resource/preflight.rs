@@ -1,0 +1,176 @@
+//! Compares a configuration with this machine before anything of it is started: which scripts are
+//! missing, and which addresses are the machine's own.
+use super::address::{machines, own, places};
+use super::script::{ScriptKind, executable};
+use latido_config::{NodeConfig, Question, Resource, ResourceSpec, RunSpec, name_hash, subject};
+use latido_platform::netlink::NetlinkSocket;
+use latido_platform::user::User;
+use std::path::Path;
+
+/// Where systemd has its units; those of init.d are found by that.
+const UNITS: [&str; 6] = [
+    "/etc/systemd/system",
+    "/run/systemd/system",
+    "/run/systemd/generator.late",
+    "/usr/local/lib/systemd/system",
+    "/usr/lib/systemd/system",
+    "/lib/systemd/system",
+];
+
+/// Refuses a group's address that is this machine's own, from its network configuration: taken over
+/// or removed, it would leave the machine out of reach.
+///
+/// # Errors
+/// Which address it is, with what to do, or the kernel's error.
+pub fn refuse_own(config: &NodeConfig) -> Result<(), String> {
+    own_address(config)?.map_or(Ok(()), Err)
+}
+
+/// The same, told from an error of the kernel's: why an address of a group is the machine's own.
+///
+/// # Errors
+/// The kernel's.
+pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
+    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+    for resource in config.groups.iter().flat_map(|group| &group.resources) {
+        if let ResourceSpec::Address(wanted) = &resource.kind
+            && let Some(place) = machines(&places(&mut socket, wanted)?)
+        {
+            return Ok(Some(own(&mut socket, place)));
+        }
+    }
+    Ok(None)
+}
+
+/// Services and scripts that are named and are not here, a sentence for each.
+pub fn missing(config: &NodeConfig) -> Vec<String> {
+    let mut missing = Vec::new();
+    for group in &config.groups {
+        for resource in &group.resources {
+            let why = match &resource.kind {
+                ResourceSpec::Address(_) => None,
+                ResourceSpec::Run(run) => flaw(run),
+                ResourceSpec::Mount(mount) => no_disk(&mount.device),
+                kind => match ScriptKind::locate(kind) {
+                    Err(why) => Some(why),
+                    Ok(ScriptKind::Unit(name)) => no_unit(&name),
+                    Ok(
+                        ScriptKind::Script { .. } | ScriptKind::Agent(_) | ScriptKind::Native(_),
+                    ) => None,
+                },
+            };
+            let asked = resource.checks.iter().filter_map(|check| not_asked(&check.question));
+            let all = why.into_iter().chain(asked);
+            missing.extend(all.map(|why| format!("group {}: {why}", group.name)));
+        }
+    }
+    missing
+}
+
+/// Why a program cannot be run as it is written.
+fn flaw(run: &RunSpec) -> Option<String> {
+    let program = run.command.first().map_or("", String::as_str);
+    if let Err(why) = executable(Path::new(program)) {
+        return Some(format!("the program {program} {why}"));
+    }
+    if run.user.is_some() || run.group.is_some() {
+        let found = User::find(run.user.as_deref().unwrap_or("root"), run.group.as_deref());
+        if let Err(why) = found {
+            return Some(format!("{program}: {why}"));
+        }
+    }
+    let missing = run.directory.as_ref().filter(|directory| !directory.is_dir())?;
+    Some(format!("{program} is to run in {}, which is no directory", missing.display()))
+}
+
+/// A disk without its directory.
+fn no_disk(device: &str) -> Option<String> {
+    let known = Path::new("/dev").join(device);
+    (!device.contains(['/', '=', ':']) && known.exists())
+        .then(|| format!("there is no {device}: write `device = \"{}\"`", known.display()))
+}
+
+/// Why a check cannot be asked.
+fn not_asked(question: &Question) -> Option<String> {
+    let Question::Exec { command, user } = question else { return None };
+    let program = command.first().map_or("", String::as_str);
+    if let Err(why) = executable(Path::new(program)) {
+        return Some(format!("the check {program} {why}"));
+    }
+    let why = User::find(user.as_deref()?, None).err()?;
+    Some(format!("the check {program}: {why}"))
+}
+
+/// What runs for a resource: the family of its processes, by its name, and the service manager's
+/// unit. `None`: it has none.
+pub fn processes_of(resource: &Resource) -> Option<(String, Option<String>)> {
+    if !resource.ends_by_kill() || resource.is_address() {
+        return None;
+    }
+    Some((family_name(resource), super::script::unit_of(&resource.kind)))
+}
+
+/// How the family of a resource's processes is called. Its group has no part in it: that may get
+/// another name while it runs.
+pub(super) fn family_name(resource: &Resource) -> String {
+    let name: String = resource.name.replace('/', ".").chars().take(80).collect();
+    format!("{name}-{:08x}", name_hash(&subject(resource)))
+}
+
+/// Services that the init system starts by itself at a boot, too, whoever owns their group: the
+/// group's name, and the service's.
+pub fn started_at_boot(config: &NodeConfig) -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    for group in &config.groups {
+        for resource in &group.resources {
+            if matches!(resource.kind, ResourceSpec::Service { .. })
+                && let Ok(ScriptKind::Unit(name)) = ScriptKind::locate(&resource.kind)
+                && is_enabled(Path::new(UNITS[0]), &name)
+            {
+                found.push((group.name.clone(), name));
+            }
+        }
+    }
+    found
+}
+
+/// Whether a unit's own file, or an administrator, has it started with a target: a link to it
+/// stands in one of their directories.
+fn is_enabled(units: &Path, name: &str) -> bool {
+    let file = if name.contains('.') { name.to_owned() } else { format!("{name}.service") };
+    let entries = std::fs::read_dir(units).into_iter().flatten().flatten();
+    let mut targets = entries
+        .map(|entry| entry.path())
+        .filter(|path| path.extension().is_some_and(|kind| kind == "wants" || kind == "requires"));
+    targets.any(|target| target.join(&file).symlink_metadata().is_ok())
+}
+
+fn no_unit(name: &str) -> Option<String> {
+    let file = if name.contains('.') { name.to_owned() } else { format!("{name}.service") };
+    // An instance stands for its template.
+    let template = file.split_once('@').and_then(|(name, rest)| {
+        let kind = rest.rsplit_once('.')?.1;
+        Some(format!("{name}@.{kind}"))
+    });
+    let there = |file: &str| UNITS.iter().any(|dir| Path::new(dir).join(file).exists());
+    (!there(&file) && !template.as_deref().is_some_and(there))
+        .then(|| format!("systemd has no unit {file}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_is_enabled_where_a_target_wants_it() {
+        let units = std::env::temp_dir().join(format!("latido-units-{}", std::process::id()));
+        let wants = units.join("multi-user.target.wants");
+        std::fs::create_dir_all(&wants).expect("a directory");
+        assert!(!is_enabled(&units, "vsftpd"));
+        std::os::unix::fs::symlink("/nowhere/vsftpd.service", wants.join("vsftpd.service"))
+            .expect("a link");
+        assert!(is_enabled(&units, "vsftpd") && is_enabled(&units, "vsftpd.service"));
+        assert!(!is_enabled(&units, "ftpd"));
+        std::fs::remove_dir_all(&units).expect("removed");
+    }
+}

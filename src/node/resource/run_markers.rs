@@ -1,0 +1,57 @@
+//! Which resources have run on this machine and were not stopped since.
+//!
+//! A status that cannot tell counts as "stopped" only for the others: a node that lacks an agent's
+//! tools must be able to let a group go, but not one where the tools went missing while the
+//! resource ran. An empty file in the runtime directory records it, so that the next engine and the
+//! next daemon of this boot know it too.
+use super::JobResult;
+use super::native::{MountContext, Native};
+use super::preflight::family_name;
+use super::script::ScriptKind;
+use super::worker::Worker;
+use latido_config::{Resource, ResourceSpec};
+use log::warn;
+use std::fs;
+use std::path::PathBuf;
+
+const DIRECTORY: &str = "ran";
+
+impl<R: Fn(JobResult)> Worker<R> {
+    fn ran_file(&self, resource: &Resource) -> Option<PathBuf> {
+        let runtime = self.shared.outputs.get()?.parent()?;
+        Some(runtime.join(DIRECTORY).join(family_name(resource)))
+    }
+
+    /// Whether it has run here since the boot, and no stop has succeeded since.
+    pub(super) fn has_run(&self, resource: &Resource) -> bool {
+        self.ran_file(resource).is_some_and(|file| file.exists())
+    }
+
+    /// Records that it runs, or that it is certainly stopped.
+    pub(super) fn note_running(&self, resource: &Resource, runs: bool) {
+        let Some(file) = self.ran_file(resource).filter(|file| file.exists() != runs) else {
+            return;
+        };
+        let done = match (runs, file.parent()) {
+            (true, Some(dir)) => fs::create_dir_all(dir).and_then(|()| fs::write(&file, "")),
+            _ => fs::remove_file(&file),
+        };
+        if let Err(error) = done {
+            warn!(target: "resource", "{}: {error}", file.display());
+        }
+    }
+
+    /// The program of a resource. A mount also learns what surrounds it.
+    pub(super) fn program(&self, resource: &Resource) -> Result<ScriptKind, String> {
+        let mut program = ScriptKind::locate(&resource.kind)?;
+        if let ScriptKind::Native(Native::Mount(_, setting)) = &mut program {
+            let before = self.group.resources.iter().take_while(|one| one.kind != resource.kind);
+            let before = before.filter_map(|one| match &one.kind {
+                ResourceSpec::Mount(mount) => Some(mount.directory.clone()),
+                _ => None,
+            });
+            *setting = MountContext { before: before.collect(), ran: self.has_run(resource) };
+        }
+        Ok(program)
+    }
+}

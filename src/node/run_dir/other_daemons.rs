@@ -1,0 +1,128 @@
+//! Other daemons on this machine: a daemon looks for them before it starts.
+use super::notes::start_time;
+use super::{LOCK_PATIENCE, NotedAddress, is_locked, noted_addresses, supervisor};
+use latido_platform::gate::Tag;
+use latido_platform::{clock, other_daemons};
+use std::fmt;
+use std::net::IpAddr;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// How long a daemon that was killed may take to go.
+const BURIAL: Duration = Duration::from_secs(2);
+
+/// Microseconds of a clock tick as /proc counts them (`USER_HZ`, 100 on all these machines).
+const TICK: u64 = 10_000;
+
+/// A daemon that lives.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RunningDaemon {
+    /// Its runtime directory.
+    pub dir: PathBuf,
+    /// Its process, the supervisor if it has one; `None`: not to be seen from here.
+    pub pid: Option<u32>,
+}
+
+impl fmt::Display for RunningDaemon {
+    /// `process 4711, since 2026-03-01 10:11:12, with the runtime directory /run/latido`
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.pid {
+            Some(pid) => write!(f, "process {pid}, ")?,
+            None => f.write_str("a process that cannot be seen from here, ")?,
+        }
+        if let Some(since) = self.pid.and_then(since) {
+            write!(f, "since {since}, ")?;
+        }
+        write!(f, "with the runtime directory {}", self.dir.display())
+    }
+}
+
+/// The daemon that works on a runtime directory, also while its engine is being started again, and
+/// also for those who may not look into the directory.
+pub fn running(dir: &Path) -> Option<RunningDaemon> {
+    let found = |pid| Some(RunningDaemon { dir: dir.to_owned(), pid });
+    if let Some(process) = other_daemons::of(Tag::of_directory(dir)) {
+        return found(process.pid);
+    }
+    if let Some((pid, _)) = supervisor(dir) {
+        return found(Some(pid));
+    }
+    if is_locked(dir) { found(None) } else { None }
+}
+
+/// The same, unless it is just ending.
+pub fn occupied(dir: &Path) -> Option<RunningDaemon> {
+    let until = Instant::now() + LOCK_PATIENCE;
+    loop {
+        let found = running(dir)?;
+        if Instant::now() >= until {
+            return Some(found);
+        }
+        std::thread::sleep(Duration::from_millis(5));
+    }
+}
+
+/// Daemons on other runtime directories, with the addresses of their groups. Two who have the same
+/// one would take it from each other.
+pub fn others(dir: &Path) -> Vec<(RunningDaemon, Vec<NotedAddress>)> {
+    let real = |dir: &Path| dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+    let mine = real(dir);
+    let others = other_daemons::directories().into_iter().filter(|other| real(other) != mine);
+    others
+        .filter(|other| is_trusted(other))
+        .filter_map(|other| Some((running(&other)?, noted_addresses(&other))))
+        .collect()
+}
+
+/// Which of them has one of these addresses, too, and which address. One that is just ending is
+/// waited for: the kernel may still be closing the sockets of a daemon that was killed, and to
+/// refuse a start for that would leave the address to nobody.
+pub fn rival(dir: &Path, addresses: &[NotedAddress]) -> Option<(RunningDaemon, IpAddr)> {
+    let until = Instant::now() + BURIAL;
+    loop {
+        let found = others(dir).into_iter().find_map(|(other, theirs)| {
+            let same = |wanted: &&NotedAddress| {
+                theirs.iter().any(|theirs| theirs.address == wanted.address)
+            };
+            Some((other, addresses.iter().find(same)?.address))
+        })?;
+        if Instant::now() >= until {
+            return Some(found);
+        }
+        std::thread::sleep(Duration::from_millis(10));
+    }
+}
+
+/// Anybody may have a directory with such files; only root's and our own mean something.
+fn is_trusted(dir: &Path) -> bool {
+    let me = rustix::process::geteuid().as_raw();
+    std::fs::metadata(dir).is_ok_and(|known| [0, me].contains(&known.uid()))
+}
+
+/// When a process started, by the clock on the wall.
+fn since(pid: u32) -> Option<String> {
+    let started = start_time(pid)?.checked_mul(TICK)?;
+    let age = Duration::from_micros(clock::now().micros().checked_sub(started)?);
+    crate::logging::ago(age)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::RuntimeDir;
+    use super::super::tests::Scratch;
+    use super::*;
+
+    #[test]
+    fn whoever_runs_is_told_with_process_and_time() {
+        let scratch = Scratch::new();
+        assert_eq!(running(&scratch.0), None);
+        let runtime = RuntimeDir::open(&scratch.0).expect("runtime");
+        assert_eq!(occupied(&scratch.0).map(|it| it.pid), Some(None), "locked");
+        runtime.note_supervisor(std::process::id()).expect("noted");
+        let text = running(&scratch.0).expect("this process").to_string();
+        let began = format!("process {}, since 20", std::process::id());
+        assert!(text.starts_with(&began), "{text}");
+        assert!(text.ends_with(&format!("runtime directory {}", scratch.0.display())), "{text}");
+    }
+}

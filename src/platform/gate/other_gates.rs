@@ -1,0 +1,130 @@
+//! Gates of other runtime directories.
+//!
+//! A gate stays in the kernel when its daemon dies, and then it closes. A second daemon that
+//! somebody has tried by hand and killed would so silence the addresses of the real service for
+//! good, because nobody renews that gate. So every daemon removes the gates of daemons that are
+//! gone. Whether a daemon is gone is told by the kernel ([`presence`]), not by the gate's deadline:
+//! on a node that owns nothing the deadline is always over.
+use super::{AUDIT, GROUPS_MAP, Tag, attach, key};
+use crate::netlink::NetlinkSocket;
+use crate::other_daemons;
+use std::io;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::sync::{Mutex, OnceLock, PoisonError};
+use std::time::Instant;
+
+/// What was found of other gates.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Others {
+    /// `INTERFACE (NAME)`: nobody was behind them any more, and they were taken away.
+    pub removed: Vec<String>,
+    /// Living daemons whose gates can silence addresses of ours.
+    pub in_the_way: Vec<RivalDaemon>,
+}
+
+/// A living daemon that has an address of ours, too.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RivalDaemon {
+    /// The address.
+    pub address: IpAddr,
+    /// Its process, if it can be seen from here.
+    pub pid: Option<u32>,
+    /// Its runtime directory, if that is known.
+    pub dir: Option<PathBuf>,
+}
+
+/// Takes away the gates of other runtime directories whose daemons have gone, and says which of the
+/// rest know one of `addresses`.
+///
+/// # Errors
+/// The kernel's.
+pub fn look_after_others(tag: Tag, addresses: &[IpAddr]) -> io::Result<Others> {
+    let mut socket = NetlinkSocket::open()?;
+    let mut others = Others::default();
+    let strangers = attach::strangers(&mut socket, tag)?;
+    let mut seen: Vec<Tag> = Vec::new();
+    for stranger in &strangers {
+        let theirs = stranger.tag;
+        if seen.contains(&theirs) {
+            continue;
+        }
+        seen.push(theirs);
+        if !other_daemons::is_there(theirs) {
+            attach::sweep(&mut socket, theirs, &[])?;
+            let places = strangers.iter().filter(|it| it.tag == theirs);
+            let places = places.map(|it| format!("{} ({theirs})", it.interface));
+            others.removed.extend(places);
+            continue;
+        }
+        let Some(address) = shared(stranger, addresses)? else { continue };
+        let dirs = other_daemons::directories();
+        others.in_the_way.push(RivalDaemon {
+            address,
+            pid: other_daemons::of(theirs).and_then(|process| process.pid),
+            dir: dirs.into_iter().find(|dir| Tag::of_directory(dir) == theirs),
+        });
+    }
+    Ok(others)
+}
+
+/// The first of these addresses that the other gate knows, as far as it may be looked at.
+fn shared(stranger: &attach::ForeignProgram, addresses: &[IpAddr]) -> io::Result<Option<IpAddr>> {
+    let maps = stranger.program.as_ref().and_then(|program| program.maps().ok());
+    for map in maps.unwrap_or_default() {
+        if map.name()? != GROUPS_MAP {
+            continue;
+        }
+        for address in addresses {
+            if map.get(&key(*address))?.is_some() {
+                return Ok(Some(*address));
+            }
+        }
+    }
+    Ok(None)
+}
+
+type OthersFn = Box<dyn Fn(Others) + Send + Sync>;
+
+/// Looks for such gates from time to time.
+pub(super) struct GateScanner {
+    tag: Tag,
+    addresses: Vec<IpAddr>,
+    tell: OnceLock<OthersFn>,
+    /// When it was last looked, and what was in the way.
+    last: Mutex<(Option<Instant>, Vec<RivalDaemon>)>,
+}
+
+impl GateScanner {
+    pub(super) fn new(tag: Tag, groups: &[Vec<IpAddr>]) -> GateScanner {
+        let addresses = groups.iter().flatten().copied().collect();
+        GateScanner { tag, addresses, tell: OnceLock::new(), last: Mutex::default() }
+    }
+
+    pub(super) fn begin(&self, tell: OthersFn) {
+        // The first one stays.
+        let _ = self.tell.set(tell);
+    }
+
+    /// Looks, if it is time to.
+    pub(super) fn look(&self) {
+        let Some(tell) = self.tell.get() else { return };
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        if last.0.is_some_and(|at| at.elapsed() < AUDIT) {
+            return;
+        }
+        match look_after_others(self.tag, &self.addresses) {
+            Ok(others) => {
+                let news = last.1 != others.in_the_way;
+                *last = (Some(Instant::now()), others.in_the_way.clone());
+                if news || !others.removed.is_empty() {
+                    tell(others);
+                }
+            }
+            Err(error) => {
+                last.0 = Some(Instant::now());
+                log::warn!("lease gate: cannot look for those of others: {error}");
+            }
+        }
+    }
+}

@@ -1,0 +1,323 @@
+//! All processes that a resource has started, however often they have forked since: found, watched
+//! and killed together.
+//!
+//! Each resource has a control group (cgroup v2) of its own, which no process leaves by itself. It
+//! lies below that of this program, so that the service manager still knows whose it is. Where
+//! there is no cgroup v2 a variable in the environment, which children inherit, tells them apart.
+use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
+use rustix::fs::{Mode, OFlags};
+use rustix::mount::{FsMountFlags, FsOpenFlags, MountAttrFlags, fsconfig_create, fsmount, fsopen};
+use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open};
+use std::collections::BTreeSet;
+use std::ffi::{CStr, CString};
+use std::os::unix::ffi::OsStringExt;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+/// The variable that a resource's processes inherit.
+pub const MARK: &str = "LATIDO_FAMILY";
+/// Most processes whose end is watched: those that nobody of the family has started.
+const HEADS_MAX: usize = 16;
+/// Rounds of signals where the kernel cannot kill a whole group: each finds what was forked
+/// meanwhile.
+const ROUNDS: usize = 50;
+
+/// A resource's processes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Family {
+    /// Its control group; `None`: there is none to be had.
+    place: Option<PathBuf>,
+    /// What stands in [`MARK`]; `None`: others have started them.
+    mark: Option<String>,
+    /// The first of them, where it is known; else 0. Some overwrite their environment.
+    first: i32,
+}
+
+impl Family {
+    /// Those of the resource `name` of the daemon with this `tag`.
+    pub fn new(tag: &str, name: &str) -> Family {
+        let usual = |c: char| if c.is_ascii_alphanumeric() || "-_.@".contains(c) { c } else { '_' };
+        let name: String = name.chars().map(usual).take(120).collect();
+        let mark = format!("{tag}/{name}");
+        let place = own().map(|own| own.join(tag).join(&name));
+        let place = place.filter(|place| std::fs::create_dir_all(place).is_ok());
+        Family { place, mark: Some(mark), first: 0 }
+    }
+
+    /// Those of a control group that somebody else has made, such as a unit's. `path`: as the
+    /// service manager calls it, `/system.slice/nginx.service`.
+    pub fn at(path: &str) -> Option<Family> {
+        let path = path.trim().trim_start_matches('/');
+        let place = mount().filter(|_| !path.is_empty())?.join(path);
+        place.is_dir().then_some(Family { place: Some(place), mark: None, first: 0 })
+    }
+
+    /// What a new process writes `0` to, so that it belongs to the family; `None`: it need not.
+    pub(super) fn door(&self) -> Option<CString> {
+        let place = self.place.as_ref().filter(|_| self.mark.is_some())?;
+        CString::new(place.join("cgroup.procs").into_os_string().into_vec()).ok()
+    }
+
+    /// This process is the first of them, until it has been reaped (0).
+    pub fn begins_with(&mut self, pid: i32) {
+        self.first = pid;
+    }
+
+    /// What a new process finds in [`MARK`].
+    pub fn mark(&self) -> Option<&str> {
+        self.mark.as_deref()
+    }
+
+    /// Its living processes, as this process sees them.
+    pub fn processes(&self) -> Vec<i32> {
+        let mut found = Vec::new();
+        if let Some(place) = &self.place {
+            collect(place, &mut found);
+        } else if let Some(mark) = &self.mark {
+            found = marked(mark, self.first);
+        }
+        // Of another PID namespace: 0.
+        found.retain(|pid| *pid > 0 && state_of(*pid).is_some_and(|(state, _)| state != 'Z'));
+        found
+    }
+
+    /// Whether none of its processes is left.
+    pub fn is_empty(&self) -> bool {
+        self.processes().is_empty()
+    }
+
+    /// Whether all of them are stopped (SIGSTOP): no request to end reaches them.
+    pub fn is_frozen(&self) -> bool {
+        let all = self.processes();
+        let stopped = |pid: &i32| state_of(*pid).is_some_and(|(state, _)| state == 'T');
+        !all.is_empty() && all.iter().all(stopped)
+    }
+
+    /// Those that nobody of the family has started: when one of them ends, the resource has
+    /// changed. Descriptors that become readable then.
+    pub fn heads(&self) -> Vec<WatchedProcess> {
+        let all = self.processes();
+        let orphans = all
+            .iter()
+            .filter(|pid| state_of(**pid).is_some_and(|(_, parent)| !all.contains(&parent)));
+        let open = |pid: &i32| {
+            let fd = pidfd_open(Pid::from_raw(*pid)?, PidfdFlags::empty()).ok()?;
+            Some(WatchedProcess { fd })
+        };
+        orphans.take(HEADS_MAX).filter_map(open).collect()
+    }
+
+    /// Asks all of them to end (SIGTERM).
+    pub fn terminate(&self) {
+        let all = self.processes();
+        for signal in [Signal::TERM, Signal::CONT] {
+            // What is stopped hears nothing before it goes on.
+            all.iter().filter_map(|pid| Pid::from_raw(*pid)).for_each(|pid| {
+                let _ = kill_process(pid, signal);
+            });
+        }
+    }
+
+    /// Kills all of them at once. Whether none is left may take a moment: [`Family::is_empty`].
+    pub fn kill(&self) {
+        let write = |file: &str, text: &[u8]| {
+            let place = self.place.as_ref()?;
+            let file = rustix::fs::open(place.join(file), OFlags::WRONLY, Mode::empty()).ok()?;
+            rustix::io::write(&file, text).ok()
+        };
+        if write("cgroup.kill", b"1").is_some() {
+            return;
+        }
+        // Before Linux 5.14: what stands still forks nothing, and dies all the same.
+        let _ = write("cgroup.freeze", b"1");
+        for _ in 0..ROUNDS {
+            let all = self.processes();
+            if all.is_empty() {
+                break;
+            }
+            for pid in all.into_iter().filter_map(Pid::from_raw) {
+                let _ = kill_process(pid, Signal::KILL);
+            }
+            std::thread::sleep(std::time::Duration::from_millis(2));
+        }
+        let _ = write("cgroup.freeze", b"0");
+    }
+
+    /// Takes its control group away, if nobody is left in it.
+    pub fn leave(&self) {
+        if let Some(place) = self.place.as_ref().filter(|_| self.mark.is_some()) {
+            let _ = std::fs::remove_dir(place);
+        }
+    }
+
+    /// Makes its control group again, where somebody has removed it.
+    pub fn enter(&self) {
+        if let Some(place) = self.place.as_ref().filter(|_| self.mark.is_some()) {
+            let _ = std::fs::create_dir_all(place);
+        }
+    }
+}
+
+/// A process whose end is watched.
+#[derive(Debug)]
+pub struct WatchedProcess {
+    fd: OwnedFd,
+}
+
+impl AsFd for WatchedProcess {
+    /// Readable when it has ended.
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.fd.as_fd()
+    }
+}
+
+impl WatchedProcess {
+    /// Whether it has ended.
+    pub fn has_ended(&self) -> bool {
+        use rustix::event::{PollFd, PollFlags, Timespec, poll};
+        let mut fds = [PollFd::new(&self.fd, PollFlags::IN)];
+        poll(&mut fds, Some(&Timespec::default())).is_ok_and(|ready| ready > 0)
+    }
+}
+
+/// Between fork and exec: joins the family whose [`door`](Family::door) this is. System calls only.
+pub(super) fn join(door: &CStr) {
+    // Refused: it is found by its environment.
+    if let Ok(file) = rustix::fs::open(door, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty()) {
+        let _ = rustix::io::write(&file, b"0");
+    }
+}
+
+/// Where cgroup v2 is mounted.
+fn mount() -> Option<&'static Path> {
+    static MOUNT: OnceLock<Option<PathBuf>> = OnceLock::new();
+    let find = || {
+        let text = std::fs::read_to_string("/proc/self/mountinfo").ok()?;
+        let line = text.lines().find(|line| line.contains(" - cgroup2 "));
+        let place = line.and_then(|line| line.split(' ').nth(4)).map(PathBuf::from);
+        // Another mount may lie over it.
+        place.filter(|place| place.join("cgroup.procs").exists()).or_else(mount_unseen)
+    };
+    MOUNT.get_or_init(find).as_deref()
+}
+
+/// Mounts it where nobody sees it and nothing is left of it: `ip netns exec` and some containers
+/// hide it, and the kernel has it all the same.
+fn mount_unseen() -> Option<PathBuf> {
+    let context = fsopen("cgroup2", FsOpenFlags::FSOPEN_CLOEXEC).ok()?;
+    fsconfig_create(context.as_fd()).ok()?;
+    let flags = FsMountFlags::FSMOUNT_CLOEXEC;
+    let mounted = fsmount(context.as_fd(), flags, MountAttrFlags::empty()).ok()?;
+    let path = format!("/proc/self/fd/{}", mounted.as_raw_fd());
+    // For as long as the program runs.
+    std::mem::forget(mounted);
+    Some(path.into())
+}
+
+/// This program's own control group.
+fn own() -> Option<&'static Path> {
+    static OWN: OnceLock<Option<PathBuf>> = OnceLock::new();
+    let find = || {
+        let text = std::fs::read_to_string("/proc/self/cgroup").ok()?;
+        let path = text.lines().find_map(|line| line.strip_prefix("0::"))?;
+        let path = path.trim_start_matches('/').trim_end_matches(" (deleted)");
+        let outside = path.split('/').any(|part| part == "..");
+        Some(mount()?.join(if outside { "" } else { path }))
+    };
+    OWN.get_or_init(find).as_deref()
+}
+
+/// The processes of a control group and of those below it.
+fn collect(place: &Path, found: &mut Vec<i32>) {
+    let text = std::fs::read_to_string(place.join("cgroup.procs")).unwrap_or_default();
+    found.extend(text.lines().filter_map(|line| line.parse::<i32>().ok()));
+    for entry in std::fs::read_dir(place).into_iter().flatten().flatten() {
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            collect(&entry.path(), found);
+        }
+    }
+}
+
+/// The first process and those with this mark in their environment, and all that descend from them.
+fn marked(mark: &str, first: i32) -> Vec<i32> {
+    let wanted = format!("{MARK}={mark}").into_bytes();
+    let Ok(entries) = std::fs::read_dir("/proc") else { return Vec::new() };
+    let all: Vec<i32> =
+        entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok()).collect();
+    let has = |pid: &i32| {
+        let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
+        environment.split(|byte| *byte == 0).any(|entry| entry == wanted)
+    };
+    let mut family: BTreeSet<i32> =
+        all.iter().copied().filter(|pid| *pid == first || has(pid)).collect();
+    // Some daemons empty their environment.
+    loop {
+        let child = |pid: &&i32| {
+            !family.contains(pid) && state_of(**pid).is_some_and(|(_, up)| family.contains(&up))
+        };
+        let more: Vec<i32> = all.iter().filter(child).copied().collect();
+        if more.is_empty() {
+            return family.into_iter().collect();
+        }
+        family.extend(more);
+    }
+}
+
+/// A process's state and its parent (proc_pid_stat(5)).
+fn state_of(pid: i32) -> Option<(char, i32)> {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    // The name in parentheses may contain anything, even parentheses.
+    let mut fields = stat.rsplit_once(')')?.1.split_whitespace();
+    Some((fields.next()?.chars().next()?, fields.next()?.parse().ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::process::{Launch, spawn_as};
+    use std::process::Command;
+    use std::time::{Duration, Instant};
+
+    fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+        let start = Instant::now();
+        while !condition() {
+            assert!(start.elapsed() < Duration::from_secs(5), "it never came true that {what}");
+            std::thread::sleep(Duration::from_millis(2));
+        }
+    }
+
+    /// A shell that starts daemons which hide from it, and ends.
+    fn scatter(family: &Family) {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", "setsid sh -c 'trap \"\" TERM; sleep 60 & sleep 61' & sleep 0.05"]);
+        let launch = Launch { family: Some(family), ..Launch::default() };
+        let (mut child, _pipe) = spawn_as(command, &launch).expect("a shell");
+        wait_until("the shell ends", || child.ended().is_some());
+    }
+
+    fn found_and_killed(family: &Family) {
+        assert!(family.is_empty());
+        scatter(family);
+        assert!(family.processes().len() >= 2, "{:?}", family.processes());
+        let heads = family.heads();
+        assert_eq!(heads.len(), 1, "the one whose parent has ended: {heads:?}");
+        assert!(!heads[0].has_ended() && !family.is_frozen());
+        family.kill();
+        wait_until("all of them are gone", || family.is_empty() && heads[0].has_ended());
+    }
+
+    #[test]
+    fn a_control_group_holds_whatever_forks() {
+        let family = Family::new("test", &format!("web.app {}", std::process::id()));
+        assert!(family.place.is_some(), "these tests need root and cgroup v2");
+        found_and_killed(&family);
+        family.leave();
+        assert!(!family.place.as_ref().is_some_and(|place| place.exists()));
+    }
+
+    #[test]
+    fn without_one_they_are_known_by_what_they_inherit() {
+        let mark = format!("test/bare-{}", std::process::id());
+        found_and_killed(&Family { place: None, mark: Some(mark), first: 0 });
+    }
+}

@@ -1,0 +1,318 @@
+//! The names of the released library, under their released paths.
+//!
+//! This is the one place for old names. A renamed struct is a deprecated alias. A renamed enum,
+//! tuple struct or function is a plain re-export, because an alias would not let a program import
+//! a variant or call a constructor. New items are not added here: they are in their crates.
+//! `tests/released` holds every name and its type.
+#![allow(deprecated, reason = "what was deprecated is re-exported, too")]
+
+/// `Old = path::New;` makes a deprecated alias.
+macro_rules! renamed {
+    ($($old:ident $(<$($generic:tt),+>)? = $new:ty;)+) => {$(
+        #[doc(hidden)]
+        #[deprecated = concat!("renamed to `", stringify!($new), "`")]
+        pub type $old $(<$($generic),+>)? = $new;
+    )+};
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod board {
+    pub use crate::setup::{Gpio, Profile, Uart, all, detect, first_config, named};
+
+    pub use crate::setup::InitialConfig as Wish;
+    renamed! {
+            Trap = crate::setup::KnownIssue;
+            Watchdog = crate::setup::BoardWatchdog;
+    }
+
+    pub mod card {
+        pub use crate::setup::card::add;
+
+        pub use crate::setup::card::CardSteps as Done;
+        renamed! {
+                    Cargo<'a> = crate::setup::card::CardContents<'a>;
+        }
+    }
+
+    pub mod doctor {
+        pub use crate::setup::doctor::{Finding, look};
+
+        pub use crate::setup::doctor::FindingLevel as Level;
+    }
+}
+
+#[cfg(feature = "config")]
+pub mod config;
+
+#[cfg(feature = "std")]
+pub mod control;
+
+pub mod core;
+
+#[cfg(feature = "desk")]
+#[doc(hidden)]
+pub mod desk {
+    pub use latido_web::{ASKED_AGAIN, NameReport, names_told, open_notices, run, way_labels};
+
+    renamed! {
+            Open = latido_web::OpenIncident;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod engine {
+    pub use latido_engine::{EXIT_AGAIN, run};
+
+    renamed! {
+            Options = latido_engine::EngineOptions;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod fence {
+    pub use latido_node::fence::{
+        DeviceState, FenceResult, FenceStatus, Fences, LastFence, NodeFencing, Test, missing,
+    };
+
+    renamed! {
+            Report = latido_node::fence::FenceResult;
+            Board = latido_node::fence::FenceStatus;
+            NodeState = latido_node::fence::NodeFencing;
+            Own = latido_node::fence::SelfFencer;
+            Post = latido_node::fence::PowerMailbox;
+    }
+}
+
+#[cfg(feature = "config")]
+#[doc(hidden)]
+pub mod flight {
+    pub use latido_recorder::{Replayed, Tape, Unreadable};
+
+    pub use latido_recorder::{ReplayMismatch as Difference, StepKind as What};
+
+    renamed! {
+            Head = latido_recorder::DumpHeader;
+            Part = latido_recorder::TapeSegment;
+            Reason = latido_recorder::DumpReason;
+            Record = latido_recorder::Dump;
+            Recorded = latido_recorder::RecordedCluster;
+            Step<'a> = latido_recorder::ReplayStep<'a>;
+    }
+
+    pub mod records {
+        pub use latido_recorder::records::{all, dir, find, next, read, thin_out};
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod history {
+    pub use latido_api::history::{
+        Availability, BATCH, Day, ELSEWHERE, EVENTS, Journal, Objective, Outage, Record, Ring,
+        Span, availability, merge, others, place, places, read, settle_times,
+    };
+
+    renamed! {
+            Term = latido_api::history::RecordTerm;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod lab;
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod link {
+    pub use latido_node::link::{LinesSeen, OpenError, Opener, Port, Received, Sent, unsuitable};
+
+    pub use latido_node::link::LossCause as Loss;
+
+    renamed! {
+            Cable = latido_node::link::BoardCable;
+            Tally = latido_node::link::PortCounters;
+    }
+}
+
+#[cfg(feature = "monitor")]
+#[doc(hidden)]
+pub mod monitor {
+    pub use latido_mon::{Trap, downtimes, run, run_watcher};
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod platform;
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod probe {
+    pub use latido_checks::{
+        Records, ask, ask_echo, ask_names, ask_page, converse, exchange, look_up, plain, records,
+    };
+
+    pub use latido_checks::CheckError as Trouble;
+
+    renamed! {
+            Answer = latido_checks::CheckResult;
+            Limit = latido_checks::CheckLimit;
+            Way = latido_checks::Egress;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod quality {
+    pub use latido_api::link_stats::{Advice, Bound, Measured, TARGET, TOO_FEW, advise, lines};
+    pub use latido_node::link_stats::{Qualities, QualityReader};
+
+    pub use latido_api::link_stats::Confidence as Verdict;
+
+    renamed! {
+            Link = latido_api::link_stats::LinkStats;
+            MeasuredGaps = latido_api::link_stats::SpanHistogram;
+            Now = latido_api::link_stats::CurrentTiming;
+            Peer = latido_api::link_stats::PeerStats;
+            Board = latido_node::link_stats::QualityReader;
+            Recorder = latido_node::link_stats::StatsRecorder;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod reference {
+    pub use latido_node::reachability::{Guards, Origin, ReferenceStatus, Rival};
+    pub use latido_platform::echoes::Echoes;
+
+    pub use latido_api::SilenceCause as Cause;
+    pub use latido_node::reachability::GuardFinding as Finding;
+
+    renamed! {
+            Asking = latido_node::reachability::ProbeId;
+            Case = latido_node::reachability::SilentPeer;
+            Found = latido_node::reachability::PeerDiagnosis;
+            Inquest = latido_node::reachability::Diagnoser;
+            Inquests = latido_node::reachability::Diagnoses;
+            Board = latido_node::reachability::ReferenceStatus;
+            Seen = latido_node::reachability::ReferenceState;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod resource {
+    pub use latido_node::resource::{
+        JobResult, Leftovers, Orders, Resources, Roles, act, answer, described, is_same, missing,
+        own_address, processes_of, read_on, refuse_own, started_at_boot,
+    };
+
+    pub use latido_node::resource::{DataPhase as Moment, ResourceHealth as Health};
+
+    renamed! {
+            Board = latido_node::resource::ResourceTable;
+            Contest = latido_node::resource::AddressConflict;
+            Report = latido_node::resource::JobResult;
+            Known = latido_node::resource::ResourceStatus;
+            Parts = latido_node::resource::GroupChanger;
+            Seen = latido_node::resource::CrmView;
+            Step = latido_node::resource::GroupChange;
+            Trouble = latido_node::resource::RepeatedFailure;
+            Who<'a> = latido_node::resource::NodeContext<'a>;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod runtime {
+    pub use latido_api::socket_path;
+    pub use latido_node::run_dir::{
+        BootId, DEFAULT_DIR, Gaps, MEMORY_FILE_MAX, NotedAddress, NotedService, RuntimeDir,
+        STATE_DIR, draw_incarnation, is_locked, not_stopped, noted_addresses, noted_services,
+        occupied, others, rival, running, supervisor,
+    };
+
+    pub use latido_node::run_dir::{MEMORY_FILE_MAX as MEMORY_MAX, ProcessOwner as Whose};
+
+    renamed! {
+            Error = latido_node::run_dir::RunDirError;
+            Memory = latido_node::run_dir::MemoryFile;
+            Running = latido_node::run_dir::RunningDaemon;
+            Vouch = latido_node::run_dir::SharedDeadlines;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod supervisor {
+    pub use latido_engine::supervisor::{
+        EXIT_AGAIN, EXIT_BUSY, EXIT_CONFIG, EXIT_REFUSED, Release, addresses, guardian,
+        guardian_pid, is_gone, is_started_again, release_addresses, release_noted, run, services,
+    };
+
+    pub use latido_engine::supervisor::SupervisorHooks as Hands;
+
+    renamed! {
+            Guard = latido_engine::supervisor::LeaseGuard;
+            Patience = latido_engine::supervisor::RestartPolicy;
+            Plan = latido_engine::supervisor::SupervisorPlan;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod sync {
+    pub use latido_sync::{run, serve};
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod tell {
+    pub use latido_api::{Level, Names};
+    pub use latido_node::logging::{History, Notice, NoticeSender, call, event, start, stderr};
+
+    renamed! {
+            Calls = latido_node::logging::HookSettings;
+            Tongue = latido_node::logging::NoticeSender;
+            Past = latido_node::logging::PastEvent;
+            Sentence = latido_node::logging::LogMessage;
+            Settings = latido_node::logging::LogSettings;
+            Teller = latido_node::logging::Logger;
+    }
+
+    pub mod notify {
+
+        renamed! {
+                    Notify = latido_node::logging::systemd::SdNotify;
+        }
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod uplink {
+    pub use latido_uplink::run;
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod watch {
+    pub use latido_checks::companion::{ask, run};
+
+    pub use latido_checks::companion::CheckError as Trouble;
+
+    renamed! {
+            Answer = latido_checks::companion::CheckResult;
+    }
+}
+
+#[cfg(feature = "std")]
+#[doc(hidden)]
+pub mod witness {
+    pub use latido_engine::witness::run;
+}
+
+#[cfg(feature = "std")]
+pub(crate) mod program;

@@ -1,0 +1,89 @@
+//! Whether the owner may have lost a file that it has had, rather than changed or deleted it.
+use super::super::protocol::{ChangeBatch, Welcome};
+use super::super::rsync::{ItemChange, RsyncItem};
+use latido_api::replica::{ChangeLog, hash_of};
+use latido_core::generation::Relation;
+use latido_core::replica::Replica;
+use std::collections::BTreeSet;
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+
+/// So many paths of the owner's news are remembered.
+const EXPLAINED_MAX: usize = 100_000;
+
+/// How far the owner's files are believed.
+#[derive(Clone, Debug, Default)]
+pub(in super::super) struct OwnerTrust {
+    /// The owner's record; `None`: its release has none.
+    pub(in super::super) owner: Option<Replica>,
+    /// Its files may have changed while nobody watched them.
+    unseen: bool,
+    /// They have no history in common with those here.
+    pub(super) foreign: bool,
+    /// Hashes of the paths that it has seen change.
+    explained: BTreeSet<u32>,
+    /// Those are all that it has changed since this copy's generation.
+    all_explained: bool,
+}
+
+impl OwnerTrust {
+    /// By the owner's first words, beside this node's copy.
+    pub(in super::super) fn of(welcome: &Welcome, own: &Replica) -> OwnerTrust {
+        let unrelated = welcome
+            .replica
+            .is_some_and(|owner| own.generation.relation(&owner.generation) == Relation::Unrelated);
+        let foreign = unrelated || !own.integrity.is_whole();
+        let mut doubt = OwnerTrust { owner: welcome.replica, foreign, ..OwnerTrust::default() };
+        doubt.believe(welcome.unseen, welcome.log.as_ref().filter(|_| !unrelated), own);
+        doubt
+    }
+
+    /// What the owner says with each piece of news.
+    pub(in super::super) fn hear(&mut self, news: &ChangeBatch, own: &Replica) {
+        self.believe(news.unseen, news.log.as_ref(), own);
+        if let (Some(owner), Some(later)) = (&mut self.owner, news.reaches)
+            && later.generation.contains(&owner.generation)
+        {
+            *owner = later;
+        }
+        // The change of a directory's mode says nothing of what is in it.
+        let entries = news.entries.iter().filter(|entry| entry.tree || !entry.directory);
+        let paths = entries.flat_map(|entry| entry.from.iter().chain([&entry.path]));
+        if self.unseen && !self.foreign && self.explained.len() < EXPLAINED_MAX {
+            self.explained.extend(paths.map(|path| hash_of(&path.0)));
+        }
+    }
+
+    fn believe(&mut self, unseen: bool, log: Option<&ChangeLog>, own: &Replica) {
+        if unseen != self.unseen || log.is_some() {
+            (self.explained, self.all_explained) = (BTreeSet::new(), false);
+        }
+        self.unseen = unseen;
+        if let Some(log) = log {
+            self.explained.extend(&log.paths);
+            self.all_explained = !log.overflowed && own.generation.contains(&log.since);
+        }
+    }
+
+    /// Everything here is the owner's now.
+    pub(in super::super) fn compared(&mut self) {
+        self.foreign = false;
+    }
+
+    /// Whether a difference may be a loss at all.
+    fn is_wary(&self) -> bool {
+        self.unseen || self.foreign
+    }
+
+    /// Whether the owner may have lost this version of a file, which `item` replaces or deletes.
+    pub(super) fn doubts(&self, path: &Path, meta: &Metadata, item: &RsyncItem) -> bool {
+        let replaced = item.change == ItemChange::Content;
+        // A power cut leaves files empty that were written just before it.
+        let emptied = replaced && item.bytes == 0 && meta.is_file() && meta.len() > 0;
+        let explained = path.ancestors().any(|path| self.explained.contains(&hash_of(path)));
+        let updated = replaced && !self.all_explained && item.modified > Some(meta.mtime());
+        let reverted = replaced && item.modified.is_some_and(|at| at < meta.mtime());
+        self.is_wary() && (emptied || reverted || !explained && !updated)
+    }
+}

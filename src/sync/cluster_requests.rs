@@ -1,0 +1,243 @@
+//! What people ask of all nodes about one group's files: `latido sync resolve`, `pending` and
+//! `kept`.
+use super::conflict_commands::ConflictCopy;
+use super::conflict_store::{place_in, walk};
+use super::differences::ChangedSide;
+use super::protocol::HeldFiles;
+use super::requests::{
+    QueryKind, QueryReply, RestoreScope, RestoreStep, SavedFile, SyncQuery, ask,
+};
+use super::ssh;
+use latido_api::SyncSettings;
+use latido_api::report::{GroupReport, Report};
+use latido_core::generation::Relation;
+use latido_core::replica::Integrity;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// Between two looks whether a node has saved its files, and how long that is waited for.
+const LOOK: Duration = Duration::from_millis(200);
+const SAVING: Duration = Duration::from_secs(3600);
+
+/// One group's files in the whole cluster.
+pub struct GroupFiles<'a> {
+    /// The `[[sync]]` tables of this node.
+    pub settings: &'a SyncSettings,
+    /// The status of the cluster.
+    pub report: &'a Report,
+    /// The group in that status.
+    pub group: &'a GroupReport,
+}
+
+/// What a node has that needs a decision.
+#[derive(Clone, Debug, Default)]
+pub struct Conflicts {
+    /// The node that has not got the file yet.
+    pub node: String,
+    /// Its conflict copies, reviewed ones too.
+    pub saved: Vec<ConflictCopy>,
+    /// Files that it had deleted, and that are back.
+    pub undeleted: Vec<PathBuf>,
+    /// So many files it does not overwrite or delete yet, and the first of them.
+    pub held: u64,
+    /// Some of the files whose deletion waits.
+    pub held_names: Vec<PathBuf>,
+}
+
+impl Conflicts {
+    /// So many files nobody has reviewed.
+    pub fn unreviewed(&self) -> usize {
+        self.saved.iter().filter(|file| !file.reviewed).count() + self.undeleted.len()
+    }
+}
+
+/// A file that a node lacks.
+#[derive(Clone, Debug, serde::Serialize)]
+pub struct PendingFile {
+    pub(crate) group: String,
+    pub node: String,
+    pub path: String,
+    pub bytes: u64,
+    /// Seconds since it was changed.
+    pub age_s: u64,
+}
+
+/// Hears what is done with a file.
+pub(crate) type StepFn<'a> = &'a mut dyn FnMut(RestoreStep, &Path);
+
+impl GroupFiles<'_> {
+    fn ask(
+        &self,
+        node: &str,
+        what: QueryKind,
+        each: &mut dyn FnMut(QueryReply),
+    ) -> Result<(), String> {
+        let question = SyncQuery { group: self.group.name.clone(), what };
+        ask((self.settings, self.report), node, &question, each)
+    }
+
+    /// The nodes that may own the group and can be asked.
+    pub fn nodes(&self) -> Vec<&str> {
+        let heard = self.report.nodes.iter().filter(|node| node.me || node.is_heard());
+        let names = heard.map(|node| node.name.as_str());
+        let known = |name: &&str| *name == self.settings.node || ssh::is_known(self.settings, name);
+        names
+            .filter(known)
+            .filter(|name| self.group.prefer.iter().any(|node| node == name))
+            .collect()
+    }
+
+    /// How many files this node has in the group's directories, and their bytes.
+    pub fn count_here(&self) -> (u64, u64) {
+        let syncs = self.settings.syncs.iter().filter(|sync| sync.group == self.group.name);
+        let mut sum = (0, 0);
+        for root in syncs.flat_map(|sync| &sync.paths) {
+            walk(root, &mut |_, meta| {
+                sum = (sum.0 + u64::from(!meta.is_dir()), sum.1 + meta.len());
+            });
+        }
+        sum
+    }
+
+    /// The node whose files the others get.
+    fn owner(&self) -> Result<&str, String> {
+        let name = &self.group.name;
+        let none = || format!("{name} runs nowhere, and files are restored on its owner: start it");
+        self.group.owner.as_deref().ok_or_else(none)
+    }
+
+    /// What a node has that needs a decision.
+    pub fn conflicts(&self, node: &str) -> Result<Conflicts, String> {
+        let mut found = Conflicts { node: node.to_owned(), ..Conflicts::default() };
+        self.ask(node, QueryKind::Conflicts, &mut |answer| match answer {
+            QueryReply::Saved(SavedFile { path, batch, at, bytes, why, reviewed, undo: false }) => {
+                let (group, place) = (self.group.name.clone(), place_in(&batch.0, &path.0));
+                let (path, batch, node) = (path.0, batch.0, Some(node.to_owned()));
+                found.saved.push(ConflictCopy {
+                    path,
+                    group,
+                    at,
+                    bytes,
+                    why,
+                    place,
+                    batch,
+                    reviewed,
+                    node,
+                });
+            }
+            QueryReply::Difference(one) if one.side == ChangedSide::DeletedHere => {
+                found.undeleted.push(one.path.0);
+            }
+            QueryReply::Held { held: HeldFiles { files, names }, .. } => {
+                (found.held, found.held_names) =
+                    (files, names.into_iter().map(|it| it.0).collect());
+            }
+            _ => {}
+        })?;
+        Ok(found)
+    }
+
+    /// What the other nodes lack.
+    pub fn pending(&self, each: &mut dyn FnMut(PendingFile)) -> Result<(), String> {
+        let owner = self.group.owner.as_deref().unwrap_or(&self.report.node);
+        self.ask(owner, QueryKind::Pending, &mut |answer| {
+            if let QueryReply::Pending { node, path, bytes, seconds } = answer {
+                let (group, path) =
+                    (self.group.name.clone(), path.0.to_string_lossy().into_owned());
+                each(PendingFile { group, node, path, bytes, age_s: seconds });
+            }
+        })
+    }
+
+    /// Whether the files that `node` has in place, and not its conflict copies, are what a person
+    /// means who keeps that node, and they do not simply count already.
+    pub fn must_choose(&self, conflicts: &Conflicts) -> bool {
+        let Some(copy) = self.group.copy_on(&conflicts.node) else { return false };
+        match self.group.owner.as_deref() {
+            None => true,
+            Some(owner) if owner == conflicts.node => {
+                !copy.sure || copy.state != Integrity::Complete
+            }
+            Some(owner) => {
+                // Beside this node's copy, which is mostly one of the two.
+                let own = |it: &latido_api::CopyReport| {
+                    it.relation == Relation::Diverged || it.relation == Relation::Unrelated
+                };
+                let apart = own(copy) || self.group.copy_on(owner).is_some_and(own);
+                let never_received = copy.state == Integrity::Foreign;
+                conflicts.held > 0 && conflicts.unreviewed() == 0 || apart || never_received
+            }
+        }
+    }
+
+    /// The files that `node` has in place are the ones that count: the group goes there.
+    pub fn choose(&self, node: &str) -> Result<(), String> {
+        let decisions = self.group.copies.iter().map(|copy| copy.decisions).max().unwrap_or(0);
+        self.ask(node, QueryKind::Choose(decisions), &mut |_| {})
+    }
+
+    /// Has a node save the files that it has held back, and become like the owner.
+    pub fn confirm(&self, node: &str) -> Result<(), String> {
+        self.ask(node, QueryKind::Confirm, &mut |_| {})?;
+        let end = Instant::now() + SAVING;
+        loop {
+            std::thread::sleep(LOOK);
+            let (mut stuck, mut busy) = (None, false);
+            self.ask(node, QueryKind::Held, &mut |answer| {
+                if let QueryReply::Held { held, comparing } = answer {
+                    (stuck, busy) = (held.names.into_iter().next(), comparing);
+                }
+            })?;
+            match stuck {
+                Some(path) => {
+                    let path = path.0.display();
+                    return Err(format!("{node} cannot save {path}: see `latido status` there"));
+                }
+                None if !busy => return Ok(()),
+                None if Instant::now() >= end => {
+                    return Err(format!("{node} is still saving its files: try again later"));
+                }
+                None => {}
+            }
+        }
+    }
+
+    /// Brings back all that `from` has lost, or what only it had changed (`merge`).
+    pub fn undo(
+        &self,
+        from: &str,
+        merge: bool,
+        dry: bool,
+        steps: StepFn<'_>,
+    ) -> Result<(), String> {
+        self.restore(from, if merge { RestoreScope::Merge } else { RestoreScope::All }, dry, steps)
+    }
+
+    /// Brings back the conflict copies that `from` has at or below a path.
+    pub fn restore_below(&self, from: &str, path: &Path, steps: StepFn<'_>) -> Result<(), String> {
+        self.restore(from, RestoreScope::Below(path.into()), false, steps)
+    }
+
+    fn restore(
+        &self,
+        from: &str,
+        which: RestoreScope,
+        dry: bool,
+        steps: StepFn<'_>,
+    ) -> Result<(), String> {
+        self.ask(
+            self.owner()?,
+            QueryKind::Restore { from: from.to_owned(), which, dry },
+            &mut |answer| {
+                if let QueryReply::Step(step, path) = answer {
+                    steps(step, &path.0);
+                }
+            },
+        )
+    }
+
+    /// A person has reviewed a node's conflict copies.
+    pub fn review(&self, node: &str) -> Result<(), String> {
+        self.ask(node, QueryKind::Review, &mut |_| {})
+    }
+}

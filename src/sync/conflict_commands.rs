@@ -1,0 +1,396 @@
+//! What people do with this node's conflict copies: list, restore, review and remove them. It needs
+//! no daemon.
+use super::conflict_store::{
+    BatchInfo, ConflictStore, KEPT, batches, place_in, recount, remove_with_parents, review,
+    room_of, walk,
+};
+use super::differences::UNDO;
+use super::duplicate::{dress, duplicate, flush_disk};
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fs, io};
+
+/// A conflict copy.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct ConflictCopy {
+    /// Where it was.
+    #[serde(serialize_with = "readable")]
+    pub path: PathBuf,
+    /// The group that it belongs to.
+    pub group: String,
+    /// When it was saved, in seconds since 1970.
+    pub at: f64,
+    /// Its size.
+    pub bytes: u64,
+    /// Why.
+    pub why: String,
+    /// Where it is now.
+    #[serde(serialize_with = "readable")]
+    pub place: PathBuf,
+    /// A person has reviewed it: it expires.
+    pub reviewed: bool,
+    /// The node that has it, in a list of several nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
+    #[serde(skip)]
+    pub(super) batch: PathBuf,
+}
+
+fn readable<S: serde::Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&path.to_string_lossy())
+}
+
+/// All directories below `state_dir` in which a group has conflict copies.
+fn shelves(state_dir: &Path) -> Vec<PathBuf> {
+    let below = |dir: &Path| -> Vec<PathBuf> {
+        let entries = fs::read_dir(dir).into_iter().flatten().flatten();
+        let mut all: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+        all.sort();
+        all
+    };
+    let places = below(state_dir).into_iter().map(|place| place.join(KEPT));
+    places.flat_map(|kept| below(&kept)).filter(|shelf| shelf.is_dir()).collect()
+}
+
+/// Shows each file that was saved on this machine, the oldest first. `path` is where it was or
+/// where it is now, or a directory above it.
+pub fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(ConflictCopy)) {
+    let shelves = shelves(state_dir).into_iter();
+    let mut all: Vec<(PathBuf, PathBuf, BatchInfo)> = shelves
+        .flat_map(|shelf| {
+            let all = batches(&shelf).into_iter();
+            all.map(|(batch, note)| (shelf.clone(), batch, note)).collect::<Vec<_>>()
+        })
+        .collect();
+    all.sort_by(|one, other| one.2.at.total_cmp(&other.2.at));
+    for (shelf, batch, note) in all {
+        let group = shelf.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let mut files = Vec::new();
+        walk(&batch, &mut |place, meta| {
+            let was = Path::new("/").join(place.strip_prefix(&batch).unwrap_or(place));
+            if path.is_none_or(|path| was.starts_with(path) || place.starts_with(path)) {
+                files.push((was, place.to_owned(), room_of(meta)));
+            }
+        });
+        files.sort();
+        for (path, place, bytes) in files {
+            let (group, why) = (group.clone(), note.why.clone());
+            let (at, reviewed, batch) = (note.at, note.reviewed.is_some(), batch.clone());
+            each(ConflictCopy { path, group, at, bytes, why, place, reviewed, node: None, batch });
+        }
+    }
+}
+
+fn all_kept(state_dir: &Path, path: Option<&Path>) -> Vec<ConflictCopy> {
+    let mut all = Vec::new();
+    each_kept(state_dir, path, &mut |file| all.push(file));
+    all
+}
+
+/// Counts again where something was taken away.
+fn settle(files: &[ConflictCopy]) -> io::Result<()> {
+    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
+    batches.into_iter().try_for_each(|batch| recount(batch))
+}
+
+/// Removes what was saved of this path, or everything. Returns how many files that were, and
+/// their bytes.
+///
+/// # Errors
+/// Something could not be removed.
+pub fn remove_kept(state_dir: &Path, path: Option<&Path>) -> io::Result<(u64, u64)> {
+    let files = all_kept(state_dir, path);
+    files.iter().for_each(|file| remove_with_parents(&file.batch, &file.place));
+    settle(&files)?;
+    if path.is_none() {
+        forget_differences(state_dir);
+    }
+    if let Some(left) = files.iter().find(|file| fs::symlink_metadata(&file.place).is_ok()) {
+        return Err(io::Error::other(format!("{} is still there", left.place.display())));
+    }
+    Ok((files.len() as u64, files.iter().map(|file| file.bytes).sum()))
+}
+
+/// A person has reviewed all conflict copies on this machine. Returns how many nobody had before.
+///
+/// # Errors
+/// That could not be written down.
+pub fn review_kept(state_dir: &Path) -> io::Result<u64> {
+    let mut files = 0;
+    for (batch, note) in shelves(state_dir).iter().flat_map(|shelf| batches(shelf)) {
+        files += if note.reviewed.is_none() { note.files } else { 0 };
+        review(&batch)?;
+    }
+    forget_differences(state_dir);
+    Ok(files)
+}
+
+/// Nobody is going to undo anything.
+fn forget_differences(state_dir: &Path) {
+    for place in fs::read_dir(state_dir).into_iter().flatten().flatten() {
+        if place.file_name().to_string_lossy().starts_with("sync-") {
+            let _ = fs::remove_dir_all(place.path().join(UNDO));
+        }
+    }
+}
+
+/// The last version of each file that was saved of this path.
+pub fn last_kept(state_dir: &Path, path: &Path) -> Vec<ConflictCopy> {
+    let mut seen = BTreeSet::new();
+    let mut files = all_kept(state_dir, Some(path));
+    files.reverse();
+    files.retain(|file| seen.insert(file.path.clone()));
+    files
+}
+
+/// Puts files back where they were. What is there now is saved in their stead.
+///
+/// # Errors
+/// What is in the way, by its path. Those before it are back.
+pub fn restore_kept(files: &[ConflictCopy]) -> Result<(), (PathBuf, io::Error)> {
+    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
+    let done = batches.into_iter().try_for_each(|batch| {
+        let files: Vec<&ConflictCopy> = files.iter().filter(|file| file.batch == *batch).collect();
+        let dir = batch.parent().unwrap_or(batch).to_owned();
+        let shelf = ConflictStore { dir, lasts: Duration::MAX, room: u64::MAX };
+        put_back(&shelf, batch, &files.iter().map(|file| &*file.path).collect::<Vec<_>>())?;
+        files.iter().for_each(|file| remove_with_parents(batch, &file.place));
+        Ok(())
+    });
+    let settled = settle(files).map_err(|error| (PathBuf::from("/"), error));
+    done.and(settled)
+}
+
+/// Puts copies of files of a batch where they were, and returns when these are on their disk. What
+/// is there now is saved on `shelf`.
+///
+/// # Errors
+/// What is in the way, by its path.
+pub(super) fn put_back(
+    shelf: &ConflictStore,
+    batch: &Path,
+    paths: &[&Path],
+) -> Result<(), (PathBuf, io::Error)> {
+    let at = |path: &Path| {
+        let path = path.to_owned();
+        move |error: io::Error| (path, error)
+    };
+    let parent = |path: &Path| path.parent().unwrap_or(Path::new("/")).to_owned();
+    let mut saved = shelf.batch("another version was restored in its place".to_owned()).reviewed();
+    let mut work = || {
+        for path in paths {
+            refuse_links(&parent(path)).map_err(at(path))?;
+            if fs::symlink_metadata(path).is_ok() {
+                saved.put(path, &|| false).map_err(io::Error::from).map_err(at(path))?;
+            }
+        }
+        saved.flush().map_err(io::Error::from).map_err(at(&shelf.dir))?;
+        paths.iter().try_for_each(|path| restore(batch, path).map_err(at(path)))?;
+        let mut disks = BTreeSet::new();
+        let mut parents = paths.iter().map(|path| parent(path));
+        parents.try_for_each(|dir| {
+            match disks.insert(fs::metadata(&dir).map_err(at(&dir))?.dev()) {
+                true => flush_disk(&dir).map_err(at(&dir)),
+                false => Ok(()),
+            }
+        })
+    };
+    let done = work();
+    saved.settle(&|| false);
+    done
+}
+
+fn restore(batch: &Path, path: &Path) -> io::Result<()> {
+    let (place, parent) = (place_in(batch, path), path.parent().unwrap_or(Path::new("/")));
+    refuse_links(parent)?;
+    make_parents(batch, parent)?;
+    if fs::symlink_metadata(&place)?.is_dir() {
+        fs::create_dir(path)?;
+        return dress(&place, path, &fs::metadata(&place)?);
+    }
+    let new = parent.join(format!(".latido-{}", std::process::id()));
+    let _ = fs::remove_file(&new);
+    duplicate(&place, &new, &|| false)?;
+    let done = fs::rename(&new, path);
+    // Where both are one file a rename does nothing.
+    let _ = fs::remove_file(&new);
+    done
+}
+
+/// A user may have put a link in the place of a directory, and root would write wherever it leads.
+pub(super) fn refuse_links(dir: &Path) -> io::Result<()> {
+    let trusted = [0, rustix::process::geteuid().as_raw()];
+    let is_foreign = |meta: fs::Metadata| meta.is_symlink() && !trusted.contains(&meta.uid());
+    match dir.ancestors().find(|above| fs::symlink_metadata(above).is_ok_and(is_foreign)) {
+        Some(link) => Err(io::Error::other(format!(
+            "{} is a link now, and belongs to another user",
+            link.to_string_lossy().escape_debug()
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// Makes the directories above a file as they were.
+fn make_parents(batch: &Path, parent: &Path) -> io::Result<()> {
+    let missing: Vec<&Path> = parent.ancestors().take_while(|path| !path.exists()).collect();
+    for dir in missing.iter().rev() {
+        let kept = batch.join(dir.strip_prefix("/").unwrap_or(dir));
+        fs::create_dir(dir)?;
+        dress(&kept, dir, &fs::metadata(&kept)?)?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::conflict_store::stamp;
+    use super::super::scratch::Scratch;
+    use super::*;
+    use std::time::{SystemTime, UNIX_EPOCH};
+
+    const DAY: u64 = 86_400;
+    /// A batch that is so many days old was never reviewed.
+    const UNREVIEWED: u64 = 400;
+
+    fn shelf(scratch: &Scratch, mib: u64) -> ConflictStore {
+        let dir = scratch.0.join("sync-c-n/kept/www");
+        ConflictStore { dir, lasts: Duration::from_secs(30 * DAY), room: mib << 20 }
+    }
+
+    /// Saves a file, and removes it from its place.
+    fn lose(shelf: &ConflictStore, path: &Path, text: &[u8]) {
+        fs::create_dir_all(path.parent().expect("a directory")).expect("made");
+        fs::write(path, text).expect("written");
+        let mut batch = shelf.batch("a test".into());
+        batch.put(path, &|| false).expect("saved");
+        fs::remove_file(path).expect("removed");
+        assert_eq!(batch.settle(&|| false), Some((1, path.to_owned())));
+    }
+
+    #[test]
+    fn a_file_that_cannot_be_saved_leaves_no_conflict_copy() {
+        let scratch = Scratch::new("unsaved");
+        let (shelf, mut dir) = (shelf(&scratch, 9), scratch.0.join("www"));
+        // Below the batch's directory, this path is longer than the kernel allows.
+        while dir.as_os_str().len() < 4070 {
+            dir.push("ten-bytes");
+        }
+        fs::create_dir_all(&dir).expect("made");
+        fs::write(dir.join("file"), "text").expect("written");
+        let mut batch = shelf.batch("a test".into());
+        assert!(batch.put(&dir.join("file"), &|| false).is_err());
+        assert_eq!(batch.settle(&|| false), None);
+        assert_eq!(shelf.files(), 0);
+    }
+
+    #[test]
+    fn files_come_back_and_nothing_is_lost_for_it() {
+        let scratch = Scratch::new("back");
+        let (shelf, file) = (shelf(&scratch, 9), scratch.0.join("www/a/b"));
+        lose(&shelf, &file, b"first");
+        lose(&shelf, &file, b"second");
+        lose(&shelf, &scratch.0.join("www/c"), b"other");
+        assert_eq!(shelf.files(), 3);
+        let kept = all_kept(&scratch.0, Some(&scratch.0.join("www/a")));
+        assert_eq!(kept.len(), 2);
+        assert!(kept[0].group == "www" && kept[0].why == "a test" && kept[0].bytes > 0);
+        fs::remove_dir_all(scratch.0.join("www")).expect("removed");
+        let last = last_kept(&scratch.0, &scratch.0.join("www"));
+        restore_kept(&last).expect("back");
+        assert_eq!(fs::read(&file).expect("back"), b"second");
+        assert_eq!(fs::read(scratch.0.join("www/c")).expect("back"), b"other");
+        // By its place: an older one.
+        restore_kept(&last_kept(&scratch.0, &kept[0].place)).expect("back");
+        assert_eq!(fs::read(&file).expect("back"), b"first");
+        let left = all_kept(&scratch.0, None);
+        assert!(left.len() == 1 && fs::read(&left[0].place).expect("kept") == b"second");
+        // Files of the same size and time are two files all the same.
+        let time = UNIX_EPOCH + Duration::from_secs(1_700_000_000);
+        let set = |path: &Path| {
+            let file = fs::File::options().write(true).open(path).expect("there");
+            file.set_times(fs::FileTimes::new().set_modified(time)).expect("set");
+        };
+        fs::write(&file, b"SECOND").expect("written");
+        [&file, &left[0].place].into_iter().for_each(|path| set(path));
+        restore_kept(&last_kept(&scratch.0, &file)).expect("back");
+        assert_eq!(fs::read(&file).expect("back"), b"second");
+        let left = all_kept(&scratch.0, None);
+        assert!(left.len() == 1 && fs::read(&left[0].place).expect("kept") == b"SECOND");
+        assert_eq!(fs::read_dir(file.parent().expect("it")).expect("read").count(), 1);
+        assert_eq!(remove_kept(&scratch.0, None).expect("removed").0, 1);
+        assert!(shelf.files() == 0 && fs::read_dir(&shelf.dir).expect("read").next().is_none());
+    }
+
+    #[test]
+    fn nothing_comes_back_through_a_link_of_another_user() {
+        let scratch = Scratch::new("link");
+        let (link, outside) = (scratch.0.join("home/ana/notes"), scratch.0.join("outside"));
+        lose(&shelf(&scratch, 9), &link.join("today"), b"hers");
+        fs::rename(&link, &outside).expect("moved");
+        std::os::unix::fs::symlink(&outside, &link).expect("a link");
+        let give = |user| std::os::unix::fs::lchown(&link, Some(user), None);
+        give(1000).expect("this test needs root: run it as root");
+        let kept = last_kept(&scratch.0, &link);
+        let (_, why) = restore_kept(&kept).expect_err("refused");
+        assert!(why.to_string().contains("notes is a link now"), "{why}");
+        assert!(!outside.join("today").exists() && kept[0].place.exists());
+        // Root's own links are part of the machine, as /var/www that leads to another disk.
+        give(0).expect("given");
+        restore_kept(&kept).expect("back");
+        assert_eq!(fs::read(outside.join("today")).expect("back"), b"hers");
+    }
+
+    #[test]
+    fn only_those_go_that_were_reviewed_over_a_day_ago_and_the_oldest_first() {
+        let scratch = Scratch::new("room");
+        let shelf = shelf(&scratch, 3);
+        let text = vec![b'x'; 1 << 20];
+        let age = |batch: &Path, days: u64| {
+            let file = batch.with_added_extension("json");
+            let mut note: BatchInfo =
+                serde_json::from_slice(&fs::read(&file).expect("a note")).expect("read");
+            let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock").as_secs_f64();
+            note.at = now - (days * DAY) as f64;
+            note.reviewed = (days != UNREVIEWED).then_some(note.at);
+            fs::write(&file, serde_json::to_vec(&note).expect("written")).expect("written");
+        };
+        for (number, days) in [(0, 9), (1, 40), (2, 0)] {
+            lose(&shelf, &scratch.0.join(format!("www/{number}")), &text);
+            let all = batches(&shelf.dir);
+            let batch = all.iter().find(|(batch, _)| {
+                batch
+                    .join(scratch.0.strip_prefix("/").expect("full"))
+                    .join(format!("www/{number}"))
+                    .exists()
+            });
+            age(&batch.expect("kept").0, days);
+        }
+        let names = || -> Vec<String> {
+            let all = all_kept(&scratch.0, None).into_iter();
+            all.map(|file| file.path.file_name().expect("a name").to_string_lossy().into())
+                .collect()
+        };
+        assert_eq!(names(), ["1", "0", "2"]);
+        lose(&shelf, &scratch.0.join("www/3"), &text);
+        assert_eq!(names(), ["0", "2", "3"]);
+        lose(&shelf, &scratch.0.join("www/4"), &text);
+        assert_eq!(names(), ["2", "3", "4"]);
+        fs::write(scratch.0.join("www/5"), &text).expect("written");
+        let mut batch = shelf.batch("a test".into());
+        batch.put(&scratch.0.join("www/5"), &|| false).expect_err("all are young");
+        assert_eq!(batch.settle(&|| false), None);
+        assert_eq!(names(), ["2", "3", "4"]);
+        let batch = batches(&shelf.dir).remove(0).0;
+        age(&batch, UNREVIEWED);
+        shelf.tidy();
+        shelf.batch("a test".into()).put(&scratch.0.join("www/5"), &|| false).expect_err("no room");
+        assert_eq!(names().len(), 3);
+        age(&batch, 31);
+        shelf.tidy();
+        assert_eq!(names().len(), 2);
+        assert!(!stamp(SystemTime::now()).contains('/'));
+    }
+}

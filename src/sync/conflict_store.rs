@@ -1,0 +1,457 @@
+//! Conflict copies: files that were saved before they were overwritten or deleted, because no other
+//! node has them. No limit of time or space removes one before a person has reviewed it.
+//!
+//! They lie in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such
+//! directory a [`BatchInfo`] says where it comes from.
+use super::duplicate::{dress, duplicate, flush_disk};
+use super::known_versions::version;
+use latido_config::{Durability, FileSync, replace_file};
+use latido_platform::calendar::{Calendar, is_set};
+use serde::{Deserialize, Serialize};
+use std::fs;
+use std::io::{self, BufRead};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Component, Path, PathBuf};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// Larger files are not compared, in bytes.
+const SAME_MAX: u64 = 16 << 20;
+/// What was reviewed less than so long ago makes no room for others.
+const YOUNG: Duration = Duration::from_secs(86_400);
+/// The directory of all that was saved.
+pub(super) const KEPT: &str = "kept";
+
+/// What is said of one batch.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct BatchInfo {
+    /// Seconds since 1970.
+    pub(super) at: f64,
+    /// Why it was saved.
+    pub(super) why: String,
+    /// So many files, directories not counted.
+    pub(super) files: u64,
+    pub(super) bytes: u64,
+    /// When a person has reviewed it, in seconds since 1970. It expires only from then on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) reviewed: Option<f64>,
+}
+
+/// The place for one group's conflict copies.
+#[derive(Debug)]
+pub(super) struct ConflictStore {
+    pub(super) dir: PathBuf,
+    /// After so long it is removed.
+    pub(super) lasts: Duration,
+    /// Bytes of everything together.
+    pub(super) room: u64,
+}
+
+/// Why something could not be saved. Then it must not be overwritten either.
+#[derive(Debug)]
+pub(super) enum SaveError {
+    /// There is no room, and all that is there is too young to be removed.
+    Full,
+    /// A file could not be linked or copied.
+    Failed(io::Error),
+}
+
+impl From<SaveError> for io::Error {
+    fn from(refusal: SaveError) -> io::Error {
+        match refusal {
+            SaveError::Full => io::ErrorKind::QuotaExceeded.into(),
+            SaveError::Failed(error) => error,
+        }
+    }
+}
+
+/// Seconds since 1970.
+fn now() -> f64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64()
+}
+
+impl BatchInfo {
+    /// How long ago it was reviewed.
+    fn age(&self) -> Duration {
+        span(now() - self.reviewed.unwrap_or(f64::MAX))
+    }
+}
+
+fn span(seconds: f64) -> Duration {
+    Duration::try_from_secs_f64(seconds).unwrap_or_default()
+}
+
+/// All batches in a directory of a group, the oldest first.
+pub(super) fn batches(dir: &Path) -> Vec<(PathBuf, BatchInfo)> {
+    let Ok(entries) = fs::read_dir(dir) else { return Vec::new() };
+    let dirs = entries.flatten().filter(|entry| entry.file_type().is_ok_and(|it| it.is_dir()));
+    let mut all: Vec<(PathBuf, BatchInfo)> =
+        dirs.map(|entry| entry.path()).map(|dir| (dir.clone(), note_of(&dir))).collect();
+    all.sort_by(|one, other| one.1.at.total_cmp(&other.1.at));
+    all
+}
+
+fn note_file(batch: &Path) -> PathBuf {
+    batch.with_added_extension("json")
+}
+
+fn note_of(batch: &Path) -> BatchInfo {
+    let read = fs::read(note_file(batch)).ok();
+    let note = read.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+    // A power cut may have taken it.
+    note.unwrap_or_else(|| {
+        let (files, bytes) = measure(batch);
+        let time = fs::metadata(batch).and_then(|meta| meta.modified()).unwrap_or(UNIX_EPOCH);
+        let at = time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
+        BatchInfo { at, files, bytes, why: String::new(), reviewed: None }
+    })
+}
+
+fn write_note(batch: &Path, note: &BatchInfo) -> io::Result<()> {
+    let text = serde_json::to_vec(note).unwrap_or_default();
+    replace_file(&note_file(batch), &text, 0o600, Durability::Process)
+}
+
+/// Everything below a directory that is no directory itself, and empty directories; a directory
+/// comes after what is in it.
+pub(super) fn walk(dir: &Path, each: &mut dyn FnMut(&Path, &fs::Metadata)) {
+    let mut open = vec![(dir.to_owned(), None)];
+    while let Some((dir, entries)) = open.pop() {
+        let mut entries = match entries {
+            Some(entries) => entries,
+            None => match fs::read_dir(&dir) {
+                Ok(entries) => entries,
+                Err(_) => continue,
+            },
+        };
+        let Some(entry) = entries.next() else { continue };
+        open.push((dir, Some(entries)));
+        let Ok(entry) = entry else { continue };
+        let Ok(meta) = entry.metadata() else { continue };
+        let path = entry.path();
+        let is_empty = || fs::read_dir(&path).is_ok_and(|mut entries| entries.next().is_none());
+        if !meta.is_dir() || is_empty() {
+            each(&path, &meta);
+        } else {
+            open.push((path, None));
+        }
+    }
+}
+
+/// How many files are in a batch, and their bytes.
+fn measure(batch: &Path) -> (u64, u64) {
+    let mut sum = (0, 0);
+    walk(batch, &mut |_, meta| sum = (sum.0 + 1, sum.1 + room_of(meta)));
+    sum
+}
+
+/// What it takes on the disk, holes not counted.
+pub(super) fn room_of(meta: &fs::Metadata) -> u64 {
+    if meta.is_file() { meta.size().min(meta.blocks() * 512) } else { 0 }
+}
+
+/// Counts again what is in a batch; one without anything goes.
+pub(super) fn recount(batch: &Path) -> io::Result<()> {
+    let (files, bytes) = measure(batch);
+    if files == 0 {
+        return remove_batch(batch);
+    }
+    write_note(batch, &BatchInfo { files, bytes, ..note_of(batch) })
+}
+
+/// A person has reviewed a batch.
+pub(super) fn review(batch: &Path) -> io::Result<()> {
+    let note = note_of(batch);
+    write_note(batch, &BatchInfo { reviewed: note.reviewed.or(Some(now())), ..note })
+}
+
+pub(super) fn remove_batch(batch: &Path) -> io::Result<()> {
+    fs::remove_dir_all(batch)?;
+    let _ = fs::remove_file(note_file(batch));
+    Ok(())
+}
+
+impl ConflictStore {
+    /// That of a group, in the directory that outlives reboots.
+    pub(super) fn of(place: &Path, sync: &FileSync) -> ConflictStore {
+        ConflictStore {
+            dir: place.join(KEPT).join(sync.group.replace('/', "_")),
+            lasts: sync.kept_for,
+            room: u64::from(sync.kept_mib) << 20,
+        }
+    }
+
+    /// So many files are kept.
+    pub(super) fn files(&self) -> u64 {
+        batches(&self.dir).iter().map(|(_, note)| note.files).sum()
+    }
+
+    /// So many of them nobody has reviewed.
+    pub(super) fn unreviewed(&self) -> u64 {
+        let all = batches(&self.dir).into_iter().filter(|(_, note)| note.reviewed.is_none());
+        all.map(|(_, note)| note.files).sum()
+    }
+
+    /// Counts the batches that were being filled when the companion ended.
+    pub(super) fn count_unfinished(&self) {
+        for (batch, _) in batches(&self.dir).iter().filter(|(_, note)| note.files == 0) {
+            let _ = recount(batch);
+        }
+    }
+
+    /// Removes what was reviewed long enough ago.
+    pub(super) fn tidy(&self) {
+        for (batch, note) in self.dated() {
+            if note.age() > self.lasts {
+                let _ = remove_batch(&batch);
+            }
+        }
+    }
+
+    /// All batches whose age is known. Where nobody had set the clock, it counts from now on.
+    fn dated(&self) -> Vec<(PathBuf, BatchInfo)> {
+        let now = now();
+        if !is_set(span(now)) {
+            return Vec::new();
+        }
+        let mut all = batches(&self.dir);
+        for (batch, note) in &mut all {
+            let unset = [Some(&mut note.at), note.reviewed.as_mut()].into_iter().flatten();
+            if unset.filter(|at| !is_set(span(**at))).map(|at| *at = now).count() > 0 {
+                let _ = write_note(batch, note);
+            }
+        }
+        all
+    }
+
+    /// So many bytes may still be put here.
+    fn spare(&self) -> u64 {
+        let taken = batches(&self.dir).iter().map(|(_, note)| note.bytes).sum();
+        self.room.saturating_sub(taken)
+    }
+
+    /// Makes room for so many bytes more: the oldest go first.
+    fn make_room(&self, bytes: u64) -> Result<(), SaveError> {
+        let mut over = bytes.saturating_sub(self.spare());
+        let old = |note: &BatchInfo| note.age() >= YOUNG;
+        let dated = self.dated();
+        let free: u64 = dated.iter().filter(|(_, it)| old(it)).map(|(_, it)| it.bytes).sum();
+        // Nothing is removed in vain.
+        if free < over {
+            return Err(SaveError::Full);
+        }
+        for (batch, note) in dated.iter().filter(|(_, note)| old(note)) {
+            if over > 0 && remove_batch(batch).is_ok() {
+                over = over.saturating_sub(note.bytes);
+            }
+        }
+        if over == 0 { Ok(()) } else { Err(SaveError::Full) }
+    }
+
+    /// A new batch; nothing is made before something is put there.
+    pub(super) fn batch(&self, why: String) -> Batch<'_> {
+        Batch {
+            shelf: self,
+            dir: None,
+            why,
+            bytes: 0,
+            spare: None,
+            reviewed: false,
+            put: Vec::new(),
+        }
+    }
+}
+
+/// What is saved at once.
+pub(super) struct Batch<'a> {
+    shelf: &'a ConflictStore,
+    dir: Option<PathBuf>,
+    why: String,
+    bytes: u64,
+    /// So many it may have; not known before the first.
+    spare: Option<u64>,
+    /// A person has asked for what displaces these files.
+    reviewed: bool,
+    /// Where each was, its inode and its version, and the directory that really had it.
+    put: Vec<(PathBuf, (u64, u64), Option<PathBuf>)>,
+}
+
+/// The directory that a file is in, without links.
+fn real_parent(path: &Path) -> Option<PathBuf> {
+    fs::canonicalize(path.parent()?).ok()
+}
+
+impl Batch<'_> {
+    /// The same, taking as much as the disk does if a person has said so.
+    pub(super) fn without_limit(self, said: bool) -> Self {
+        Batch { spare: said.then_some(u64::MAX), ..self }
+    }
+
+    /// The same for what a person's command displaces: that needs no review.
+    pub(super) fn reviewed(self) -> Self {
+        Batch { reviewed: true, ..self.without_limit(true) }
+    }
+
+    /// Saves one file, or a directory without its content. It stays where it is, too.
+    pub(super) fn put(
+        &mut self,
+        path: &Path,
+        given_up: &dyn Fn() -> bool,
+    ) -> Result<(), SaveError> {
+        let failed = SaveError::Failed;
+        let meta = fs::symlink_metadata(path).map_err(failed)?;
+        let room = room_of(&meta);
+        let wanted = self.bytes + room;
+        if *self.spare.get_or_insert_with(|| self.shelf.spare()) < wanted {
+            self.shelf.make_room(wanted)?;
+            self.spare = Some(self.shelf.spare());
+        }
+        let dir = self.directory().map_err(failed)?;
+        let to = place_in(&dir, path);
+        if meta.is_dir() {
+            return dress_parents(&dir, &path.join("x")).map_err(failed);
+        }
+        match dress_parents(&dir, path).and_then(|()| duplicate(path, &to, given_up)) {
+            Ok(()) => {
+                self.bytes += room;
+                let then = (meta.ino(), version(path, &meta));
+                self.put.push((path.to_owned(), then, real_parent(path)));
+                Ok(())
+            }
+            // Twice in one batch.
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+            Err(error) => {
+                // Empty directories would count as conflict copies.
+                remove_with_parents(&dir, &to);
+                Err(failed(error))
+            }
+        }
+    }
+
+    /// Returns when what was saved is on its disk. That may be another disk than the files':
+    /// without this, a power cut could leave the new version and no copy of the old one.
+    pub(super) fn flush(&self) -> Result<(), SaveError> {
+        let Some(dir) = self.dir.as_ref().filter(|_| !self.put.is_empty()) else { return Ok(()) };
+        flush_disk(dir).map_err(SaveError::Failed)
+    }
+
+    fn directory(&mut self) -> io::Result<PathBuf> {
+        use std::os::unix::fs::DirBuilderExt;
+        if let Some(dir) = &self.dir {
+            return Ok(dir.clone());
+        }
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.shelf.dir)?;
+        let stamp = stamp(SystemTime::now());
+        for number in 1.. {
+            let name = if number == 1 { stamp.clone() } else { format!("{stamp}-{number}") };
+            let dir = self.shelf.dir.join(name);
+            match fs::DirBuilder::new().mode(0o700).create(&dir) {
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+                Err(error) => return Err(error),
+                Ok(()) => {
+                    let (at, why) = (now(), self.why.clone());
+                    write_note(
+                        &dir,
+                        &BatchInfo {
+                            at,
+                            why,
+                            reviewed: self.reviewed.then_some(at),
+                            ..BatchInfo::default()
+                        },
+                    )?;
+                    self.dir = Some(dir.clone());
+                    return Ok(dir);
+                }
+            }
+        }
+        Err(io::ErrorKind::AlreadyExists.into())
+    }
+
+    /// When all is done: gives up what is still in its old place. Returns how many files are kept,
+    /// and one of them.
+    pub(super) fn settle(self, given_up: &dyn Fn() -> bool) -> Option<(usize, PathBuf)> {
+        let dir = self.dir?;
+        // Another file may have the same size and time.
+        let stays = |path: &Path, then: (u64, u64)| {
+            fs::symlink_metadata(path).is_ok_and(|meta| (meta.ino(), version(path, &meta)) == then)
+        };
+        let mut kept = Vec::new();
+        for (path, then, parent) in self.put {
+            let place = place_in(&dir, &path);
+            let is_there = stays(&path, then) || !given_up() && is_same(&path, &place);
+            // What is found through a new link is another file.
+            if is_there && real_parent(&path) == parent {
+                remove_with_parents(&dir, &place);
+            } else {
+                kept.push(path);
+            }
+        }
+        // What cannot be counted is counted when somebody looks.
+        let _ = recount(&dir);
+        kept.first().cloned().map(|first| (kept.len(), first))
+    }
+}
+
+/// Whether two files say the same, as where somebody has copied all files by hand before. What is
+/// larger than [`SAME_MAX`] is not read for that.
+fn is_same(path: &Path, kept: &Path) -> bool {
+    let open = |path: &Path| -> io::Result<(fs::File, u64)> {
+        let meta = fs::symlink_metadata(path)?;
+        let small = meta.is_file() && meta.len() <= SAME_MAX;
+        let file =
+            if small { fs::File::open(path)? } else { return Err(io::ErrorKind::Other.into()) };
+        Ok((file, meta.len()))
+    };
+    let (Ok((ours, length)), Ok((theirs, other))) = (open(kept), open(path)) else { return false };
+    let (mut ours, mut theirs) = (io::BufReader::new(ours), io::BufReader::new(theirs));
+    let mut same = || -> io::Result<bool> {
+        loop {
+            let (one, two) = (ours.fill_buf()?, theirs.fill_buf()?);
+            let count = one.len().min(two.len());
+            if count == 0 || one[..count] != two[..count] {
+                return Ok(one.is_empty() && two.is_empty());
+            }
+            ours.consume(count);
+            theirs.consume(count);
+        }
+    };
+    length == other && same().unwrap_or(false)
+}
+
+/// Removes a file and the directories that are empty without it.
+pub(super) fn remove_with_parents(batch: &Path, file: &Path) {
+    let _ = fs::remove_file(file).or_else(|_| fs::remove_dir(file));
+    let is_inside = |dir: &&Path| *dir != batch && dir.starts_with(batch);
+    // Some may never have been made.
+    file.ancestors().skip(1).take_while(is_inside).for_each(|dir| _ = fs::remove_dir(dir));
+}
+
+/// Where a file of this full path is in a batch.
+pub(super) fn place_in(batch: &Path, path: &Path) -> PathBuf {
+    batch.join(path.strip_prefix("/").unwrap_or(path))
+}
+
+/// Makes the directories above a file, as they are in its old place.
+fn dress_parents(batch: &Path, path: &Path) -> io::Result<()> {
+    let (mut from, mut to) = (PathBuf::from("/"), batch.to_owned());
+    let parts = path.parent().into_iter().flat_map(Path::components);
+    for part in parts.filter(|part| matches!(part, Component::Normal(_))) {
+        from.push(part);
+        to.push(part);
+        match fs::create_dir(&to) {
+            Ok(()) => dress(&from, &to, &fs::metadata(&from)?)?,
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+/// The name of a batch: the local time.
+pub(super) fn stamp(time: SystemTime) -> String {
+    let Some(at) = Calendar::local(time) else { return "without-a-clock".to_owned() };
+    format!(
+        "{:04}-{:02}-{:02}T{:02}-{:02}-{:02}",
+        at.year, at.month, at.day, at.hour, at.minute, at.second
+    )
+}

@@ -1,0 +1,255 @@
+//! What rsync and ssh complain of, in words that say what to do.
+use super::rsync::{RsyncError, forget_begun};
+use super::subprocess::OutputEnd;
+use rustix::io::Errno;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// What was said during one run.
+pub(super) struct RsyncErrors<'a> {
+    root: &'a Path,
+    owner: &'a str,
+    /// What concerns every file, and what concerns a single one: the first of each.
+    all: Option<String>,
+    some: Option<String>,
+    /// The last line that is none of rsync's own.
+    other: Option<String>,
+    no_acls: bool,
+    no_attributes: bool,
+    /// There is no room left.
+    full: bool,
+}
+
+/// Lines about what is everyday work: files come and go while others are copied.
+const EVERYDAY: [&str; 5] = [
+    "file has vanished",
+    "WARNING: parent dir is absent",
+    // It is looked at again once it is known what is there.
+    "could not make way for",
+    "cannot delete non-empty directory",
+    "rsync: connection unexpectedly closed",
+];
+
+impl<'a> RsyncErrors<'a> {
+    pub(super) fn new(root: &'a Path, owner: &'a str) -> RsyncErrors<'a> {
+        RsyncErrors {
+            root,
+            owner,
+            all: None,
+            some: None,
+            other: None,
+            no_acls: false,
+            no_attributes: false,
+            full: false,
+        }
+    }
+
+    /// Takes a line of standard error.
+    pub(super) fn hear(&mut self, line: &[u8]) {
+        let line = String::from_utf8_lossy(&line[..line.len().min(2048)]);
+        let line = line.trim();
+        let errno = number_at_end(line).map(Errno::from_raw_os_error);
+        let is_attribute = line.contains("xattr");
+        let is_acl = line.contains("ACL") || line.contains("_acl");
+        if line.contains("supported on this") || errno == Some(Errno::OPNOTSUPP) {
+            self.no_acls |= is_acl;
+            self.no_attributes |= is_attribute || line.contains("extended attributes");
+            if is_acl || is_attribute {
+                return;
+            }
+        }
+        if line.is_empty() || EVERYDAY.iter().any(|known| line.contains(known)) {
+            return;
+        }
+        // A summary, with an exit code that says the same.
+        if line.starts_with("rsync error:") || line.starts_with("rsync warning:") {
+            return;
+        }
+        let Some(errno) = errno.filter(|_| line.starts_with("rsync: ")) else {
+            self.other = Some(line.to_owned());
+            return;
+        };
+        let path = line.split('"').nth(1).unwrap_or_default();
+        let theirs = ["sender", "Sender", "send_files", "link_stat", "change_dir"];
+        let who = line.split('"').next().unwrap_or_default();
+        let theirs = theirs.iter().any(|word| who.contains(word));
+        // What it was to send is not there any more, or not in a directory.
+        if errno == Errno::NOENT || theirs && errno == Errno::NOTDIR {
+            if theirs && who.contains("change_dir") {
+                let (root, owner) = (self.root.display(), self.owner);
+                let text = format!("{root} is not there on {owner}: mount it there, or make it");
+                self.all.get_or_insert(text);
+            }
+            return;
+        }
+        if theirs {
+            let text = format!("{} cannot read {path}: {}", self.owner, io::Error::from(errno));
+            self.some.get_or_insert(format!("{text}; look there, with `ls -ld` and `dmesg`"));
+        } else if let Some(text) = whole(errno, self.root) {
+            self.full |= matches!(errno, Errno::NOSPC | Errno::DQUOT);
+            self.all.get_or_insert(text);
+        } else {
+            self.some.get_or_insert(one(errno, path));
+        }
+    }
+
+    /// Whether ACLs, and extended attributes, cannot be carried between these two.
+    pub(super) fn lacking(&self) -> (bool, bool) {
+        (self.no_acls, self.no_attributes)
+    }
+
+    /// Why something could not be done on this node.
+    pub(super) fn of_io(&self, error: &io::Error) -> RsyncError {
+        fault_of(error, self.root)
+    }
+
+    /// What came of it all.
+    pub(super) fn verdict(self, ended: io::Result<OutputEnd>) -> Result<(), RsyncError> {
+        if self.full {
+            // What was begun may be all that fills the disk, and would for ever.
+            forget_begun(self.root);
+        }
+        let owner = self.owner;
+        let said = |or: &str| self.other.clone().unwrap_or_else(|| or.to_owned());
+        let text = match ended {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                "rsync is missing here: apt install rsync".to_owned()
+            }
+            Err(error) => return Err(fault_of(&error, self.root)),
+            Ok(OutputEnd::Halted) => return Err(RsyncError::Halted),
+            Ok(OutputEnd::Exited(0 | 23 | 24)) => {
+                return match (self.all, self.some) {
+                    (Some(text), _) => Err(RsyncError::All(text)),
+                    (None, Some(text)) => Err(RsyncError::Some(text)),
+                    (None, None) => Ok(()),
+                };
+            }
+            Ok(_) if self.all.is_some() => self.all.clone().unwrap_or_default(),
+            Ok(OutputEnd::Exited(127)) => {
+                format!("rsync is missing on {owner}: there, apt install rsync")
+            }
+            Ok(OutputEnd::Exited(2)) => {
+                let why = said("no common protocol");
+                format!("the rsync of {owner} and the one here do not go together: {why}; update")
+            }
+            Ok(OutputEnd::Exited(11)) if self.some.is_some() => {
+                self.some.clone().unwrap_or_default()
+            }
+            Ok(OutputEnd::Stuck | OutputEnd::Exited(30)) => {
+                format!("{owner} has sent nothing for an hour: look at its disk")
+            }
+            Ok(OutputEnd::Signalled(signal)) => format!("rsync was ended by signal {signal}"),
+            Ok(OutputEnd::Exited(code)) => {
+                let why = said(&format!("rsync code {code}"));
+                return Err(RsyncError::Lost(format!("the connection to {owner} broke: {why}")));
+            }
+        };
+        Err(RsyncError::All(text))
+    }
+}
+
+/// Why something could not be done on this node, below `root`.
+pub(super) fn fault_of(error: &io::Error, root: &Path) -> RsyncError {
+    let errno = Errno::from_io_error(error);
+    match errno.and_then(|errno| whole(errno, root)) {
+        Some(text) => RsyncError::All(text),
+        None => RsyncError::Some(format!("{}: {error}", root.display())),
+    }
+}
+
+/// `…: No space left on device (28)`
+fn number_at_end(line: &str) -> Option<i32> {
+    line.strip_suffix(')')?.rsplit_once('(')?.1.parse().ok()
+}
+
+/// What hits every file of a file system.
+fn whole(errno: Errno, root: &Path) -> Option<String> {
+    let place = root.display();
+    Some(match errno {
+        Errno::NOSPC => {
+            let near = existing(root);
+            let free = rustix::fs::statvfs(&near).ok();
+            let mib = free.as_ref().map_or(0, |free| (free.f_bavail * free.f_frsize) >> 20);
+            let none = free.as_ref().is_some_and(|free| free.f_files > 0 && free.f_favail == 0);
+            let what = if none { "no inodes are left".into() } else { format!("{mib} MiB free") };
+            format!("the disk of {place} is full ({what}): make room there")
+        }
+        Errno::DQUOT => format!("the quota of {place} is used up: raise it, or make room"),
+        Errno::ROFS => format!(
+            "{place} is read-only: the kernel does that when the disk fails; see `dmesg`, then \
+             mount it again"
+        ),
+        Errno::IO => format!("the disk of {place} fails: see `dmesg`"),
+        _ => return None,
+    })
+}
+
+fn one(errno: Errno, path: &str) -> String {
+    let why = io::Error::from(errno);
+    match errno {
+        Errno::ACCESS | Errno::PERM => {
+            format!("{path} cannot be written: {why}; `lsattr` shows whether it is immutable")
+        }
+        _ => format!("{path} cannot be written: {why}"),
+    }
+}
+
+/// The path itself, or the nearest one above it that is there.
+fn existing(path: &Path) -> PathBuf {
+    let there = path.ancestors().find(|path| path.exists());
+    there.unwrap_or(Path::new("/")).to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn verdict(lines: &[&str], ended: OutputEnd) -> Result<(), RsyncError> {
+        let root = std::env::temp_dir();
+        let mut complaints = RsyncErrors::new(&root, "pi");
+        lines.iter().for_each(|line| complaints.hear(line.as_bytes()));
+        complaints.verdict(Ok(ended))
+    }
+
+    #[test]
+    fn files_that_come_and_go_are_no_fault() {
+        let lines = [
+            "file has vanished: \"/srv/a\"",
+            "rsync: [sender] link_stat \"/srv/b\" failed: No such file or directory (2)",
+            "rsync: [sender] readlink_stat(\"/srv/b/c\") failed: Not a directory (20)",
+            "could not make way for new regular file: c",
+            "rsync error: some files/attrs were not transferred (see previous errors) (code 23)",
+        ];
+        assert_eq!(verdict(&lines, OutputEnd::Exited(23)), Ok(()));
+        assert_eq!(verdict(&[], OutputEnd::Exited(24)), Ok(()));
+        assert_eq!(verdict(&[], OutputEnd::Halted), Err(RsyncError::Halted));
+    }
+
+    #[test]
+    fn each_complaint_says_what_to_do() {
+        let all = |lines: &[&str], ended, part: &str| match verdict(lines, ended) {
+            Err(RsyncError::All(text) | RsyncError::Lost(text)) => {
+                assert!(text.contains(part), "{text}")
+            }
+            other => panic!("{part}: {other:?}"),
+        };
+        let full = "rsync: [receiver] write failed on \"/srv/a\": No space left on device (28)";
+        all(&[full], OutputEnd::Exited(11), "MiB free): make room");
+        let fixed = "rsync: [receiver] mkstemp \"/srv/.a.x\" failed: Read-only file system (30)";
+        all(&[fixed], OutputEnd::Exited(23), "see `dmesg`");
+        let root = "rsync: [sender] change_dir \"/srv\" failed: No such file or directory (2)";
+        all(&[root], OutputEnd::Exited(23), "is not there on pi");
+        let refused = "ssh: connect to host pi port 7695: Connection refused";
+        all(&[refused], OutputEnd::Exited(255), "broke: ssh: connect to host pi");
+        all(&["sh: rsync: not found"], OutputEnd::Exited(127), "apt install rsync");
+        all(&[], OutputEnd::Exited(2), "do not go together");
+        all(&[], OutputEnd::Exited(30), "pi has sent nothing for an hour");
+        let some = |line: &str, part: &str| match verdict(&[line], OutputEnd::Exited(23)) {
+            Err(RsyncError::Some(text)) => assert!(text.contains(part), "{text}"),
+            other => panic!("{part}: {other:?}"),
+        };
+        some("rsync: rename \"/srv/x\" -> \"y\": Operation not permitted (1)", "lsattr");
+        let theirs = "rsync: [sender] send_files failed to open \"/srv/a\": Permission denied (13)";
+        some(theirs, "pi cannot read /srv/a");
+    }
+}

@@ -1,0 +1,233 @@
+//! Which versions of files another node has had.
+//!
+//! What it has had may be overwritten or deleted here: nobody loses anything. A version is a hash
+//! of 64 bits, so 100,000 files take less than a mebibyte, on the disk as in the memory.
+use latido_config::{Durability, FileSync, replace_file};
+use latido_platform::thread::lock;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
+use std::fs::{self, Metadata, OpenOptions};
+use std::io::Write;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard};
+
+/// The file's name in its directory.
+const FILE: &str = "versions";
+/// Bytes of a version on the disk.
+const WIDTH: usize = 8;
+/// So many new ones are searched apart from the sorted rest.
+const FRESH_MAX: usize = 1 << 16;
+/// A longer file is begun anew: that makes copies too many, and no disk full.
+const LENGTH_MAX: u64 = 256 << 20;
+/// The kind of a file, in `st_mode`.
+const KIND: u32 = 0o170_000;
+/// That of a directory.
+const DIRECTORY: u32 = 0o040_000;
+
+/// The versions that another node has had.
+#[derive(Debug)]
+pub(super) struct KnownVersions {
+    file: PathBuf,
+    /// Read when somebody first asks.
+    all: Mutex<Option<Versions>>,
+}
+
+#[derive(Debug, Default)]
+struct Versions {
+    sorted: Vec<u64>,
+    fresh: BTreeSet<u64>,
+}
+
+impl Versions {
+    fn has(&self, version: u64) -> bool {
+        self.fresh.contains(&version) || self.sorted.binary_search(&version).is_ok()
+    }
+
+    fn add(&mut self, version: u64) {
+        self.fresh.insert(version);
+        if self.fresh.len() > FRESH_MAX {
+            self.sorted.extend(std::mem::take(&mut self.fresh));
+            self.sorted.sort_unstable();
+            self.sorted.dedup();
+        }
+    }
+}
+
+/// Where it is noted what `node` has had of these files. Each node has its own place: that one has
+/// had a file does not say that another one has.
+pub(super) fn place_of(place: &Path, sync: &FileSync, node: &str) -> PathBuf {
+    let mut hash = Sha256::new();
+    for part in sync.paths.iter().map(|path| path.as_os_str().as_bytes()).chain([node.as_bytes()]) {
+        hash.update((part.len() as u64).to_le_bytes());
+        hash.update(part);
+    }
+    let sum = hash.finalize();
+    let name = format!("{}-{:02x}{:02x}{:02x}{:02x}", sync.group, sum[0], sum[1], sum[2], sum[3]);
+    place.join("had").join(name.replace('/', "_"))
+}
+
+/// A file as it is now: its path, size, time of change and kind. A directory is the same whatever
+/// is in it. The same on all machines and in all releases.
+pub(super) fn version(path: &Path, meta: &Metadata) -> u64 {
+    let kind = meta.mode() & KIND;
+    let mut hash = Sha256::new();
+    hash.update(kind.to_le_bytes());
+    if kind != DIRECTORY {
+        hash.update(meta.size().to_le_bytes());
+        hash.update(meta.mtime().to_le_bytes());
+        hash.update(meta.mtime_nsec().to_le_bytes());
+    }
+    hash.update(path.as_os_str().as_bytes());
+    let sum = hash.finalize();
+    u64::from_le_bytes([sum[0], sum[1], sum[2], sum[3], sum[4], sum[5], sum[6], sum[7]])
+}
+
+impl KnownVersions {
+    /// Those that are noted in this directory; nothing is read yet.
+    pub(super) fn open(dir: &Path) -> KnownVersions {
+        KnownVersions { file: dir.join(FILE), all: Mutex::new(None) }
+    }
+
+    /// Whether the other node has had it.
+    pub(super) fn has(&self, version: u64) -> bool {
+        let mut all = self.lock();
+        all.get_or_insert_with(|| self.read()).has(version)
+    }
+
+    /// Notes what the other node has. If that cannot be written, a copy too many is made one day.
+    pub(super) fn note(&self, versions: &[u64]) {
+        let mut all = self.lock();
+        let mut bytes = Vec::with_capacity(versions.len() * WIDTH);
+        for version in versions {
+            if let Some(all) = &mut *all {
+                if all.has(*version) {
+                    continue;
+                }
+                all.add(*version);
+            }
+            bytes.extend_from_slice(&version.to_le_bytes());
+        }
+        if !bytes.is_empty() {
+            let _ = self.append(&bytes);
+        }
+    }
+
+    /// Forgets all others.
+    ///
+    /// # Errors
+    /// It cannot be written; then everything is as it was.
+    pub(super) fn replace(&self, all: impl Iterator<Item = u64>) -> std::io::Result<()> {
+        let mut sorted: Vec<u64> = all.collect();
+        sorted.sort_unstable();
+        sorted.dedup();
+        let mut known = self.lock();
+        self.make_directory()?;
+        let bytes: Vec<u8> = sorted.iter().flat_map(|version| version.to_le_bytes()).collect();
+        // While no file changes nothing is written: this may be an SD card.
+        if !fs::read(&self.file).is_ok_and(|noted| noted == bytes) {
+            replace_file(&self.file, &bytes, 0o600, Durability::Process)?;
+        }
+        *known = Some(Versions { sorted, fresh: BTreeSet::new() });
+        Ok(())
+    }
+
+    /// Opened each time: somebody else may have replaced the file.
+    fn append(&self, bytes: &[u8]) -> std::io::Result<()> {
+        self.make_directory()?;
+        let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(&self.file)?;
+        // Half a version, from a power cut, would shift all that follow.
+        let length = file.metadata()?.len();
+        let half = length % WIDTH as u64;
+        if length > LENGTH_MAX {
+            file.set_len(0)?;
+        } else if half != 0 {
+            file.set_len(length - half)?;
+        }
+        file.write_all(bytes)
+    }
+
+    fn make_directory(&self) -> std::io::Result<()> {
+        fs::create_dir_all(self.file.parent().unwrap_or(Path::new("/")))
+    }
+
+    /// What cannot be read is not known: that only means copies too many.
+    fn read(&self) -> Versions {
+        let bytes = fs::read(&self.file).unwrap_or_default();
+        let word = |word: &[u8]| word.try_into().map(u64::from_le_bytes).unwrap_or_default();
+        let mut sorted: Vec<u64> = bytes.chunks_exact(WIDTH).map(word).collect();
+        sorted.sort_unstable();
+        sorted.dedup();
+        Versions { sorted, fresh: BTreeSet::new() }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Versions>> {
+        lock(&self.all)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::scratch::Scratch;
+    use super::*;
+
+    #[test]
+    fn what_was_noted_is_known_also_to_a_successor() {
+        let scratch = Scratch::new("known");
+        let known = KnownVersions::open(&scratch.0);
+        assert!(!known.has(1));
+        known.note(&[1, u64::MAX]);
+        assert!(known.has(1) && known.has(u64::MAX) && !known.has(2));
+        let successor = KnownVersions::open(&scratch.0);
+        successor.note(&[2]);
+        assert!([1, 2, u64::MAX].iter().all(|version| successor.has(*version)));
+        successor.replace([5, 3].into_iter()).expect("written");
+        assert!(successor.has(3) && successor.has(5) && !successor.has(1));
+        assert!(KnownVersions::open(&scratch.0).has(3) && !KnownVersions::open(&scratch.0).has(2));
+        successor.note(&[3, 3, 5]);
+        let length = fs::metadata(scratch.0.join(FILE)).expect("there").len();
+        assert_eq!(length, 16, "none is noted twice");
+    }
+
+    #[test]
+    fn half_a_version_spoils_no_other() {
+        let scratch = Scratch::new("half");
+        let known = KnownVersions::open(&scratch.0);
+        known.note(&[7]);
+        let mut file = OpenOptions::new().append(true).open(scratch.0.join(FILE)).expect("there");
+        file.write_all(b"cut").expect("written");
+        let successor = KnownVersions::open(&scratch.0);
+        assert!(successor.has(7));
+        successor.note(&[8]);
+        let last = KnownVersions::open(&scratch.0);
+        assert!(last.has(7) && last.has(8));
+    }
+
+    /// Nodes of two releases compare them: the first values stay for ever.
+    #[test]
+    fn versions_are_the_same_everywhere() {
+        let scratch = Scratch::new("version");
+        let file = scratch.0.join("file");
+        fs::write(&file, "12345").expect("written");
+        let time = std::time::UNIX_EPOCH + std::time::Duration::new(1_700_000_000, 123_456_789);
+        let set = |time| {
+            let times = fs::FileTimes::new().set_modified(time);
+            fs::File::options().write(true).open(&file).expect("there").set_times(times)
+        };
+        set(time).expect("set");
+        let of =
+            |path: &str| version(Path::new(path), &fs::symlink_metadata(&file).expect("there"));
+        let first = of("/srv/a");
+        assert_eq!(first, 0xaf06_e576_7a8a_fad3, "{first:#x}");
+        assert_ne!(first, of("/srv/b"));
+        set(time + std::time::Duration::from_nanos(1)).expect("set");
+        assert_ne!(first, of("/srv/a"));
+        let dir = |path: &str| {
+            version(Path::new(path), &fs::symlink_metadata(&scratch.0).expect("there"))
+        };
+        let before = dir("/srv/d");
+        fs::write(scratch.0.join("more"), "").expect("written");
+        assert_eq!(dir("/srv/d"), before, "whatever is in it");
+    }
+}

@@ -1,0 +1,298 @@
+//! Notices when somebody else changes the files of a node that receives them, so that the receiver
+//! can repair that.
+//!
+//! If this node took the group over before, the others would take what it lacks for something that
+//! it has removed on purpose, and keep no copy. So it has to know whether its files are still the
+//! owner's. In doubt they are not: that only makes copies too many.
+use super::pattern::Patterns;
+use super::subprocess::Halt;
+use latido_config::FileSync;
+use latido_platform::changes::{FsChange, FsChangeKind, FsWatcher};
+use latido_platform::process::Wake;
+use latido_platform::thread::lock;
+use rustix::fd::AsFd;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::ops::Bound::{Included, Unbounded};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+/// Between two looks at the kernel's queue while files arrive, which fill it quickly, and else.
+const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+/// The first comparison waits so long for the watch. What began before it proves nothing.
+const READY: Duration = Duration::from_secs(5);
+/// A takeover waits so long for a look that is under way.
+const LAST_LOOK: Duration = Duration::from_millis(200);
+/// Whoever waits for the thread that watches looks so often.
+const LOOK: Duration = Duration::from_millis(2);
+/// More changed paths than this are repaired by a comparison of everything.
+const PATHS_MAX: usize = 1000;
+
+/// What somebody else has changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct LocalChanges {
+    pub(super) paths: BTreeSet<PathBuf>,
+    /// More than these, perhaps.
+    pub(super) more: bool,
+    /// What [`LocalWatcher::repaired`] wants.
+    pub(super) count: u64,
+}
+
+/// The watch over the files of one `[[sync]]`, while they are received.
+pub(super) struct LocalWatcher {
+    roots: Vec<PathBuf>,
+    patterns: Patterns,
+    /// Files begin to arrive.
+    busy: Wake,
+    /// Is set when there is something to repair.
+    found: Arc<Wake>,
+    state: Mutex<LocalWatchState>,
+}
+
+#[derive(Default)]
+struct LocalWatchState {
+    /// It was tried to watch; `changes` is what came of that.
+    tried: bool,
+    changes: Option<FsWatcher>,
+    /// What the receiver itself is changing now, with the inode of each directory that is to stay:
+    /// one that somebody moves away meanwhile makes no other event than the receiver does.
+    own: BTreeMap<PathBuf, Option<u64>>,
+    /// Those of them that it has written. The kernel's news do not say who has removed one.
+    arrived: BTreeSet<PathBuf>,
+    /// Counts the looks at which something else may have changed.
+    count: u64,
+    /// What it had counted when the last comparison began that has made everything the same.
+    mended: Option<u64>,
+    /// What the receiver has not been told yet.
+    meddled: LocalChanges,
+    /// Big files are arriving: what is expected stays so.
+    fetching: bool,
+    /// Nothing is looked at: a first copy would only flood the kernel's queue.
+    paused: bool,
+}
+
+impl LocalWatcher {
+    pub(super) fn new(sync: &FileSync, found: Arc<Wake>) -> io::Result<LocalWatcher> {
+        let (roots, patterns) = (sync.paths.clone(), Patterns::new(&sync.exclude));
+        Ok(LocalWatcher { roots, patterns, busy: Wake::new()?, found, state: Mutex::default() })
+    }
+
+    /// The thread that watches.
+    pub(super) fn watch(&self, halt: &Halt) {
+        // With inotify this walks through all directories: no lock is held meanwhile.
+        let changes = FsWatcher::watch(&self.roots).ok();
+        let mut state = lock(&self.state);
+        (state.tried, state.changes) = (true, changes);
+        state.count += 1;
+        while !halt.is_said() {
+            self.busy.clear();
+            self.look(&mut state);
+            let is_idle = state.own.is_empty();
+            drop(state);
+            match is_idle {
+                true => halt.wait(Some(self.busy.as_fd()), PAUSES.1),
+                false => halt.wait(None, PAUSES.0),
+            }
+            state = lock(&self.state);
+        }
+    }
+
+    /// The receiver is about to change this, and with it the directories above.
+    pub(super) fn expect(&self, path: &Path) {
+        let mut state = lock(&self.state);
+        if state.own.is_empty() {
+            // What has happened there so far was somebody else.
+            self.look(&mut state);
+            self.busy.set();
+        }
+        for path in path.ancestors() {
+            if state.own.contains_key(path) {
+                break;
+            }
+            state.own.insert(path.to_owned(), directory(path));
+        }
+    }
+
+    /// The receiver itself removes or renames this, with all that is in it.
+    pub(super) fn expect_gone(&self, path: &Path) {
+        self.expect(path);
+        let mut state = lock(&self.state);
+        let from = state.own.range_mut::<Path, _>((Included(path), Unbounded));
+        from.take_while(|(other, _)| other.starts_with(path)).for_each(|(_, inode)| *inode = None);
+        let from = state.arrived.range::<Path, _>((Included(path), Unbounded));
+        for gone in from.take_while(|it| it.starts_with(path)).cloned().collect::<Vec<_>>() {
+            state.arrived.remove(&gone);
+        }
+    }
+
+    /// The receiver has done all that was expected.
+    pub(super) fn done(&self) {
+        let mut state = lock(&self.state);
+        self.look(&mut state);
+        let mut gone = std::mem::take(&mut state.arrived);
+        gone.retain(|path| std::fs::symlink_metadata(path).is_err());
+        if !gone.is_empty() {
+            self.report(&mut state, gone, false);
+        }
+        if state.fetching {
+            return;
+        }
+        if state.own.iter().any(|(path, inode)| inode.is_some() && *inode != directory(path)) {
+            state.count += 1;
+            state.meddled.more = true;
+        }
+        state.own.clear();
+    }
+
+    /// The receiver has written these.
+    pub(super) fn arrived(&self, paths: Vec<PathBuf>) {
+        lock(&self.state).arrived.extend(paths);
+    }
+
+    /// Big files begin to arrive beside the small ones, or have arrived.
+    pub(super) fn fetching(&self, fetching: bool) {
+        lock(&self.state).fetching = fetching;
+        self.done();
+    }
+
+    /// Fills an empty directory without a watch, which would double the work. What somebody else
+    /// changes meanwhile is found by the next comparison.
+    pub(super) fn unwatched<T>(&self, fill: impl FnOnce() -> T) -> T {
+        let mut state = lock(&self.state);
+        (state.paused, state.changes) = (true, None);
+        drop(state);
+        let filled = fill();
+        let changes = FsWatcher::watch(&self.roots).ok();
+        let mut state = lock(&self.state);
+        (state.paused, state.changes) = (false, changes);
+        filled
+    }
+
+    /// Takes what somebody else has changed since the last call.
+    pub(super) fn take(&self) -> Option<LocalChanges> {
+        let mut state = lock(&self.state);
+        let meddled = LocalChanges { count: state.count, ..std::mem::take(&mut state.meddled) };
+        if meddled.more {
+            state.mended = None;
+        }
+        (meddled.more || !meddled.paths.is_empty()).then_some(meddled)
+    }
+
+    /// These paths are the owner's again.
+    pub(super) fn repaired(&self, meddled: &LocalChanges) {
+        let mut state = lock(&self.state);
+        state.mended = state.mended.map(|mended| mended.max(meddled.count));
+    }
+
+    /// A comparison of everything begins. [`mended`](Self::mended) wants what this returns.
+    pub(super) fn comparing(&self, halt: &Halt) -> u64 {
+        let end = Instant::now() + READY;
+        while !lock(&self.state).tried && !halt.is_said() && Instant::now() < end {
+            halt.wait(None, LOOK);
+        }
+        self.done();
+        lock(&self.state).count
+    }
+
+    /// That comparison has made everything the same.
+    pub(super) fn mended(&self, count: u64) {
+        lock(&self.state).mended = Some(count);
+    }
+
+    /// Ends it, after the receiver has stopped. Returns whether the files are surely as it has left
+    /// them, and the watch: the owner needs one, and the kernel may not have enough for two.
+    pub(super) fn end(&self) -> (bool, Option<FsWatcher>) {
+        let end = Instant::now() + LAST_LOOK;
+        while Instant::now() < end {
+            if let Ok(mut state) = self.state.try_lock() {
+                // So that it looks whether the directories are still the same ones.
+                state.changes.iter().for_each(|changes| changes.waker().set());
+                self.look(&mut state);
+                return (state.mended == Some(state.count) && !state.paused, state.changes.take());
+            }
+            std::thread::sleep(LOOK);
+        }
+        (false, None)
+    }
+
+    /// Takes what the kernel has noticed.
+    fn look(&self, state: &mut LocalWatchState) {
+        if state.paused {
+            return;
+        }
+        if state.changes.as_ref().is_some_and(|changes| changes.coverage().unwatched > 0) {
+            // It would prove nothing, and walk through the other directories again and again.
+            state.changes = None;
+        }
+        let seen = state.changes.as_mut().and_then(|changes| changes.read(Duration::ZERO).ok());
+        let Some(seen) = seen else {
+            state.changes = None;
+            state.count += 1;
+            return;
+        };
+        // The receiver sets the times of the `paths` themselves; `replaced` tells of the rest.
+        let is_strange = |path: &PathBuf| {
+            let is_own = state.own.contains_key(path) || self.roots.contains(path);
+            !is_own && self.patterns.carry(&self.roots, path, path.is_dir())
+        };
+        let mut strange = BTreeSet::new();
+        for FsChange { path, what } in &seen.changes {
+            let from = if let FsChangeKind::Moved { from } = what { Some(from) } else { None };
+            strange.extend(from.into_iter().chain([path]).filter(|it| is_strange(it)).cloned());
+        }
+        if seen.lost || seen.replaced || !strange.is_empty() {
+            self.report(state, strange, seen.lost || seen.replaced);
+        }
+    }
+
+    /// Somebody else has changed these, and perhaps `more`.
+    fn report(&self, state: &mut LocalWatchState, paths: BTreeSet<PathBuf>, more: bool) {
+        state.count += 1;
+        let room = PATHS_MAX.saturating_sub(state.meddled.paths.len());
+        state.meddled.more |= more || paths.len() > room;
+        state.meddled.paths.extend(paths.into_iter().take(room));
+        self.found.set();
+    }
+}
+
+/// The inode of the directory that is there.
+fn directory(path: &Path) -> Option<u64> {
+    std::fs::symlink_metadata(path).ok().filter(|found| found.is_dir()).map(|found| found.ino())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_testing::{TempDir, on_own_disk};
+    use std::fs;
+
+    #[test]
+    fn a_directory_is_missed_that_is_moved_away_while_a_file_arrives_in_it() {
+        for is_moved in [false, true] {
+            on_own_disk(|| {
+                let ground = TempDir::new();
+                let (roots, site) = (vec![ground.path("www")], ground.path("www/site"));
+                fs::create_dir_all(&site).expect("made");
+                let changes = FsWatcher::watch(&roots).ok();
+                let state = Mutex::new(LocalWatchState {
+                    changes,
+                    mended: Some(0),
+                    ..LocalWatchState::default()
+                });
+                let (patterns, busy) = (Patterns::default(), Wake::new().expect("a descriptor"));
+                let found = Arc::new(Wake::new().expect("a descriptor"));
+                let meddling = LocalWatcher { roots, patterns, busy, found, state };
+                meddling.expect(&site.join("page"));
+                if is_moved {
+                    fs::rename(&site, ground.path("away")).expect("moved");
+                }
+                fs::create_dir_all(&site).expect("made");
+                fs::write(site.join("page"), "text").expect("written");
+                meddling.done();
+                assert_eq!(meddling.end().0, !is_moved);
+            });
+        }
+    }
+}

@@ -1,0 +1,627 @@
+//! What one receiver lacks: the paths that have changed since it fetched them.
+//!
+//! It keeps where to look, not what is there: a path that changes a thousand times is one entry,
+//! and a directory that is new stands for all that is in it.
+use super::super::protocol::{Amount, BIG, ENTRIES_MAX};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound::{Excluded, Unbounded};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+/// Changes are gathered for so long after the first one.
+const GATHER: Duration = Duration::from_millis(200);
+/// A receiver has surely begun to compare so long after it was asked.
+const BEGINS: Duration = Duration::from_secs(2);
+/// More paths are not remembered: everything is compared instead.
+pub(super) const PATHS_MAX: usize = 100_000;
+/// One piece of news holds no more than these bytes of paths, and of files unless it is a single
+/// one: so what has arrived is known early.
+const NAMES_MAX: usize = 512 << 10;
+const BYTES_MAX: u64 = 256 << 20;
+/// A path that changes all the time is sent with growing pauses between these.
+const PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(10)];
+/// So many bytes of it may be sent each second: a small file never rests for longer than that.
+const BYTES_A_SECOND: u64 = 1 << 20;
+/// After so much time beyond its pause a path is calm again.
+const CALM: Duration = Duration::from_secs(1);
+/// So many paths and their pauses are remembered before the calm ones are forgotten.
+const PACES_MAX: usize = 8192;
+
+/// A change, as it is found when it is noticed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct NoticedChange {
+    pub(super) path: Arc<Path>,
+    /// It stands for all that is below it: a directory that is new, or something that is gone.
+    pub(super) tree: bool,
+    /// It had this path before.
+    pub(super) from: Option<Arc<Path>>,
+    pub(super) amount: Amount,
+}
+
+/// One path that the receiver lacks.
+#[derive(Clone, Debug)]
+struct BacklogEntry {
+    /// Since the oldest change that it lacks,
+    since: Instant,
+    /// and that change's number.
+    sequence: u64,
+    tree: bool,
+    amount: Amount,
+    /// Not before then: it changes all the time.
+    held: Option<Instant>,
+}
+
+/// A rename that the receiver can repeat.
+#[derive(Clone, Debug)]
+struct Move {
+    from: Arc<Path>,
+    to: Arc<Path>,
+    since: Instant,
+    sequence: u64,
+}
+
+/// What the receiver is fetching now.
+#[derive(Clone, Debug)]
+pub(super) struct InFlightPath {
+    pub(super) path: Arc<Path>,
+    pub(super) tree: bool,
+    pub(super) from: Option<Arc<Path>>,
+    pub(super) amount: Amount,
+    /// The version that was there when it was told; `None`: nothing, or a directory.
+    pub(super) version: Option<u64>,
+    since: Instant,
+    sequence: u64,
+}
+
+/// One piece of news under way.
+#[derive(Clone, Debug)]
+pub(super) struct InFlightBatch {
+    pub(super) number: u64,
+    pub(super) handed: Vec<InFlightPath>,
+    pub(super) begun: StartTime,
+}
+
+/// A moment, by both clocks.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct StartTime {
+    pub(super) at: Instant,
+    pub(super) clock: SystemTime,
+}
+
+impl StartTime {
+    pub(super) fn now() -> StartTime {
+        StartTime { at: Instant::now(), clock: SystemTime::now() }
+    }
+}
+
+/// A comparison of everything that the receiver does or shall do.
+#[derive(Clone, Debug)]
+struct FullCompare {
+    /// It covers the changes up to this one.
+    upto: u64,
+    /// Since when something may be missing; `None`: all that is missing is known.
+    since: Option<Instant>,
+    /// What was forgotten.
+    amount: Amount,
+    /// What the receiver has found to differ and not fetched yet: better than the owner's count.
+    left: Option<Amount>,
+    wanted: Instant,
+    /// When the receiver was asked for it.
+    begun: Option<StartTime>,
+    /// It has to end another one before.
+    busy: bool,
+}
+
+/// What a receiver is to be told next.
+pub(super) enum NextUpdate {
+    /// To compare everything.
+    Whole,
+    /// To fetch these.
+    Fetch(InFlightBatch),
+}
+
+/// What one receiver lacks.
+#[derive(Debug, Default)]
+pub(super) struct Backlog {
+    paths: BTreeMap<Arc<Path>, BacklogEntry>,
+    /// Those of them that are directories in which something has changed since they were counted.
+    miscounted: BTreeSet<Arc<Path>>,
+    /// What has changed in those, and was added to their amounts: once each.
+    added: BTreeSet<Arc<Path>>,
+    /// In their order.
+    moves: Vec<Move>,
+    flight: Option<InFlightBatch>,
+    whole: Option<FullCompare>,
+    paces: BTreeMap<Arc<Path>, PathThrottle>,
+    /// The last path that was handed out: the next batch goes on behind it.
+    last: Option<Arc<Path>>,
+    pub(super) number: u64,
+}
+
+/// When a path was sent last, and how long it rests after that.
+#[derive(Clone, Copy, Debug)]
+struct PathThrottle {
+    sent: Instant,
+    pause: Duration,
+}
+
+impl Backlog {
+    /// A connection begins: the receiver compares everything by itself. `complete`: what it lacks
+    /// was known until now.
+    pub(super) fn begin(&mut self, sequence: u64, complete: bool, begun: StartTime) {
+        self.return_flight();
+        // It compares first: then there is nothing left to rename.
+        self.moves.clear();
+        self.number = 0;
+        let before = self.whole.take();
+        let unknown = before.as_ref().and_then(|whole| whole.since);
+        self.whole = Some(FullCompare {
+            upto: sequence,
+            since: unknown.or((!complete).then_some(begun.at)),
+            amount: before.map(|whole| whole.amount).unwrap_or_default(),
+            left: None,
+            wanted: begun.at,
+            begun: Some(begun),
+            busy: false,
+        });
+    }
+
+    /// Changes were missed: the receiver is to compare everything.
+    pub(super) fn lose(&mut self, sequence: u64, now: Instant) {
+        let (oldest, mut amount) = self.sum();
+        amount.files = amount.files.max(1);
+        self.paths.clear();
+        self.moves.clear();
+        let (since, busy) = (Some(oldest.unwrap_or(now)), self.is_comparing(now));
+        let (left, begun) = (None, None);
+        self.whole =
+            Some(FullCompare { upto: sequence, since, amount, left, wanted: now, begun, busy });
+    }
+
+    /// Somebody wants the receiver to compare everything, though nothing was missed.
+    pub(super) fn compare(&mut self, now: Instant) {
+        if self.whole.is_none() {
+            let amount = Amount::default();
+            let (since, begun, busy) = (None, None, false);
+            self.whole =
+                Some(FullCompare { upto: 0, since, amount, left: None, wanted: now, begun, busy });
+        }
+    }
+
+    /// Whether it is at a comparison already, as far as the owner knows. It begins with one.
+    fn is_comparing(&self, now: Instant) -> bool {
+        let begun = self.whole.as_ref().and_then(|whole| whole.begun);
+        begun.is_some_and(|begun| now > begun.at + BEGINS)
+    }
+
+    /// What was under way when the connection ended did not arrive.
+    fn return_flight(&mut self) {
+        let handed = self.flight.take().into_iter().flat_map(|flight| flight.handed);
+        for InFlightPath { path, tree, amount, since, sequence, .. } in handed {
+            let lack = BacklogEntry { since, sequence, tree, amount, held: None };
+            let known = self.paths.entry(path).or_insert_with(|| lack.clone());
+            known.since = known.since.min(since);
+            known.tree |= tree;
+        }
+    }
+
+    /// Changes up to this one are found by the comparison that is under way.
+    fn covered(&self) -> u64 {
+        self.whole.as_ref().map_or(0, |whole| whole.upto)
+    }
+
+    /// Something has changed.
+    pub(super) fn note(&mut self, changed: &NoticedChange, sequence: u64, now: Instant) {
+        let NoticedChange { path, tree, from, amount } = changed;
+        let mut since = now;
+        if let Some(from) = from {
+            // What had changed below its old path went with it, and is compared in its new place.
+            since = since.min(self.forget_below(from).unwrap_or(now));
+            let (from, to) = (from.clone(), path.clone());
+            self.moves.push(Move { from, to, since, sequence });
+        }
+        let covered = self.covered();
+        let holds = |above: &&Path| {
+            self.paths.get(*above).is_some_and(|lack| lack.tree && lack.sequence > covered)
+        };
+        if let Some(above) = path.ancestors().skip(1).find(holds) {
+            // A count of a large directory is seldom: until then it says too much, not too little.
+            let is_first = self.added.len() >= PATHS_MAX || self.added.insert(path.clone());
+            if let Some(lack) = self.paths.get_mut(above).filter(|_| is_first) {
+                lack.amount.add(*amount);
+            }
+            self.miscounted.insert(Arc::from(above));
+            return;
+        }
+        if *tree {
+            since = since.min(self.forget_below(path).unwrap_or(now));
+        }
+        let pace = self.paces.get(path).map(|pace| pace.sent + pace.pause);
+        let held = pace.filter(|until| *until > now);
+        let new = BacklogEntry { since, sequence, tree: *tree, amount: *amount, held };
+        let lack = self.paths.entry(path.clone()).or_insert(new);
+        if lack.sequence <= covered {
+            lack.sequence = sequence;
+        }
+        lack.since = lack.since.min(since);
+        lack.tree |= tree;
+        if lack.tree == *tree {
+            lack.amount = *amount;
+        } else {
+            // The change of a directory's mode says nothing of what is in it.
+            self.miscounted.insert(path.clone());
+        }
+        if self.paths.len() + self.moves.len() > PATHS_MAX {
+            self.lose(sequence, now);
+        }
+    }
+
+    /// Takes the paths that are to be counted again.
+    pub(super) fn miscounted(&mut self) -> impl Iterator<Item = Arc<Path>> {
+        self.added.clear();
+        let all = std::mem::take(&mut self.miscounted);
+        all.into_iter().filter(|path| self.paths.contains_key(path))
+    }
+
+    /// So much is at and below a path now.
+    pub(super) fn counted(&mut self, path: &Path, amount: Amount) {
+        if let Some(lack) = self.paths.get_mut(path).filter(|lack| lack.tree) {
+            lack.amount = amount;
+        }
+    }
+
+    /// Forgets what is below a directory. Returns since when the oldest of it was missing.
+    fn forget_below(&mut self, path: &Path) -> Option<Instant> {
+        let below = self.paths.range::<Path, _>((Excluded(path), Unbounded));
+        let below = below.take_while(|(other, _)| other.starts_with(path));
+        let below: Vec<Arc<Path>> = below.map(|(path, _)| path.clone()).collect();
+        below.iter().filter_map(|path| self.paths.remove(path)).map(|lack| lack.since).min()
+    }
+
+    /// When there will be something to tell; `None`: not before something else happens. Changes up
+    /// to `urgent` wait for nothing.
+    pub(super) fn due(&self, urgent: u64) -> Option<Instant> {
+        if self.flight.is_some() {
+            return None;
+        }
+        let covered = self.covered();
+        let due = |lack: &BacklogEntry| match lack.held {
+            _ if lack.sequence <= urgent => lack.since,
+            Some(held) => held,
+            None => lack.since + GATHER,
+        };
+        let moves = self.moves.first().map(|first| match first.sequence <= urgent {
+            true => first.since,
+            false => first.since + GATHER,
+        });
+        let whole = self.whole.as_ref().filter(|whole| whole.begun.is_none());
+        let paths = self.paths.values().filter(|lack| lack.sequence > covered).map(due);
+        paths.chain(moves).chain(whole.map(|whole| whole.wanted)).min()
+    }
+
+    /// Takes what is to be told now. The next batch waits until this one has arrived.
+    pub(super) fn next(&mut self, urgent: u64, begun: StartTime) -> Option<NextUpdate> {
+        let now = begun.at;
+        if self.due(urgent).is_none_or(|due| due > now) {
+            return None;
+        }
+        if let Some(whole) = self.whole.as_mut().filter(|whole| whole.begun.is_none()) {
+            whole.begun = Some(begun);
+            return Some(NextUpdate::Whole);
+        }
+        let mut handed = self.hand_moves();
+        if self.moves.is_empty() {
+            self.hand_paths(&mut handed, urgent, now);
+        }
+        self.number += 1;
+        let flight = InFlightBatch { number: self.number, handed, begun };
+        self.flight = Some(flight.clone());
+        Some(NextUpdate::Fetch(flight))
+    }
+
+    /// Renames come first, and in their order.
+    fn hand_moves(&mut self) -> Vec<InFlightPath> {
+        let mut names = 0;
+        let fits = |moved: &&Move| {
+            names += moved.from.as_os_str().len() + moved.to.as_os_str().len();
+            names <= NAMES_MAX / 2
+        };
+        let count = self.moves.iter().take(ENTRIES_MAX / 2).take_while(fits).count();
+        let mut handed = Vec::new();
+        for Move { from, to, since, sequence } in
+            self.moves.drain(..count.max(1).min(self.moves.len()))
+        {
+            let lack = self.paths.remove(&to);
+            let tree = lack.as_ref().is_some_and(|lack| lack.tree);
+            let amount = lack.map(|lack| lack.amount).unwrap_or_default();
+            let from = Some(from);
+            handed.push(InFlightPath {
+                path: to,
+                tree,
+                from,
+                amount,
+                version: None,
+                since,
+                sequence,
+            });
+        }
+        handed
+    }
+
+    /// The others, from where the last batch ended: so a path that changes all the time holds up
+    /// nobody.
+    fn hand_paths(&mut self, handed: &mut Vec<InFlightPath>, urgent: u64, now: Instant) {
+        let covered = self.covered();
+        let is_due = |lack: &BacklogEntry| {
+            lack.sequence > covered
+                && (lack.sequence <= urgent || lack.held.is_none_or(|held| held <= now))
+        };
+        let last = self.last.clone();
+        let (mut names, mut bytes) = (0, 0);
+        let fits = |(path, lack): &(&Arc<Path>, &BacklogEntry)| {
+            names += path.as_os_str().len();
+            // A big file is fetched beside the others, and takes no room of theirs.
+            bytes += lack.amount.bytes.min(if lack.tree { u64::MAX } else { BIG });
+            names <= NAMES_MAX / 2 && bytes <= BYTES_MAX
+        };
+        let after = |path: &Arc<Path>| last.as_ref().is_none_or(|last| path > last);
+        let behind = self.paths.iter().filter(|(path, _)| after(path));
+        let before = self.paths.iter().filter(|(path, _)| !after(path));
+        let mut due = behind.chain(before).filter(|(_, lack)| is_due(lack)).peekable();
+        let room = ENTRIES_MAX - handed.len();
+        let first = due.peek().map(|(path, _)| (*path).clone());
+        let mut taken: Vec<Arc<Path>> =
+            due.take(room).take_while(fits).map(|(path, _)| path.clone()).collect();
+        if taken.is_empty() && handed.is_empty() {
+            taken.extend(first);
+        }
+        for path in taken {
+            let Some(lack) = self.paths.remove(&path) else { continue };
+            let BacklogEntry { since, sequence, tree, amount, .. } = lack;
+            self.pace(&path, amount.bytes, now);
+            self.last = Some(path.clone());
+            handed.push(InFlightPath {
+                path,
+                tree,
+                from: None,
+                amount,
+                version: None,
+                since,
+                sequence,
+            });
+        }
+    }
+
+    /// A path is sent: if it was so shortly before, it rests twice as long after this.
+    fn pace(&mut self, path: &Arc<Path>, bytes: u64, now: Instant) {
+        let is_calm = |pace: &PathThrottle| now > pace.sent + pace.pause * 2 + CALM;
+        if self.paces.len() >= PACES_MAX {
+            self.paces.retain(|_, pace| !is_calm(pace));
+        }
+        let [least, most] = PAUSES;
+        let most = most.min(Duration::from_secs(1 + bytes / BYTES_A_SECOND));
+        let before = self.paces.get(path).filter(|pace| !is_calm(pace));
+        let pause = before.map_or(least, |pace| (pace.pause * 2).min(most));
+        if before.is_some() || self.paces.len() < PATHS_MAX {
+            self.paces.insert(path.clone(), PathThrottle { sent: now, pause });
+        }
+    }
+
+    /// Notes more of what is under way; nothing: there is nothing to tell after all.
+    pub(super) fn describe(&mut self, handed: &[InFlightPath]) {
+        if handed.is_empty() {
+            self.flight = None;
+            self.number -= 1;
+        } else if let Some(flight) = &mut self.flight {
+            flight.handed = handed.to_vec();
+        }
+    }
+
+    /// What is under way, if it is that of this number.
+    pub(super) fn flight(&self, number: u64) -> Option<&InFlightBatch> {
+        self.flight.as_ref().filter(|flight| flight.number <= number)
+    }
+
+    /// What was under way has arrived.
+    pub(super) fn arrived(&mut self) {
+        self.flight = None;
+    }
+
+    /// The receiver compares, and has still to fetch so much.
+    pub(super) fn progressed(&mut self, left: Amount) {
+        let whole = self.whole.as_mut().filter(|whole| whole.begun.is_some() && !whole.busy);
+        // The last files count as missing until they are on its disk.
+        if let Some(whole) = whole.filter(|_| left.files > 0) {
+            whole.left = Some(left);
+        }
+    }
+
+    /// The receiver has compared everything. Returns when that began, if the owner knows.
+    pub(super) fn compared(&mut self) -> Option<StartTime> {
+        if let Some(whole) = self.whole.as_mut().filter(|whole| whole.busy) {
+            whole.busy = false;
+            return None;
+        }
+        let whole = self.whole.take_if(|whole| whole.begun.is_some())?;
+        self.paths.retain(|_, lack| lack.sequence > whole.upto);
+        self.moves.retain(|moved| moved.sequence > whole.upto);
+        whole.begun
+    }
+
+    /// Whether all that it lacks is known.
+    pub(super) fn is_known(&self) -> bool {
+        self.whole.as_ref().is_none_or(|whole| whole.since.is_none())
+    }
+
+    /// Whether it has everything up to this change.
+    pub(super) fn has_all(&self, sequence: u64) -> bool {
+        let flight = self.flight.iter().flat_map(|flight| &flight.handed);
+        let lacked = self.paths.values().map(|lack| lack.sequence);
+        let lacked = lacked.chain(self.moves.iter().map(|moved| moved.sequence));
+        self.is_known()
+            && lacked.chain(flight.map(|handed| handed.sequence)).all(|it| it > sequence)
+    }
+
+    /// The number of the oldest change that it was not told of; `None`: there is none.
+    pub(super) fn untold(&self) -> Option<u64> {
+        if self.whole.as_ref().is_some_and(|whole| whole.begun.is_none()) {
+            return Some(0);
+        }
+        let paths = self.paths.values().map(|lack| lack.sequence);
+        let all = paths.chain(self.moves.iter().map(|moved| moved.sequence));
+        all.filter(|sequence| *sequence > self.covered()).min()
+    }
+
+    /// The paths that it lacks, with their bytes and since when.
+    pub(super) fn list(&self) -> impl Iterator<Item = (&Path, u64, Instant)> {
+        let flight = self.flight.iter().flat_map(|flight| &flight.handed);
+        let flight = flight.filter(|handed| !self.paths.contains_key(&handed.path));
+        let flight = flight.map(|handed| (&*handed.path, handed.amount.bytes, handed.since));
+        flight.chain(self.paths.iter().map(|(path, lack)| (&**path, lack.amount.bytes, lack.since)))
+    }
+
+    /// Whether it lacks nothing but what is on its way.
+    pub(super) fn is_all_told(&self) -> bool {
+        self.whole.is_none() && self.paths.is_empty() && self.moves.is_empty()
+    }
+
+    /// Since when the oldest change is missing, and how much is, as far as it is known.
+    pub(super) fn sum(&self) -> (Option<Instant>, Amount) {
+        let mut oldest = self.whole.as_ref().and_then(|whole| whole.since);
+        let left = self.whole.as_ref().and_then(|whole| whole.left);
+        let mut sum = left.or(self.whole.as_ref().map(|whole| whole.amount)).unwrap_or_default();
+        let besides = |lack: &BacklogEntry| match left {
+            Some(_) if lack.sequence <= self.covered() => Amount::default(),
+            _ => lack.amount,
+        };
+        let flight = self.flight.iter().flat_map(|flight| &flight.handed);
+        let flight = flight.map(|handed| (handed.since, handed.amount));
+        let lacked = self.paths.values().map(|lack| (lack.since, besides(lack)));
+        for (since, amount) in flight.chain(lacked) {
+            oldest = Some(oldest.map_or(since, |oldest| oldest.min(since)));
+            sum.add(amount);
+        }
+        (oldest, sum)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::super::protocol::{ChangeBatch, ChangeEntry, LINE_MAX, WirePath};
+    use super::*;
+
+    fn changed(path: &str) -> NoticedChange {
+        let amount = Amount { files: 1, bytes: 10 };
+        NoticedChange { path: Arc::from(Path::new(path)), tree: false, from: None, amount }
+    }
+
+    fn later(seconds: u64) -> StartTime {
+        let mut begun = StartTime::now();
+        begun.at += Duration::from_secs(seconds);
+        begun
+    }
+
+    fn fetch(lacks: &mut Backlog, begun: StartTime) -> Vec<String> {
+        let Some(NextUpdate::Fetch(flight)) = lacks.next(0, begun) else { return Vec::new() };
+        flight.handed.iter().map(|one| one.path.display().to_string()).collect()
+    }
+
+    #[test]
+    fn more_paths_than_fit_are_a_comparison() {
+        let (mut lacks, now) = (Backlog::default(), Instant::now());
+        for number in 0..=PATHS_MAX as u64 {
+            lacks.note(&changed(&format!("/srv/{number}")), number + 1, now);
+        }
+        assert!(lacks.paths.is_empty() && !lacks.is_known());
+        let count = PATHS_MAX as u64 + 1;
+        assert_eq!(lacks.sum().1, Amount { files: count, bytes: count * 10 });
+        assert!(matches!(lacks.next(0, later(0)), Some(NextUpdate::Whole)));
+        // What changes during the comparison is sent besides.
+        lacks.note(&changed("/srv/new"), count + 1, now);
+        assert_eq!(fetch(&mut lacks, later(1)), ["/srv/new"]);
+        assert!(lacks.compared().is_some() && lacks.is_known());
+        assert!(!lacks.has_all(count + 1), "it is under way");
+        lacks.arrived();
+        assert!(lacks.has_all(count + 1));
+    }
+
+    #[test]
+    fn what_comes_into_a_new_directory_is_missing_before_anybody_counts() {
+        let (mut lacks, now) = (Backlog::default(), Instant::now());
+        let empty = Amount { files: 1, bytes: 0 };
+        lacks.note(&NoticedChange { tree: true, amount: empty, ..changed("/srv/new") }, 1, now);
+        for name in ["/srv/new/a", "/srv/new/deep/b", "/srv/new/a"] {
+            lacks.note(&changed(name), 2, now);
+        }
+        assert_eq!(lacks.sum().1, Amount { files: 3, bytes: 20 });
+        let new = Path::new("/srv/new");
+        assert_eq!(lacks.miscounted().collect::<Vec<_>>(), [Arc::from(new)]);
+        lacks.counted(new, Amount { files: 4, bytes: 20 });
+        lacks.note(&changed("/srv/new/c"), 3, now);
+        assert_eq!(lacks.sum().1, Amount { files: 5, bytes: 30 });
+        assert_eq!(fetch(&mut lacks, later(1)), ["/srv/new"]);
+    }
+
+    #[test]
+    fn a_comparison_that_began_before_covers_nothing() {
+        let mut lacks = Backlog::default();
+        lacks.begin(1, false, StartTime::now());
+        assert!(!lacks.is_known());
+        lacks.lose(2, later(10).at);
+        assert!(matches!(lacks.next(0, later(10)), Some(NextUpdate::Whole)));
+        assert!(lacks.compared().is_none() && !lacks.is_known(), "that was the first one");
+        assert!(lacks.compared().is_some() && lacks.is_known());
+        // One that somebody wants hides nothing of what is known.
+        lacks.note(&changed("/srv/a"), 3, later(10).at);
+        lacks.compare(later(10).at);
+        assert!(lacks.is_known() && !lacks.has_all(3));
+        assert!(matches!(lacks.next(0, later(11)), Some(NextUpdate::Whole)));
+        assert_eq!(fetch(&mut lacks, later(11)), ["/srv/a"]);
+        lacks.arrived();
+        assert!(lacks.has_all(3));
+    }
+
+    #[test]
+    fn news_fit_into_a_line_whatever_the_names_are() {
+        let mut lacks = Backlog::default();
+        let now = Instant::now();
+        for number in 0..3000 {
+            let name = format!("/{}/{number:05}", "\u{1}".repeat(4000));
+            let from = Some(Arc::from(Path::new(&format!("{name}x"))));
+            let moved = NoticedChange { from: from.filter(|_| number % 2 == 0), ..changed(&name) };
+            lacks.note(&moved, number + 1, now);
+        }
+        let mut count = 0;
+        while let Some(NextUpdate::Fetch(flight)) = lacks.next(0, later(60)) {
+            let entry = |one: &InFlightPath| ChangeEntry {
+                bytes: 0,
+                directory: false,
+                path: WirePath::from(&*one.path),
+                tree: true,
+                from: one.from.as_deref().map(WirePath::from),
+            };
+            let entries: Vec<ChangeEntry> = flight.handed.iter().map(entry).collect();
+            count += entries.len();
+            let line = serde_json::to_string(&ChangeBatch { entries, ..ChangeBatch::default() })
+                .expect("written");
+            assert!((line.len() as u64) < LINE_MAX, "{} bytes", line.len());
+            lacks.arrived();
+        }
+        assert_eq!(count, 3000);
+    }
+
+    #[test]
+    fn what_did_not_arrive_is_told_again() {
+        let (mut lacks, now) = (Backlog::default(), Instant::now());
+        lacks.note(&changed("/srv/a"), 1, now);
+        assert_eq!(fetch(&mut lacks, later(1)), ["/srv/a"]);
+        assert!(lacks.next(0, later(2)).is_none(), "one after the other");
+        // The connection broke. The next one begins with a comparison, which finds it.
+        lacks.begin(2, true, later(3));
+        assert_eq!((lacks.sum(), lacks.has_all(1)), ((Some(now), changed("").amount), false));
+        assert!(lacks.next(0, later(4)).is_none());
+        assert!(lacks.compared().is_some() && lacks.has_all(1));
+        assert_eq!(lacks.sum(), (None, Amount::default()));
+    }
+}

@@ -1,0 +1,69 @@
+//! Hard links: a file that changes has changed under all its names, and the kernel tells of one.
+//!
+//! Only a walk through all directories finds the others. One walk serves all files that have
+//! changed since the last, and walks take a small share of the time.
+use super::backlog::PATHS_MAX;
+use super::{SyncOutbox, rested};
+use std::collections::BTreeSet;
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+/// Between two walks lies this time, at least.
+const BETWEEN: Duration = Duration::from_millis(500);
+
+/// Files that have changed, and whose other names nobody has looked for yet.
+pub(super) struct HardLinks {
+    /// Their inodes. A file of another disk that has the same one is sent along, and does no harm.
+    wanted: BTreeSet<u64>,
+    next_walk: Instant,
+}
+
+impl HardLinks {
+    pub(super) fn new() -> HardLinks {
+        HardLinks { wanted: BTreeSet::new(), next_walk: Instant::now() }
+    }
+
+    /// Something has changed under this name.
+    pub(super) fn add(&mut self, path: &Path) {
+        let Ok(found) = std::fs::symlink_metadata(path) else { return };
+        if has_twins(&found) && self.wanted.len() < PATHS_MAX {
+            self.wanted.insert(found.ino());
+        }
+    }
+
+    /// How long it is until the next walk; `None`: none is needed.
+    pub(super) fn wait(&self) -> Option<Duration> {
+        (!self.wanted.is_empty()).then(|| self.next_walk.saturating_duration_since(Instant::now()))
+    }
+}
+
+impl SyncOutbox {
+    /// Notes all names of these files at once: rsync links only what it gets in one run.
+    pub(super) fn note_twins(&self, twins: &mut HardLinks) {
+        let wanted = std::mem::take(&mut twins.wanted);
+        if wanted.is_empty() {
+            return;
+        }
+        let began = Instant::now();
+        let mut names = Vec::new();
+        for root in &self.sync.paths {
+            self.walk(root, &mut |path, found| {
+                if has_twins(found) && wanted.contains(&found.ino()) {
+                    names.extend(self.find(path, false, None));
+                }
+                names.len() < PATHS_MAX
+            });
+        }
+        twins.next_walk = rested(began) + BETWEEN;
+        match wanted.len().max(names.len()) < PATHS_MAX {
+            true => self.lock().note(&names),
+            false => self.lock().lose(),
+        }
+    }
+}
+
+fn has_twins(file: &Metadata) -> bool {
+    file.is_file() && file.nlink() > 1
+}

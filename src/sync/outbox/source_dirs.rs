@@ -1,0 +1,99 @@
+//! Whether what is to be sent is there at all.
+//!
+//! Where a disk is not mounted its directory is empty, and all other nodes would remove their
+//! files.
+use latido_platform::changes::{disks_below, missing_mount, mount_of};
+use latido_platform::thread::lock;
+use rustix::fs::{StatVfsMountFlags, statvfs};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+
+/// The directories that are sent.
+pub(super) struct SourceDirs(Mutex<Vec<SourceDir>>);
+
+/// One of them.
+struct SourceDir {
+    path: PathBuf,
+    /// The mount on which it was.
+    mount: Option<PathBuf>,
+    /// Where other disks were mounted below it.
+    below: BTreeSet<PathBuf>,
+}
+
+impl SourceDirs {
+    pub(super) fn new(paths: &[PathBuf]) -> SourceDirs {
+        SourceDirs(Mutex::new(paths.iter().map(|path| SourceDir::new(path)).collect()))
+    }
+
+    /// Why nothing may be sent, with the cure; `None`: all is there.
+    pub(super) fn trouble(&self) -> Option<String> {
+        let mut places = lock(&self.0);
+        places.iter_mut().find_map(SourceDir::trouble)
+    }
+
+    /// Which disk takes nothing more, with the cure. What it has is sent all the same.
+    pub(super) fn full(&self) -> Option<String> {
+        let places = lock(&self.0);
+        let mut disks =
+            places.iter().flat_map(|place| [&place.path].into_iter().chain(&place.below));
+        let disk = disks.find(|disk| is_full(disk))?.display();
+        Some(format!(
+            "the disk of {disk} is full: make room there; files that were cut short by it are \
+             copied as they are"
+        ))
+    }
+}
+
+/// A file system that counts no blocks or no inodes has no end of them.
+pub(in super::super) fn is_full(disk: &Path) -> bool {
+    statvfs(disk).is_ok_and(|it| {
+        let used_up = (it.f_blocks > 0 && it.f_bavail == 0) || (it.f_files > 0 && it.f_favail == 0);
+        used_up && !it.f_flag.contains(StatVfsMountFlags::RDONLY)
+    })
+}
+
+impl SourceDir {
+    fn new(path: &Path) -> SourceDir {
+        SourceDir { path: path.to_owned(), mount: mount_of(path), below: disks_below(path) }
+    }
+
+    fn trouble(&mut self) -> Option<String> {
+        let SourceDir { path, mount, below } = self;
+        let now = mount_of(path);
+        let is_gone = match (&*mount, &now) {
+            (Some(mount), Some(now)) => mount != now && mount.starts_with(now),
+            _ => false,
+        };
+        let found = disks_below(path);
+        // Whoever removes the directory, too, does not want its files on any node.
+        let lost = || below.iter().find(|disk| !found.contains(*disk) && disk.is_dir()).cloned();
+        let disk = mount.clone().filter(|_| is_gone).or_else(lost).or_else(|| missing_mount(path));
+        let shown = path.display();
+        if let Some(disk) = disk {
+            let is_below = !path.starts_with(&disk);
+            let disk = disk.display();
+            return Some(if is_below {
+                format!(
+                    "{shown} is not sent, because a disk in it is not mounted: `mount {disk}`, or \
+                     remove that directory if no node needs its files"
+                )
+            } else {
+                format!("{shown} is not sent, because its disk is not mounted: `mount {disk}`")
+            });
+        }
+        // Disks may be mounted later, with the group.
+        (*mount, *below) = (now, found);
+        match std::fs::metadata(&*path) {
+            Ok(found) if found.is_dir() => None,
+            Ok(_) => Some(format!(
+                "none of the `paths` is sent, because {shown} is no directory: name the one in \
+                 which it lies"
+            )),
+            Err(_) => Some(format!(
+                "none of the `paths` is sent, because {shown} is not there: create it, or mount \
+                 its disk"
+            )),
+        }
+    }
+}

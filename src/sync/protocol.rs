@@ -1,0 +1,222 @@
+//! What the nodes say to each other while files are copied: one JSON object on one line each way.
+//!
+//! The receiver connects, by ssh, and begins with a [`Hello`]. The owner answers with a
+//! [`Welcome`], and from then on with a [`ChangeBatch`] whenever something has changed. The
+//! receiver fetches the files themselves with rsync, and says what has arrived
+//! ([`ReceiverReport`]).
+//!
+//! Nodes of two successive releases speak it with each other: fields are only added, and those that
+//! a node does not know are left out.
+use latido_api::replica::ChangeLog;
+use latido_core::generation::Generation;
+use latido_core::replica::Replica;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::ffi::OsStr;
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
+use std::path::{Path, PathBuf};
+
+/// Longest line, in bytes.
+pub(super) const LINE_MAX: u64 = 4 << 20;
+/// Entries in one piece of news, at most.
+pub(super) const ENTRIES_MAX: usize = 4096;
+
+/// A larger file is fetched beside the small ones, which do not wait for it. In bytes.
+pub(super) const BIG: u64 = 4 << 20;
+/// So many files of a [`HeldFiles`] are named.
+const HELD_MAX: usize = 1000;
+
+/// Who wants the files of which group.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Hello {
+    pub(super) group: String,
+    pub(super) node: String,
+    /// Its copy; `None`: its release has no generation records.
+    pub(super) replica: Option<Replica>,
+    /// A person has moved the group away from it, though its copy may be the better one.
+    pub(super) yields: bool,
+}
+
+/// The owner's answer.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Welcome {
+    /// Why there will be no files; the connection ends.
+    pub(super) refused: Option<String>,
+    /// The ownership under which it sends.
+    pub(super) term: u32,
+    /// What its file says: both must name the same directories.
+    pub(super) paths: Vec<WirePath>,
+    pub(super) exclude: Vec<String>,
+    /// As in [`ChangeBatch`].
+    pub(super) unseen: bool,
+    pub(super) log: Option<ChangeLog>,
+    /// Its copy; `None`: its release has no generation records.
+    pub(super) replica: Option<Replica>,
+}
+
+/// Up to so many bytes, files are compared by their content and not only by size and time.
+pub(super) const EXACT_MAX: u64 = 16 << 20;
+
+/// What has changed at the owner's; without entries it only says that it lives.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct ChangeBatch {
+    /// Counts those with entries, from 1.
+    pub(super) number: u64,
+    pub(super) entries: Vec<ChangeEntry>,
+    /// The bytes of their files.
+    pub(super) size: u64,
+    /// With these entries the receiver has everything that the owner knows of.
+    pub(super) last: bool,
+    /// Changes were missed: everything is to be compared.
+    pub(super) whole: bool,
+    /// A directory was replaced, and is small enough: everything is to be compared by content.
+    pub(super) by_content: bool,
+    /// The owner's files may have changed while nobody watched them, since the receiver last had
+    /// them all: by a power cut, an old backup, another disk. What they lack may have been lost.
+    pub(super) unseen: bool,
+    /// With `unseen` and `whole`: the changes that it has seen all the same.
+    pub(super) log: Option<ChangeLog>,
+    /// What the receiver's copy is, once it has done all that it was told up to here.
+    pub(super) reaches: Option<Replica>,
+    /// The oldest change that the receiver lacks is so old, in milliseconds; 0: it has all.
+    pub(super) behind_ms: u64,
+    /// What it lacks, these entries included.
+    pub(super) files: u64,
+    pub(super) bytes: u64,
+}
+
+/// Something that has changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct ChangeEntry {
+    /// Its full path. What is not there any more is to be removed.
+    pub(super) path: WirePath,
+    /// It is a directory that is new here with all that is in it.
+    pub(super) tree: bool,
+    /// It had this path before: who has it there can rename it first, and need not fetch it.
+    pub(super) from: Option<WirePath>,
+    /// It is a directory.
+    pub(super) directory: bool,
+    /// The size of a file.
+    pub(super) bytes: u64,
+}
+
+/// Files and their bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Amount {
+    pub(super) files: u64,
+    pub(super) bytes: u64,
+}
+
+impl Amount {
+    pub(super) fn add(&mut self, other: Amount) {
+        self.files = self.files.saturating_add(other.files);
+        self.bytes = self.bytes.saturating_add(other.bytes);
+    }
+}
+
+/// What the receiver says.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct ReceiverReport {
+    /// The news of this number has arrived, on its disk.
+    pub(super) done: u64,
+    /// Everything has been compared, and is as the owner had it when that began.
+    pub(super) compared: bool,
+    /// What a comparison has still to fetch.
+    pub(super) left: Amount,
+    /// What stands in the way, with the cure; empty: nothing any more.
+    pub(super) trouble: Option<String>,
+    /// What it lacks although the news have arrived: big files, and those changed by hand.
+    pub(super) deferred: Amount,
+    /// Versions of big files that have arrived since.
+    pub(super) fetched: Vec<u64>,
+    /// The generation that its record has, on its disk.
+    pub(super) reached: Option<Generation>,
+}
+
+/// Files that a receiver does not overwrite or delete before a person has decided.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct HeldFiles {
+    pub(super) files: u64,
+    /// The first ones.
+    pub(super) names: Vec<WirePath>,
+}
+
+impl HeldFiles {
+    pub(super) fn add(&mut self, path: &Path) {
+        self.files += 1;
+        if self.names.len() < HELD_MAX {
+            self.names.push(path.into());
+        }
+    }
+}
+
+/// A path. What is no UTF-8 in it, and `%`, is written as `%` and two hexadecimal digits.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct WirePath(pub(super) PathBuf);
+
+impl From<&Path> for WirePath {
+    fn from(path: &Path) -> WirePath {
+        WirePath(path.to_owned())
+    }
+}
+
+impl Serialize for WirePath {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut text = String::new();
+        for chunk in self.0.as_os_str().as_bytes().utf8_chunks() {
+            text.push_str(&chunk.valid().replace('%', "%25"));
+            chunk.invalid().iter().for_each(|byte| text.push_str(&format!("%{byte:02x}")));
+        }
+        serializer.serialize_str(&text)
+    }
+}
+
+impl<'de> Deserialize<'de> for WirePath {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<WirePath, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        let wrong = "a `%` without its two digits, or a zero byte";
+        let bytes = unescaped(&text).ok_or_else(|| serde::de::Error::custom(wrong))?;
+        Ok(WirePath(PathBuf::from(std::ffi::OsString::from_vec(bytes))))
+    }
+}
+
+/// A path in which `%` and two digits stand for a byte: so it comes through whatever passes it on,
+/// a shell, too.
+pub(super) fn unescaped(text: &str) -> Option<Vec<u8>> {
+    let mut parts = text.split('%');
+    let mut bytes = parts.next()?.as_bytes().to_vec();
+    for part in parts {
+        bytes.push(u8::from_str_radix(part.get(..2)?, 16).ok()?);
+        bytes.extend_from_slice(&part.as_bytes()[2..]);
+    }
+    (!bytes.contains(&0)).then_some(bytes)
+}
+
+impl AsRef<OsStr> for WirePath {
+    fn as_ref(&self) -> &OsStr {
+        self.0.as_os_str()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_path_comes_through() {
+        for bytes in [&b"/srv/a b/100%/\xc3\xb1.txt"[..], b"/srv/\xff\xfe%zz\n\"x\"", b"/"] {
+            let name = WirePath(Path::new(OsStr::from_bytes(bytes)).to_owned());
+            let line = serde_json::to_string(&name).expect("written");
+            assert_eq!(serde_json::from_str::<WirePath>(&line).expect("read"), name, "{line}");
+        }
+        for line in [r#""/a%""#, r#""/a%4""#, r#""/a%zz""#, r#""/a%00""#, r#""/a%\u00e9""#] {
+            assert!(serde_json::from_str::<WirePath>(line).is_err(), "{line}");
+        }
+        assert_eq!(unescaped("/srv/a%20b/%ff%27").as_deref(), Some(&b"/srv/a b/\xff'"[..]));
+    }
+}

@@ -1,0 +1,87 @@
+//! A node that takes over knows whether its files are still those that it has received.
+use super::super::super::protocol::ChangeEntry;
+use super::super::Receiver;
+use super::rig::{Rig, until};
+use latido_testing::on_own_disk;
+use std::fs;
+use std::os::unix::fs::symlink;
+
+/// Whether they are after this has happened to a receiver that has everything.
+fn is_untouched_after(name: &str, happens: impl FnOnce(&Rig, &Receiver) + Send) -> bool {
+    let mut untouched = None;
+    on_own_disk(|| {
+        let rig = Rig::new(name);
+        for name in ["site/deep", "old", "current"] {
+            fs::create_dir_all(rig.there.join(name)).expect("made");
+            fs::write(rig.there.join(name).join("page"), "text").expect("written");
+        }
+        fs::hard_link(rig.there.join("old/page"), rig.there.join("twin")).expect("linked");
+        let receiver = rig.receive();
+        until("all is compared", || receiver.state().complete);
+        happens(&rig, &receiver);
+        untouched = Some(receiver.hand_over().0);
+    });
+    untouched.expect("it has run")
+}
+
+#[test]
+fn what_a_receiver_does_itself_is_no_meddling() {
+    assert!(is_untouched_after("itself", |rig, _| {
+        let there = |name: &str| rig.there.join(name);
+        fs::write(there("site/deep/page"), "other text").expect("written");
+        fs::create_dir_all(there("new/deep")).expect("made");
+        fs::write(there("new/deep/page"), "text").expect("written");
+        fs::rename(there("old"), there("site/archive")).expect("renamed");
+        fs::remove_file(there("twin")).expect("removed");
+        fs::remove_dir_all(there("current")).expect("removed");
+        symlink("new", there("current")).expect("linked");
+        let name = |name: &str| rig.here.join(name).as_path().into();
+        let entry = |path, tree| ChangeEntry {
+            path: name(path),
+            tree,
+            from: None,
+            ..ChangeEntry::default()
+        };
+        let moved = ChangeEntry { from: Some(name("old")), ..entry("site/archive", true) };
+        let files = ["site/deep/page", "twin", "current"].map(|path| entry(path, false));
+        rig.send(files.into_iter().chain([entry("new", true), moved]).collect());
+        until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
+        assert!(rig.here.join("current").is_symlink() && rig.here.join("new/deep/page").exists());
+        fs::write(rig.here.join("site/left.tmp"), "excluded").expect("written");
+    }));
+}
+
+#[test]
+fn whatever_somebody_else_does_is() {
+    let deeds: [fn(&Rig) -> std::io::Result<()>; 4] = [
+        |rig| fs::remove_file(rig.here.join("site/deep/page")),
+        |rig| fs::write(rig.here.join("site/deep/page"), ""),
+        |rig| fs::rename(rig.here.join("site"), rig.here.join("site.tmp")),
+        |rig| {
+            fs::rename(&rig.here, rig.here.with_file_name("away"))?;
+            fs::create_dir(&rig.here)
+        },
+    ];
+    for (number, deed) in deeds.into_iter().enumerate() {
+        let name = format!("meddled-{number}");
+        assert!(!is_untouched_after(&name, |rig, _| deed(rig).expect("done")), "{name}");
+    }
+}
+
+#[test]
+fn news_of_other_files_hide_nothing_and_a_comparison_mends_it() {
+    let meddle = |rig: &Rig| {
+        fs::remove_file(rig.here.join("site/deep/page")).expect("removed");
+        fs::write(rig.there.join("site/deep/more"), "text").expect("written");
+        let path = rig.here.join("site/deep/more").as_path().into();
+        rig.send(vec![ChangeEntry { path, ..ChangeEntry::default() }]);
+        until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
+    };
+    assert!(!is_untouched_after("hidden", |rig, _| meddle(rig)));
+    assert!(is_untouched_after("mended", |rig, receiver| {
+        meddle(rig);
+        receiver.compare_now();
+        until("it is compared", || rig.reports().iter().filter(|it| it.compared).count() == 2);
+        assert!(rig.here.join("site/deep/page").exists());
+    }));
+}

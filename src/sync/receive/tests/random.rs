@@ -1,0 +1,200 @@
+//! Whatever people do on both sides, both are the same in the end, and nothing is lost.
+use super::super::super::protocol::ChangeEntry;
+use super::rig::{Rig, snapshot, text, until};
+use proptest::prelude::*;
+use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, utimensat};
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicI64, Ordering};
+
+/// Few names, so that people are in each other's way.
+const NAMES: [&str; 8] = ["a", "b", "d", "d/a", "d/b", "d/e", "d/e/a", "d/e/b"];
+
+#[derive(Clone, Debug)]
+enum Deed {
+    Write(usize),
+    Remove(usize),
+    Make(usize),
+    Rename(usize, usize),
+    Link(usize),
+    Mode(usize),
+}
+
+fn deeds(most: usize) -> impl Strategy<Value = Vec<Deed>> {
+    let name = || 0..NAMES.len();
+    let deed = prop_oneof![
+        5 => name().prop_map(Deed::Write),
+        2 => name().prop_map(Deed::Remove),
+        1 => name().prop_map(Deed::Make),
+        3 => (name(), name()).prop_map(|(from, to)| Deed::Rename(from, to)),
+        1 => name().prop_map(Deed::Link),
+        1 => name().prop_map(Deed::Mode),
+    ];
+    prop::collection::vec(deed, 1..most)
+}
+
+/// Removes whatever is there.
+fn clear(path: &Path) {
+    let _ = fs::remove_file(path).or_else(|_| fs::remove_dir_all(path));
+}
+
+/// Makes room for a file. Returns the highest directory that is new.
+fn make_way(root: &Path, name: &str) -> Option<PathBuf> {
+    let parents: Vec<&Path> = Path::new(name).ancestors().skip(1).collect();
+    let mut first = None;
+    for parent in parents.iter().rev().filter(|parent| !parent.as_os_str().is_empty()) {
+        let path = root.join(parent);
+        if !fs::symlink_metadata(&path).is_ok_and(|meta| meta.is_dir()) {
+            clear(&path);
+            fs::create_dir(&path).expect("made");
+            first.get_or_insert_with(|| parent.to_path_buf());
+        }
+    }
+    first
+}
+
+/// Does it, and returns what has changed: names, whether with all below, and the old names.
+fn act(root: &Path, deed: &Deed, text: &str) -> Vec<(PathBuf, bool, Option<PathBuf>)> {
+    let name = match deed {
+        Deed::Write(name) | Deed::Remove(name) | Deed::Make(name) => NAMES[*name],
+        Deed::Link(name) | Deed::Mode(name) | Deed::Rename(_, name) => NAMES[*name],
+    };
+    let path = root.join(name);
+    let mut changed = Vec::new();
+    if let Deed::Remove(_) | Deed::Mode(_) = deed {
+        if matches!(deed, Deed::Remove(_)) {
+            clear(&path);
+        } else if fs::symlink_metadata(&path).is_ok_and(|meta| !meta.is_symlink()) {
+            let mode = std::os::unix::fs::PermissionsExt::from_mode(0o700);
+            fs::set_permissions(&path, mode).expect("set");
+        }
+        return vec![(name.into(), false, None)];
+    }
+    let from = match deed {
+        Deed::Rename(from, _) => Some(NAMES[*from]),
+        _ => None,
+    };
+    if let Some(from) = from {
+        let old = root.join(from);
+        let within = path.starts_with(&old) || old.starts_with(&path);
+        if within || fs::symlink_metadata(&old).is_err() {
+            return changed;
+        }
+    }
+    changed.extend(make_way(root, name).map(|first| (first, true, None)));
+    // Something above may have been in the way of it.
+    let from = from.filter(|from| fs::symlink_metadata(root.join(from)).is_ok());
+    clear(&path);
+    match (deed, from) {
+        (Deed::Rename(..), Some(from)) => {
+            fs::rename(root.join(from), &path).expect("renamed");
+            // As the owner tells it: what is in it may have changed on the way.
+            let is_dir = fs::symlink_metadata(&path).is_ok_and(|meta| meta.is_dir());
+            changed.push((name.into(), is_dir, Some(from.into())));
+        }
+        (Deed::Make(_), _) => fs::create_dir(&path).expect("made"),
+        (Deed::Link(_), _) => std::os::unix::fs::symlink(text, &path).expect("linked"),
+        _ => fs::write(&path, text).expect("written"),
+    }
+    if from.is_none() {
+        changed.push((name.into(), false, None));
+        stamp(&path);
+    }
+    changed
+}
+
+/// No two files are changed in the same nanosecond, as they would be by a clock that ticks 250
+/// times a second: a comparison takes those of the same size and time for the same.
+fn stamp(path: &Path) {
+    static NUMBER: AtomicI64 = AtomicI64::new(1);
+    let time = |tv_sec| Timespec { tv_sec, tv_nsec: NUMBER.fetch_add(1, Ordering::Relaxed) as _ };
+    let times = Timestamps { last_access: time(1), last_modification: time(1_700_000_000) };
+    utimensat(CWD, path, &times, AtFlags::SYMLINK_NOFOLLOW).expect("set");
+}
+
+/// All contents below a directory.
+fn contents(root: &Path) -> BTreeSet<String> {
+    snapshot(root).into_keys().filter_map(|name| text(&root.join(name))).collect()
+}
+
+/// The times of directories follow with the next comparison.
+fn without_times(root: &Path) -> Vec<(PathBuf, String)> {
+    let is_dir = |name: &Path| root.join(name).is_dir() && !root.join(name).is_symlink();
+    let all = snapshot(root).into_iter();
+    all.map(|(name, facts)| if is_dir(&name) { (name, String::new()) } else { (name, facts) })
+        .collect()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 12,
+        max_shrink_iters: 60,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn after_a_partition_nothing_is_lost(
+        before in deeds(12),
+        theirs in deeds(12),
+        mine in deeds(12),
+    ) {
+        let rig = Rig::new("parted");
+        // All texts are equally long.
+        fs::write(rig.there.join("anchor"), "0000").expect("written");
+        for (number, deed) in before.iter().enumerate() {
+            act(&rig.there, deed, &format!("b{number:03}"));
+        }
+        let follow = || {
+            let receiver = rig.receive();
+            until("all is compared", || rig.reports().iter().any(|report| report.compared));
+            receiver.stop();
+        };
+        follow();
+        prop_assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
+        prop_assert_eq!(rig.kept(), vec![]);
+        for (number, deed) in theirs.iter().enumerate() {
+            act(&rig.there, deed, &format!("t{number:03}"));
+        }
+        for (number, deed) in mine.iter().enumerate() {
+            act(&rig.here, deed, &format!("m{number:03}"));
+        }
+        let written: BTreeSet<String> =
+            contents(&rig.here).into_iter().filter(|text| text.starts_with('m')).collect();
+        follow();
+        prop_assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
+        let kept: BTreeSet<String> = rig.kept().into_iter().map(|(_, text)| text).collect();
+        prop_assert!(written.is_subset(&kept), "{:?} of {:?}", kept, written);
+        // Where nobody has written here, the owner has had it all.
+        prop_assert!(!mine.is_empty() || kept.is_empty(), "{:?}", kept);
+    }
+
+    #[test]
+    fn news_alone_keep_both_the_same(all in deeds(30), together in 1usize..6) {
+        let rig = Rig::new("followed");
+        fs::write(rig.there.join("anchor"), "0000").expect("written");
+        let receiver = rig.receive();
+        until("all is compared", || rig.reports().iter().any(|report| report.compared));
+        let mut number = 0;
+        for (turn, deeds) in all.chunks(together).enumerate() {
+            let mut entries = Vec::new();
+            for (index, deed) in deeds.iter().enumerate() {
+                for (name, tree, from) in act(&rig.there, deed, &format!("{turn:02}{index:02}")) {
+                    let full = |name: PathBuf| rig.here.join(name).as_path().into();
+                    let (path, from) = (full(name), from.map(full));
+                    entries.push(ChangeEntry { path, tree, from, ..ChangeEntry::default() });
+                }
+            }
+            if !entries.is_empty() {
+                rig.send(entries);
+                number += 1;
+            }
+        }
+        until("it has arrived", || rig.reports().iter().any(|it| it.done == number));
+        let troubles = receiver.troubles();
+        receiver.stop();
+        prop_assert_eq!(without_times(&rig.here), without_times(&rig.there), "{:?}", troubles);
+        prop_assert_eq!(rig.kept(), vec![]);
+    }
+}

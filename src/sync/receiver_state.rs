@@ -1,0 +1,472 @@
+//! How the files here stand against the owner's, and what is to be done next.
+use super::local_changes::LocalChanges;
+use super::protocol::{Amount, ChangeBatch, ENTRIES_MAX, ReceiverReport};
+use super::rsync::RsyncError;
+use latido_api::{SyncPeerReport, span};
+use latido_core::replica::Replica;
+use latido_core::time::Duration as Span;
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+/// The owner says something every 2 s. After so long it is not known any more how things are.
+const FRESH: Duration = Duration::from_secs(8);
+/// A connection that fails while a group moves is no trouble yet.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// After a failure everything is compared again, at first and at most after so long.
+const AGAIN: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
+/// If it was only about some files the others are not to wait for so long: no longer than this
+/// many times what the comparison takes, and a little more.
+const SHARE: (u32, Duration) = (20, Duration::from_secs(5));
+/// More waiting entries are given up for a comparison.
+const WAITING_MAX: usize = 16 * ENTRIES_MAX;
+/// What is changed by hand again and again is repaired after growing pauses between these.
+const REPAIRS: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(60));
+
+/// What is to be done next.
+#[derive(Debug)]
+pub(super) enum ReceiverTask {
+    /// Nothing, at most for so long.
+    Wait(Duration),
+    /// `true`: by content, and not only by size and time.
+    Compare(bool),
+    Take(ChangeBatch),
+    /// Undo what somebody has changed here.
+    Repair(LocalChanges),
+    /// Fetch the big files that were put off.
+    Big,
+}
+
+/// What is known of the files here.
+pub(super) struct ReceiverState {
+    owner: String,
+    began: Instant,
+    is_connected: bool,
+    /// Everything was compared once.
+    is_complete: bool,
+    /// The last news.
+    heard: Option<Instant>,
+    /// When the oldest change was made that is missing.
+    oldest: Option<Instant>,
+    files: u64,
+    bytes: u64,
+    /// There is nothing else than what the last news have told.
+    last: bool,
+    /// What this copy is once it has all that it was told, and what the owner has heard that it is.
+    reaches: Option<Replica>,
+    reported: Option<Replica>,
+    /// Counts the reasons without whose comparison it is not that; how many of them the one that is
+    /// under way makes up for, and how many are made up for.
+    needs: u64,
+    covers: u64,
+    covered: u64,
+    /// Big files that wait, and those that are being fetched.
+    put_off: Amount,
+    fetching: Amount,
+    /// What somebody has changed here, and so many of these files are being repaired.
+    meddled: Option<LocalChanges>,
+    repairing: u64,
+    /// Not before then, and the pause after that.
+    repair_at: Instant,
+    repair_pause: Duration,
+    /// What a comparison has still to fetch.
+    left: Amount,
+    waiting: VecDeque<ChangeBatch>,
+    entries: usize,
+    /// The last news that were taken, and the last ones that the owner knows to be here.
+    taken: u64,
+    arrived: u64,
+    /// Something was left out: only a comparison makes up for it.
+    owes: bool,
+    /// Nothing can be fetched before the next comparison.
+    blocked: bool,
+    compare_at: Instant,
+    by_content: bool,
+    pause: Duration,
+    /// When the last comparison began, and how long it took.
+    comparing: Instant,
+    compared: Duration,
+    /// Since when the owner is not reached, and why.
+    unreached: Option<(Instant, String)>,
+    trouble: Option<String>,
+    /// That was the end of the connection.
+    lost: bool,
+}
+
+impl ReceiverState {
+    pub(super) fn new(owner: &str) -> ReceiverState {
+        let now = Instant::now();
+        ReceiverState {
+            owner: owner.to_owned(),
+            began: now,
+            is_connected: false,
+            is_complete: false,
+            heard: None,
+            oldest: None,
+            files: 0,
+            bytes: 0,
+            last: false,
+            reaches: None,
+            reported: None,
+            needs: 1,
+            covers: 0,
+            covered: 0,
+            put_off: Amount::default(),
+            fetching: Amount::default(),
+            meddled: None,
+            repairing: 0,
+            repair_at: now,
+            repair_pause: REPAIRS.0,
+            left: Amount::default(),
+            waiting: VecDeque::new(),
+            entries: 0,
+            taken: 0,
+            arrived: 0,
+            owes: false,
+            blocked: false,
+            compare_at: now,
+            by_content: false,
+            pause: AGAIN.0,
+            comparing: now,
+            compared: Duration::ZERO,
+            unreached: None,
+            trouble: None,
+            lost: false,
+        }
+    }
+
+    /// The owner has welcomed this node. What it said before may be incomplete.
+    pub(super) fn connected(&mut self, now: Instant) {
+        self.is_connected = true;
+        self.unreached = None;
+        (self.taken, self.arrived) = (0, 0);
+        self.forget_waiting();
+        (self.owes, self.blocked) = (false, false);
+        (self.reaches, self.reported) = (None, None);
+        self.needs_comparison(now);
+    }
+
+    /// An owner without records promises nothing: this is what a comparison with it comes to.
+    pub(super) fn assume(&mut self, replica: Replica) {
+        self.reaches = Some(replica);
+    }
+
+    fn needs_comparison(&mut self, at: Instant) {
+        self.needs += 1;
+        self.compare_at = self.compare_at.min(at);
+    }
+
+    pub(super) fn disconnected(&mut self, why: String, now: Instant) {
+        self.is_connected = false;
+        let since = self.unreached.as_ref().map_or(now, |(since, _)| *since);
+        self.unreached = Some((since, why));
+    }
+
+    fn forget_waiting(&mut self) {
+        self.waiting.clear();
+        self.entries = 0;
+    }
+
+    /// The owner has said something.
+    pub(super) fn heard(&mut self, news: ChangeBatch, now: Instant) {
+        self.heard = Some(now);
+        let behind = Duration::from_millis(news.behind_ms);
+        self.oldest = (news.behind_ms > 0).then(|| now.checked_sub(behind).unwrap_or(self.began));
+        (self.last, self.reaches) = (news.last, news.reaches.or(self.reaches));
+        (self.files, self.bytes) = (news.files, news.bytes);
+        self.by_content |= news.by_content;
+        if news.whole || news.by_content {
+            self.needs_comparison(now);
+        }
+        if news.number == 0 {
+            return;
+        }
+        self.entries += news.entries.len();
+        self.waiting.push_back(news);
+        if self.entries > WAITING_MAX {
+            self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
+            self.forget_waiting();
+            self.owes = true;
+            self.needs_comparison(now);
+        }
+    }
+
+    /// Several news at once, if they are small.
+    pub(super) fn take(&mut self) -> Option<ChangeBatch> {
+        let mut all = self.waiting.pop_front()?;
+        while let Some(next) = self.waiting.front()
+            && all.entries.len() + next.entries.len() <= ENTRIES_MAX
+        {
+            let next = self.waiting.pop_front().unwrap_or_default();
+            all.entries.extend(next.entries);
+            (all.number, all.size) = (next.number, all.size.saturating_add(next.size));
+        }
+        self.entries = self.entries.saturating_sub(all.entries.len());
+        self.taken = all.number;
+        Some(all)
+    }
+
+    pub(super) fn next(&mut self, has_big: bool, now: Instant) -> ReceiverTask {
+        if !self.is_connected {
+            return ReceiverTask::Wait(FRESH);
+        }
+        if now >= self.compare_at {
+            return ReceiverTask::Compare(self.by_content);
+        }
+        if self.blocked {
+            // The comparison finds all that they say.
+            self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
+            self.forget_waiting();
+        }
+        if let Some(news) = self.take() {
+            return ReceiverTask::Take(news);
+        }
+        let repairs = self.meddled.is_some() && !self.blocked;
+        if let Some(meddled) = self.meddled.take_if(|_| repairs && now >= self.repair_at) {
+            let is_calm = now > self.repair_at + 4 * self.repair_pause;
+            self.repair_pause =
+                if is_calm { REPAIRS.0 } else { (self.repair_pause * 2).min(REPAIRS.1) };
+            (self.repair_at, self.repairing) =
+                (now + self.repair_pause, meddled.paths.len() as u64);
+            return ReceiverTask::Repair(meddled);
+        }
+        if has_big && !self.blocked {
+            return ReceiverTask::Big;
+        }
+        let until = if repairs { self.compare_at.min(self.repair_at) } else { self.compare_at };
+        ReceiverTask::Wait(until - now)
+    }
+
+    /// Somebody has changed files here.
+    pub(super) fn meddled(&mut self, mut meddled: LocalChanges, now: Instant) {
+        if meddled.more {
+            self.needs_comparison(now + self.compared.min(REPAIRS.1));
+        }
+        if let Some(before) = self.meddled.take() {
+            meddled.more |= before.more;
+            meddled.paths.extend(before.paths.into_iter().take(ENTRIES_MAX));
+        }
+        // A comparison repairs all of it.
+        self.repairing += u64::from(meddled.more && self.repairing == 0);
+        self.meddled = Some(meddled).filter(|meddled| !meddled.more);
+    }
+
+    /// Whether something that was changed by hand is not repaired yet.
+    pub(super) fn is_meddled(&self) -> bool {
+        self.meddled.is_some() || self.repairing > 0
+    }
+
+    /// That is repaired.
+    pub(super) fn repaired(&mut self) -> ReceiverReport {
+        if self.covered == self.needs {
+            self.repairing = 0;
+        }
+        self.arrived()
+    }
+
+    /// So many big files wait.
+    pub(super) fn put_off(&mut self, amount: Amount) {
+        self.put_off = amount;
+    }
+
+    /// They are being fetched. What this copy is when they are here.
+    pub(super) fn fetches_big(&mut self) -> Option<Replica> {
+        self.fetching = std::mem::take(&mut self.put_off);
+        self.reaches.filter(|_| self.waiting.is_empty())
+    }
+
+    /// They are here.
+    pub(super) fn has_big(&mut self) -> ReceiverReport {
+        self.fetching = Amount::default();
+        self.arrived()
+    }
+
+    /// What is missing here although the owner has heard that its news have arrived.
+    pub(super) fn deferred(&self) -> Amount {
+        let by_hand = self.meddled.as_ref().map_or(0, |meddled| meddled.paths.len() as u64);
+        let mut amount = Amount { files: by_hand + self.repairing, bytes: 0 };
+        amount.add(self.put_off);
+        amount.add(self.fetching);
+        amount
+    }
+
+    /// What this copy is now, if it has all that it was told; else `earlier`, unless something has
+    /// failed or was changed by hand since.
+    pub(super) fn reached(&self, earlier: Option<Replica>) -> Option<Replica> {
+        let sound = self.covered == self.needs && !self.owes && self.trouble.is_none();
+        let has_all = self.waiting.is_empty() && self.deferred().files == 0;
+        self.reaches.filter(|_| has_all).or(earlier).filter(|_| sound && !self.is_meddled())
+    }
+
+    /// Whether the owner has yet to hear that this copy is that.
+    pub(super) fn is_unreported(&mut self, reached: Replica) -> bool {
+        self.reported.replace(reached) != Some(reached)
+    }
+
+    /// What the owner knows already.
+    pub(super) fn arrived(&self) -> ReceiverReport {
+        ReceiverReport { done: self.arrived, ..ReceiverReport::default() }
+    }
+
+    /// What has failed is tried again at once.
+    pub(super) fn retry(&mut self, now: Instant) {
+        (self.compare_at, self.pause) = (now, AGAIN.0);
+    }
+
+    /// Somebody wants to be sure.
+    pub(super) fn compare_now(&mut self, now: Instant) {
+        (self.compare_at, self.by_content) = (now, true);
+    }
+
+    /// A comparison begins. What fails from now on counts again.
+    pub(super) fn comparing(&mut self, now: Instant) {
+        (self.comparing, self.covers) = (now, self.needs);
+        (self.put_off, self.fetching) = (Amount::default(), Amount::default());
+        (self.owes, self.blocked) = (false, false);
+        // Unless somebody wants another one meanwhile.
+        self.compare_at = now + Duration::from_secs(366 * 86_400);
+    }
+
+    /// The comparison has come so far that this is left to fetch.
+    pub(super) fn progressed(&mut self, left: Amount) -> ReceiverReport {
+        self.left = left;
+        // Files come again, perhaps for hours: nobody is to look for a broken cable meanwhile.
+        let mended = self.trouble.take_if(|_| self.lost && !self.owes);
+        ReceiverReport { left, trouble: mended.map(|_| String::new()), ..ReceiverReport::default() }
+    }
+
+    /// The comparison has ended, well or not.
+    pub(super) fn has_compared(&mut self, now: Instant) {
+        self.compared = now - self.comparing;
+    }
+
+    /// News of this number are here.
+    pub(super) fn took(&mut self, number: u64) -> ReceiverReport {
+        if !self.owes && self.trouble.is_none() {
+            self.arrived = number;
+            if self.last && self.waiting.is_empty() && self.deferred().files == 0 {
+                // Who owns the group next counts by this: the owner may not come to say it.
+                (self.oldest, self.files, self.bytes) = (None, 0, 0);
+            }
+        }
+        ReceiverReport { done: self.arrived, ..ReceiverReport::default() }
+    }
+
+    /// Everything is here as it was at the owner's when the comparison began.
+    pub(super) fn compared(&mut self, now: Instant, full: Duration) -> ReceiverReport {
+        self.left = Amount::default();
+        if self.owes {
+            // News that came meanwhile have failed.
+            self.compare_at = self.compare_at.min(now + self.pause);
+            return ReceiverReport { done: self.arrived, ..ReceiverReport::default() };
+        }
+        self.compare_at = self.compare_at.min(now + full);
+        (self.is_complete, self.covered) = (true, self.covers);
+        if self.covered == self.needs {
+            (self.repairing, self.by_content) = (0, false);
+        }
+        self.pause = AGAIN.0;
+        self.trouble = None;
+        self.arrived = self.taken;
+        let trouble = Some(String::new());
+        ReceiverReport { done: self.arrived, compared: true, trouble, ..ReceiverReport::default() }
+    }
+
+    /// Something is missing now that nobody will send again.
+    pub(super) fn failed(&mut self, fault: &RsyncError, now: Instant) -> ReceiverReport {
+        let (text, blocked) = match fault {
+            RsyncError::Halted => return ReceiverReport::default(),
+            RsyncError::All(text) | RsyncError::Lost(text) => (text, true),
+            RsyncError::Some(text) => (text, false),
+        };
+        (self.owes, self.needs) = (true, self.needs + 1);
+        self.blocked |= blocked;
+        if !blocked {
+            self.pause = self.pause.min(self.compared * SHARE.0 + SHARE.1);
+        }
+        self.compare_at = self.compare_at.min(now + self.pause);
+        self.pause = (self.pause * 2).min(AGAIN.1);
+        self.trouble = Some(text.clone());
+        self.lost = matches!(fault, RsyncError::Lost(_));
+        ReceiverReport {
+            done: self.arrived,
+            trouble: Some(text.clone()),
+            ..ReceiverReport::default()
+        }
+    }
+
+    /// How old the files here are.
+    fn age(&self, now: Instant) -> Duration {
+        let since = match (self.is_complete, self.heard) {
+            (false, _) | (_, None) => self.began,
+            (true, Some(heard)) => {
+                let is_fresh = self.is_connected && now - heard < FRESH;
+                match self.oldest {
+                    Some(oldest) => oldest,
+                    None if is_fresh => now,
+                    None => heard,
+                }
+            }
+        };
+        now.saturating_duration_since(since)
+    }
+
+    pub(super) fn report(&self, now: Instant) -> SyncPeerReport {
+        SyncPeerReport {
+            node: self.owner.clone(),
+            connected: self.is_connected,
+            complete: self.is_complete,
+            lag_s: self.age(now).as_secs(),
+            files: self.files.max(self.left.files).max(self.deferred().files),
+            bytes: self.bytes.max(self.left.bytes).max(self.deferred().bytes),
+        }
+    }
+
+    pub(super) fn troubles(&self, now: Instant) -> Vec<String> {
+        let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= PATIENCE);
+        let owner = &self.owner;
+        let unreached = unreached.map(|(_, why)| format!("no files come from {owner}: {why}"));
+        // Without a connection that says why, or will soon.
+        let trouble = self.trouble.clone().filter(|_| self.is_connected || !self.lost);
+        unreached.into_iter().chain(trouble).collect()
+    }
+
+    pub(super) fn behind(&self, now: Instant, lag: Duration) -> Option<String> {
+        let age = self.age(now);
+        if self.is_complete && age < lag {
+            return None;
+        }
+        let age = span(Span::from_millis(age.as_secs().max(1) * 1000));
+        let owner = &self.owner;
+        let report = self.report(now);
+        let text = match self.is_complete {
+            true => format!("its files are {age} older than those of {owner}"),
+            false => format!("for {age} its files have not been compared with those of {owner}"),
+        };
+        Some(match report.files {
+            0 => text,
+            files => format!("{text}: {files} files ({} MiB) are missing", report.bytes >> 20),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_broken_connection_is_no_trouble_once_files_come_again_but_a_full_disk_is() {
+        let now = Instant::now();
+        for (fault, stays) in
+            [(RsyncError::Lost("broke".into()), 0), (RsyncError::All("full".into()), 1)]
+        {
+            let mut standing = ReceiverState::new("pi");
+            standing.connected(now);
+            standing.failed(&fault, now);
+            standing.comparing(now);
+            assert_eq!(standing.troubles(now).len(), 1);
+            let told = standing.progressed(Amount { files: 9, bytes: 9 });
+            assert_eq!(standing.troubles(now).len(), stays);
+            assert_eq!(told.trouble.is_none(), stays == 1, "the owner shows the same");
+        }
+    }
+}

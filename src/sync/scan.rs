@@ -1,0 +1,73 @@
+//! What a look at the owner's files has found, on the disk: a million files take no memory.
+use super::rsync::{RsyncItem, item};
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, BufRead, BufReader, BufWriter, Seek, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
+/// A list of differences that is being written.
+pub(super) struct DiffListWriter {
+    file: BufWriter<File>,
+    /// What differs, and how many bytes of it are to be fetched.
+    pub(super) files: u64,
+    pub(super) bytes: u64,
+    failed: Option<io::Error>,
+}
+
+/// The same, while it is read.
+pub(super) struct DiffListReader {
+    file: BufReader<File>,
+    pub(super) files: u64,
+    pub(super) bytes: u64,
+}
+
+impl DiffListWriter {
+    /// In this directory, without a name: it goes with this program.
+    pub(super) fn new(place: &Path) -> io::Result<DiffListWriter> {
+        fs::create_dir_all(place)?;
+        let path = place.join(format!("survey-{:?}", std::thread::current().id()));
+        let mut options = OpenOptions::new();
+        let file = options.read(true).write(true).create(true).truncate(true).mode(0o600);
+        let file = BufWriter::new(file.open(&path)?);
+        fs::remove_file(&path)?;
+        Ok(DiffListWriter { file, files: 0, bytes: 0, failed: None })
+    }
+
+    /// Adds a line of rsync, which has no line feed in it.
+    pub(super) fn add(&mut self, line: &[u8], bytes: u64) {
+        self.files += 1;
+        self.bytes += bytes;
+        let done = self.file.write_all(line).and_then(|()| self.file.write_all(b"\n"));
+        self.failed = self.failed.take().or(done.err());
+    }
+
+    /// From its beginning.
+    ///
+    /// # Errors
+    /// Not everything could be written.
+    pub(super) fn read(self) -> io::Result<DiffListReader> {
+        if let Some(error) = self.failed {
+            return Err(error);
+        }
+        let mut file = self.file.into_inner().map_err(io::IntoInnerError::into_error)?;
+        file.rewind()?;
+        let (files, bytes) = (self.files, self.bytes);
+        Ok(DiffListReader { file: BufReader::new(file), files, bytes })
+    }
+}
+
+impl DiffListReader {
+    /// The next ones, at most so many; none: that was all.
+    pub(super) fn next(&mut self, most: usize) -> io::Result<Vec<RsyncItem>> {
+        let mut items = Vec::new();
+        let mut line = Vec::new();
+        while items.len() < most {
+            line.clear();
+            if self.file.read_until(b'\n', &mut line)? == 0 {
+                break;
+            }
+            items.extend(item(line.strip_suffix(b"\n").unwrap_or(&line)));
+        }
+        Ok(items)
+    }
+}

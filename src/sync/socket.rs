@@ -1,0 +1,141 @@
+//! The companion's own socket in the runtime directory: there the engine's workers say that a group
+//! starts or was stopped, the other nodes' receivers come in by way of ssh, and people ask.
+use super::groups::SyncGroups;
+use super::protocol::{Hello, LINE_MAX, Welcome, WirePath};
+use super::requests::QueryReply;
+use latido_platform::thread;
+use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+/// Connections at once; more are refused.
+const CLIENTS: usize = 64;
+const STACK: usize = 256 << 10;
+/// Who says nothing for so long after connecting is dropped.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// Opens it, and serves it on threads of its own.
+///
+/// # Errors
+/// The socket cannot be made.
+pub(super) fn open(path: &Path, groups: Arc<SyncGroups>) -> io::Result<()> {
+    // The companion before this one is dead: the engine starts one at a time.
+    let _ = std::fs::remove_file(path);
+    let listener = UnixListener::bind(path)?;
+    std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o600))?;
+    let clients = Arc::new(AtomicUsize::new(0));
+    thread::start("door", STACK, move || {
+        for stream in listener.incoming() {
+            let Ok(stream) = stream else {
+                // Out of descriptors, most likely: not a hundred times a millisecond.
+                std::thread::sleep(Duration::from_millis(100));
+                continue;
+            };
+            if clients.fetch_add(1, Ordering::AcqRel) >= CLIENTS {
+                clients.fetch_sub(1, Ordering::AcqRel);
+                continue;
+            }
+            let (groups, guests) = (groups.clone(), clients.clone());
+            let served = thread::start("guest", STACK, move || {
+                // Whoever has gone hears no answer.
+                let _ = serve(stream, &groups);
+                guests.fetch_sub(1, Ordering::AcqRel);
+            });
+            if served.is_err() {
+                clients.fetch_sub(1, Ordering::AcqRel);
+            }
+        }
+    })?;
+    Ok(())
+}
+
+/// One line, and not a byte more: what follows may be for somebody else.
+fn line(stream: &mut UnixStream, longest: u64) -> io::Result<String> {
+    let (mut line, mut byte) = (Vec::new(), [0]);
+    while stream.read(&mut byte)? == 1 && byte[0] != b'\n' {
+        line.push(byte[0]);
+        if line.len() as u64 > longest {
+            return Err(io::ErrorKind::InvalidData.into());
+        }
+    }
+    String::from_utf8(line).map_err(|_| io::ErrorKind::InvalidData.into())
+}
+
+fn serve(mut stream: UnixStream, groups: &Arc<SyncGroups>) -> io::Result<()> {
+    stream.set_read_timeout(Some(PATIENCE))?;
+    let asked = line(&mut stream, LINE_MAX)?;
+    let (word, rest) = asked.split_once(' ').unwrap_or((&asked, ""));
+    let answer = match word {
+        "begins" => {
+            let (_, group) = limit(rest);
+            groups.begins(group)
+        }
+        "ended" => {
+            let (limit, group) = limit(rest);
+            // Whoever has given up has hung up.
+            let gone = || {
+                let mut byte = [0];
+                let waiting = rustix::net::RecvFlags::PEEK | rustix::net::RecvFlags::DONTWAIT;
+                matches!(rustix::net::recv(&stream, &mut byte, waiting), Ok((0, _)))
+            };
+            groups.ended(group, limit, &gone).err().unwrap_or_default()
+        }
+        "copy" => {
+            let (node, group) = rest.split_once(' ').unwrap_or_default();
+            groups.copy_first(group, node).err().unwrap_or_default()
+        }
+        "ask" => return answer(stream, rest, groups),
+        "session" => return session(stream, rest, groups),
+        "may" => {
+            let (node, path) = rest.split_once(' ').unwrap_or_default();
+            let path: WirePath = serde_json::from_str(&format!("\"{path}\""))?;
+            groups.may_read(node, &path.0).err().unwrap_or_else(|| "yes".to_owned())
+        }
+        "now" => groups.compare_now(rest),
+        _ => format!("there is no command {word}"),
+    };
+    writeln!(stream, "{}", answer.replace('\n', " "))
+}
+
+/// A question of `latido sync`, on this node or on another one.
+fn answer(stream: UnixStream, node: &str, groups: &SyncGroups) -> io::Result<()> {
+    let mut line = Vec::new();
+    BufReader::new(&stream).take(LINE_MAX).read_until(b'\n', &mut line)?;
+    let mut output = BufWriter::new(&stream);
+    // What was begun is finished, even if nobody listens any more.
+    let mut say = |answer: QueryReply| {
+        let _ = serde_json::to_writer(&mut output, &answer).map(|()| output.write_all(b"\n"));
+    };
+    let done = serde_json::from_slice(&line)
+        .map_err(|error| format!("this release does not know that question: {error}"))
+        .and_then(|question| groups.answer(node, &question, &mut say));
+    say(done.map_or_else(QueryReply::Failed, |()| QueryReply::Done));
+    output.flush()
+}
+
+/// `MILLISECONDS GROUP`.
+fn limit(text: &str) -> (Duration, &str) {
+    let (limit, group) = text.split_once(' ').unwrap_or(("0", text));
+    (Duration::from_millis(limit.parse().unwrap_or(0)), group)
+}
+
+/// The receiver of another node, which ssh has let in.
+fn session(mut stream: UnixStream, node: &str, groups: &Arc<SyncGroups>) -> io::Result<()> {
+    let hello = line(&mut stream, LINE_MAX)?;
+    let hello: Hello = serde_json::from_str(&hello)?;
+    let refused = match groups.outbox(&hello, node) {
+        Ok((outbox, term)) => {
+            stream.set_read_timeout(None)?;
+            outbox.attend(hello, term, stream);
+            return Ok(());
+        }
+        Err(why) => Some(why),
+    };
+    let mut welcome = serde_json::to_vec(&Welcome { refused, ..Welcome::default() })?;
+    welcome.push(b'\n');
+    stream.write_all(&welcome)
+}

@@ -1,0 +1,253 @@
+//! Runs a program and reads what it says, line by line, until it ends or nobody wants it any more.
+use super::protocol::LINE_MAX;
+use latido_platform::process::{ChildExit, Launch, Wake, spawn_as, spawn_connected, wait_readable};
+use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::io;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+/// Between two looks at the time.
+const TICK: Duration = Duration::from_millis(500);
+/// So long after its end a program's own children may take to end, too.
+const GONE: Duration = Duration::from_millis(300);
+
+/// Ends all that waits for it, once and for all.
+pub(super) struct Halt {
+    wake: Wake,
+    said: AtomicBool,
+}
+
+impl Halt {
+    pub(super) fn new() -> io::Result<Halt> {
+        Ok(Halt { wake: Wake::new()?, said: AtomicBool::new(false) })
+    }
+
+    pub(super) fn say(&self) {
+        self.said.store(true, Ordering::Release);
+        self.wake.set();
+    }
+
+    pub(super) fn is_said(&self) -> bool {
+        self.said.load(Ordering::Acquire)
+    }
+
+    /// Waits for it, for `other`, or until the time is over.
+    pub(super) fn wait(&self, other: Option<BorrowedFd<'_>>, limit: Duration) {
+        wait_readable(&[Some(self.wake.as_fd()), other], Some(limit));
+    }
+}
+
+/// A line without its end.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum OutputLine<'a> {
+    /// On standard output.
+    Said(&'a [u8]),
+    /// On standard error.
+    Complained(&'a [u8]),
+}
+
+/// Why there are no more lines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum OutputEnd {
+    Exited(i32),
+    Signalled(i32),
+    /// Nobody wants it any more.
+    Halted,
+    /// It has said nothing for too long, or a line without end.
+    Stuck,
+}
+
+/// Runs a program; `false` ends it. Where this returns, nothing of it lives on.
+///
+/// # Errors
+/// It cannot be started.
+pub(super) fn read_lines(
+    command: Command,
+    input: Option<OwnedFd>,
+    halt: &Halt,
+    silence: Duration,
+    on_line: &mut dyn FnMut(OutputLine<'_>) -> bool,
+) -> io::Result<OutputEnd> {
+    let (errors, end) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
+    rustix::fs::fcntl_setfl(&errors, rustix::fs::OFlags::NONBLOCK)?;
+    let launch = Launch { errors: Some(end.as_fd()), ..Launch::default() };
+    let (mut child, output) = match input {
+        Some(input) => spawn_connected(command, input, &launch)?,
+        None => spawn_as(command, &launch)?,
+    };
+    drop(end);
+    let (mut output, mut errors) = (Pipe::new(output), Pipe::new(errors));
+    let mut heard = Instant::now();
+    let ended = loop {
+        // In this order: what it said before its end is in the pipes when the end is seen.
+        let end = child.ended();
+        let said = output.read(halt, &mut |line| on_line(OutputLine::Said(line)));
+        let complained = errors.read(halt, &mut |line| on_line(OutputLine::Complained(line)));
+        if halt.is_said() || said == PipeRead::Enough || complained == PipeRead::Enough {
+            break OutputEnd::Halted;
+        }
+        match end {
+            Some(ChildExit::Exited(code)) => break OutputEnd::Exited(code),
+            Some(ChildExit::Signalled(signal)) => break OutputEnd::Signalled(signal),
+            None => {}
+        }
+        if said == PipeRead::Some || complained == PipeRead::Some {
+            heard = Instant::now();
+        }
+        if heard.elapsed() >= silence
+            || said == PipeRead::Endless
+            || complained == PipeRead::Endless
+        {
+            break OutputEnd::Stuck;
+        }
+        let fds = [Some(halt.wake.as_fd()), child.fd(), output.fd(), errors.fd()];
+        wait_readable(&fds, Some(TICK.min(silence)));
+    };
+    if ended != OutputEnd::Exited(0) {
+        child.kill(Duration::ZERO);
+        // Whoever still writes for it holds these open.
+        let end = Instant::now() + GONE;
+        while (output.fd().is_some() || errors.fd().is_some()) && Instant::now() < end {
+            output.skip();
+            errors.skip();
+            wait_readable(&[output.fd(), errors.fd()], Some(Duration::from_millis(10)));
+        }
+    }
+    Ok(ended)
+}
+
+/// What came of a look into a pipe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum PipeRead {
+    Nothing,
+    Some,
+    Enough,
+    Endless,
+}
+
+struct Pipe {
+    /// `None`: nobody can write into it any more.
+    end: Option<OwnedFd>,
+    begun: Vec<u8>,
+}
+
+impl Pipe {
+    fn new(end: OwnedFd) -> Pipe {
+        Pipe { end: Some(end), begun: Vec::new() }
+    }
+
+    fn fd(&self) -> Option<BorrowedFd<'_>> {
+        self.end.as_ref().map(AsFd::as_fd)
+    }
+
+    /// Reads what is there.
+    fn read(&mut self, halt: &Halt, on_line: &mut dyn FnMut(&[u8]) -> bool) -> PipeRead {
+        let mut read = PipeRead::Nothing;
+        let mut part = vec![0; 1 << 16];
+        while !halt.is_said()
+            && let Some(end) = &self.end
+        {
+            let count = match rustix::io::read(end, &mut part) {
+                Ok(0) => {
+                    self.end = None;
+                    // A last line without its end.
+                    let last = std::mem::take(&mut self.begun);
+                    return if last.is_empty() || on_line(&last) { read } else { PipeRead::Enough };
+                }
+                Ok(count) => count,
+                Err(rustix::io::Errno::INTR) => continue,
+                Err(_) => break,
+            };
+            read = PipeRead::Some;
+            let mut lines = part[..count].split(|byte| *byte == b'\n');
+            let last = lines.next_back().unwrap_or_default();
+            for line in lines {
+                let whole = if self.begun.is_empty() {
+                    on_line(line)
+                } else {
+                    self.begun.extend_from_slice(line);
+                    on_line(&std::mem::take(&mut self.begun))
+                };
+                if !whole {
+                    return PipeRead::Enough;
+                }
+            }
+            self.begun.extend_from_slice(last);
+            if self.begun.len() as u64 > LINE_MAX {
+                return PipeRead::Endless;
+            }
+        }
+        read
+    }
+
+    fn skip(&mut self) {
+        let mut part = [0; 4096];
+        while let Some(end) = &self.end {
+            match rustix::io::read(end, &mut part) {
+                Ok(0) => self.end = None,
+                Ok(_) => {}
+                Err(_) => break,
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn run(script: &str, halt: &Halt, silence: Duration) -> (OutputEnd, Vec<String>) {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", script]);
+        let mut lines = Vec::new();
+        let mut on_line = |line: OutputLine<'_>| {
+            let (mark, bytes) = match line {
+                OutputLine::Said(bytes) => ("1:", bytes),
+                OutputLine::Complained(bytes) => ("2:", bytes),
+            };
+            lines.push(format!("{mark}{}", String::from_utf8_lossy(bytes)));
+            !bytes.ends_with(b"enough")
+        };
+        let ended = read_lines(command, None, halt, silence, &mut on_line).expect("a shell");
+        lines.sort();
+        (ended, lines)
+    }
+
+    #[test]
+    fn lines_come_whole_and_apart_from_complaints() {
+        let halt = Halt::new().expect("an eventfd");
+        let long = Duration::from_secs(60);
+        let (ended, lines) =
+            run("printf 'a\\nb'; echo c; echo d >&2; printf e; exit 3", &halt, long);
+        assert_eq!(
+            (ended, lines),
+            (OutputEnd::Exited(3), vec!["1:a".into(), "1:bc".into(), "1:e".into(), "2:d".into()])
+        );
+        assert_eq!(run("kill -9 $$", &halt, long).0, OutputEnd::Signalled(9));
+        assert_eq!(run("echo enough; sleep 60", &halt, long).0, OutputEnd::Halted);
+        assert_eq!(run("sleep 60", &halt, Duration::from_millis(50)).0, OutputEnd::Stuck);
+        assert_eq!(
+            run("exec tr '\\0' x </dev/zero", &halt, long).0,
+            OutputEnd::Stuck,
+            "without end"
+        );
+    }
+
+    #[test]
+    fn a_halt_ends_it_with_all_that_it_has_started() {
+        let halt = std::sync::Arc::new(Halt::new().expect("an eventfd"));
+        let other = std::sync::Arc::clone(&halt);
+        let ender = std::thread::spawn(move || {
+            std::thread::sleep(Duration::from_millis(100));
+            other.say();
+        });
+        let start = Instant::now();
+        let (ended, lines) = run("sleep 61 & echo $!; wait", &halt, Duration::from_secs(60));
+        assert!(ended == OutputEnd::Halted && start.elapsed() < Duration::from_secs(5));
+        let child = lines[0].trim_start_matches("1:");
+        let state = std::fs::read_to_string(format!("/proc/{child}/stat")).unwrap_or_default();
+        assert!(state.is_empty() || state.contains(") Z "), "{state}");
+        ender.join().expect("no panic");
+    }
+}

@@ -1,0 +1,97 @@
+//! What people want to know at night: which way is used, since when, and why not the best one.
+use super::scheduler::{UplinkLoop, UplinkSlot};
+use latido_api::{UplinkReport, UplinkState, UplinksReport};
+use latido_config::format_duration;
+use std::net::Ipv4Addr;
+use std::time::{Duration, Instant};
+
+impl UplinkSlot {
+    pub(super) fn state_word(&self) -> &'static str {
+        match self.standing.state {
+            UplinkState::Up => "up",
+            UplinkState::Down => "down",
+            UplinkState::Unknown => "not known yet",
+        }
+    }
+
+    /// Its name, and what speaks against it.
+    fn against(&self) -> String {
+        format!("{}: {}", self.uplink.name, self.why)
+    }
+}
+
+impl UplinkLoop {
+    /// Whether no way leads out.
+    pub(super) fn is_lost(&self) -> bool {
+        self.lines.iter().all(|line| line.standing.state == UplinkState::Down)
+    }
+
+    /// All that speaks against all of them.
+    fn lost(&self) -> String {
+        self.lines.iter().map(UplinkSlot::against).collect::<Vec<_>>().join("; ")
+    }
+
+    /// What a change comes to, for the history; `None`: it is none. `before`: the way that was
+    /// used; `lost`: there was none that works.
+    pub(super) fn story(&self, before: Option<usize>, lost: bool) -> Option<String> {
+        if self.none {
+            return (!lost).then(|| format!("no way out: {}", self.lost()));
+        }
+        let used = self.used?;
+        let name = &self.lines[used].uplink.name;
+        if before == Some(used) {
+            return lost.then(|| format!("out by {name} again"));
+        }
+        let best = self.order().first().copied()?;
+        if self.by_hand == Some(used) {
+            return Some(format!("out by {name} now: somebody wants it"));
+        }
+        if best == used {
+            // The first choice after the start is no change.
+            return before.map(|_| format!("back to {name}"));
+        }
+        Some(format!("out by {name} now: {}", self.lines[best].against()))
+    }
+
+    /// How everything is.
+    pub(super) fn report(&self) -> UplinksReport {
+        let way = |(number, line): (usize, &UplinkSlot)| UplinkReport {
+            name: line.uplink.name.clone(),
+            interface: line.uplink.interface.clone(),
+            gateway: line.place.as_ref().and_then(|place| Some(place.gateway?.to_string())),
+            state: line.standing.state.into(),
+            used: self.used == Some(number) && !self.none,
+            why: line.why.clone(),
+            since_s: line.standing.since.elapsed().as_secs(),
+        };
+        UplinksReport {
+            ways: self.lines.iter().enumerate().map(way).collect(),
+            by_hand: self.by_hand.is_some(),
+            wanted: self.by_hand.map(|way| self.lines[way].uplink.name.clone()),
+            used_s: self.used_since.elapsed().as_secs(),
+            not_best: self.not_best(),
+            none: self.none.then(|| self.lost()),
+            name_server: self.name_server(),
+            troubles: self.troubles(),
+        }
+    }
+
+    /// Whom this machine can ask for names while one of its ways is down.
+    fn name_server(&self) -> Option<Ipv4Addr> {
+        let used = &self.lines[self.used?];
+        let any_down = self.lines.iter().any(|line| line.standing.state == UplinkState::Down);
+        used.liked.filter(|who| any_down && used.uplink.dns.contains(who))
+    }
+
+    /// Why the best way is not used, and when it will be.
+    fn not_best(&self) -> Option<String> {
+        let best = self.order().first().copied().filter(|best| Some(*best) != self.used)?;
+        let line = &self.lines[best];
+        let name = &line.uplink.name;
+        let Some(left) = line.standing.returns_in(Instant::now()) else {
+            return Some(line.against());
+        };
+        let whole = Duration::from_secs(left.as_secs() + 1);
+        Some(format!("{name} works again: used in {} if it goes on to", format_duration(whole)))
+    }
+}

@@ -1,0 +1,138 @@
+//! Cloudflare's API, version 4: <https://developers.cloudflare.com/api/resources/dns/>
+use super::super::http::{HttpCall, HttpReply, host};
+use super::provider::{DdnsError, ask, line};
+use latido_config::Ddns;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::net::IpAddr;
+
+/// How long others may remember the address, in seconds: the shortest time that is permitted.
+const TTL: u32 = 60;
+
+/// What each answer has.
+#[derive(Deserialize)]
+struct ApiResponse {
+    success: bool,
+    #[serde(default)]
+    errors: Vec<ApiError>,
+    #[serde(default)]
+    result: Value,
+}
+
+#[derive(Deserialize)]
+struct ApiError {
+    #[serde(default)]
+    code: u32,
+    #[serde(default)]
+    message: String,
+}
+
+/// A zone, or a record.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ApiObject {
+    id: String,
+    content: String,
+}
+
+/// Gives a name these addresses.
+///
+/// # Errors
+/// Why not, and what to do.
+pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
+    let zone = zone(ddns, name).await?;
+    for address in addresses {
+        let kind = if address.is_ipv6() { "AAAA" } else { "A" };
+        let records = format!("/zones/{zone}/dns_records");
+        let asked = format!("{records}?type={kind}&name={name}");
+        let known: Vec<ApiObject> = things(ddns, &asked).await?;
+        let content = address.to_string();
+        match &known[..] {
+            [] => {
+                let record = json!({
+                    "type": kind, "name": name, "content": content, "ttl": TTL, "proxied": false,
+                });
+                say(ddns, "POST", &records, Some(record)).await?;
+            }
+            [only] if only.content == content => {}
+            [only] => {
+                let change = json!({ "content": content });
+                say(ddns, "PATCH", &format!("{records}/{}", id(&only.id)?), Some(change)).await?;
+            }
+            _ => {
+                let why = format!("it has several {kind} records at Cloudflare");
+                return Err(DdnsError::Refused(format!("{why}; leave one")));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The zone that a name belongs to: the longest one that there is.
+async fn zone(ddns: &Ddns, name: &str) -> Result<String, DdnsError> {
+    let mut rest = name.strip_prefix("*.").unwrap_or(name);
+    while rest.contains('.') {
+        if let Some(zone) = things(ddns, &format!("/zones?name={rest}")).await?.first() {
+            return id(&zone.id).map(str::to_owned);
+        }
+        rest = rest.split_once('.').map_or("", |(_, rest)| rest);
+    }
+    let why = "the token opens no zone at Cloudflare that has it";
+    Err(DdnsError::Refused(format!(
+        "{why}; make one with the rights Zone:Read and DNS:Edit for it"
+    )))
+}
+
+/// It becomes a part of an address.
+fn id(id: &str) -> Result<&str, DdnsError> {
+    let plain = !id.is_empty() && id.len() <= 64 && id.chars().all(|c| c.is_ascii_alphanumeric());
+    plain.then_some(id).ok_or_else(|| DdnsError::after(10, "Cloudflare's answer cannot be read"))
+}
+
+async fn things(ddns: &Ddns, path: &str) -> Result<Vec<ApiObject>, DdnsError> {
+    let result = say(ddns, "GET", path, None).await?;
+    serde_json::from_value(result).map_err(|error| {
+        DdnsError::after(10, format!("Cloudflare's answer cannot be read: {error}"))
+    })
+}
+
+async fn say(
+    ddns: &Ddns,
+    method: &'static str,
+    path: &str,
+    body: Option<Value>,
+) -> Result<Value, DdnsError> {
+    let head = vec![
+        ("Authorization".to_owned(), format!("Bearer {}", ddns.login.password)),
+        ("Content-Type".to_owned(), "application/json".to_owned()),
+    ];
+    let body = body.map(|body| body.to_string());
+    let url = format!("{}{path}", ddns.server.trim_end_matches('/'));
+    let call = HttpCall { url, head, body, method: Some(method), ..HttpCall::default() };
+    judge(ddns, &ask(ddns, call).await?)
+}
+
+fn judge(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
+    let server = host(&ddns.server);
+    let Ok(said) = serde_json::from_str::<ApiResponse>(&answer.text) else {
+        let why = format!("{server} answers {} and nothing that can be read", answer.said);
+        return Err(DdnsError::after(10, format!("{why}; look at `server`")));
+    };
+    if said.success {
+        return Ok(said.result);
+    }
+    let faults: Vec<String> = said
+        .errors
+        .iter()
+        .map(|fault| format!("{} ({})", line(&fault.message), fault.code))
+        .collect();
+    let why = format!("{server} refuses: {}", faults.join(", "));
+    let file = ddns.login.password_file.display();
+    let cure = match answer.status {
+        400 | 401 | 403 => {
+            format!("put a token with the rights Zone:Read and DNS:Edit into {file}")
+        }
+        _ => "look at the record on Cloudflare's pages".to_owned(),
+    };
+    Err(DdnsError::Refused(format!("{why}; {cure}")))
+}

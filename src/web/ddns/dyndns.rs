@@ -1,0 +1,209 @@
+//! The protocol of DynDNS, which most providers and many routers speak, and that of Duck DNS.
+//!
+//! <https://help.dyn.com/remote-access-api/return-codes/>,
+//! <https://www.noip.com/integrate/response>, <https://www.duckdns.org/spec.jsp>
+use super::super::http::{HttpCall, HttpReply, host};
+use super::provider::{DdnsError, ask, line};
+use domain::utils::base64;
+use latido_config::{Ddns, DdnsProvider};
+use std::net::IpAddr;
+
+/// Tells the addresses of names; what has come of each.
+pub(super) async fn tell(
+    ddns: &Ddns,
+    names: &[&str],
+    addresses: &[IpAddr],
+) -> Vec<Result<(), DdnsError>> {
+    let answer = match ask(ddns, request(ddns, names, addresses)).await {
+        Ok(answer) => answer,
+        Err(trouble) => return names.iter().map(|_| Err(trouble.clone())).collect(),
+    };
+    if ddns.provider == DdnsProvider::DuckDns {
+        return names.iter().map(|_| duck(ddns, &answer)).collect();
+    }
+    judge(ddns, names, &answer)
+}
+
+/// What is sent.
+fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
+    let find = |ipv6: bool| addresses.iter().find(|address| address.is_ipv6() == ipv6);
+    let (v4, v6) = (find(false).map(IpAddr::to_string), find(true).map(IpAddr::to_string));
+    let list = |parts: &[&str]| parts.join(",");
+    let mut query = form_urlencoded::Serializer::new(String::new());
+    let mut head = Vec::new();
+    let login = &ddns.login;
+    if ddns.provider == DdnsProvider::DuckDns {
+        let own = |name: &&str| name.strip_suffix(".duckdns.org").unwrap_or(name).to_owned();
+        let names: Vec<String> = names.iter().map(own).collect();
+        query.append_pair("domains", &names.join(",")).append_pair("token", &login.password);
+        v4.iter().for_each(|address| _ = query.append_pair("ip", address));
+        v6.iter().for_each(|address| _ = query.append_pair("ipv6", address));
+    } else {
+        query.append_pair("hostname", &list(names));
+        if ddns.provider == DdnsProvider::DeSec {
+            // What is left out it would delete, or take from the connection.
+            let keep = || "preserve".to_owned();
+            query.append_pair("myipv4", &v4.unwrap_or_else(keep));
+            query.append_pair("myipv6", &v6.unwrap_or_else(keep));
+        } else {
+            let both: Vec<String> = v4.into_iter().chain(v6).collect();
+            query.append_pair("myip", &both.join(","));
+        }
+        let secret = base64::encode_string(&format!("{}:{}", login.user, login.password));
+        head.push(("Authorization".to_owned(), format!("Basic {secret}")));
+    }
+    // Some providers do not read a comma that is written otherwise.
+    let query = query.finish().replace("%2C", ",").replace("%3A", ":");
+    HttpCall { url: format!("{}?{query}", ddns.server), head, ..HttpCall::default() }
+}
+
+fn duck(ddns: &Ddns, answer: &HttpReply) -> Result<(), DdnsError> {
+    match answer.text.trim() {
+        "OK" => Ok(()),
+        text if text.starts_with("KO") => Err(DdnsError::Refused(format!(
+            "Duck DNS refuses: the token in {} or the name is wrong; correct it",
+            ddns.login.password_file.display()
+        ))),
+        _ => Err(strange(ddns, answer)),
+    }
+}
+
+/// One line for each name; some providers answer with one for all.
+fn judge(ddns: &Ddns, names: &[&str], answer: &HttpReply) -> Vec<Result<(), DdnsError>> {
+    let lines: Vec<&str> = answer.text.lines().filter(|line| !line.trim().is_empty()).collect();
+    let outcome = |index: usize| {
+        let line = lines.get(index).or(lines.last()).copied().unwrap_or_default();
+        read(ddns, line, answer)
+    };
+    (0..names.len()).map(outcome).collect()
+}
+
+fn read(ddns: &Ddns, said: &str, answer: &HttpReply) -> Result<(), DdnsError> {
+    let (server, file) = (host(&ddns.server), ddns.login.password_file.display());
+    let refused = |why: &str, cure: &str| {
+        Err(DdnsError::Refused(format!("{server} answers `{}`: {why}; {cure}", line(said))))
+    };
+    let mut words = said.split_whitespace();
+    match words.next().unwrap_or_default() {
+        // So it answers whoever it does not want to hear.
+        "good" if words.next() == Some("127.0.0.1") => {
+            refused("it does not take what this program says", "ask the provider why")
+        }
+        "good" | "nochg" if answer.status == 200 => Ok(()),
+        "badauth" => {
+            refused("the name or the password is wrong", &format!("correct `user` or {file}"))
+        }
+        _ if answer.status == 401 => {
+            let why =
+                format!("{server} answers {}: the name or the password is wrong", answer.said);
+            Err(DdnsError::Refused(format!("{why}; correct `user` or {file}")))
+        }
+        "badagent" => refused("it has shut this program out", "ask the provider why"),
+        "!donator" => refused("that is only for those who pay", "leave it out, or pay for it"),
+        "abuse" => refused(
+            "the name was blocked, because it was told too often",
+            "have it unblocked on the provider's pages",
+        ),
+        "nohost" | "!yours" => refused(
+            "your account there has no such name",
+            "make it on the provider's pages, or correct `names`",
+        ),
+        "notfqdn" => refused("it wants a full name", "correct `names`"),
+        "numhost" => refused("these are too many names at once", "write several [[ddns]]"),
+        "dnserr" | "911" => Err(DdnsError::after(
+            30,
+            format!("{server} has a trouble of its own (`{}`); it is tried again", line(said)),
+        )),
+        _ if answer.status == 404 => {
+            let why =
+                format!("{server} answers {}: it has no such name, or no such page", answer.said);
+            Err(DdnsError::Refused(format!("{why}; correct `names` or `server`")))
+        }
+        _ => Err(strange(ddns, answer)),
+    }
+}
+
+/// An answer that no such server gives.
+fn strange(ddns: &Ddns, answer: &HttpReply) -> DdnsError {
+    let said = match answer.text.trim_start().starts_with('<') {
+        true => "a page for people".to_owned(),
+        false => format!("`{}`", line(&answer.text)),
+    };
+    let server = host(&ddns.server);
+    let why = format!("{server} answers {} and {said}, which means nothing here", answer.said);
+    DdnsError::after(30, format!("{why}; look at `provider` and `server`"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_config::{DdnsFamily, Login, TsigAlgorithm};
+    use std::time::Duration;
+
+    fn ddns(provider: DdnsProvider) -> Ddns {
+        let login = Login {
+            user: "ana@example.org".into(),
+            password_file: "/etc/latido/dyn".into(),
+            password: "a&b=c".into(),
+        };
+        Ddns {
+            provider,
+            server: "https://dyn.example.org/nic/update".into(),
+            names: Vec::new(),
+            login,
+            group: "web".into(),
+            family: DdnsFamily::V4,
+            every: Duration::from_secs(300),
+            ask: Vec::new(),
+            algorithm: TsigAlgorithm::Sha256,
+            ca: None,
+        }
+    }
+
+    #[test]
+    fn each_provider_is_asked_in_its_own_words() {
+        let addresses: Vec<IpAddr> = vec![[203, 0, 113, 7].into(), "2001:db8::7".parse().unwrap()];
+        let url = |provider, addresses: &[IpAddr]| {
+            let names = ["a.example.org", "b.duckdns.org"];
+            let url = request(&ddns(provider), &names, addresses).url;
+            url.strip_prefix("https://dyn.example.org/nic/update?").expect("its server").to_owned()
+        };
+        let both = "a.example.org,b.duckdns.org";
+        assert_eq!(
+            url(DdnsProvider::NoIp, &addresses),
+            format!("hostname={both}&myip=203.0.113.7,2001:db8::7")
+        );
+        assert_eq!(
+            url(DdnsProvider::DeSec, &addresses[..1]),
+            format!("hostname={both}&myipv4=203.0.113.7&myipv6=preserve")
+        );
+        assert_eq!(
+            url(DdnsProvider::DuckDns, &addresses),
+            "domains=a.example.org,b&token=a%26b%3Dc&ip=203.0.113.7&ipv6=2001:db8::7"
+        );
+    }
+
+    #[test]
+    fn what_is_answered_says_whether_it_is_asked_again() {
+        let said = |status: u16, text: &str| {
+            let answer = HttpReply { status, text: text.into(), ..HttpReply::default() };
+            judge(&ddns(DdnsProvider::NoIp), &["a.example.org", "b.example.org"], &answer)
+        };
+        assert_eq!(said(200, "good 203.0.113.7\r\nnochg 203.0.113.7\r\n"), [Ok(()), Ok(())]);
+        assert_eq!(said(200, "good"), [Ok(()), Ok(())], "one line for all");
+        let [first, second] = &said(200, "good 1.2.3.4\nnohost\n")[..] else { panic!("two") };
+        assert_eq!(first, &Ok(()));
+        assert!(matches!(second, Err(DdnsError::Refused(why)) if why.contains("no such name")));
+        for word in ["badauth", "badagent", "!donator", "abuse", "notfqdn", "numhost", "!yours"] {
+            let all = said(200, word);
+            assert!(all.iter().all(|one| matches!(one, Err(DdnsError::Refused(_)))), "{word}");
+        }
+        assert!(matches!(&said(401, "")[0], Err(DdnsError::Refused(_))));
+        for text in ["911", "dnserr", "", "<html>", "welcome\nhome"] {
+            let half_an_hour = Some(Duration::from_secs(1800));
+            let all = said(200, text);
+            let [Err(DdnsError::Later { why, pause }), _] = &all[..] else { panic!("{all:?}") };
+            assert_eq!(*pause, half_an_hour, "{text}: {why}");
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! A name server of one's own: updates by RFC 2136, sealed by a key (TSIG, RFC 8945).
+use super::provider::DdnsError;
+use domain::base::iana::{Class, Opcode, Rcode, Rtype};
+use domain::base::message_builder::{AdditionalBuilder, PushError, QuestionBuilder};
+use domain::base::{Message, MessageBuilder, Name, Record, ToName, Ttl, UnknownRecordData};
+use domain::rdata::tsig::Time48;
+use domain::rdata::{A, Aaaa};
+use domain::tsig::{Algorithm, ClientTransaction, Key, ValidationError};
+use domain::utils::base64;
+use latido_config::{Ddns, TsigAlgorithm};
+use latido_platform::seal::random;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+/// How long others may remember the address.
+const TTL: Ttl = Ttl::from_secs(60);
+
+type OwnedName = Name<Vec<u8>>;
+type UpdateBuilder = AdditionalBuilder<Vec<u8>>;
+
+/// Gives a name these addresses instead of those that it had.
+///
+/// # Errors
+/// Why not, and what to do.
+pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
+    let key = Arc::new(key(ddns)?);
+    let name: OwnedName = name
+        .parse()
+        .map_err(|error| DdnsError::Refused(format!("it is no name: {error}; correct `names`")))?;
+    let mut server = NameServer { stream: connect(&ddns.server).await?, key, ddns };
+    let zone = server.zone(&name).await?;
+    let update = update(&zone, &name, addresses).map_err(|_| too_long())?;
+    match server.ask(update).await?.header().rcode() {
+        Rcode::NOERROR => Ok(()),
+        code => Err(refusal(ddns, code, &zone)),
+    }
+}
+
+fn message(opcode: Opcode) -> QuestionBuilder<Vec<u8>> {
+    let mut message = MessageBuilder::new_vec();
+    message.header_mut().set_opcode(opcode);
+    message.header_mut().set_id(u16::from_ne_bytes(random()));
+    message.question()
+}
+
+/// Removes what the name had, and gives it these addresses, in one step.
+fn update(
+    zone: &OwnedName,
+    name: &OwnedName,
+    addresses: &[IpAddr],
+) -> Result<UpdateBuilder, PushError> {
+    let mut message = message(Opcode::UPDATE);
+    message.push((zone, Rtype::SOA))?;
+    // So RFC 2136 calls it: the section of updates.
+    let mut updates = message.authority();
+    for address in addresses {
+        let kind = if address.is_ipv6() { Rtype::AAAA } else { Rtype::A };
+        if let Ok(nothing) = UnknownRecordData::from_octets(kind, [0u8; 0]) {
+            updates.push(Record::new(name, Class::ANY, Ttl::ZERO, nothing))?;
+        }
+        match address {
+            IpAddr::V4(address) => updates.push((name, TTL, A::new(*address)))?,
+            IpAddr::V6(address) => updates.push((name, TTL, Aaaa::new(*address)))?,
+        }
+    }
+    Ok(updates.additional())
+}
+
+async fn connect(server: &str) -> Result<TcpStream, DdnsError> {
+    let has_port = server.parse::<std::net::SocketAddr>().is_ok()
+        || server.split_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+    let place = match (has_port, server.contains(':') && !server.contains('[')) {
+        (true, _) => server.to_owned(),
+        (false, true) => format!("[{server}]:53"),
+        (false, false) => format!("{server}:53"),
+    };
+    let connected = async {
+        let (host, port) = place.rsplit_once(':').unwrap_or_default();
+        let host = host.trim_matches(['[', ']']);
+        let found = super::super::resolve::addresses(host, port.parse().unwrap_or(53)).await?;
+        TcpStream::connect(&found[..]).await
+    };
+    connected.await.map_err(|error| {
+        DdnsError::later(format!("{place}: {error}; is the name server reached from this machine?"))
+    })
+}
+
+/// The key, from its text alone or from a file as `tsig-keygen` prints it.
+fn key(ddns: &Ddns) -> Result<Key, DdnsError> {
+    let (login, file) = (&ddns.login, ddns.login.password_file.display());
+    let text = login.password.split_once("secret").map_or(&*login.password, |(_, rest)| {
+        rest.trim_start().trim_start_matches('"').split(['"', ';']).next().unwrap_or_default()
+    });
+    let secret: Vec<u8> = base64::decode(text.trim()).map_err(|_| {
+        let cure = "put there what `tsig-keygen` prints";
+        DdnsError::Refused(format!("no key of a name server stands in {file}; {cure}"))
+    })?;
+    let algorithm = match ddns.algorithm {
+        TsigAlgorithm::Sha256 => Algorithm::Sha256,
+        TsigAlgorithm::Sha512 => Algorithm::Sha512,
+    };
+    let wrong = |why: &dyn std::fmt::Display| {
+        DdnsError::Refused(format!("`{}` is no key's name: {why}; correct `user`", login.user))
+    };
+    let name = login.user.parse().map_err(|error| wrong(&error))?;
+    Key::new(algorithm, &secret, name, None, None).map_err(|error| wrong(&error))
+}
+
+struct NameServer<'a> {
+    stream: TcpStream,
+    key: Arc<Key>,
+    ddns: &'a Ddns,
+}
+
+impl NameServer<'_> {
+    /// The zone that has this name: the server says whose it is.
+    async fn zone(&mut self, name: &OwnedName) -> Result<OwnedName, DdnsError> {
+        let mut question = message(Opcode::QUERY);
+        question.push((name, Rtype::SOA)).map_err(|_| too_long())?;
+        let answer = self.ask(question.additional()).await?;
+        let code = answer.header().rcode();
+        let sections = answer.answer().ok().zip(answer.authority().ok());
+        let records = sections.into_iter().flat_map(|(answer, authority)| answer.chain(authority));
+        let mut owners = records
+            .flatten()
+            .filter(|record| record.rtype() == Rtype::SOA)
+            .map(|record| record.owner().to_vec());
+        if let Some(zone) = owners.next().filter(|_| answer.header().aa()) {
+            return Ok(zone);
+        }
+        Err(match code {
+            Rcode::NOERROR | Rcode::NXDOMAIN => refusal(self.ddns, Rcode::NOTAUTH, name),
+            code => refusal(self.ddns, code, name),
+        })
+    }
+
+    /// Sends a message, sealed; the answer is from who has the same key.
+    async fn ask(&mut self, mut message: UpdateBuilder) -> Result<Message<Vec<u8>>, DdnsError> {
+        let sealed = ClientTransaction::request(self.key.clone(), &mut message, now());
+        let sealed = sealed.map_err(|_| too_long())?;
+        let message = message.finish();
+        let server = &self.ddns.server;
+        let lost = |error: std::io::Error| {
+            DdnsError::later(format!("{server} has closed the connection: {error}; see its log"))
+        };
+        let length = u16::try_from(message.len()).map_err(|_| too_long())?;
+        let framed = [&length.to_be_bytes(), &message[..]].concat();
+        self.stream.write_all(&framed).await.map_err(lost)?;
+        let length = self.stream.read_u16().await.map_err(lost)?;
+        let mut text = vec![0; length.into()];
+        self.stream.read_exact(&mut text).await.map_err(lost)?;
+        let strange = || DdnsError::after(30, format!("{server} does not answer as a name server"));
+        let mut answer = Message::from_octets(text).map_err(|_| strange())?;
+        if answer.header().id() != u16::from_be_bytes([message[0], message[1]]) {
+            return Err(strange());
+        }
+        match sealed.answer(&mut answer, now()) {
+            Ok(()) => Ok(answer),
+            Err(error) => Err(self.unsealed(error, answer.header().rcode())),
+        }
+    }
+
+    /// Why an answer does not count.
+    fn unsealed(&self, error: ValidationError, code: Rcode) -> DdnsError {
+        let (Ddns { server, login, .. }, file) =
+            (self.ddns, self.ddns.login.password_file.display());
+        match error {
+            ValidationError::ServerBadTime { .. } | ValidationError::BadTime => {
+                let cure = "set the clocks (`timedatectl`): they may differ by five minutes";
+                DdnsError::after(5, format!("{server} refuses (BADTIME): clocks differ; {cure}"))
+            }
+            ValidationError::ServerBadKey => DdnsError::Refused(format!(
+                "{server} refuses (BADKEY): it has no key `{}` of this kind; correct `user` or \
+                 `algorithm`, or give it the key",
+                login.user
+            )),
+            ValidationError::ServerBadSig | ValidationError::BadSig => DdnsError::Refused(format!(
+                "{server} refuses (BADSIG): its key `{}` is another one; correct {file}",
+                login.user
+            )),
+            ValidationError::ServerUnsigned if code != Rcode::NOERROR => {
+                refusal(self.ddns, code, &login.user)
+            }
+            other => DdnsError::after(30, format!("{server} answers without our key: {other}")),
+        }
+    }
+}
+
+/// Why a name server does not do it, and what to do. `what`: the zone, or the name.
+fn refusal(ddns: &Ddns, code: Rcode, what: &dyn std::fmt::Display) -> DdnsError {
+    let server = &ddns.server;
+    let say = |why: String| DdnsError::Refused(format!("{server} refuses ({code}): {why}"));
+    match code {
+        Rcode::REFUSED => say(format!(
+            "the key `{}` may not change it; permit it there (BIND: `update-policy`)",
+            ddns.login.user
+        )),
+        Rcode::NOTAUTH | Rcode::NOTZONE | Rcode::NXDOMAIN => say(format!(
+            "it is not the name server that has {what}; name the zone's first one in `server`"
+        )),
+        Rcode::NOTIMP | Rcode::FORMERR => {
+            say("it does not know updates; name the zone's first name server in `server`"
+                .to_owned())
+        }
+        Rcode::SERVFAIL => {
+            let cure = "see its log: mostly it may not write the zone's file";
+            DdnsError::after(10, format!("{server} cannot do it ({code}); {cure}"))
+        }
+        _ => DdnsError::after(30, format!("{server} refuses ({code}); see its log")),
+    }
+}
+
+fn too_long() -> DdnsError {
+    DdnsError::Refused("it does not fit into a message; use shorter names".to_owned())
+}
+
+fn now() -> Time48 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    // 48 bits last for nine million years.
+    Time48::from_u64(since.as_secs().min((1 << 48) - 1))
+}

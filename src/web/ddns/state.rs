@@ -1,0 +1,412 @@
+//! What is known of each name: which address it has, who has refused to change it, and how often
+//! that was asked for. Providers shut out whoever asks too often, or for nothing.
+use super::NameReport;
+use super::provider::DdnsError;
+use latido_config::{Ddns, Durability, replace_file};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::fs::File;
+use std::io::{self, Read};
+use std::net::IpAddr;
+use std::path::Path;
+use std::time::Duration;
+
+/// More than this was not written by a desk, in bytes.
+const LARGEST: u64 = 1 << 20;
+/// Between one change and the next, in seconds, by how many there were within an hour: a line that
+/// comes and goes must not use up the provider's patience.
+const GAPS: [f64; 6] = [0.0, 5.0, 15.0, 30.0, 60.0, 300.0];
+const HOUR: f64 = 3600.0;
+/// Between two tries where nobody answers, in seconds; then always the last one.
+const PAUSES: [f64; 5] = [10.0, 30.0, 60.0, 300.0, 600.0];
+/// No pause is longer: whatever a clock has said.
+const LONGEST: f64 = 86_400.0;
+/// Some providers forget a name of which they have heard nothing for a month.
+const REFRESH: f64 = 28.0 * 86_400.0;
+
+/// A name, as all nodes know it.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct DdnsName {
+    pub(super) name: String,
+    /// The same word on all nodes that tell it to the same provider.
+    id: String,
+    /// Changes with whatever somebody would change after a refusal.
+    seal: String,
+}
+
+impl DdnsName {
+    /// `key`: a secret of the cluster. With it nobody can guess a password by its seal.
+    pub(super) fn new(ddns: &Ddns, name: &str, key: &[u8]) -> DdnsName {
+        let id = format!("{} {} {name}", ddns.provider.word(), ddns.server);
+        let login = &ddns.login;
+        let secret = [key, login.user.as_bytes(), b"\n", login.password.as_bytes()].concat();
+        DdnsName { name: name.to_owned(), id: short(id.as_bytes()), seal: short(&secret) }
+    }
+}
+
+/// A short word for some bytes.
+fn short(bytes: &[u8]) -> String {
+    Sha256::digest(bytes).iter().take(8).fold(String::new(), |mut hex, byte| {
+        let _ = write!(hex, "{byte:02x}");
+        hex
+    })
+}
+
+/// All names; times are those of the desk's clock, in seconds.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct DdnsLedger {
+    /// When it was written.
+    pub(super) written: f64,
+    names: BTreeMap<String, DdnsEntry>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct DdnsEntry {
+    /// What the provider has confirmed, and when.
+    addresses: Vec<IpAddr>,
+    at: f64,
+    /// Since then it may have other addresses: an answer was lost, or somebody thinks so.
+    doubted: Option<f64>,
+    /// When it was asked for something lately.
+    asked: Vec<f64>,
+    /// Not before this it is asked again.
+    next: f64,
+    /// Tries in a row that have failed.
+    failures: usize,
+    /// Who has been refused: the seal of a [`DdnsName`], and when.
+    refused: Option<(String, f64)>,
+    /// What needs somebody.
+    trouble: Option<String>,
+    /// What it is to have, as soon as it may be told; or why that is not known.
+    wanted: Vec<IpAddr>,
+    unknown: Option<String>,
+    /// What came of the last try, if it has failed.
+    last: Option<String>,
+}
+
+/// What a desk has told a provider; for the other desks.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(in super::super) struct SentUpdate {
+    id: String,
+    addresses: Vec<IpAddr>,
+    /// So many seconds ago.
+    ago: f64,
+    /// They are in doubt since so many seconds.
+    doubted: Option<f64>,
+    /// Who was refused, and so many seconds ago.
+    refused: Option<(String, f64)>,
+    why: Option<String>,
+}
+
+impl DdnsLedger {
+    /// Whether a name is to be changed now.
+    pub(super) fn is_due(&self, name: &DdnsName, addresses: &[IpAddr], now: f64) -> bool {
+        let Some(entry) = self.names.get(&name.id) else { return true };
+        let is_right = entry.addresses == addresses && now - entry.at < REFRESH;
+        let is_right = is_right && entry.doubted.is_none();
+        !is_right && !self.is_refused(name) && entry.waits(now) <= 0.0
+    }
+
+    /// What a name is to have from now on, or why that is not known. Whether that is news.
+    pub(super) fn want(
+        &mut self,
+        name: &DdnsName,
+        wanted: &[IpAddr],
+        unknown: Option<&str>,
+    ) -> bool {
+        let entry = self.names.entry(name.id.clone()).or_default();
+        let unknown = unknown.map(str::to_owned);
+        let is_new = entry.wanted != wanted || entry.unknown != unknown;
+        (entry.wanted, entry.unknown) = (wanted.to_vec(), unknown);
+        is_new
+    }
+
+    /// Whether a name has all these addresses already, and maybe others.
+    pub(super) fn has(&self, name: &DdnsName, addresses: &[IpAddr]) -> bool {
+        let known = self.names.get(&name.id).map(|entry| &entry.addresses);
+        known.is_some_and(|known| addresses.iter().all(|address| known.contains(address)))
+    }
+
+    /// Whether the provider does not want to be asked before somebody has changed something.
+    pub(super) fn is_refused(&self, name: &DdnsName) -> bool {
+        let refused = self.names.get(&name.id).and_then(|entry| entry.refused.as_ref());
+        refused.is_some_and(|(seal, _)| *seal == name.seal)
+    }
+
+    /// Somebody has mended something, maybe at the provider's: all are told again, since a name
+    /// may have been changed there, too.
+    pub(super) fn forgive(&mut self, now: f64) {
+        for entry in self.names.values_mut() {
+            (entry.next, entry.failures) = (0.0, 0);
+            entry.asked.clear();
+            entry.doubted = Some(now);
+            // Nobody has this seal. The other desks hear of it, too.
+            entry.refused = entry.refused.is_some().then(|| (String::new(), now));
+        }
+    }
+
+    /// Notes what has come of it.
+    pub(super) fn fared(
+        &mut self,
+        name: &DdnsName,
+        addresses: &[IpAddr],
+        outcome: Result<(), DdnsError>,
+        now: f64,
+    ) {
+        let entry = self.names.entry(name.id.clone()).or_default();
+        entry.asked.retain(|at| (0.0..HOUR).contains(&(now - at)));
+        match outcome {
+            Ok(()) => {
+                entry.asked.push(now);
+                (entry.addresses, entry.at) = (addresses.to_vec(), now);
+                entry.doubted = None;
+                (entry.next, entry.failures) = (0.0, 0);
+                (entry.refused, entry.trouble, entry.last) = (None, None, None);
+            }
+            Err(DdnsError::Later { why, pause }) => {
+                // It may have done it all the same.
+                entry.doubted = Some(now);
+                entry.last = Some(why.clone());
+                let usual = PAUSES[entry.failures.min(PAUSES.len() - 1)];
+                entry.failures = entry.failures.saturating_add(1);
+                entry.next = now + pause.map_or(usual, |pause| pause.as_secs_f64().min(LONGEST));
+                // One that does not answer once is no trouble yet.
+                if pause.is_some() || entry.failures > 2 {
+                    entry.trouble = Some(format!("{}: {why}", name.name));
+                }
+            }
+            Err(DdnsError::Refused(why)) => {
+                entry.refused = Some((name.seal.clone(), now));
+                let then = "when that is done: `latido ddns again`";
+                entry.trouble = Some(format!("{}: {why}; {then}", name.name));
+            }
+        }
+    }
+
+    /// For people.
+    pub(super) fn report(&self, name: &DdnsName, now: f64) -> NameReport {
+        let entry = self.names.get(&name.id).cloned().unwrap_or_default();
+        let seconds = |span: f64| Duration::try_from_secs_f64(span).unwrap_or_default();
+        let is_late = !entry.wanted.is_empty() && entry.wanted != entry.addresses;
+        let waits = is_late && !self.is_refused(name);
+        NameReport {
+            name: name.name.clone(),
+            told: (!entry.addresses.is_empty()).then(|| seconds(now - entry.at)),
+            waits: waits.then(|| seconds(entry.waits(now))),
+            wanted: if is_late { entry.wanted } else { Vec::new() },
+            addresses: entry.addresses,
+            trouble: entry.trouble.or(entry.last).or(entry.unknown),
+        }
+    }
+
+    /// Another node tells it now: what did not answer this one is its trouble no more. Whether
+    /// anything has changed.
+    pub(super) fn leave(&mut self, name: &DdnsName) -> bool {
+        let Some(entry) = self.names.get_mut(&name.id) else { return false };
+        entry.failures = 0;
+        (entry.wanted, entry.unknown, entry.last) = (Vec::new(), None, None);
+        let is_refused = entry.refused.as_ref().is_some_and(|(seal, _)| !seal.is_empty());
+        !is_refused && entry.trouble.take().is_some()
+    }
+
+    /// What needs somebody.
+    pub(super) fn trouble(&self, name: &DdnsName) -> Option<String> {
+        self.names.get(&name.id)?.trouble.clone()
+    }
+
+    /// What the other desks must know of a name.
+    pub(super) fn told(&self, name: &DdnsName, now: f64) -> Option<SentUpdate> {
+        let entry = self.names.get(&name.id)?;
+        let refused = entry.refused.as_ref();
+        Some(SentUpdate {
+            id: name.id.clone(),
+            addresses: entry.addresses.clone(),
+            ago: now - entry.at,
+            doubted: entry.doubted.map(|at| now - at),
+            refused: refused.map(|(seal, at)| (seal.clone(), now - at)),
+            why: entry
+                .trouble
+                .clone()
+                .filter(|_| refused.is_some_and(|(seal, _)| !seal.is_empty())),
+        })
+    }
+
+    /// What another desk has told of this name, as it said at `said`. Whether that is news.
+    pub(super) fn hear(&mut self, name: &DdnsName, told: &[SentUpdate], said: f64) -> bool {
+        let Some(told) = told.iter().find(|told| told.id == name.id) else { return false };
+        let entry = self.names.entry(told.id.clone()).or_default();
+        // Ages are not exact.
+        let is_newer = |at: f64, known: f64| at > known + 2.0;
+        let mut changed = false;
+        let at = said - told.ago;
+        if !told.addresses.is_empty() && is_newer(at, entry.at) {
+            (entry.addresses, entry.at) = (told.addresses.clone(), at);
+            // The provider counts what all nodes ask for.
+            entry.asked.retain(|asked| (0.0..HOUR).contains(&(at - asked)));
+            entry.asked.push(at);
+            (entry.refused, entry.trouble, changed) = (None, None, true);
+            entry.doubted = entry.doubted.filter(|doubted| is_newer(*doubted, at));
+        }
+        let doubted = told.doubted.map(|ago| said - ago).filter(|at| is_newer(*at, entry.at));
+        if entry.doubted.is_none() && doubted.is_some() {
+            (entry.doubted, changed) = (doubted, true);
+        }
+        if let Some((seal, ago)) = &told.refused {
+            let at = said - ago;
+            let known = entry.refused.as_ref().map_or(entry.at, |(_, at)| *at);
+            if is_newer(at, known) {
+                entry.refused = Some((seal.clone(), at));
+                (entry.trouble, changed) = (told.why.clone(), true);
+            }
+        }
+        changed
+    }
+}
+
+impl DdnsEntry {
+    /// For so many seconds it is not asked again.
+    fn waits(&self, now: f64) -> f64 {
+        let pause = Some(self.next - now).filter(|pause| *pause <= LONGEST).unwrap_or(0.0);
+        let lately = self.asked.iter().filter(|at| (0.0..HOUR).contains(&(now - **at)));
+        let gap = GAPS[lately.clone().count().min(GAPS.len() - 1)];
+        lately.map(|at| at + gap - now).fold(pause.max(0.0), f64::max)
+    }
+}
+
+/// What was kept; nothing if it cannot be read.
+pub(super) fn read(place: &Path) -> DdnsLedger {
+    let mut text = Vec::new();
+    let file = File::open(place.join("names.json")).map(|file| file.take(LARGEST));
+    let read = file.and_then(|mut file| file.read_to_end(&mut text));
+    read.ok().and_then(|_| serde_json::from_slice(&text).ok()).unwrap_or_default()
+}
+
+/// Keeps this instead, whole or not at all.
+///
+/// # Errors
+/// It cannot be written; what was kept before still is.
+pub(super) fn write(place: &Path, book: &DdnsLedger) -> io::Result<()> {
+    let text = serde_json::to_vec(book)?;
+    replace_file(&place.join("names.json"), &text, 0o600, Durability::PowerCut)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn name(password: &str) -> DdnsName {
+        DdnsName { name: "a.example.org".into(), id: "1".into(), seal: short(password.as_bytes()) }
+    }
+
+    fn line(last: u8) -> Vec<IpAddr> {
+        vec![[203, 0, 113, last].into()]
+    }
+
+    #[test]
+    fn a_line_that_comes_and_goes_is_told_less_and_less_often() {
+        let (mut book, name) = (DdnsLedger::default(), name("x"));
+        let (mut now, mut told) = (1e9, Vec::new());
+        // Each second another address, for two hours.
+        for second in 0..7200u32 {
+            let address = line(u8::try_from(second % 2).expect("small"));
+            if book.is_due(&name, &address, now) {
+                book.fared(&name, &address, Ok(()), now);
+                told.push(second);
+            }
+            now += 1.0;
+        }
+        assert_eq!(told[..3], [0, 5, 20], "{told:?}");
+        assert!(told.len() <= 30, "{told:?}");
+        let known = line(u8::try_from(told.last().expect("some") % 2).expect("small"));
+        assert!(!book.is_due(&name, &known, now + 4000.0), "what is right is not told");
+        assert!(book.is_due(&name, &known, now + REFRESH), "lest the provider forgets it");
+    }
+
+    #[test]
+    fn what_waits_is_shown_and_told_at_once_when_somebody_wants_it() {
+        let (mut book, name) = (DdnsLedger::default(), name("x"));
+        (1..=5).for_each(|last| book.fared(&name, &line(last), Ok(()), 1000.0));
+        assert!(book.want(&name, &line(9), None) && !book.want(&name, &line(9), None));
+        let report = book.report(&name, 1010.0);
+        assert_eq!((report.addresses, report.wanted), (line(5), line(9)));
+        assert_eq!(report.waits, Some(Duration::from_secs(290)));
+        assert!(!book.is_due(&name, &line(9), 1010.0));
+        book.forgive(1010.0);
+        assert!(book.is_due(&name, &line(9), 1010.0));
+        book.fared(&name, &line(9), Ok(()), 1010.0);
+        assert_eq!(book.report(&name, 1011.0).waits, None);
+        book.want(&name, &[], Some("no page answers"));
+        assert_eq!(book.report(&name, 1012.0).trouble.as_deref(), Some("no page answers"));
+    }
+
+    #[test]
+    fn who_has_refused_is_left_alone_on_all_nodes_until_something_has_changed() {
+        let (mut pi, mut laptop) = (DdnsLedger::default(), DdnsLedger::default());
+        let (wrong, right) = (name("wrong"), name("right"));
+        pi.fared(&wrong, &line(1), Err(DdnsError::Refused("badauth".into())), 1000.0);
+        assert!(!pi.is_due(&wrong, &line(1), 1e9) && pi.is_due(&right, &line(1), 1001.0));
+        // The other node's clock is another one.
+        let told = |book: &DdnsLedger, now| vec![book.told(&wrong, now).expect("known")];
+        assert!(laptop.hear(&wrong, &told(&pi, 1010.0), 5010.0));
+        assert!(!laptop.hear(&wrong, &told(&pi, 1020.0), 5020.0), "that is no news");
+        assert!(!laptop.is_due(&wrong, &line(2), 5030.0));
+        assert!(laptop.trouble(&wrong).is_some_and(|why| why.contains("badauth")));
+
+        laptop.forgive(5040.0);
+        assert!(laptop.is_due(&wrong, &line(2), 5041.0));
+        assert!(!laptop.hear(&wrong, &told(&pi, 1045.0), 5045.0), "that was before");
+        assert!(pi.hear(&wrong, &told(&laptop, 5046.0), 1046.0), "it counts on both");
+        assert!(pi.is_due(&wrong, &line(1), 1047.0) && pi.trouble(&wrong).is_none());
+
+        laptop.fared(&wrong, &line(2), Ok(()), 5050.0);
+        pi.hear(&wrong, &told(&laptop, 5050.0), 1050.0);
+        assert!(!pi.is_due(&wrong, &line(2), 1060.0) && pi.is_due(&wrong, &line(1), 1060.0));
+    }
+
+    #[test]
+    fn an_address_is_told_again_after_a_lost_answer_and_when_somebody_wants_it() {
+        let (mut pi, mut laptop, name) = (DdnsLedger::default(), DdnsLedger::default(), name("x"));
+        let told = |book: &DdnsLedger, now| [book.told(&name, now).expect("known")];
+        pi.fared(&name, &line(1), Ok(()), 1000.0);
+        pi.fared(&name, &line(2), Err(DdnsError::later("no answer")), 2000.0);
+        laptop.hear(&name, &told(&pi, 2001.0), 2001.0);
+        assert!(pi.is_due(&name, &line(1), 2010.0) && laptop.is_due(&name, &line(1), 2010.0));
+        pi.fared(&name, &line(1), Ok(()), 2010.0);
+        assert!(!pi.hear(&name, &told(&laptop, 2011.0), 2011.0), "that doubt is over");
+        laptop.hear(&name, &told(&pi, 2012.0), 2012.0);
+        assert!(!pi.is_due(&name, &line(1), 3000.0) && !laptop.is_due(&name, &line(1), 3000.0));
+        laptop.forgive(3000.0);
+        pi.hear(&name, &told(&laptop, 3001.0), 3001.0);
+        assert!(pi.is_due(&name, &line(1), 3002.0));
+    }
+
+    #[test]
+    fn what_others_tell_for_years_takes_no_more_room_than_an_hour() {
+        let (mut pi, mut laptop) = (DdnsLedger::default(), DdnsLedger::default());
+        let name = name("x");
+        for day in 0..1000u32 {
+            let now = 1e9 + f64::from(day) * 86_400.0;
+            pi.fared(&name, &line(u8::try_from(day % 200).expect("small")), Ok(()), now);
+            assert!(laptop.hear(&name, &[pi.told(&name, now).expect("known")], now));
+        }
+        assert_eq!(laptop.names["1"].asked.len(), 1);
+    }
+
+    #[test]
+    fn a_provider_with_a_trouble_of_its_own_gets_the_time_that_it_wants() {
+        let (mut book, name) = (DdnsLedger::default(), name("x"));
+        book.fared(&name, &line(1), Err(DdnsError::after(30, "911")), 1000.0);
+        assert!(!book.is_due(&name, &line(1), 2799.0) && book.is_due(&name, &line(1), 2800.0));
+        assert!(book.trouble(&name).is_some());
+        assert!(book.leave(&name) && book.trouble(&name).is_none(), "another node tells it now");
+        // Whoever does not answer once may have been restarted.
+        let mut book = DdnsLedger::default();
+        book.fared(&name, &line(1), Err(DdnsError::later("no answer")), 1000.0);
+        assert!(book.trouble(&name).is_none() && book.is_due(&name, &line(1), 1010.0));
+    }
+}

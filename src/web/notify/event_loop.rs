@@ -1,0 +1,265 @@
+//! Follows what happens, and has people told of it.
+use super::super::exchange::SILENT;
+use super::super::state::{PeerState, WebState};
+use super::channels::NotifyChannel;
+use super::sender_election::NotifyPeer;
+use super::snapshot::Facts;
+use super::{Notifier, NotifierState, note, start, store};
+use latido_api::Quality;
+use latido_api::history::Record;
+use latido_platform::clock;
+use latido_platform::thread::lock;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+use tokio::sync::broadcast::error::RecvError;
+use tokio::task::JoinHandle;
+
+/// Shortest and longest time between two looks, in seconds, if nothing happens.
+const LOOK: (f64, f64) = (0.2, 2.0);
+/// Another desk hears within this time that this one is about to tell people.
+const ANNOUNCE: Duration = Duration::from_millis(1500);
+/// What happened so many seconds before this desk first heard of a node is news all the same.
+const FIRST: f64 = 120.0;
+/// So long somebody waits for the outcome of a test, in seconds.
+const TEST: f64 = 40.0;
+/// By then a desk has told another one its whole history, in seconds.
+const MEETING: f64 = 60.0;
+/// Records that are taken in at once.
+const BATCH: usize = 500;
+/// By then the whole history of this node has been read, in seconds.
+const READ: f64 = 15.0;
+/// A condition of this name says how this machine feels.
+const FEELINGS: [&str; 2] = ["health", "failfast"];
+
+/// Works until the engine ends.
+pub(in super::super) async fn run(desk: Arc<WebState>) {
+    let notices = &desk.notices;
+    notices.ways.iter().for_each(|way| start(&desk, way));
+    let mut events = desk.events();
+    let (started, mut kept) = (Instant::now(), StateSaver::default());
+    loop {
+        let heard = tokio::time::timeout(notices.pause(), events.recv()).await;
+        if matches!(heard, Ok(Err(RecvError::Closed))) {
+            return;
+        }
+        if notices.read(&desk) {
+            desk.changed();
+        }
+        if std::mem::take(&mut lock(&notices.state).test) {
+            test_all(&desk);
+        }
+        // What the others have told meanwhile, a desk that has just started does not know yet.
+        let early = started.elapsed() < SILENT && desk.others().values().any(|one| !one.is_there());
+        for way in notices.ways.iter().filter(|way| way.is_told() && !early) {
+            if let Some(announces) = notices.begin(way) {
+                desk.changed();
+                tokio::spawn(tell(desk.clone(), way.clone(), announces));
+            }
+        }
+        kept.save(&desk).await;
+    }
+}
+
+/// Tells people by one way what they do not know yet.
+async fn tell(desk: Arc<WebState>, way: NotifyChannel, announces: bool) {
+    let notices = &desk.notices;
+    if announces {
+        tokio::time::sleep(ANNOUNCE).await;
+        notices.listen(&desk);
+    }
+    let Some((parts, message)) = notices.compose(&way) else { return desk.changed() };
+    let outcome = way.tell(&message).await;
+    let told = outcome.is_ok();
+    if told {
+        notices.learnt(&way, &parts);
+    }
+    notices.done(&way);
+    notices.fared(&desk, &way, outcome).await;
+    if told {
+        note(&desk, "told", format!("{}: {}", way.label, message.title)).await;
+    }
+}
+
+/// Somebody has called `latido notify test`.
+fn is_test(record: &Record) -> bool {
+    record.event == "command" && record.cause.as_deref() == Some("notify test")
+}
+
+fn test_all(desk: &Arc<WebState>) {
+    for way in &desk.notices.ways {
+        let (desk, way) = (desk.clone(), way.clone());
+        tokio::spawn(async move {
+            let message = super::message::test(&way, desk.notices.from());
+            let outcome = way.tell(&message).await;
+            let (cause, text) = match &outcome {
+                Ok(()) => ("test-passed", "it works".to_owned()),
+                Err(failure) => ("test-failed", failure.why().to_owned()),
+            };
+            desk.notices.fared(&desk, &way, outcome).await;
+            note(&desk, cause, format!("{}: {text}", way.label)).await;
+        });
+    }
+}
+
+/// Keeps on disk what has changed. Nobody waits for that: a disk may hang.
+#[derive(Default)]
+struct StateSaver {
+    under_way: Option<JoinHandle<io::Result<()>>>,
+    /// It does not work, which was said.
+    trouble: bool,
+}
+
+impl StateSaver {
+    async fn save(&mut self, desk: &Arc<WebState>) {
+        let notices = &desk.notices;
+        if self.under_way.as_ref().is_some_and(|task| !task.is_finished()) {
+            return;
+        }
+        if let Some(task) = self.under_way.take() {
+            let error = task.await.ok().and_then(Result::err);
+            lock(&notices.state).changed |= error.is_some();
+            if let Some(error) = error.as_ref().filter(|_| !self.trouble) {
+                let place = notices.place.display();
+                println!(
+                    "{place}: {error}: after a restart people may be told twice; make it writable \
+                     for this user, or use --state-dir"
+                );
+            }
+            self.trouble = error.is_some();
+        }
+        let mut state = lock(&notices.state);
+        if std::mem::take(&mut state.changed) {
+            state.book.written = notices.now();
+            let (place, book) = (notices.place.clone(), state.book.clone());
+            let write = move || store::write(&place, &book);
+            self.under_way = Some(tokio::task::spawn_blocking(write));
+        }
+    }
+}
+
+impl Notifier {
+    /// How long there is nothing to do, unless something happens.
+    fn pause(&self) -> Duration {
+        let state = lock(&self.state);
+        let due = self.ways.iter().filter(|way| way.is_told()).filter_map(|way| {
+            let due = super::pending::news(&state.book, way, &state.scene).due?;
+            let next = state.book.courses.get(&way.id).map_or(0.0, |course| course.next);
+            Some(due.max(next))
+        });
+        let due = due.min_by(f64::total_cmp).unwrap_or(f64::MAX);
+        Duration::from_secs_f64((due - self.now()).clamp(LOOK.0, LOOK.1))
+    }
+
+    /// Takes in what has happened. Whether it has changed what people could know.
+    fn read(&self, desk: &WebState) -> bool {
+        self.listen(desk);
+        let mut state = lock(&self.state);
+        let state = &mut *state;
+        let started = self.clock.1.elapsed().as_secs_f64();
+        let mut changed = false;
+        for node in &self.nodes {
+            let own = *node == self.node;
+            let last = match own {
+                true => desk.noted().unwrap_or(0),
+                false => desk.with_other(node, last_of).unwrap_or(0),
+            };
+            if started > READ && last > 0 && state.book.seen.get(node).is_some_and(|it| *it > last)
+            {
+                // Its history was removed and begins anew, and so do its numbers.
+                state.book.seen.remove(node);
+            }
+            let since = state.book.seen.get(node).copied().unwrap_or(0);
+            let records = match own {
+                true => desk.own_since(since, BATCH),
+                false => desk.with_other(node, |other| newer(other, since)).unwrap_or_default(),
+            };
+            changed |= self.take(state, node, &records);
+        }
+        if let Some((report, _)) = desk.status() {
+            let bad = report.conditions.iter().filter(|one| one.state == Quality::Bad);
+            let bad = bad
+                .filter(|one| !one.needed_by.is_empty() || FEELINGS.contains(&one.name.as_str()));
+            let bad: Vec<(String, String)> =
+                bad.map(|one| (one.name.clone(), one.why.clone())).collect();
+            changed |= state.book.compare(&Facts(&report), state.scene.now);
+            changed |= state.book.feel(&self.node, &bad, state.scene.now);
+        }
+        state.changed |= changed;
+        changed
+    }
+
+    pub(super) fn take(&self, state: &mut NotifierState, node: &str, records: &[Record]) -> bool {
+        let ways: Vec<String> = self.ways.iter().map(|way| way.id.clone()).collect();
+        let (now, mut changed) = (state.scene.now, false);
+        let boot = clock::boot().unwrap_or_default();
+        let begun = *state.book.begun.entry(node.to_owned()).or_insert(now);
+        for record in records {
+            let at = match age(record, &self.node, &boot) {
+                Some(age) => now - age,
+                // Nobody had set that node's clock. What it has noted since the two met is new.
+                None if record.node != self.node && now > begun + MEETING => now,
+                None => f64::MIN,
+            };
+            // Maybe before this desk had begun: who reloads the configuration tries it at once.
+            state.test |= is_test(record) && record.node == self.node && now - at < TEST;
+            if at > begun - FIRST {
+                changed |= state.book.take(record, (at, now), &self.node, &ways);
+            }
+            state.book.seen.insert(node.to_owned(), record.number);
+        }
+        changed
+    }
+
+    /// Takes in how everything is, and what the other desks have said last.
+    fn listen(&self, desk: &WebState) {
+        let status = desk.status().map(|(report, _)| report);
+        let mut state = lock(&self.state);
+        let state = &mut *state;
+        self.moment(&mut state.scene);
+        if let Some(report) = &status {
+            state.scene.look(report);
+        }
+        // A desk whose engine is dead cannot be relied on.
+        let alive = |name: &str| {
+            let nodes = status.iter().flat_map(|report| &report.nodes);
+            nodes.into_iter().any(|node| node.name == name && node.is_heard())
+        };
+        let others = self.nodes.iter().filter(|name| **name != self.node);
+        let peer = |name: &String| {
+            desk.with_other(name, |other| {
+                let words = other.said.as_ref();
+                NotifyPeer {
+                    name: name.clone(),
+                    there: other.is_there() && alive(name),
+                    told: words.map(|(words, _)| words.told.clone()).unwrap_or_default(),
+                    ago: words.map_or(0.0, |(_, at)| at.elapsed().as_secs_f64()),
+                }
+            })
+        };
+        state.peers = others.filter_map(peer).collect();
+        for peer in &state.peers {
+            state.changed |= state.book.hear(&peer.told, peer.ago, state.scene.now);
+        }
+    }
+}
+
+/// The number of the last record that is known of another node.
+fn last_of(other: &mut PeerState) -> u64 {
+    other.records.last().map_or(0, |record| record.number)
+}
+
+fn newer(other: &mut PeerState, since: u64) -> Vec<Record> {
+    let new = other.records.iter().filter(|record| record.number > since);
+    new.take(BATCH).cloned().collect()
+}
+
+/// So many seconds ago a record was noted; `None`: nobody had set a clock. `boot`: which start of
+/// this machine it is.
+fn age(record: &Record, me: &str, boot: &str) -> Option<f64> {
+    if record.node == me && !record.boot.is_empty() && boot.starts_with(&record.boot) {
+        return Some(clock::now().micros().saturating_sub(record.up_us) as f64 / 1e6);
+    }
+    let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    (record.time != 0.0).then(|| (wall.as_secs_f64() - record.time).max(0.0))
+}

@@ -1,0 +1,139 @@
+//! What a broker has to hold for Home Assistant: one device for the cluster, with its groups and
+//! nodes. <https://www.home-assistant.io/integrations/mqtt/>
+use latido_api::report::Report;
+use latido_config::Mqtt;
+use latido_core::io::Phase;
+use serde_json::{Value, json};
+
+/// A topic, and what it holds.
+pub(super) type RetainedTopic = (String, String);
+
+/// The topics of a cluster.
+pub(super) struct Topics<'a> {
+    mqtt: &'a Mqtt,
+    cluster: &'a str,
+    /// Before each of them.
+    base: String,
+}
+
+/// A name as a part of a topic: `+`, `#` and `/` have a meaning there.
+pub(super) fn part(name: &str) -> String {
+    let fits = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    let mut part: String = name.chars().map(|c| if fits(c) { c } else { '_' }).collect();
+    if part != name {
+        // Two names stay two.
+        part.push_str(&format!("_{}", &super::channels::digest(name)[..6]));
+    }
+    part
+}
+
+impl<'a> Topics<'a> {
+    pub(super) fn new(mqtt: &'a Mqtt, cluster: &'a str) -> Topics<'a> {
+        let base = format!("{}/{}", mqtt.topic.trim_matches('/'), part(cluster));
+        Topics { mqtt, cluster, base }
+    }
+
+    /// Says whether the desk of a node is connected.
+    pub(super) fn available(&self, node: &str) -> String {
+        format!("{}/available/{}", self.base, part(node))
+    }
+
+    /// Where messages for people go.
+    pub(super) fn message(&self) -> String {
+        format!("{}/message", self.base)
+    }
+
+    /// What tells Home Assistant of the device; nothing if it is not to know.
+    pub(super) fn discovery(&self, nodes: &[String], report: &Report) -> Vec<RetainedTopic> {
+        if self.mqtt.discovery.is_empty() {
+            return Vec::new();
+        }
+        let available = |node: &String| json!({ "topic": self.available(node) });
+        let available: Vec<Value> = nodes.iter().map(available).collect();
+        let cluster = part(self.cluster);
+        let device = json!({
+            "identifiers": [format!("latido_{cluster}")],
+            "name": format!("Latido {}", self.cluster),
+            "manufacturer": "Latido",
+            "model": "cluster",
+            "sw_version": report.version,
+        });
+        let one = |kind: &str, object: String, name: &str, more: Value| {
+            let mut entity = json!({
+                "name": name,
+                "unique_id": format!("latido_{cluster}_{object}"),
+                "availability": available,
+                "availability_mode": "any",
+                "device": device,
+            });
+            if let (Some(entity), Value::Object(more)) = (entity.as_object_mut(), more) {
+                entity.extend(more);
+            }
+            let discovery = self.mqtt.discovery.trim_matches('/');
+            (format!("{discovery}/{kind}/latido_{cluster}/{object}/config"), entity.to_string())
+        };
+        let mut all = vec![one(
+            "binary_sensor",
+            "problem".to_owned(),
+            "Problem",
+            json!({
+                "device_class": "problem",
+                "state_topic": format!("{}/problem", self.base),
+                "json_attributes_topic": format!("{}/problems", self.base),
+            }),
+        )];
+        for node in nodes {
+            let topic = format!("{}/node/{}", self.base, part(node));
+            let more = json!({ "device_class": "connectivity", "state_topic": topic });
+            all.push(one("binary_sensor", format!("node_{}", part(node)), node, more));
+        }
+        for group in &report.groups {
+            let (name, id) = (&group.name, part(&group.name));
+            let topic = format!("{}/group/{id}", self.base);
+            let more = json!({ "state_topic": format!("{topic}/node"), "icon": "mdi:server" });
+            all.push(one("sensor", format!("group_{id}"), &format!("{name} runs on"), more));
+            let more =
+                json!({ "device_class": "running", "state_topic": format!("{topic}/running") });
+            all.push(one("binary_sensor", format!("group_{id}_running"), name, more));
+        }
+        all
+    }
+
+    /// How everything is.
+    pub(super) fn states(&self, report: &Report) -> Vec<RetainedTopic> {
+        let on = |on: bool| if on { "ON" } else { "OFF" }.to_owned();
+        let base = &self.base;
+        let mut all = vec![
+            (format!("{base}/problem"), on(!report.problems.is_empty())),
+            (format!("{base}/problems"), json!({ "problems": report.problems }).to_string()),
+        ];
+        let heard = |name: &str| {
+            let node = report.nodes.iter().find(|node| node.name == name);
+            node.is_some_and(|node| node.me || node.is_heard())
+        };
+        for node in &report.nodes {
+            all.push((format!("{base}/node/{}", part(&node.name)), on(heard(&node.name))));
+        }
+        for group in &report.groups {
+            let owner = group.owner.as_deref().filter(|owner| heard(owner));
+            let runs = owner.is_some() && group.state == Phase::Running;
+            let topic = format!("{base}/group/{}", part(&group.name));
+            all.push((format!("{topic}/node"), owner.unwrap_or("nobody").to_owned()));
+            all.push((format!("{topic}/running"), on(runs)));
+        }
+        all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_stay_apart_and_mean_nothing_in_a_topic() {
+        assert_eq!(part("web-1"), "web-1");
+        let odd = ["a/b", "a+b", "a#b", "a b", "ä"].map(part);
+        assert!(odd.iter().all(|one| !one.contains(['/', '+', '#', ' '])), "{odd:?}");
+        assert_ne!(odd[0], odd[1]);
+    }
+}

@@ -1,0 +1,324 @@
+//! What has happened, and what people know of it. No clock and no I/O: whoever calls says what time
+//! it is, in seconds.
+use super::events::{Effect, effects};
+use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified};
+use super::snapshot::Facts;
+use super::{ChannelReport, NotifiedReport};
+use latido_api::history::Record;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Most incidents that are kept.
+const INCIDENTS: usize = 100;
+/// What is over and told is forgotten after so long, in seconds.
+const REMEMBERED: f64 = 3600.0;
+/// The same for what has no end of its own, such as a failed test of a fence device.
+const MOMENTS_REMEMBERED: f64 = 86_400.0;
+/// What comes again so soon is the same incident.
+const SAME: f64 = 60.0;
+/// By so much two nodes may differ about when something began.
+const APART: f64 = 30.0;
+/// What another node has noted so long ago is told by that node, or was.
+const LATE: f64 = 900.0;
+/// Nobody is told any more of what is older than this: a week.
+const OLD: f64 = 7.0 * 86_400.0;
+/// The last words of a resource explain a failure of its group that follows within so long.
+const LAST_WORDS: f64 = 60.0;
+
+/// All incidents.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct IncidentLog {
+    pub(super) incidents: Vec<Incident>,
+    /// Of each node, the number of the last record that stands in here.
+    pub(super) seen: BTreeMap<String, u64>,
+    /// When this desk first heard of each node: what happened before that is no news.
+    pub(super) begun: BTreeMap<String, f64>,
+    /// How each way has fared.
+    pub(super) courses: BTreeMap<String, DeliveryState>,
+    /// When this was written.
+    pub(super) written: f64,
+}
+
+/// How a way to tell people has fared.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct DeliveryState {
+    /// Tries in a row that have failed.
+    pub(super) failures: u32,
+    /// Since when, and why.
+    pub(super) failing: Option<(f64, String)>,
+    /// No try before this moment.
+    pub(super) next: f64,
+    /// The trouble stands in the history and in the status.
+    pub(super) complained: bool,
+    /// Since when it has been telling somebody, or has been about to.
+    #[serde(skip)]
+    pub(super) busy: Option<f64>,
+}
+
+impl IncidentLog {
+    /// Takes in a record that was noted at `at`. `ways`: the ways of this desk. Whether it has
+    /// changed anything that people could be told.
+    pub(super) fn take(
+        &mut self,
+        record: &Record,
+        (at, now): (f64, f64),
+        me: &str,
+        ways: &[String],
+    ) -> bool {
+        let mut changed = false;
+        let late = record.node != me && now - at > LATE;
+        for effect in effects(record) {
+            let Some(index) = self.apply(effect, record, at, now) else { continue };
+            changed = true;
+            if late {
+                ways.iter().for_each(|way| self.incidents[index].settle(way, at));
+            }
+        }
+        self.prune(now);
+        changed
+    }
+
+    /// Which incident it has changed.
+    fn apply(&mut self, effect: Effect, record: &Record, at: f64, now: f64) -> Option<usize> {
+        let line = IncidentLine::of(record, at);
+        match effect {
+            Effect::Open(subject, point) => {
+                let index = self.place(&subject, at);
+                self.incidents[index].add(IncidentEvent { at: now, ..point });
+                self.incidents[index].tell(line);
+                self.recall_last_words(index, at);
+                Some(index)
+            }
+            Effect::Moment(subject, point) => {
+                let same = |one: &&Incident| one.subject == subject;
+                let mut points = self.incidents.iter().filter(same).flat_map(|one| &one.points);
+                if points.any(|one| one.key == point.key) {
+                    return None;
+                }
+                let open = self.open(&subject);
+                let index = open.unwrap_or_else(|| {
+                    let ended = Some(at);
+                    self.incidents.push(Incident { ended, ..Incident::new(&subject, at) });
+                    self.incidents.len() - 1
+                });
+                self.incidents[index].add(IncidentEvent { at: now, ..point });
+                self.incidents[index].tell(line);
+                Some(index)
+            }
+            Effect::End(subject) => {
+                let index = self.open(&subject)?;
+                let incident = &mut self.incidents[index];
+                // Another node's older news.
+                if at < incident.began {
+                    return None;
+                }
+                incident.ended = Some(at);
+                incident.tell(line);
+                Some(index)
+            }
+            Effect::Explain(subject) => {
+                let about = |one: &Incident| {
+                    one.ended.is_none()
+                        && one.subject.starts_with(&subject)
+                        && line.text.contains(one.kind().1)
+                };
+                let index = self.incidents.iter().rposition(about)?;
+                self.incidents[index].tell(line);
+                Some(index)
+            }
+            Effect::Serves(group) => {
+                let taken = |point: &IncidentEvent| point.taken() == Some(&group);
+                let index = self.incidents.iter().rposition(|one| one.points.iter().any(taken))?;
+                let incident = &mut self.incidents[index];
+                let lost = record.lost_ms?;
+                incident.lost.insert(group, lost);
+                incident.tell(line);
+                Some(index)
+            }
+            Effect::Acknowledged(subject, by) => {
+                let index = self.open(&subject)?;
+                self.incidents[index].acknowledged = Some(by);
+                Some(index)
+            }
+        }
+    }
+
+    /// The incident of this subject that is not over.
+    pub(super) fn open(&self, subject: &str) -> Option<usize> {
+        let open = |one: &Incident| one.subject == subject && one.ended.is_none();
+        self.incidents.iter().rposition(open)
+    }
+
+    /// The incident to which something belongs that happened at `at`; a new one if there is none.
+    fn place(&mut self, subject: &str, at: f64) -> usize {
+        let known = self.open(subject).or_else(|| {
+            // What has no end of its own is no part of something else.
+            let lasted = |one: &Incident| one.ended.is_some_and(|ended| ended > one.began);
+            let same = |one: &Incident| one.subject == subject && lasted(one) && at >= one.began;
+            let index = self.incidents.iter().rposition(same)?;
+            let incident = &mut self.incidents[index];
+            let ended = incident.ended.filter(|ended| at < ended + SAME)?;
+            let told = incident.said.values().any(|known| known.over);
+            // Another node's older news ends nothing and begins nothing.
+            if at > ended {
+                if told {
+                    return None;
+                }
+                incident.ended = None;
+            }
+            Some(index)
+        });
+        known.unwrap_or_else(|| {
+            self.incidents.push(Incident::new(subject, at));
+            self.incidents.len() - 1
+        })
+    }
+
+    /// A group that fails is explained by its resource, which has said something just before.
+    fn recall_last_words(&mut self, index: usize, at: f64) {
+        let ("group", group) = self.incidents[index].kind() else { return };
+        let prefix = format!("resource:{group}/");
+        let words = self.incidents.iter().filter(|one| one.subject.starts_with(&prefix));
+        let lines = words.flat_map(|one| &one.lines).filter(|line| (at - line.at) < LAST_WORDS);
+        let lines: Vec<IncidentLine> = lines.cloned().collect();
+        lines.into_iter().for_each(|line| self.incidents[index].tell(line));
+    }
+
+    /// What this node feels, or is told from outside: each bad condition with its reason.
+    pub(super) fn feel(&mut self, me: &str, bad: &[(String, String)], now: f64) -> bool {
+        let mut changed = false;
+        let subject = |name: &str| format!("condition:{name}/{me}");
+        for (name, why) in bad {
+            if self.open(&subject(name)).is_none() {
+                let index = self.place(&subject(name), now);
+                let point = IncidentEvent::new("bad", EventClass::Condition, EventWeight::Light);
+                self.incidents[index].add(IncidentEvent { at: now, ..point });
+                let text = super::incident::clean(&format!("{name}: {why}"));
+                self.incidents[index].tell(IncidentLine { at: now, node: me.to_owned(), text });
+                changed = true;
+            }
+        }
+        let open = self.incidents.iter_mut().filter(|one| one.ended.is_none());
+        for incident in open {
+            if let Some(name) = incident.subject.strip_prefix("condition:")
+                && let Some(name) = name.strip_suffix(&format!("/{me}"))
+                && !bad.iter().any(|(bad, _)| bad == name)
+            {
+                incident.ended = Some(now);
+                changed = true;
+            }
+        }
+        changed
+    }
+
+    /// Ends what the engine knows to be over, and forgets what the configuration no longer has: an
+    /// event can be lost, and a node can be removed while it is dead.
+    pub(super) fn compare(&mut self, facts: &Facts, now: f64) -> bool {
+        let before = self.incidents.len();
+        self.incidents.retain(|one| one.ended.is_some() || facts.knows(one));
+        let mut changed = self.incidents.len() != before;
+        let open = self.incidents.iter_mut().filter(|one| one.ended.is_none());
+        for incident in open.filter(|one| now - one.began > SAME && facts.is_over(one)) {
+            incident.ended = Some(now);
+            changed = true;
+        }
+        changed
+    }
+
+    /// These are the ways from now on. A new one tells of what lasts, and not of the past.
+    pub(super) fn welcome(&mut self, ways: &[String]) {
+        self.courses.retain(|way, _| ways.contains(way));
+        for way in ways {
+            if !self.courses.contains_key(way) {
+                let over = self.incidents.iter_mut().filter(|one| one.ended.is_some());
+                over.for_each(|incident| incident.settle(way, incident.began));
+                self.courses.insert(way.clone(), DeliveryState::default());
+            }
+        }
+    }
+
+    /// How often the same has happened within the last hour before this incident.
+    pub(super) fn rounds(&self, incident: &Incident) -> usize {
+        let before = |one: &&Incident| {
+            one.subject == incident.subject
+                && one.began < incident.began
+                && incident.began - one.began < REMEMBERED
+        };
+        self.incidents.iter().filter(before).count()
+    }
+
+    /// People know this by that way.
+    pub(super) fn know(&mut self, way: &str, subject: &str, began: f64, known: &Notified) -> bool {
+        let apart = |one: &Incident| (one.began - began).abs();
+        let same = |one: &&mut Incident| one.subject == subject && apart(one) < APART;
+        let all = self.incidents.iter_mut().filter(same);
+        let Some(incident) = all.min_by(|a, b| apart(a).total_cmp(&apart(b))) else { return false };
+        let ours = incident.said.entry(way.to_owned()).or_default();
+        let new = known.points.iter().filter(|key| !ours.points.contains(key));
+        let new: Vec<String> = new.cloned().collect();
+        // A few seconds are no news: two clocks tell the same moment.
+        let changed = !new.is_empty() || (known.over && !ours.over) || known.at > ours.at + 5.0;
+        ours.points.extend(new);
+        ours.over |= known.over;
+        ours.at = ours.at.max(known.at);
+        changed
+    }
+
+    /// What another desk has told people, as it said `ago` seconds before `now`.
+    pub(super) fn hear(&mut self, told: &[ChannelReport], ago: f64, now: f64) -> bool {
+        let mut changed = false;
+        for told in told {
+            for said in &told.said {
+                let known = Notified {
+                    points: said.points.clone(),
+                    over: said.over,
+                    at: now - ago - said.ago,
+                };
+                let began = now - ago - said.age;
+                changed |= self.know(&told.way, &said.subject, began, &known);
+            }
+        }
+        changed
+    }
+
+    /// What the other desks must know of this way.
+    pub(super) fn told(&self, way: &str, now: f64) -> ChannelReport {
+        let course = self.courses.get(way);
+        let said = self.incidents.iter().rev().filter_map(|incident| {
+            let known = incident.said.get(way)?;
+            Some(NotifiedReport {
+                subject: incident.subject.clone(),
+                age: now - incident.began,
+                ago: now - known.at,
+                points: known.points.clone(),
+                over: known.over,
+            })
+        });
+        ChannelReport {
+            way: way.to_owned(),
+            busy: course.is_some_and(|course| course.busy.is_some()),
+            failing: course.is_some_and(|course| course.failing.is_some()),
+            said: said.take(INCIDENTS / 2).collect(),
+        }
+    }
+
+    /// Forgets what nobody needs any more.
+    pub(super) fn prune(&mut self, now: f64) {
+        self.incidents.retain(|one| {
+            let moment = one.ended == Some(one.began);
+            let kept = if moment { MOMENTS_REMEMBERED } else { REMEMBERED };
+            // What could not be told yet waits longer.
+            let waits = self.courses.iter().any(|(way, course)| {
+                course.failing.is_some() && one.said.get(way).is_none_or(|known| !known.over)
+            });
+            let kept = if waits { OLD } else { kept };
+            one.ended.is_none_or(|ended| now - ended < kept)
+        });
+        while self.incidents.len() > INCIDENTS {
+            let over = self.incidents.iter().position(|one| one.ended.is_some());
+            self.incidents.remove(over.unwrap_or(0));
+        }
+    }
+}
