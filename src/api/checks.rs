@@ -1,4 +1,4 @@
-//! What the companion `watch` asks, and what it tells.
+//! The checks that the companion `watch` runs, and the results that it reports.
 use latido_config::Check;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -45,4 +45,14 @@ pub struct CheckFinding {
     pub well: bool,
     /// It has been bad so often that it counts as failed.
     pub failed: bool,
+}
+
+/// The checks that the companion `watch` has to ask.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ChecksReport {
+    /// True.
+    pub ok: bool,
+    /// Each with whether it is to be asked now.
+    pub checks: Vec<PlacedCheck>,
 }

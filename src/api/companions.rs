@@ -1,4 +1,5 @@
-//! What the companions `sync` and `uplink` work by, and what they and `monitor` tell of their work.
+//! The settings of the companions `sync` and `uplink`, and the status that they and `monitor`
+//! report.
 use super::states::StateWord;
 use super::watched::WatchesReport;
 use latido_config::{FileSync, Uplink};

@@ -1,5 +1,5 @@
-//! Conditions: named facts about this node that groups can need, told by a check, a script, cron or
-//! somebody else's monitoring.
+//! Conditions: named facts about this node that groups can need, reported by a check, a script,
+//! cron or somebody else's monitoring.
 use super::states::StateWord;
 use serde::{Deserialize, Serialize};
 

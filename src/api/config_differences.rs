@@ -1,4 +1,4 @@
-//! What the other nodes' files say otherwise, put together from the pieces that their frames carry.
+//! The differences between this node's configuration and another's, and the problems they cause.
 use super::report::{GroupReport, NodeReport, Report};
 use super::states::StateWord;
 use latido_config::{Cost, resources_told};

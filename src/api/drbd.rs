@@ -1,4 +1,4 @@
-//! Which groups of a report work with a DRBD resource.
+//! Lookup of the groups in a report that use a DRBD resource.
 use super::report::{GroupReport, Report};
 use latido_config::drbd_condition;
 

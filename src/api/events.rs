@@ -1,5 +1,5 @@
-//! The history over the control socket: for `latido events` and for the companion `desk`; and who
-//! has given a command, which belongs into it.
+//! The history over the control socket, for `latido events` and the web companion; and the record
+//! of who has given a command.
 use crate::history::Record;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;

@@ -11,7 +11,6 @@ pub mod companions;
 pub mod conditions;
 pub mod config_differences;
 pub mod copies;
-pub mod direct_requests;
 mod drbd;
 pub mod events;
 pub mod fence;
@@ -38,6 +37,7 @@ pub mod witness_board;
 
 pub use address_conflicts::RivalReport;
 pub use cause::SilenceCause;
+pub use checks::ChecksReport;
 pub use client::{Client, ClientError, HEARD, socket_path};
 pub use companions::{
     SyncPeerReport, SyncReport, SyncRole, SyncSettings, UplinkReport, UplinkSettings, UplinkState,
@@ -46,7 +46,6 @@ pub use companions::{
 pub use conditions::{ConditionReport, Quality};
 pub use config_differences::DifferenceReport;
 pub use copies::{CopyReport, file_problems};
-pub use direct_requests::ChecksReport;
 pub use drbd::groups_with;
 pub use events::{EventsReport, UNNAMED, UNSERVED, UNTOLD};
 pub use fence::{DeviceReport, FenceReport, LastReport};

@@ -1,5 +1,5 @@
-//! What is the matter with this node's own links. While none of them works it hears nobody, and
-//! the silence of another node says nothing of that one.
+//! Problems of this node's own links. While none of them works it hears nobody, and the silence of
+//! another node says nothing of that one.
 use super::report::{LinkReport, NodeReport, Report};
 use super::states::{Mismatch, StateWord};
 use crate::SilenceCause;

@@ -1,4 +1,4 @@
-//! What needs somebody: the sentences that stand first in `latido status`.
+//! Problems that need attention: the sentences at the top of `latido status`.
 use super::guards::LifeSign;
 use super::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use super::states::Mismatch;

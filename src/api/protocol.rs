@@ -1,4 +1,4 @@
-//! One JSON object on one line each way.
+//! The control socket's protocol: one JSON object on one line each way.
 use super::checks::CheckFinding;
 use super::companions::{SyncReport, UplinksReport};
 use super::watched::WatchesReport;

@@ -1,4 +1,4 @@
-//! What `latido status` says of the quorum rule: whether it is safe now, and why.
+//! The part of `latido status` on the quorum rule: whether it is safe now, and why.
 use super::states::StateWord;
 use latido_core::Rule;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Single resources in a report: how each is on this node, and what needs somebody.
+//! Single resources in a report: the state of each on this node, and problems that need attention.
 use super::report::{GroupReport, Report, ResourceReport};
 use super::states::ResourceState;
 use crate::span;

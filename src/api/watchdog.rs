@@ -1,4 +1,4 @@
-//! What `status` says of the watchdog, and its test.
+//! The part of `status` on the watchdog, and its test.
 use super::report::Report;
 use super::states::{StateWord, WatchdogKind};
 use crate::span;

@@ -1,5 +1,5 @@
-//! Watched services: what the companion `monitor` works by, what it tells the engine, and how
-//! commands and the page ask it.
+//! Watched services: the settings of the companion `monitor`, its reports to the engine, and the
+//! queries of commands and the page.
 use super::states::StateWord;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, BufReader, Read, Write};

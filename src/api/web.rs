@@ -1,5 +1,5 @@
-//! What the companion `desk` has to know, and may not read itself: it has no rights, and faces the
-//! network.
+//! The settings that the web companion needs and may not read itself: it is unprivileged, and faces
+//! the network.
 use latido_config::WebConfig;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! What `status` says of a witness on a board of its own.
+//! The part of `status` on a witness on a board of its own.
 use latido_core::witness::health::Health;
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! What came of a question, in words that are safe to show.
+//! The result of a check, as text that is safe to show.
 use super::connect::Egress;
 use latido_config::format_duration;
 use std::io;

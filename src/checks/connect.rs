@@ -1,5 +1,5 @@
-//! Reaches who should answer: names, connections and datagrams, none of which takes longer than the
-//! question may.
+//! Network access for checks: name lookups, connections and datagrams, all within the check's
+//! timeout.
 use super::answer::{CheckError, CheckLimit, not_asked};
 use super::dns;
 use latido_platform::thread;

@@ -1,5 +1,5 @@
-//! Services that greet: they are heard out, asked what costs nothing, and left as their protocols
-//! want it, so that their logs stay clean.
+//! Checks of services that send a greeting: it is read in full, a harmless request follows, and the
+//! session is ended as the protocol requires, so that their logs stay clean.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean};
 use super::connect::{self, TimedStream};
 use latido_config::Protocol;

@@ -1,4 +1,4 @@
-//! Web pages. Plain ones are asked for here; for the others this machine's `curl` is called,
+//! HTTP checks. Plain pages are fetched here; for the others this machine's `curl` is called,
 //! because every library for TLS needs a C compiler for each kind of machine.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect::{self, TimedStream};

@@ -1,4 +1,4 @@
-//! Questions to servers, machines and programs: does it work?
+//! Health checks of servers, machines and programs.
 //!
 //! Each is asked once and waited for; none takes longer than it may. Whoever asks has a thread for
 //! it. The companion `watch` asks the checks of resources, `uplink` what is beyond each way out,

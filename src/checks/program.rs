@@ -1,4 +1,4 @@
-//! Programs that answer: plug-ins as Nagios has them, and `curl`.
+//! Checks by external programs: plug-ins as Nagios has them, and `curl`.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect;
 use latido_platform::permissions::refuse_strangers;

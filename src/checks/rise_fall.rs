@@ -1,4 +1,4 @@
-//! What a row of answers comes to.
+//! Rise and fall counting of health check results.
 
 /// Whether something counts as failed: after `fall` bad answers in a row, until `rise`
 /// good ones in a row.

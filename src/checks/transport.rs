@@ -1,4 +1,4 @@
-//! Questions in the caller's own words: this brings them there, and the answer back.
+//! Transport for caller-defined requests: it sends them and returns the answer.
 use super::answer::{CheckError, CheckLimit};
 use super::connect::{self, TimedStream};
 use std::io::{Read, Write};

@@ -1,4 +1,4 @@
-//! `latido condition`: tells a fact about this node that groups can need.
+//! `latido condition`: reports a fact about this node that groups can need.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude};
 use latido_api::{Client, ControlRequest, Order};

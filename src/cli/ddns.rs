@@ -1,9 +1,10 @@
-//! `latido ddns`: names in the Internet, and whether whoever answers for them was told.
+//! `latido ddns`: dynamic DNS names, and whether their providers were updated.
 use super::command::{CommandError, conclude_as};
 use super::notify::note;
 use latido_api::Client;
 use latido_api::history::Record;
 use latido_config::format_duration;
+use latido_node::run_dir::DEFAULT_DIR;
 use latido_platform::user;
 use latido_web::{ASKED_AGAIN, NameReport, names_told};
 use std::os::unix::net::UnixStream;
@@ -27,7 +28,7 @@ pub(super) struct DdnsArgs {
     #[command(subcommand)]
     what: DdnsCommand,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

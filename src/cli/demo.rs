@@ -1,4 +1,4 @@
-//! `latido demo`: the whole thing on one machine, in network namespaces.
+//! `latido demo`: a whole cluster on one machine, in network namespaces.
 mod fault;
 mod picture;
 mod table;

@@ -1,4 +1,4 @@
-//! `latido doctor`: what is wrong with this machine, and the cure.
+//! `latido doctor`: problems of this machine, and their fixes.
 use super::complain;
 use crate::setup::doctor::{Finding, FindingLevel, look};
 use crate::setup::{detect, named};

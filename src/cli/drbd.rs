@@ -5,6 +5,7 @@ pub(super) mod fence_peer;
 use super::DaemonArgs;
 use latido_api::{Client, groups_with};
 use latido_node::resource::drbd::{self, DrbdPeer, DrbdResource};
+use latido_node::run_dir::DEFAULT_DIR;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -29,7 +30,7 @@ pub(super) struct DrbdArgs {
     #[command(subcommand)]
     what: DrbdCommand,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

@@ -1,4 +1,4 @@
-//! `latido drill`: puts a pair that serves nobody through what it must bear.
+//! `latido drill`: failure tests on a pair that is not in production.
 mod disruptive_steps;
 mod manual_steps;
 mod outage_timer;

@@ -1,4 +1,4 @@
-//! `latido fence` and `latido confirm-dead`: what decides about a machine's life.
+//! `latido fence` and `latido confirm-dead`: commands that switch a machine off or declare it dead.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude};
 use latido_api::report::{NodeReport, Report};

@@ -1,4 +1,4 @@
-//! What `latido check`, `migrate` and `status` say of watched services, and of mon's files.
+//! The sections of `latido check`, `migrate` and `status` on watched services and mon's files.
 use super::check::plural;
 use latido_api::Client;
 use latido_api::report::Report;

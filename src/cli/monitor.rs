@@ -4,6 +4,7 @@ use super::command::{CommandError, conclude_as};
 use latido_api::watched::{self, Overview, ServiceHealth, WatchReport, WatchedService, escape};
 use latido_api::{Client, span};
 use latido_core::time;
+use latido_node::run_dir::DEFAULT_DIR;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -30,7 +31,7 @@ pub(super) struct MonitorArgs {
     #[command(subcommand)]
     what: MonitorCommand,
     /// Runtime directory of the daemon.
-    #[arg(long, global = true, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
+    #[arg(long, global = true, value_name = "DIR", default_value = DEFAULT_DIR)]
     runtime_dir: PathBuf,
 }
 

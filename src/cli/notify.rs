@@ -1,8 +1,9 @@
-//! `latido notify`: what people were told of, and whether they are reached at all.
+//! `latido notify`: the notifications that were sent, and whether their recipients can be reached.
 use super::command::{CommandError, conclude_as};
 use latido_api::history::Record;
 use latido_api::{Client, ControlRequest, DeskReport, Order};
 use latido_config::Notify;
+use latido_node::run_dir::DEFAULT_DIR;
 use latido_platform::user;
 use latido_web::{OpenIncident, open_notices, way_labels};
 use std::collections::BTreeSet;
@@ -31,7 +32,7 @@ pub(super) struct NotifyArgs {
     #[command(subcommand)]
     what: NotifyCommand,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

@@ -1,4 +1,5 @@
-//! `latido reload`: has the file read again, and tells what has become of the groups that run here.
+//! `latido reload`: has the file read again, and reports what has become of the groups that run
+//! here.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude, is_under_way, state, timed};
 use latido_api::report::{GroupReport, Report};

@@ -6,6 +6,7 @@ use latido_api::report::{Report, ResourceReport};
 use latido_api::states::ResourceState;
 use latido_api::{Client, ControlRequest, Order, span};
 use latido_core::time::Duration;
+use latido_node::run_dir::DEFAULT_DIR;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -34,7 +35,7 @@ pub(super) struct ResourceArgs {
     #[command(subcommand)]
     what: ResourceCommand,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

@@ -1,4 +1,4 @@
-//! What the commands that move a group have to know of its files.
+//! The state of a group's file sync, as needed by the commands that move the group.
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, Order};
 use std::path::Path;

@@ -9,6 +9,7 @@ use latido_api::report::Report;
 use latido_api::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings, span};
 use latido_config::{SYNC_DOOR, parse_duration};
 use latido_core::time::Duration;
+use latido_node::run_dir::DEFAULT_DIR;
 use latido_sync::GroupFiles;
 use std::io::{BufRead as _, Write as _};
 use std::os::unix::net::UnixStream;
@@ -47,7 +48,7 @@ pub(super) struct SyncArgs {
     #[command(subcommand)]
     what: SyncCommand,
     /// Runtime directory of the daemon.
-    #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR, global = true)]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_DIR, global = true)]
     runtime_dir: PathBuf,
 }
 

@@ -1,4 +1,4 @@
-//! `latido trap send`: tells a watch how a service is.
+//! `latido trap send`: reports the state of a service to a watch.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude_as};
 use latido_api::watched;

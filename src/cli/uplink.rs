@@ -1,4 +1,4 @@
-//! `latido uplink`: the ways out to the Internet.
+//! `latido uplink`: the connections to the Internet.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude_as};
 use super::status::wrapped;

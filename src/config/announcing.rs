@@ -1,4 +1,4 @@
-//! How neighbours learn where an address lives, and the Ethernet address that moves with one.
+//! Settings for announcing an address to neighbours, and the Ethernet address that moves with one.
 use sha2::{Digest, Sha256};
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;

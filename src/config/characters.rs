@@ -1,5 +1,5 @@
-//! Finds characters that look like others, or cannot be seen. They come with text that was pasted
-//! from a web page or a word processor.
+//! Detection of look-alike and invisible characters. They come with text that was pasted from a web
+//! page or a word processor.
 //!
 //! A blank that only looks like one is read as a blank. What changes the meaning is named, since
 //! nobody can see it. [`plain`] keeps every byte's place, so that messages show the line as it is.

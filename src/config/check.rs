@@ -1,4 +1,4 @@
-//! Checks that the parts of a configuration fit together. Only this makes a [`NodeConfig`].
+//! Validation that the parts of a configuration fit together. Only this makes a [`NodeConfig`].
 mod direct;
 mod order;
 mod pins;

@@ -1,4 +1,4 @@
-//! Checks: questions to something that should answer, and how often, how long, how patiently.
+//! Settings of health checks: the target, the interval, the timeout and the tolerance of failures.
 use super::format_duration;
 use super::migrate::quote;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! What differs between two nodes' configurations, in words.
+//! The differences between two nodes' configurations, in words.
 //!
 //! Two nodes must agree on what is cluster-wide: nodes, times, rule, groups. Links, devices, paths
 //! and the log are each node's own, as long as the nodes hear each other.

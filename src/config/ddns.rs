@@ -1,5 +1,4 @@
-//! `[[ddns]]`: names in the Internet that lead to whoever serves. The companion `desk` keeps them
-//! right.
+//! `[[ddns]]`: dynamic DNS names that point to the serving node. The web companion updates them.
 use super::format_duration;
 use super::migrate::{quote, quote_path};
 use super::web::{InlinedFile, Login, ca, list};

@@ -1,4 +1,4 @@
-//! What is wrong with a configuration: where, what, and the cure.
+//! Configuration diagnostics: the location, the problem, and the fix.
 //!
 //! Readers report to a [`Diagnostics`], which knows the files' text; everything is collected,
 //! nothing stops at the first error. A file with secrets is registered with the secrets blanked

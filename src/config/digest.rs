@@ -1,4 +1,4 @@
-//! What must be the same on all nodes, and the digest by which they find out whether it is.
+//! The settings that must be the same on all nodes, and the digest by which the nodes compare them.
 //!
 //! Releases that run side by side compare their digests. So the words that are hashed here never
 //! change, not even a blank (`tests/config/released.rs` holds the values). What people read about

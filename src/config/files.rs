@@ -1,5 +1,5 @@
-//! Reading files: regular ones only, of bounded size, with their permissions looked at, and
-//! whatever editor has saved them.
+//! File reading: regular ones only, of bounded size, with their permissions looked at, and whatever
+//! editor has saved them.
 use super::characters::{self, Syntax, odd};
 use super::diagnostic::{At, Diagnostics};
 use super::encoding;

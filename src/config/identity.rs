@@ -1,4 +1,4 @@
-//! Where the configuration is, and which of its nodes this machine is.
+//! Lookup of the configuration's location, and of which of its nodes this machine is.
 use super::{ConfigSource, NodeConfig, files};
 use std::path::{Path, PathBuf};
 

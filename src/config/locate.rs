@@ -1,4 +1,4 @@
-//! Where a configuration names something, for what is found out after it was read.
+//! Lookup of the line where a configuration names something, for problems found after it was read.
 use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics};
 use super::{ConfigSource, Diagnostic, Severity, files};

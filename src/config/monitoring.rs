@@ -1,4 +1,4 @@
-//! How a resource is watched while it runs, and what follows when it fails.
+//! Settings for monitoring a running resource, and for the reaction when it fails.
 use super::format_duration;
 use std::time::Duration;
 

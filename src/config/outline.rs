@@ -1,5 +1,6 @@
-//! What this node tells a node whose configuration differs: the settings that decide who may own a
-//! group. The core there gets digests of them; people who read `latido status` there get words.
+//! The configuration outline that this node sends to a node whose configuration differs: the
+//! settings that decide who may own a group. The core there gets digests of them; people who read
+//! `latido status` there get words.
 //!
 //! Interfaces, labels, prefixes, paths and time limits are each node's own affair: two machines
 //! that call their cards otherwise have the same group.

@@ -1,5 +1,5 @@
-//! `[[program]]`: what runs beside the daemon on every node (Heartbeat's `respawn`), and
-//! `[environment]`: what scripts are told besides (its `env`).
+//! `[[program]]`: programs that run beside the daemon on every node (Heartbeat's `respawn`), and
+//! `[environment]`: additional variables for scripts (its `env`).
 use super::migrate::quote;
 
 /// A program that runs as long as the daemon does, and is started again when it ends.

@@ -1,4 +1,5 @@
-//! What was written, with its places; both readers fill it, `check` makes a `Config` of it.
+//! The unchecked configuration, with source locations; both readers fill it, `check` makes a
+//! `Config` of it.
 use super::check::resource_name;
 use super::diagnostic::{At, Located};
 use super::fence::RawFencing;

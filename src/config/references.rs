@@ -1,4 +1,4 @@
-//! References: addresses that tell whether a node itself is still connected, and the probe of an
+//! References: addresses that show whether a node itself is still connected, and the probe of an
 //! address before it is taken over.
 use super::check::resource_name;
 use super::diagnostic::{At, Diagnostics, Located};

@@ -1,5 +1,5 @@
-//! The kinds of resources besides addresses, services and scripts: what each is told, its name, and
-//! how `latido.toml` writes it.
+//! The kinds of resources besides addresses, services and scripts: the parameters of each, its
+//! name, and how `latido.toml` writes it.
 use super::migrate::{quote, quote_path};
 use super::{GroupConfig, ResourceSpec};
 use serde::{Deserialize, Serialize};

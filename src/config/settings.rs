@@ -1,4 +1,4 @@
-//! From the checked configuration to the core's settings.
+//! Conversion of the checked configuration to the core's settings.
 use super::lease::Silencer;
 use super::{Failback, NodeConfig, name_hash};
 use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};

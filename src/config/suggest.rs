@@ -1,4 +1,4 @@
-//! Did you mean …?
+//! Spelling suggestions ("did you mean …?").
 
 /// Longest word that is compared, in characters.
 const WORD_MAX: usize = 64;

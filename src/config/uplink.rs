@@ -1,4 +1,5 @@
-//! `[[uplink]]`: ways out to the Internet, best first. The companion `uplink` asks and chooses.
+//! `[[uplink]]`: connections to the Internet, best first. The companion `uplink` tests them and
+//! chooses.
 use super::format_duration;
 use super::migrate::quote;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `[watchdog]`: what resets this machine when the engine no longer vouches for it.
+//! `[watchdog]`: the device that resets this machine when the engine stops feeding it.
 use super::diagnostic::{At, Diagnostics};
 use super::raw::Raw;
 use super::{NodeConfig, format_duration};

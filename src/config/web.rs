@@ -1,4 +1,4 @@
-//! `[page]`, `[metrics]`, `[[notify]]` and `[[ddns]]`: what the companion `desk` does. Each node
+//! `[page]`, `[metrics]`, `[[notify]]` and `[[ddns]]`: the settings of the web companion. Each node
 //! has its own.
 use super::ddns::Ddns;
 use super::format_duration;

@@ -1,4 +1,5 @@
-//! What `latido witness` is told: a name, the keys of its clusters, its links, and nothing else.
+//! The configuration of `latido witness`: a name, the keys of its clusters, its links, and nothing
+//! else.
 use super::check::name_links;
 use super::diagnostic::{Diagnostic, Diagnostics};
 use super::latido::witness::read;

@@ -1,5 +1,5 @@
-//! Groups that somebody has stopped on purpose (`latido stop --group`): they run nowhere until
-//! somebody starts them again, on whichever node that is said.
+//! Groups that an administrator has stopped (`latido stop --group`): they run nowhere until they
+//! are started again, from any node.
 //!
 //! Every node counts how often a group was stopped or started by hand; an odd count means stopped.
 //! Frames carry the count modulo 8, and whoever hears a newer one takes it over (serial numbers,

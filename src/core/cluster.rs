@@ -55,7 +55,7 @@ pub struct Cluster {
     // What is known of the others.
     pub(super) peers: [Peer; VOTERS_MAX],
     pub(super) fences: [Fence; VOTERS_MAX],
-    /// Saved apart: `saved.rs`.
+    /// Saved apart: `snapshot.rs`.
     #[cfg_attr(feature = "_record", serde(skip))]
     pub(super) disks: Disks,
     pub(super) peer_configs: PeerConfigs,
@@ -63,7 +63,7 @@ pub struct Cluster {
     pub(super) leases: Leases,
     pub(super) guard: Guard,
     pub(super) strangers: Strangers,
-    /// All nodes' copies of the groups' files. Saved apart: `saved.rs`.
+    /// All nodes' copies of the groups' files. Saved apart: `snapshot.rs`.
     #[cfg_attr(feature = "_record", serde(skip))]
     pub(super) replicas: Replicas,
 

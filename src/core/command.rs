@@ -1,4 +1,4 @@
-//! What operators want. A refused command changes nothing, except that its `--force` ends.
+//! Operator commands. A refused command changes nothing, except that its `--force` ends.
 use super::cluster::Cluster;
 use super::group::part;
 use super::id::{GroupId, GroupSet, NodeId};

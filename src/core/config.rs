@@ -1,4 +1,4 @@
-//! What the core is told at its birth, checked once.
+//! The core's initial settings, checked once.
 use super::id::{GroupId, GroupSet, Incarnation, LinkSet, NodeId, NodeSet};
 use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use super::mutation::{Mutation, on};

@@ -1,4 +1,4 @@
-//! Two machines of one name: what is told of it, and the way back for the one that was shut out.
+//! Two machines of one name: how that is reported, and the way back for the one that was shut out.
 //!
 //! A new incarnation replaces a known one, and that one is never heard again: so two machines of
 //! one name are one node to everybody else, the one that was started last. Neither a fence nor a

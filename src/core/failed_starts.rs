@@ -1,4 +1,4 @@
-//! A group whose start failed here is tried again when nobody else can run it.
+//! Retries of a group whose start failed here, when no other node can run it.
 //!
 //! While another node serves, or could, a failure is remembered and nothing moves: a group that
 //! fails must not move back and forth. But where no other node can run it, one more try costs

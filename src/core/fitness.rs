@@ -1,4 +1,4 @@
-//! How well this node serves a group that it could run: what has been told about that from outside.
+//! This node's fitness for a group that it could run, as reported from outside.
 //!
 //! A node that could serve it badly (a resource fails again and again, a condition that the group
 //! needs is bad) gives it to one that could serve it better, and otherwise keeps it: that is better

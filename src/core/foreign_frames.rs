@@ -1,5 +1,5 @@
-//! Frames of somebody who should not be there: another machine of our name, a node with another
-//! key, another cluster that has our key. They decide nothing; people are told.
+//! Unexpected frames: from another machine of our name, a node with another key, or another cluster
+//! that has our key. They decide nothing; they are reported.
 use super::cluster::Cluster;
 use super::id::{LinkId, NodeId};
 use super::io::{Event, Phase, Stranger};

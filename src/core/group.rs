@@ -1,4 +1,4 @@
-//! What this node knows and does of one group.
+//! This node's state of one group.
 //!
 //! ```text
 //!             claim             lease              report

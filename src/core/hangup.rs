@@ -1,5 +1,5 @@
-//! The peer has hung up on a link: the modem lines of a serial cable dropped, or the carrier of an
-//! Ethernet cable that runs from machine to machine.
+//! Handling of a peer's hang-up on a link: the modem lines of a serial cable dropped, or the
+//! carrier of an Ethernet cable that runs from machine to machine.
 //!
 //! Only a loss of power, an ended program or a pulled cable explain that. This node finds out which
 //! by asking: each of its frames asks for an answer at once, until the peers that were heard on the

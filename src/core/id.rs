@@ -1,4 +1,4 @@
-//! Names of things: newtypes for every index and number, and bit sets of them.
+//! Identifiers: newtypes for every index and number, and bit sets of them.
 use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! What the simulator and the exhaustive search look at; no part of the real thing.
+//! Inspection of the core for the simulator and the exhaustive search; not used in production.
 use super::cluster::Cluster;
 use super::fence::{Fence, FenceRequest};
 use super::group::{Group, Job};

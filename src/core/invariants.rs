@@ -1,6 +1,6 @@
-//! What always holds of a node's tables between two inputs. Checked in debug builds, and so in
-//! every run of the simulator; a release build has none of it. No bytes from outside can break any
-//! of these: whoever finds one broken has found a mistake in the core.
+//! The invariants of a node's tables between two inputs. Checked in debug builds, and so in every
+//! run of the simulator; a release build has none of it. No bytes from outside can break any of
+//! these: whoever finds one broken has found a mistake in the core.
 use super::cluster::Cluster;
 use super::id::GroupId;
 use super::io::Phase;

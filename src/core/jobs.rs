@@ -1,4 +1,5 @@
-//! What is asked of the outside and takes time: the jobs' numbers, and which are still to be asked.
+//! Jobs, the slow operations requested from outside the core: their numbers, and which are still to
+//! be requested.
 use super::cluster::Cluster;
 use super::group::{Job, JobKind};
 use super::id::{GroupId, JobId};

@@ -1,4 +1,4 @@
-//! What people were told last of the other nodes: only news is told.
+//! The last reported state of the other nodes: only changes are reported.
 use super::cluster::Cluster;
 use super::id::{NodeId, NodeSet};
 use super::io::{Event, NodeState};

@@ -1,4 +1,4 @@
-//! Whether each link carries frames to each peer, both ways, and when that is told.
+//! The state of each link to each peer, in both directions, and when a change is reported.
 use super::cluster::Cluster;
 use super::id::{LinkId, NodeId};
 use super::io::{Event, LinkState};

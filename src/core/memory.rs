@@ -1,4 +1,4 @@
-//! What a node must not forget while its machine runs: to whom it grants, what it owns.
+//! The state that a node must not forget while its machine runs: to whom it grants, what it owns.
 //!
 //! Written to the runtime directory before any frame that depends on it, read back by the next
 //! incarnation of the same boot. Groups are found by the hash of their name, so that a changed

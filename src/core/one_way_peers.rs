@@ -1,4 +1,4 @@
-//! Peers that speak and cannot prove that they hear us: one direction of every path is cut.
+//! Peers that send frames but cannot prove that they hear us: one direction of every path is cut.
 //!
 //! What they say may be a recording, so nothing is taken from it. But a recording ends. As long as
 //! frames of an incarnation keep coming, each newer than all before and no slower than they were

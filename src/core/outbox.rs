@@ -1,4 +1,4 @@
-//! What is to be sent, and when: the pace of the heartbeats and the numbers of the frames.
+//! The schedule of outgoing frames: the pace of the heartbeats and the numbers of the frames.
 use super::time::{Duration, Instant};
 
 /// What is to be sent.

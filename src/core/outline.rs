@@ -1,4 +1,4 @@
-//! What the nodes' files may disagree on, and what it costs: nothing but what it must.
+//! The configuration outline: what the nodes' files may disagree on, at the least possible cost.
 //!
 //! Every frame carries one digest of everything cluster-wide. As long as all nodes show the same
 //! one, there is nothing more to say. Otherwise an *outline* of the sender's file follows the body:

@@ -1,4 +1,4 @@
-//! Who owns a group: claims, starts, stops, releases. `decide` is the entry; docs/protocol.md has
+//! Group ownership: claims, starts, stops, releases. `decide` is the entry; docs/protocol.md has
 //! the rules.
 use super::cluster::Cluster;
 use super::config::StopFailure;

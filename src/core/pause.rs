@@ -1,4 +1,4 @@
-//! A process that stood still must doubt itself before its peers.
+//! Handling of process pauses: a process that stood still must doubt itself before its peers.
 use super::cluster::Cluster;
 use super::io::Event;
 use super::time::Instant;

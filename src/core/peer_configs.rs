@@ -1,4 +1,4 @@
-//! What is known of other nodes' files, and what follows where they differ from ours.
+//! The known configuration of other nodes, and the consequences where it differs from ours.
 //!
 //! * **A group that is the same in both files** runs and moves, whatever else differs.
 //! * **A group that differs** is still one group by its name: one node owns it, by that node's own

@@ -1,4 +1,5 @@
-//! Who should own a group: preference, ability, standby, failback. Pure questions about the tables.
+//! Placement of groups on nodes: preference, ability, standby, failback. Pure questions about the
+//! tables.
 use super::cluster::Cluster;
 use super::group::part;
 use super::id::{GroupId, NodeId, NodeSet};

@@ -1,4 +1,4 @@
-//! What is said on the cable between a witness board and whoever prepares it: in the clear.
+//! The cleartext protocol on the cable between a witness board and the machine that provisions it.
 //!
 //! The same frames as on any serial line ([`framing`](super::framing)); the first byte tells them
 //! from sealed ones. A key goes to a board that has none, and never comes back: there is no

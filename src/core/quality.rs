@@ -1,4 +1,4 @@
-//! How good the paths to a peer are: loss, round trip, jitter, and how long it is silent between
+//! Statistics of the paths to a peer: loss, round trip, jitter, and how long it is silent between
 //! two heartbeats.
 //!
 //! Bounded, without heap and without floats, like the rest of the core; but kept by whoever drives

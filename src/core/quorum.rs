@@ -1,6 +1,6 @@
-//! What the three quorum rules mean. Each question has one method here, which answers it for all
-//! three. No other file decides by the name of our rule: they ask these methods. docs/protocol.md
-//! shows the answers side by side.
+//! The semantics of the three quorum rules. Each question has one method here, which answers it for
+//! all three. No other file decides by the name of our rule: they ask these methods.
+//! docs/protocol.md shows the answers side by side.
 use super::cluster::Cluster;
 use super::config::Rule;
 use super::group::Grant;

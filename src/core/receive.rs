@@ -1,4 +1,4 @@
-//! A frame's way in: from the bytes of a link to the tables.
+//! Frame reception: from the bytes of a link to the tables.
 use super::cluster::Cluster;
 use super::id::{GroupSet, LinkId};
 use super::io::Event;

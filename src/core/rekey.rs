@@ -1,4 +1,4 @@
-//! Changing keys under way, and finding out who accepts one.
+//! Key rotation in a running cluster, and detection of which nodes accept a key.
 //!
 //! **A trial** answers "may I seal with key n?" without anything in the frames for it: between two
 //! heartbeats one more frame goes out, sealed with key n. Whoever echoes *its* number has opened

@@ -1,5 +1,5 @@
-//! Whether the memory on the disk is up to date. What is not written down is not told (rule 4 in
-//! docs/protocol.md).
+//! Tracking of whether the memory on the disk is up to date. What is not saved is not sent (rule 4
+//! in docs/protocol.md).
 use super::cluster::Cluster;
 use super::io::Event;
 use super::time::Instant;

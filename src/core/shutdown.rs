@@ -1,4 +1,4 @@
-//! The end of a node: everything is stopped, the goodbyes follow, then the exit.
+//! The shutdown of a node: everything is stopped, the goodbyes follow, then the exit.
 use super::cluster::Cluster;
 use super::id::GroupId;
 use super::io::Phase;

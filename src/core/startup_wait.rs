@@ -1,4 +1,4 @@
-//! How long a node that has just started waits for the others before it claims anything.
+//! The time that a node that has just started waits for the others before it claims anything.
 //!
 //! After a boot that is `initial_dead`: they may be booting, too. An engine that was started again
 //! at once, after a crash or for a reload, does not wait so long: a node counts as dead when it is

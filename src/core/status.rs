@@ -1,4 +1,4 @@
-//! What this node knows, for people: a snapshot of the tables.
+//! The node's status for people: a snapshot of the tables.
 use super::cluster::Cluster;
 use super::id::GroupId;
 use super::io::{GroupStatus, LinkState, NodeState, NodeStatus, PeerLink, Phase, Status};

@@ -1,4 +1,4 @@
-//! Builds each frame at the moment it is sent, from the tables as they are.
+//! Frame construction: each frame is built at the moment it is sent, from the tables as they are.
 use super::cluster::Cluster;
 use super::group::{Grant, Group};
 use super::id::{GroupId, LinkId, LinkSet};

@@ -1,4 +1,4 @@
-//! What people have said that must outlive a reboot, noted on disk: that this node is in standby,
+//! Administrative state that must outlive a reboot, noted on disk: that this node is in standby,
 //! and which groups are to stay stopped. Not a standby that this machine has given itself because
 //! it was not fit: nobody would end that.
 use crate::control::Defects;

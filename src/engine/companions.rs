@@ -1,5 +1,5 @@
-//! Starts the companions: processes that do for the engine what it must not do itself, because it
-//! takes long or reads what strangers say.
+//! Startup of the companions: processes that do for the engine what it must not do itself, because
+//! it takes long or reads untrusted input.
 //!
 //! `latido watch` asks the checks of resources: one process for most of them, and one more for each
 //! user whose programs are asked. `latido desk` serves the page and the metrics, and tells people

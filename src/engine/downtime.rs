@@ -1,4 +1,4 @@
-//! For how long this node was away when its daemon starts: the history counts it as an outage, if
+//! This node's downtime, determined when its daemon starts: the history counts it as an outage, if
 //! nobody else has served its groups meanwhile.
 //!
 //! A power cut leaves no word. But every system writes something now and then, and the time of the

@@ -1,4 +1,4 @@
-//! Tells how the data of DRBD resources is on this node, as a condition that their groups need.
+//! Reporting of the state of DRBD data on this node, as a condition that their groups need.
 //!
 //! So the node whose data is the newest is the better place, and a group returns to its preferred
 //! node after the end of a resync, not before. DRBD itself cannot know that it is old as long as it

@@ -1,5 +1,5 @@
-//! Brings to the core and to the workers what is told of this node from outside: carriers,
-//! conditions, maintenance. All of it goes the same way: how well this node could serve a group.
+//! Delivery of external facts about this node to the core and the workers: carriers, conditions,
+//! maintenance. All of it goes the same way: how well this node could serve a group.
 use super::drbd;
 use super::interfaces::SensorEvent;
 use super::startup::Startup;

@@ -1,5 +1,5 @@
 //! The engine's side of `[[sync]]`: the settings of the companion `sync`, the generation records
-//! that the core is told, and how starts, stops and switchovers wait for the companion.
+//! that are passed to the core, and how starts, stops and switchovers wait for the companion.
 use super::interfaces::SensorEvent;
 use super::last_good;
 use crate::control::{CompanionReports, Conditions};

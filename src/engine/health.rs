@@ -1,5 +1,6 @@
-//! Hands this node's groups over when the machine is too hot, has a weak supply or a bad disk,
-//! before it fails: a thread of its own tells a condition that every group needs.
+//! Machine health monitoring. It moves this node's groups away when the machine is too hot, has a
+//! weak supply or a bad disk, before it fails: a thread of its own reports a condition that every
+//! group needs.
 use super::external_inputs::HEALTH;
 use crate::control::Conditions;
 use latido_api::{Client, Level, Order};

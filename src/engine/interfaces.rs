@@ -1,4 +1,5 @@
-//! Watches the interfaces: which links have a carrier, and which groups this node could serve.
+//! Monitoring of the interfaces: which links have a carrier, and which groups this node could
+//! serve.
 //!
 //! This is a thread of its own, because the kernel may take a while to answer. The engine is told
 //! only what has changed.

@@ -1,5 +1,5 @@
-//! What runs here of a configuration that is not in force, noted in the runtime directory until it
-//! is stopped ([`latido_node::resource::Leftovers`]).
+//! Running resources of a configuration that is not in force, noted in the runtime directory until
+//! it is stopped ([`latido_node::resource::Leftovers`]).
 //!
 //! A reload notes what it is about to start. A daemon that has died leaves the configuration that
 //! was in force, and the words by which its engine vouched for its groups: what ran here and is not

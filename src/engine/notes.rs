@@ -1,4 +1,4 @@
-//! What the engine notes in the runtime directory for its supervisor and for the commands.
+//! The engine's notes in the runtime directory for its supervisor and for the commands.
 use crate::supervisor;
 use latido_config::NodeConfig;
 use latido_core::id::{GroupId, GroupSet};

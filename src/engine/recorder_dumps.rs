@@ -1,5 +1,5 @@
-//! Writes the flight recorder's tape to a file after something that people will ask about:
-//! `latido explain` reads it.
+//! Dumps of the flight recorder's tape to a file after an event that will need explaining: `latido
+//! explain` reads it.
 //!
 //! What belongs together is one file. It is written a moment after the first event, so that what
 //! followed is in it, and again when more follows.

@@ -1,5 +1,5 @@
-//! What a reload would add to a group that runs here while another node has it in another group:
-//! an address, say, that the file has moved from one group to the other.
+//! Detection of resources that a reload would add to a group that runs here while another node has
+//! it in another group: an address, say, that the file has moved from one group to the other.
 //!
 //! The core holds back whole groups whose resources run elsewhere under another name. What is added
 //! to one that runs is started at once, so it is looked at here, before anything changes.

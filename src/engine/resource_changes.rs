@@ -1,4 +1,4 @@
-//! What runs here when the configuration changes.
+//! Stopping and starting of local resources when the configuration changes.
 //!
 //! What is in both files goes on. What is only in the old one is stopped, in the opposite order of
 //! its start, and what is only in the new one is started, while this engine still owns the group:

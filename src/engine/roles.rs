@@ -1,5 +1,5 @@
-//! Tells promotable agents where their groups run: those on the nodes without the group follow the
-//! one that is promoted.
+//! Notification of promotable agents of where their groups run: those on the nodes without the
+//! group follow the one that is promoted.
 //!
 //! It asks as `latido status` does, and only where such an agent is configured: the loop has no
 //! part in it.

@@ -1,4 +1,4 @@
-//! Makes the engine's parts: threads that may block, their mailboxes, the core.
+//! Construction of the engine's parts: threads that may block, their mailboxes, the core.
 use super::admin_state::AdminStopWriter;
 use super::event_loop::{Engine, EngineParts};
 use super::gate::LeaseGate;
@@ -89,30 +89,28 @@ impl Startup<'_> {
         let Startup { options, config, me, runtime, teller, .. } = *self;
         let say = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
         let (reports, report_sender) = mailbox(LETTERS).map_err(say("no mailbox"))?;
-        let (senses, sense_sender) = mailbox(LETTERS).map_err(say("no mailbox"))?;
+        let (senses, inputs) = mailbox(LETTERS).map_err(say("no mailbox"))?;
         let shared: Arc<[AtomicU64]> = (0..GROUPS_MAX).map(|_| AtomicU64::new(0)).collect();
-        let (resources, running) = self.resources(shared.clone(), report_sender, &sense_sender)?;
+        let (resources, running) = self.resources(shared.clone(), report_sender, &inputs)?;
         let ports = opener(config).and_then(Ports::new).map_err(say("cannot open links"))?;
         let (fences, fenced) = fences(config, me).map_err(say("cannot prepare fencing"))?;
         let own = own(config, me).map_err(say("cannot prepare self_fence"))?;
-        let wires = self.wires(sense_sender.clone())?;
-        interfaces::watch(config, sense_sender.clone())
-            .map_err(say("cannot watch the interfaces"))?;
+        let wires = self.wires(inputs.clone())?;
+        interfaces::watch(config, inputs.clone()).map_err(say("cannot watch the interfaces"))?;
         let (guards, findings) = self.guards(&resources)?;
         let inquest = inquest(config, &guards, teller).map_err(say("cannot start a thread"))?;
-        let recorder =
-            StatsRecorder::open(runtime, config, me, started).map_err(|it| it.to_string())?;
+        let stats = StatsRecorder::open(runtime, config, me, started).map_err(|e| e.to_string())?;
         let gate = self.gate(&resources);
-        let (told, copier) = self.copies(&resources, sense_sender.clone())?;
+        let (told, copier) = self.copies(&resources, inputs.clone())?;
         let (watchdog, settings) = self.watched(in_force, &gate)?;
         let mut facts = Facts { told, ..self.facts(&gate, started) };
         (facts.resource_board, facts.orders) = (resources.board(), Some(resources.orders()));
         (facts.fences, facts.references) = (fences.board().clone(), guards.board());
-        (facts.inquests, facts.gaps) = (inquest.board(), recorder.board());
-        let takeovers = takeovers(&watchdog.counted(config), gate.silencer());
-        (facts.watchdog, facts.takeovers) = (watchdog.board(), takeovers);
+        (facts.inquests, facts.gaps) = (inquest.board(), stats.board());
+        facts.takeovers = takeovers(&watchdog.counted(config), gate.silencer());
+        facts.watchdog = watchdog.board();
         let (files, copy) = (facts.files.clone(), facts.copy.clone());
-        let disks = self.companions(&facts, sense_sender)?;
+        let disks = self.companions(&facts, inputs)?;
         let (ring, clerk) = keys::connect().map_err(say("no mailbox"))?;
         let control = control((options, config, me), runtime, teller, facts, clerk, running);
         let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
@@ -131,7 +129,7 @@ impl Startup<'_> {
             senses,
             guards,
             inquest,
-            recorder,
+            recorder: stats,
             findings,
             control,
             files,

@@ -1,4 +1,4 @@
-//! One line for `systemctl status`: what this node does, and what is wrong first.
+//! The status line for `systemctl status`: what this node does, and what is wrong first.
 //!
 //! A thread of its own, which asks as any command does. Nothing is sent while nothing changes.
 use latido_api::Client;

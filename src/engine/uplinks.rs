@@ -1,5 +1,5 @@
-//! The ways out of this node: what the companion `uplink` works by, which one somebody wants, and
-//! what is left of them when the daemon ends.
+//! This node's uplinks: the settings of the companion `uplink`, the uplink that an administrator
+//! has selected, and what is left of them when the daemon ends.
 use super::file_sync::in_force;
 use latido_api::{ControlReply, UplinkSettings};
 use latido_config::{ConfigSource, Durability, NodeConfig, Uplink, replace_file};

@@ -1,5 +1,5 @@
-//! What resets this machine when the engine no longer vouches for it: chosen at the start, in the
-//! order of trust, and petted from the loop itself when the core permits it.
+//! The watchdog that resets this machine when the engine no longer vouches for it: chosen at the
+//! start, in the order of trust, and fed from the loop itself when the core permits it.
 use latido_api::Level;
 use latido_config::{NodeConfig, format_duration};
 use latido_core::id::GroupSet;

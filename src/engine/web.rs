@@ -1,5 +1,5 @@
-//! Gathers what the companion `desk` works by: passwords, certificates and keys that only root can
-//! read. The desk gets them over its connection, and has no right to any file.
+//! Collection of the web companion's settings: passwords, certificates and keys that only root can
+//! read. The companion gets them over its connection, and has no right to any file.
 use super::last_good;
 use latido_api::{ControlReply, DeskReport};
 use latido_config::{ConfigSource, NodeConfig, NotifyMethod, Tls, WebConfig, desk_key};

@@ -1,4 +1,4 @@
-//! Talking to a node's daemon through its control socket.
+//! A client for a node's daemon through its control socket.
 use super::error::{ErrorContext, LabError, LabResult};
 use super::node::Node;
 use serde_json::{Value, json};

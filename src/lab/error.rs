@@ -1,4 +1,4 @@
-//! What can go wrong in the laboratory, in words.
+//! The laboratory's errors and their messages.
 use std::fmt;
 
 /// Says what failed, where, and why.

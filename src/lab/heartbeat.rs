@@ -1,4 +1,4 @@
-//! Builds a laboratory after a user's Heartbeat files, and runs a pair with a copy of them.
+//! A laboratory built after a user's Heartbeat files, which runs a pair with a copy of them.
 //!
 //! The laboratory's interfaces have the names of the files, and its machines the addresses. The
 //! copy differs only in what would reach out of the laboratory: serial devices, log files, and

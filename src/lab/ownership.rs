@@ -1,4 +1,4 @@
-//! Which node had which address when, as the kernels told it.
+//! The history of which node had which address, as the kernels reported it.
 use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
 use latido_platform::netlink::{NetChange, NetlinkMonitor};

@@ -1,4 +1,4 @@
-//! May this process make namespaces? As root directly, else inside a user namespace of its own.
+//! Permission to make namespaces: as root directly, else inside a user namespace of its own.
 use super::error::{LabError, LabResult};
 use latido_platform::namespace;
 use std::fs;

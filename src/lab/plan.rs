@@ -1,4 +1,4 @@
-//! What a laboratory consists of, before it is built.
+//! The plan of a laboratory, before it is built.
 use std::net::IpAddr;
 use std::path::PathBuf;
 

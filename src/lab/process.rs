@@ -1,4 +1,4 @@
-//! Looking at processes through `/proc`, as the laboratory's own PID namespace sees them.
+//! Inspection of processes through `/proc`, as the laboratory's own PID namespace sees them.
 use super::error::{ErrorContext, LabError, LabResult};
 use std::fs;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What a client's record says: silences, unanswered requests, who served.
+//! Analysis of a client's record: silences, unanswered requests, who served.
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Cables between switches, and any cable of a switch cut so that no carrier tells of it.
+//! Cables between switches, and cuts of any switch cable that leave the carrier up.
 use super::error::{ErrorContext, LabError, LabResult};
 use super::network::{Hub, LabNetwork};
 use super::plan;

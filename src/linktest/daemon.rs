@@ -1,5 +1,5 @@
-//! Asks the running daemon about a link that it uses itself: a test of its own would take bytes
-//! away from it.
+//! Queries to the running daemon about a link that it uses itself: a test of its own would take
+//! bytes away from it.
 use super::{LinkFault, LinkVerdict};
 use latido_api::report::{LinkReport, NodeReport, Report};
 use latido_core::io::LinkState;

@@ -1,4 +1,4 @@
-//! What the findings mean, in words, and what to do.
+//! Interpretation of a link test's findings, with advice.
 use super::LinkTestPlan;
 use super::holder::{DeviceHolder, LineLevels};
 use super::probe::Findings;

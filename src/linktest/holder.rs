@@ -1,4 +1,4 @@
-//! Who else has a serial port, and what its modem lines say.
+//! Other holders of a serial port, and the state of its modem lines.
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! Tests one link and says in words what is wrong with it.
+//! The test of one link, with a plain diagnosis of its faults.
 //!
 //! It sends frames of its own and looks at what comes. They are sealed with the cluster's key and
 //! name this node, a new incarnation, and the flag `testing`: the peer's daemon answers them as it

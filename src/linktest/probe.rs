@@ -1,4 +1,4 @@
-//! Frames out, frames in, and what came.
+//! Sending and receiving of test frames, and the findings.
 use super::LinkTestPlan;
 use latido_config::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY};
 use latido_core::id::{Incarnation, LinkId, LinkSet, NodeId};

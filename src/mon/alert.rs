@@ -1,4 +1,4 @@
-//! An alert: from the decision that it is sent until it stands in the history.
+//! An alert: from the decision to send it until it is recorded in the history.
 use serde::{Deserialize, Serialize};
 
 /// Why an alert is sent.

@@ -1,4 +1,4 @@
-//! How long each service has failed: for `latido report`.
+//! The downtime of each service, for `latido report`.
 use super::ledger::{FORGOTTEN, Ledger, LedgerItem};
 use latido_api::history::{Availability, Outage, Span};
 use std::path::Path;

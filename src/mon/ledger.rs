@@ -1,5 +1,5 @@
-//! What no node may forget: how each service has been, what people have switched off or
-//! acknowledged, which alerts are owed, and the history.
+//! The state that no node may lose: the state of each service, what people have switched off or
+//! acknowledged, which alerts are pending, and the history.
 //!
 //! Every node has all of it, as entries under keys. Each change gets a stamp that is higher than
 //! every stamp that its node has seen, and of two entries the one with the higher stamp counts: so

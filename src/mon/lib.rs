@@ -1,4 +1,4 @@
-//! The companion `monitor`: watches everybody's services and sends one alert for each failure, as
+//! The companion `monitor`: watches any host's services and sends one alert for each failure, as
 //! mon would if it knew of the other nodes.
 //!
 //! It is two processes, because monitors and alerts run as users of their own, and what faces the

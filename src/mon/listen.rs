@@ -1,4 +1,4 @@
-//! Ports at which others speak, each served by threads of a bounded number.
+//! Listening ports, each served by threads of a bounded number.
 use super::watcher::{Watcher, spawn};
 use latido_platform::thread::lock;
 use std::io;

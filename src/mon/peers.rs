@@ -1,4 +1,4 @@
-//! The watchers of a cluster tell each other every change of their ledgers.
+//! Replication of every ledger change between the watchers of a cluster.
 //!
 //! Each one connects to every other one and sends it letters: as soon as there is news, and else
 //! each second. A letter is sealed by a key that follows from the cluster's, for one connection and

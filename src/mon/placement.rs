@@ -1,4 +1,4 @@
-//! Which node decides about a service: one, whichever asks it.
+//! Choice of the one node that decides about a service, whichever node tests it.
 //!
 //! Each node works that out by itself, from who owns which group. It begins only when no other
 //! node says that it still does, and that one says so until it has told all that it knows.

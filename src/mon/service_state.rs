@@ -1,4 +1,5 @@
-//! How a service has been, and whether a period sends its alerts now: mon's rules, in mon's order.
+//! The state history of a service, and whether a period sends its alerts now: mon's rules, in mon's
+//! order.
 use super::alert::{AlertKind, summary};
 use super::now::MonTime;
 use latido_config::monitor::{AlertAfter, Period, Sameness};

@@ -1,4 +1,4 @@
-//! Traps: somebody tells how a service is, in one UDP datagram of `key=value` lines.
+//! Traps: reports of a service's state, in one UDP datagram of `key=value` lines.
 //!
 //! mon's senders put their password into it in the clear. Latido's seal the whole trap with it
 //! instead, together with the time: nobody on the way can read it, change it or send it again.

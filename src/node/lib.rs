@@ -1,4 +1,4 @@
-//! What a node operates for the engine: links, resources, fencing devices, reachability tests, the
+//! The parts that the engine drives: links, resources, fencing devices, reachability tests, the
 //! log and the runtime directory.
 //!
 //! Nothing here decides who owns a group. The engine passes the core's outputs to these modules,

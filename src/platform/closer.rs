@@ -1,4 +1,4 @@
-//! Closes the packet sockets of an engine that has ended, in the supervisor.
+//! Closing, in the supervisor, of the packet sockets of an engine that has ended.
 //!
 //! Closing a packet socket takes the kernel 13 ms and more, and a process has ended only when all
 //! of its sockets are closed. The next engine would have to wait for that, and a peer that counts

@@ -1,4 +1,4 @@
-//! One address, asked as often as its caller wants.
+//! Echo requests to one address, as often as the caller wants.
 use super::echo::{self, EchoId, EchoReply, MESSAGE_MAX};
 use crate::icmp::IcmpSocket;
 use std::io;

@@ -1,4 +1,4 @@
-//! What a Raspberry Pi's firmware tells of the supply: by its mailbox, `/dev/vcio`.
+//! The power supply state from a Raspberry Pi's firmware: by its mailbox, `/dev/vcio`.
 //!
 //! Not by the file in sysfs: the kernels of Raspberry Pi OS have none from Linux 6.12 on, and the
 //! others print a warning whenever it is read.

@@ -1,4 +1,4 @@
-//! Leaves a process nothing of the file system but what it is to read: landlock(7), Linux 5.13.
+//! Restriction of a process's file system access to what it is to read: landlock(7), Linux 5.13.
 use rustix::fd::{AsRawFd, FromRawFd, OwnedFd};
 use rustix::fs::{FileType, Mode, OFlags, fstat, open};
 use std::io;

@@ -1,4 +1,4 @@
-//! What only Linux can do: clock, netlink, packet sockets, scheduling, processes.
+//! The Linux-specific layer: clock, netlink, packet sockets, scheduling, processes.
 
 pub mod bpf;
 pub mod calendar;

@@ -214,8 +214,7 @@ mod tests {
     fn locked_memory_is_locked_or_the_refusal_names_the_limit() {
         const ASKED: &str = "LATIDO_TEST_LOCK_MEMORY";
         if std::env::var_os(ASKED).is_none() {
-            let name = "platform::memory::tests::\
-                        locked_memory_is_locked_or_the_refusal_names_the_limit";
+            let name = "memory::tests::locked_memory_is_locked_or_the_refusal_names_the_limit";
             let child = std::process::Command::new(std::env::current_exe().expect("this program"))
                 .args(["--exact", name, "--test-threads=1"])
                 .env(ASKED, "1")

@@ -1,4 +1,4 @@
-//! "Does anybody have this address?" as an Ethernet frame, and the answers to it.
+//! Address probes ("does anybody have this address?") as Ethernet frames, and their answers.
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{
     ArpOperation, ArpPacket, ArpRepr, EthernetAddress, EthernetFrame, EthernetProtocol,

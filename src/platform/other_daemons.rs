@@ -1,5 +1,5 @@
-//! Finds the other daemons in this network namespace: those whose addresses could collide with
-//! ours.
+//! Discovery of the other daemons in this network namespace: those whose addresses could collide
+//! with ours.
 //!
 //! Supervisor and engine each hold a socket with an abstract name (unix(7)) that says on which
 //! runtime directory they work. The kernel takes it away with the process, however that ends, and

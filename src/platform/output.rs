@@ -1,4 +1,4 @@
-//! What scripts print, line by line into the log: bounded in length and in rate.
+//! Script output, logged line by line: bounded in length and in rate.
 use log::{Level, log};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;

@@ -1,4 +1,4 @@
-//! What this program alone is told by its environment, and no program that it starts.
+//! Environment variables meant for this program alone, and for no program that it starts.
 //!
 //! A daemon that found `NOTIFY_SOCKET` there would speak for us: Apache names itself as the main
 //! process, MariaDB says that the service stops, and the service manager would believe them.

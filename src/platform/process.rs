@@ -1,4 +1,4 @@
-//! Starts child processes that cannot disturb the daemon, and waits for them.
+//! Child processes that cannot disturb the daemon: starting them and waiting for them.
 use super::private_env;
 use super::process_tree::{self, Family};
 use super::user::User;

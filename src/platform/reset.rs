@@ -1,4 +1,4 @@
-//! Resets this machine at once: nothing is stopped, and nothing is written to the disks.
+//! Immediate reset of this machine: nothing is stopped, and nothing is written to the disks.
 use rustix::system::{RebootCommand, reboot};
 use std::os::unix::fs::MetadataExt;
 

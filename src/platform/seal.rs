@@ -1,4 +1,4 @@
-//! Bytes that only who has a key of this cluster can read and make.
+//! Encryption and authentication of bytes with a key of this cluster.
 use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{KeyInit, Tag, XChaCha20Poly1305, XNonce};
 use rustix::rand::{GetRandomFlags, getrandom};

@@ -1,4 +1,4 @@
-//! How fast the clock is made to run: `adjtimex(2)`.
+//! The clock's slew rate: `adjtimex(2)`.
 //!
 //! `CLOCK_BOOTTIME` cannot be set, but whoever keeps the time of day (chrony, ntpd, timesyncd)
 //! makes it run faster or slower; chrony by up to 8 % when it has much to make up for.

@@ -1,4 +1,4 @@
-//! Asks the person at the terminal.
+//! Prompts for the person at the terminal.
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::io::{self, BufRead, IsTerminal, Write};
 

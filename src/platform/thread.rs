@@ -1,4 +1,4 @@
-//! Starts the program's threads, and knows which part of their stacks nobody has used yet.
+//! Creation of the program's threads, and tracking of the unused part of their stacks.
 //!
 //! A thread's stack is as large as the deepest call that it may ever make, and mostly empty.
 //! [`sched::lock_memory`](super::sched::lock_memory) keeps in memory what is used, not the rest.

@@ -1,5 +1,5 @@
-//! Which way packets leave this machine for the Internet: one of several routers, without a touch
-//! of the routes that are there.
+//! Routing of this machine's Internet traffic through one of several routers, without changing the
+//! existing routes.
 //!
 //! As wg-quick(8) does it: rules before that of the main table look there for everything but the
 //! default route, and then into a table that has nothing else. To change the way is to replace that

@@ -1,4 +1,4 @@
-//! A watchdog: what resets this machine when nobody pets it any more.
+//! A watchdog: a device that resets this machine when it is no longer fed.
 //!
 //! The kernel's devices (`/dev/watchdog*`) are single-open: whoever has one open pets it. Opening
 //! one starts it; closing it stops it only after a magic `V`, and not at all where the kernel was

@@ -1,5 +1,5 @@
-//! Frames as differences from their sender's last one: of a hundred bytes of a heartbeat a dozen
-//! are new, and a second copy, by another link, has none.
+//! Delta encoding of frames against their sender's last one: of a hundred bytes of a heartbeat a
+//! dozen are new, and a second copy, by another link, has none.
 //!
 //! A difference is a list of pieces. Each says how many bytes are as before, and how many new ones
 //! follow; and whether the old frame then goes on a little earlier or later, because a number

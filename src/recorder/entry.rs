@@ -1,4 +1,4 @@
-//! One step of a node's life, as it is written down.
+//! One entry of the flight recorder: a single step of a node.
 use latido_core::id::LinkId;
 use latido_core::io::{Input, Output};
 use latido_core::time::Duration;

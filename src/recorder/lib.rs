@@ -1,5 +1,5 @@
-//! The flight recorder: what the core was told and what it said, as it happened, so that the last
-//! minutes before a takeover can be looked at and replayed.
+//! The flight recorder: the core's inputs and outputs, as they happened, so that the last minutes
+//! before a takeover can be looked at and replayed.
 //!
 //! [`RecordedCluster`] is a node whose steps are noted. It keeps them in two halves of a fixed
 //! size, each of which begins with the node's whole state. When one half is full the other begins

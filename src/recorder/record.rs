@@ -1,4 +1,4 @@
-//! A record: a file with what a node was told and said before something that needs explaining.
+//! A record: a file with a node's inputs and outputs before something that needs explaining.
 //!
 //! | bytes | what |
 //! |---|---|

@@ -1,6 +1,6 @@
-//! Where files differ, nodes tell each other their own in words. That is nothing for a record,
-//! which may be sent to somebody else: a command may have a password in it. Nothing is decided by
-//! these words, so blanks stand in their place.
+//! Redaction of configuration text in records. Where files differ, nodes send each other their own
+//! as text. That does not belong in a record, which may be sent to somebody else: a command may
+//! contain a password. Nothing is decided by this text, so blanks replace it.
 use super::delta::{DeltaCodec, FrameDelta};
 use super::entry::{RecordedFrame, TapeEntry};
 use super::tape::TapeSegment;

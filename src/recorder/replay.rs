@@ -1,4 +1,4 @@
-//! Gives a new core what an old one was told, and compares what both say.
+//! Replay: a new core gets the recorded inputs of an old one, and their outputs are compared.
 use super::delta::DeltaCodec;
 use super::entry::{RecordedFrame, TapeEntry};
 use super::record::{Dump, Unreadable};

@@ -1,4 +1,4 @@
-//! A node whose steps are noted, and the memory in which they stand.
+//! A node whose steps are recorded, and the buffer that holds them.
 //!
 //! The engine's thread writes them, and never waits: a step goes to a small buffer of its own, and
 //! from there to the [`Tape`] as soon as nobody reads that. Nothing is allocated after the start.

@@ -1,4 +1,4 @@
-//! Puts Latido onto a mounted Raspberry Pi OS card: program, unit, configuration, UART.
+//! Installation of Latido onto a mounted Raspberry Pi OS card: program, unit, configuration, UART.
 use super::Profile;
 use latido_config::{Diagnostic, Durability, NewFile, check_keys, load_for_another};
 use std::os::unix::fs::{PermissionsExt, symlink};

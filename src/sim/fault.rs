@@ -1,4 +1,4 @@
-//! What can go wrong with the machines and the cables, and how it is put right.
+//! Simulated faults of machines and cables, and their repair.
 use super::data::DataFault;
 use super::machine::{PendingInput, RunState, ScriptBehaviour, SimEngine};
 use super::network::SimWire;

@@ -1,4 +1,4 @@
-//! Two nodes with two files: what the second one's says otherwise.
+//! Two nodes with two configuration files: the differences in the second one.
 use super::setup::Setup;
 use latido_core::outline::{GroupOutline, Parts};
 use latido_core::time::Duration;

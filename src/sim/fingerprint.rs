@@ -1,4 +1,4 @@
-//! Whether two versions of the core do the same: one number for everything that a run's nodes said.
+//! A fingerprint to compare two versions of the core: one number for all outputs of a run's nodes.
 //!
 //! It covers every output with its time, the bytes of every frame and of every memory, and when
 //! each node wants to be woken. What the events say is a number of its own, for their texts may

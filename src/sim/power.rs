@@ -1,4 +1,4 @@
-//! What switches machines off and on: fence devices, and watchdogs.
+//! Devices that switch machines off and on: fence devices, and watchdogs.
 use super::fault::Fault;
 use super::machine::PendingInput;
 use super::trace::TraceLine;

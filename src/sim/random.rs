@@ -1,4 +1,4 @@
-//! Reproducible chance: the same seed draws the same numbers on every machine.
+//! Reproducible random numbers: the same seed draws the same numbers on every machine.
 
 /// A small generator (splitmix64).
 #[derive(Clone, Debug)]

@@ -1,4 +1,4 @@
-//! What a simulated cluster is made of.
+//! The setup of a simulated cluster.
 use super::files::ConfigSkew;
 use latido_core::id::{GroupId, GroupSet, NodeId, NodeSet};
 use latido_core::seal::Keys;

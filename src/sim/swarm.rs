@@ -1,5 +1,5 @@
-//! Each seed draws its own settings and its own mix of faults; then everything is mended, and
-//! every group must find exactly one owner in time, and stay there.
+//! Swarm testing: each seed draws its own settings and its own mix of faults; then everything is
+//! repaired, and every group must find exactly one owner in time, and stay there.
 use super::fault::Fault;
 use super::files::ConfigSkew;
 use super::fingerprint::Fingerprint;

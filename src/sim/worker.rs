@@ -1,6 +1,6 @@
-//! What a group's worker does by itself (`resource::recover`, `resource::kill`): it starts again
-//! what has failed and says when that happens too often; and when a lease ends before an orderly
-//! stop has, it kills what is left.
+//! The model of what a group's worker does by itself (`resource::recover`, `resource::kill`): it
+//! starts again what has failed and says when that happens too often; and when a lease ends before
+//! an orderly stop has, it kills what is left.
 use super::fault::Fault;
 use super::machine::{PendingInput, RunState, ScriptBehaviour, ScriptJob};
 use super::setup::Setup;

@@ -1,5 +1,4 @@
-//! What people ask of all nodes about one group's files: `latido sync resolve`, `pending` and
-//! `kept`.
+//! Cluster-wide user requests about one group's files: `latido sync resolve`, `pending` and `kept`.
 use super::conflict_commands::ConflictCopy;
 use super::conflict_store::{place_in, walk};
 use super::differences::ChangedSide;

@@ -1,5 +1,5 @@
-//! What people do with this node's conflict copies: list, restore, review and remove them. It needs
-//! no daemon.
+//! Management of this node's conflict copies: list, restore, review and remove them. It needs no
+//! daemon.
 use super::conflict_store::{
     BatchInfo, ConflictStore, KEPT, batches, place_in, recount, remove_with_parents, review,
     room_of, walk,

@@ -1,5 +1,5 @@
-//! Gives a file a second place, with its owner, mode, times and extended attributes (ACLs are
-//! some of those).
+//! Duplication of a file, with its owner, mode, times and extended attributes (ACLs are some of
+//! those).
 use rustix::fs::{
     AtFlags, CWD, FileType, Gid, Mode, Timespec, Timestamps, Uid, XattrFlags, chmodat, chownat,
     ioctl_ficlone, lgetxattr, llistxattr, lsetxattr, mknodat, utimensat,

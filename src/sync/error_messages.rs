@@ -1,4 +1,4 @@
-//! What rsync and ssh complain of, in words that say what to do.
+//! Error output of rsync and ssh, translated into messages that say what to do.
 use super::rsync::{RsyncError, forget_begun};
 use super::subprocess::OutputEnd;
 use rustix::io::Errno;

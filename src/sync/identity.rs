@@ -1,4 +1,4 @@
-//! Who a node is when files are copied: one key pair, and the public keys of the other nodes.
+//! A node's identity for file sync: one key pair, and the public keys of the other nodes.
 //!
 //! The same key is the node's host key and its own when it is a client, so that both ends of a
 //! connection are pinned: nobody else is let in, and nobody else is believed. All of it stands in a

@@ -1,4 +1,4 @@
-//! Which versions of files another node has had.
+//! The record of file versions that another node has had.
 //!
 //! What it has had may be overwritten or deleted here: nobody loses anything. A version is a hash
 //! of 64 bits, so 100,000 files take less than a mebibyte, on the disk as in the memory.

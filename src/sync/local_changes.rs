@@ -1,5 +1,5 @@
-//! Notices when somebody else changes the files of a node that receives them, so that the receiver
-//! can repair that.
+//! Detection of local changes to the files of a node that receives them, so that the receiver can
+//! repair that.
 //!
 //! If this node took the group over before, the others would take what it lacks for something that
 //! it has removed on purpose, and keep no copy. So it has to know whether its files are still the

@@ -1,4 +1,4 @@
-//! What is left out: patterns with the meaning that rsync(1) gives them ("PATTERN MATCHING RULES").
+//! Exclude patterns with the meaning that rsync(1) gives them ("PATTERN MATCHING RULES").
 use super::rsync::OWN;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! What the nodes say to each other while files are copied: one JSON object on one line each way.
+//! The file sync protocol between nodes: one JSON object on one line each way.
 //!
 //! The receiver connects, by ssh, and begins with a [`Hello`]. The owner answers with a
 //! [`Welcome`], and from then on with a [`ChangeBatch`] whenever something has changed. The

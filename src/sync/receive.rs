@@ -1,4 +1,4 @@
-//! Receives the files of one `[[sync]]` from the node that owns their group.
+//! The receiver, which fetches the files of one `[[sync]]` from the node that owns their group.
 //!
 //! One thread talks with the owner, another one does what follows from that, a third one watches
 //! whether somebody else changes the files. Whatever goes wrong is made up for by a comparison of

@@ -1,4 +1,4 @@
-//! How the files here stand against the owner's, and what is to be done next.
+//! The state of the local files relative to the owner's, and the next task.
 use super::local_changes::LocalChanges;
 use super::protocol::{Amount, ChangeBatch, ENTRIES_MAX, ReceiverReport};
 use super::rsync::RsyncError;

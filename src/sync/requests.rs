@@ -1,5 +1,5 @@
-//! What `latido sync` asks a node's companion, on this machine or by ssh: one line of JSON each
-//! way.
+//! Requests of `latido sync` to a node's companion, on this machine or by ssh: one line of JSON
+//! each way.
 use super::differences::FileDifference;
 use super::protocol::{HeldFiles, WirePath};
 use super::ssh;

@@ -1,4 +1,4 @@
-//! Brings back, on the owner, what a node has lost when the owner's files replaced its own. What
+//! Restoration, on the owner, of what a node has lost when the owner's files replaced its own. What
 //! that displaces is saved in its turn.
 use super::apply::here;
 use super::conflict_commands::{put_back, refuse_links};

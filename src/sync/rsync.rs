@@ -1,4 +1,4 @@
-//! The system's rsync: the words that it gets, and what it prints.
+//! The system's rsync: its arguments and its output.
 //!
 //! Only what rsync has since 3.1.0 is used, and no option by which it deletes: what goes here is
 //! decided in `apply`.

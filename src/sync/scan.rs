@@ -1,4 +1,4 @@
-//! What a look at the owner's files has found, on the disk: a million files take no memory.
+//! The result of a scan of the owner's files, kept on the disk: a million files take no memory.
 use super::rsync::{RsyncItem, item};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead, BufReader, BufWriter, Seek, Write};

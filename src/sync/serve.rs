@@ -1,6 +1,6 @@
-//! What another node may do here by ssh: talk to the companion, read the files of a group that
-//! this node owns, and read its conflict copies. sshd starts this program, whatever the other node
-//! has asked for.
+//! The requests allowed to another node by ssh: talk to the companion, read the files of a group
+//! that this node owns, and read its conflict copies. sshd starts this program, whatever the other
+//! node has asked for.
 use super::conflict_store::KEPT;
 use super::differences::UNDO;
 use super::programs;

@@ -1,4 +1,4 @@
-//! `latido sync setup`: two nodes tell each other their public keys.
+//! `latido sync setup`: two nodes exchange their public keys.
 //!
 //! They do it at the port at which files are fetched, sealed with a key that follows from the
 //! cluster's. A node takes a new key only while somebody has said so on it, within ten minutes; so

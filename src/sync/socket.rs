@@ -1,5 +1,6 @@
-//! The companion's own socket in the runtime directory: there the engine's workers say that a group
-//! starts or was stopped, the other nodes' receivers come in by way of ssh, and people ask.
+//! The companion's own socket in the runtime directory: there the engine's workers report that a
+//! group starts or was stopped, the other nodes' receivers connect through ssh, and users send
+//! requests.
 use super::groups::SyncGroups;
 use super::protocol::{Hello, LINE_MAX, Welcome, WirePath};
 use super::requests::QueryReply;

@@ -1,4 +1,4 @@
-//! How another node is reached: its addresses, and the ssh command that connects to it.
+//! Access to another node: its addresses, and the ssh command that connects to it.
 use super::identity;
 use latido_api::SyncSettings;
 use latido_api::report::Report;

@@ -1,4 +1,4 @@
-//! Runs a program and reads what it says, line by line, until it ends or nobody wants it any more.
+//! Execution of a program whose output is read line by line, until it ends or is cancelled.
 use super::protocol::LINE_MAX;
 use latido_platform::process::{ChildExit, Launch, Wake, spawn_as, spawn_connected, wait_readable};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};

@@ -1,4 +1,4 @@
-//! Which way is used: decided by what was answered and when, and by nothing else.
+//! Choice of the uplink: decided by what was answered and when, and by nothing else.
 //!
 //! A way counts as up or down after some answers in a row. Whoever has left a way that failed goes
 //! back to it only after it has worked for a while, and for longer each time that it fails again

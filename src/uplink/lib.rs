@@ -1,4 +1,5 @@
-//! The companion `uplink`: asks the ways out to the Internet, and chooses the best one that works.
+//! The companion `uplink`: tests the connections to the Internet, and chooses the best one that
+//! works.
 //!
 //! A process of its own, because it waits for strangers. The engine starts it ([`run`]) as a user
 //! who may do nothing but open raw sockets and change routes. What it has set outlives it: the next

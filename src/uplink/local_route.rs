@@ -1,5 +1,5 @@
-//! Where a way out begins: its interface, its router, and the network between them, as this machine
-//! has them just now.
+//! The local end of an uplink: its interface, its router, and the network between them, as this
+//! machine has them just now.
 use latido_config::Uplink;
 use latido_platform::netlink::{
     IfAddress, Interface, NetlinkResult, NetlinkSocket, Scope, TableRoute,

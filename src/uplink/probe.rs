@@ -1,4 +1,4 @@
-//! Asks what is beyond a way out, by that way.
+//! Probes of targets beyond an uplink, sent through that uplink.
 use super::local_route::{NextHop, contains};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Egress};
 use latido_config::Uplink;

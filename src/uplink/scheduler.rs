@@ -1,5 +1,5 @@
-//! Asks each way out when it is due, has packets leave by the best one that works, and tells the
-//! engine.
+//! The uplink loop: it tests each uplink when it is due, routes packets through the best one that
+//! works, and reports to the engine.
 use super::choice::{UplinkHealth, choose};
 use super::local_route::{NetSnapshot, NextHop, contains, is_strict, same};
 use super::probe::{UplinkCheck, UplinkResult};

@@ -1,4 +1,4 @@
-//! What people want to know at night: which way is used, since when, and why not the best one.
+//! The uplink summary for people: which uplink is used, since when, and why not the best one.
 use super::scheduler::{UplinkLoop, UplinkSlot};
 use latido_api::{UplinkReport, UplinkState, UplinksReport};
 use latido_config::format_duration;

@@ -1,4 +1,4 @@
-//! The condition `uplink`: whether this node is a poor place for groups that need a way out.
+//! The condition `uplink`: whether this node is a poor place for groups that need an uplink.
 //!
 //! Nodes mostly share their lines, and each notices the same failure with another round of
 //! questions. If they said so at once, a group would go to the node that is slower to notice, and

@@ -1,4 +1,4 @@
-//! What an answer consists of: a text, or one that goes on.
+//! The body of an HTTP response: a complete text, or a stream.
 use hyper::body::{Body, Bytes, Frame, SizeHint};
 use std::convert::Infallible;
 use std::pin::Pin;

@@ -1,4 +1,4 @@
-//! What people who have logged in want done.
+//! Commands of logged-in users.
 use super::exchange;
 use super::page::FormAction;
 use super::state::WebState;

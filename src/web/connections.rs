@@ -1,4 +1,4 @@
-//! Who is connected, and how many of them: a crowd of strangers must leave room for the others.
+//! Connection counting and limits: a flood of unknown clients must leave room for the others.
 use latido_platform::thread::lock;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex};

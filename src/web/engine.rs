@@ -1,4 +1,4 @@
-//! The connection to the engine's control socket: questions and their answers, and events in
+//! The connection to the engine's control socket: requests and their answers, and events in
 //! between.
 use latido_api::{ControlReply, ControlRequest, EventsReport};
 use serde::Deserialize;

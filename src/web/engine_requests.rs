@@ -1,4 +1,4 @@
-//! What the desk asks the engine for.
+//! The web companion's requests to the engine.
 use latido_api::{ControlRequest, Order};
 
 /// What it works by.

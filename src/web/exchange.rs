@@ -1,4 +1,4 @@
-//! The desks of a cluster tell each other what their nodes see.
+//! The exchange of node status between the web companions of a cluster.
 //!
 //! Each one asks every other one by HTTP, again and again: the answer comes as soon as there is
 //! news, or after [`HOLD`]. Questions and answers are sealed by a key that follows from the

@@ -1,4 +1,4 @@
-//! The past as pages and figures show it, counted once for all who ask.
+//! History statistics for pages and metrics, computed once for all clients.
 use super::state::WebState;
 use super::view::{EVENTS, GroupUptime, now};
 use latido_api::history::{Objective, Record, Span, availability};

@@ -1,5 +1,5 @@
-//! The companion `desk`: looks outward for the engine. It serves the page and the metrics, and
-//! tells people what happens, and the Internet where to find whoever serves.
+//! The web companion (`latido desk`): the engine's interface to the outside. It serves the page and
+//! the metrics, sends notifications, and points dynamic DNS names at the serving node.
 //!
 //! A process of its own, because it faces the network, needs large libraries, and may wait for
 //! anybody. The engine starts it ([`run`]) as a user without rights. Its standard input is a

@@ -1,4 +1,4 @@
-//! Who has logged in: names and passwords, cookies, and patience with those who guess.
+//! Authentication: user names and passwords, cookies, and throttling of password guessing.
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use argon2::{Algorithm, Argon2, Params, Version};

@@ -1,4 +1,5 @@
-//! Finds the addresses of servers, also when the machine's name server has died with a way out.
+//! Name resolution for servers, which also works when the machine's name server was lost with an
+//! uplink.
 //!
 //! Mostly that name server is the first router: it fails just when a name has to be changed, and
 //! people have to be told.

@@ -1,4 +1,4 @@
-//! Which request gets which answer.
+//! Routing of HTTP requests.
 use super::body::ResponseBody;
 use super::login::{LoginError, Session};
 use super::page::{self, FormAction, Language, WatchFilter, WatchesPage};

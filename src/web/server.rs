@@ -1,4 +1,4 @@
-//! Listens for browsers, for Prometheus and for the other nodes' desks.
+//! The HTTP server for browsers, Prometheus and the other nodes' web companions.
 use super::connections::{ConnGuard, ConnTable};
 use super::notify::note;
 use super::routes::{self, RouteScope};

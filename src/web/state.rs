@@ -1,4 +1,5 @@
-//! What the desk knows: of this node by its engine, of the others by their desks.
+//! The web companion's state: of this node from its engine, of the others from their web
+//! companions.
 use super::ddns::DdnsState;
 use super::engine::EngineClient;
 use super::engine_requests;

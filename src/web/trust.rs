@@ -1,4 +1,4 @@
-//! Whom to trust behind an encrypted connection, and what to do about a certificate that is not
+//! Certificate trust for outgoing TLS connections, and advice about a certificate that is not
 //! accepted.
 use super::http::HttpError;
 use super::tls::provider;

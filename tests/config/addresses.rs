@@ -1,4 +1,4 @@
-//! What `latido.toml` says of addresses beyond where they are.
+//! Address settings in `latido.toml` other than their placement.
 use super::*;
 use latido_config::{AddressConfig, ResourceSpec};
 use std::net::IpAddr;

@@ -1,4 +1,4 @@
-//! What `check` and `keygen` do and say.
+//! Behaviour and output of `check` and `keygen`.
 use super::*;
 
 #[test]

@@ -1,4 +1,4 @@
-//! What `check` says of two nodes' files: whether the nodes hear each other, and what to copy.
+//! Comparison of two nodes' files by `check`: whether the nodes hear each other, and what to copy.
 use super::*;
 
 const NODES: &str = "keepalive 1\ndeadtime 10\nauto_failback on\nnode alpha beta\n";

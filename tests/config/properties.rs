@@ -1,4 +1,4 @@
-//! No input makes a reader panic; what is written is read back.
+//! Property tests: no input makes a reader panic; what is written is read back.
 use super::*;
 use proptest::prelude::*;
 

@@ -1,4 +1,4 @@
-//! Files that are copied: what people get wrong.
+//! Common mistakes in file sync configuration.
 use super::*;
 
 #[test]

@@ -1,4 +1,4 @@
-//! Ways out: what people get wrong.
+//! Common mistakes in uplink configuration.
 use super::*;
 
 /// Two ways, the first with these lines.

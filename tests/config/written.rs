@@ -1,5 +1,5 @@
-//! Whatever a configuration says stands in what is written of it: an engine's successor goes on by
-//! that, and nothing must change with it.
+//! Round-trip tests: a written configuration contains everything that the original says. An
+//! engine's successor uses it, and nothing must change with it.
 use super::*;
 
 /// Together they say everything that [`MANUAL`] names.

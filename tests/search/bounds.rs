@@ -1,4 +1,4 @@
-//! What holds within each bound. Every search tells how large it was.
+//! The properties that hold within each bound. Every search reports its size.
 use crate::model::{Search, search};
 use crate::setup::{Begin, Faults, INTERVAL, QUICK, Setup};
 

@@ -1,4 +1,4 @@
-//! What is searched: a cluster, how long, and how much may go wrong. Times in µs.
+//! The setup of a search: a cluster, how long, and how much may go wrong. Times in µs.
 use latido_core::id::{GroupId, GroupSet, Incarnation, NodeId, NodeSet};
 use latido_core::seal::Keys;
 use latido_core::time::{Duration, Instant};

@@ -1,6 +1,6 @@
-//! The search finds the core's deliberate mistakes, each within its bound. Alone in its process,
-//! for a mistake holds for all of it (feature `_mutate`). Those of the core's mistakes that are not
-//! here need more faults than a search bears, or voters.
+//! Tests that the search finds the core's deliberate mistakes, each within its bound. Alone in its
+//! process, for a mistake holds for all of it (feature `_mutate`). Those of the core's mistakes
+//! that are not here need more faults than a search bears, or voters.
 use crate::model::{Search, search};
 use crate::setup::{Faults, Setup};
 use latido_core::mutation::{Mutation, choose};

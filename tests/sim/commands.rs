@@ -1,4 +1,4 @@
-//! What operators ask for, and what they are refused.
+//! Operator commands, and their refusals.
 use crate::scene::*;
 use latido_core::Settings;
 use latido_core::io::{Command, Event, NodeState, Refusal};

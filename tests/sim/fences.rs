@@ -1,4 +1,4 @@
-//! Under the rule fencing: what was off comes back in peace.
+//! Tests that a fenced node rejoins without disturbance under the rule fencing.
 use crate::scene::{MS, SECOND, ask, cut, groups, node, pair, run, told};
 use latido_core::io::{Command, Event, Proof};
 use latido_core::{Rule, StopFailure};

@@ -1,4 +1,4 @@
-//! Two nodes that hear each other always serve, whatever their files disagree on.
+//! Tests that two nodes that hear each other always serve, whatever their files disagree on.
 use crate::scene::{MS, SECOND, pair, run, told};
 use latido_core::io::Event;
 use latido_sim::{ConfigSkew, Fault, Setup, World};

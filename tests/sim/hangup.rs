@@ -1,4 +1,4 @@
-//! The modem lines of a serial link drop.
+//! Tests in which the modem lines of a serial link drop.
 use crate::scene::{MS, SECOND, cut, node, pair, run, starting, told, when};
 use latido_core::id::{Incarnation, LinkId};
 use latido_core::io::{Event, Input, LinkState, Output};

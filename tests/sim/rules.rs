@@ -1,4 +1,5 @@
-//! One node still has the file of the former pair: another rule, and another list of voters.
+//! Tests in which one node still has the file of the former pair: another rule, and another list of
+//! voters.
 use crate::scene::{MS, SECOND, cut, run};
 use latido_core::{Config, Rule, Settings};
 use latido_sim::{Fault, Setup, World};

@@ -1,4 +1,4 @@
-//! What the scenarios share: a running pair, and questions to it. Times in µs.
+//! The fixture that the scenarios share: a running pair, and questions to it. Times in µs.
 use latido_core::id::{GroupSet, NodeId, Term};
 use latido_core::io::{Command, Event, Reason, Reply, StopReason};
 use latido_sim::{Fault, Setup, World};

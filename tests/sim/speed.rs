@@ -1,4 +1,4 @@
-//! What simulated time costs: printed, not asserted.
+//! The cost of simulated time: printed, not asserted.
 //!
 //! `cargo test --profile sim -p latido-sim speed -- --nocapture
 //! --ignored`

@@ -1,4 +1,4 @@
-//! Nothing happens when nothing should: loss, hours, the size of frames.
+//! The steady state, in which nothing should happen: loss, hours, the size of frames.
 use crate::scene::*;
 use latido_sim::network::SimWire;
 use latido_sim::{Fault, Setup};

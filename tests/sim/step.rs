@@ -1,4 +1,4 @@
-//! Nodes fall into step: a heartbeat that comes takes the node's own one with it.
+//! Heartbeat synchronisation: a received heartbeat triggers the node's own.
 use crate::scene::*;
 use latido_core::Rule;
 use latido_sim::{Fault, Setup, World};

@@ -1,5 +1,5 @@
-//! What healthy nodes did to each other until a review asked: they shot, took what they could not
-//! serve, and gave it to who could not take it.
+//! Regression tests from a review: healthy nodes fenced each other, took groups that they could not
+//! serve, and gave groups to nodes that could not take them.
 use crate::scene::{MS, SECOND, ask, cut, groups, node, run, told, when};
 use latido_core::io::{Command, Event, Refusal};
 use latido_core::{Rule, StopFailure};

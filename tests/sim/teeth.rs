@@ -1,4 +1,5 @@
-//! The simulator catches every deliberate mistake of the core within a bounded number of seeds.
+//! Tests that the simulator catches every deliberate mistake of the core within a bounded number of
+//! seeds.
 //!
 //! `cargo test --profile sim -p latido-sim --features mutate teeth`: a command
 //! of its own, because a mistake is made by the whole process. `-- --nocapture` shows the seeds.

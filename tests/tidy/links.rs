@@ -1,4 +1,4 @@
-//! Links between the pages lead somewhere: the file is there, and so is the heading.
+//! Tests that links between the pages lead somewhere: the file is there, and so is the heading.
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,5 @@
-//! What docs/protocol.md promises: every rule that a comment cites stands there, every deliberate
-//! mistake is named at its rule, and the example's bytes are those that the core writes.
+//! Tests of the promises of docs/protocol.md: every rule that a comment cites is there, every
+//! deliberate mistake is named at its rule, and the example's bytes are those that the core writes.
 use super::Complaints;
 use crate::source::{Source, body, rest, words};
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};

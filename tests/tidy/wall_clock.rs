@@ -8,7 +8,8 @@ use std::path::PathBuf;
 /// day, and in the tests' own laboratory, nowhere else.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 15] = [
+    const STAMPS: [&str; 16] = [
+        "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
         "src/api/replica/file_time.rs",

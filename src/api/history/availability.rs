@@ -1,4 +1,4 @@
-//! How much of the time a group was served, from what the nodes have noted.
+//! Availability of a group, computed from the nodes' records.
 use super::Record;
 use std::collections::{BTreeMap, BTreeSet};
 

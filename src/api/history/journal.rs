@@ -1,4 +1,4 @@
-//! Notes events on disk, on a thread of its own: who has something to note waits for no disk.
+//! The event journal, written on a thread of its own so that no caller waits for the disk.
 use super::{Record, Ring, rings};
 use latido_platform::process::{Wake, wait_readable};
 use latido_platform::{clock, thread};

@@ -1,4 +1,4 @@
-//! What has happened, kept on disk: `latido events`, `latido report` and the page read it.
+//! The event history, kept on disk: `latido events`, `latido report` and the page read it.
 //!
 //! The daemon notes each event once ([`Journal`]), in two bounded files ([`Ring`]): what concerns
 //! groups, from which their availability is counted, and everything else. So a cable that flaps for

@@ -1,4 +1,5 @@
-//! From measured silences to `interval`, `warn` and `dead`: docs/tuning.md explains each step.
+//! Advice on `interval`, `warn` and `dead` from measured silences: docs/tuning.md explains each
+//! step.
 //!
 //! The rate of silences of at least `d` is read off the histogram as far as that reaches. Beyond it
 //! the tail is extrapolated as a Pareto tail through its largest values (Hill's estimator), from

@@ -1,4 +1,4 @@
-//! The companion `watch`: asks the checks of the resources that run here.
+//! The companion `watch`: runs the checks of the resources that run here.
 //!
 //! A process of its own, because it reads what strangers say and waits for them. The engine starts
 //! it ([`run`]) as a user without rights. Its standard input is a connection to the control socket

@@ -1,4 +1,4 @@
-//! Asks each check when it is due, and tells the engine what has come of it.
+//! The check loop: it runs each check when it is due, and reports the result to the engine.
 use crate::{CheckError, CheckResult, RiseFall};
 use latido_api::checks::{CheckFinding, CheckId, PlacedCheck};
 use latido_api::{Client, ClientError, ControlRequest, Order};

@@ -1,4 +1,4 @@
-//! What this machine's network says of links that are called a cable from machine to machine.
+//! Checks of direct links (a cable from machine to machine) against this machine's network.
 use super::interfaces::LocalNetwork;
 use super::local_machine::HostFinding;
 use latido_config::NodeConfig;

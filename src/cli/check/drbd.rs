@@ -1,4 +1,4 @@
-//! Whether DRBD is configured to ask Latido before it writes without its peer.
+//! A check that DRBD is configured to ask Latido before it writes without its peer.
 use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, ResourceSpec};
 use latido_platform::process::printed_by;

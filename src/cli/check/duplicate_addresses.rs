@@ -1,4 +1,4 @@
-//! Asks the LAN whether another machine has an address of the configuration already (RFC 5227).
+//! Duplicate address detection on the LAN for the configured addresses (RFC 5227).
 use super::interfaces::LocalNetwork;
 use super::local_machine::HostFinding;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};

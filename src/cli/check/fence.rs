@@ -1,4 +1,4 @@
-//! What `latido check` says about fencing.
+//! The fencing section of `latido check`.
 use latido_config::{
     DeviceKind, FenceDevice, Method, NodeConfig, Rule, StopFailure, format_duration,
 };

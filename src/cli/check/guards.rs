@@ -1,4 +1,4 @@
-//! What `latido check` says about references and the probe.
+//! The section of `latido check` on references and the probe.
 use latido_config::{NodeConfig, Rule, format_duration};
 use latido_platform::local_addresses;
 use std::fmt::Write as _;

@@ -1,5 +1,5 @@
-//! What the network of this machine says of a configuration: interfaces that are not there, masks
-//! and addresses that do not fit.
+//! Checks of a configuration against this machine's network: missing interfaces, masks and
+//! addresses that do not fit.
 use super::local_machine::HostFinding;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec, suggest};
 use latido_engine::control::own_links::takes_all;

@@ -1,4 +1,4 @@
-//! What a configuration finds on this machine, where that is one of its nodes.
+//! Checks of a configuration against this machine, if it is one of its nodes.
 use super::{
     direct_links, drbd, duplicate_addresses, interfaces, notify, ocf, page, programs, serial, sync,
     uplink,

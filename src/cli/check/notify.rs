@@ -1,5 +1,5 @@
-//! What stands in the way of telling people something: programs, passwords and certificates that
-//! are missing on this machine, and secrets that everybody can read.
+//! Checks of the prerequisites of notifications: programs, passwords and certificates that are
+//! missing on this machine, and secrets that everybody can read.
 use super::local_machine::HostFinding;
 use latido_config::{Login, Mail, NodeConfig, NotifyMethod};
 use std::io::ErrorKind;

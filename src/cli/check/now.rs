@@ -1,4 +1,4 @@
-//! `latido check --now`: asks every check once, at the same time, from this process.
+//! `latido check --now`: runs every check once, at the same time, from this process.
 use crate::cli::show;
 use latido_checks::companion::{CheckError, CheckResult, ask};
 use latido_config::{Check, ConfigSource, Loaded, format_duration};

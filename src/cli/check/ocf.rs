@@ -1,5 +1,5 @@
-//! What the OCF agents of this machine say of themselves, compared with what the configuration
-//! gives them: unknown and missing parameters, and time limits that are too short.
+//! The metadata of this machine's OCF agents, compared with what the configuration gives them:
+//! unknown and missing parameters, and time limits that are too short.
 use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, Ocf, Resource, ResourceSpec, format_duration, suggest};
 use latido_node::resource;

@@ -1,5 +1,5 @@
-//! What stands in the way of the page: users, passwords and certificates that are missing on this
-//! machine, and secrets that everybody can read.
+//! Checks of the prerequisites of the web page: users, passwords and certificates that are missing
+//! on this machine, and secrets that everybody can read.
 use super::local_machine::HostFinding;
 use super::notify::{missing, secret_file};
 use latido_config::{NodeConfig, Tls};

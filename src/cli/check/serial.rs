@@ -1,4 +1,4 @@
-//! What `latido check` says of a serial line: speed, frames, turns.
+//! The section of `latido check` on a serial line: speed, frames, turns.
 use super::local_machine::HostFinding;
 use latido_config::lease::whole_ms;
 use latido_config::line::bytes_us;

@@ -1,4 +1,4 @@
-//! What `latido check` says of the files that are the same on all nodes.
+//! The file sync section of `latido check`.
 use super::local_machine::HostFinding;
 use latido_config::{FileSync, NodeConfig};
 use latido_sync::missing_programs;

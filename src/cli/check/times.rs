@@ -1,4 +1,4 @@
-//! What `latido check` says about leases, takeovers, and safety: the times, part by part.
+//! The section of `latido check` on leases, takeovers, and safety: the times, part by part.
 use super::plural;
 use latido_config::lease::{Account, Silencer};
 use latido_config::{GroupConfig, NodeConfig, Resource, Rule, format_duration};

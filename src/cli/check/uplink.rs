@@ -1,4 +1,4 @@
-//! What `latido check` says of the ways out to the Internet.
+//! The uplink section of `latido check`.
 use super::interfaces::LocalNetwork;
 use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, Uplink};

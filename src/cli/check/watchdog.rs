@@ -1,4 +1,4 @@
-//! What `latido check` says about the watchdog.
+//! The watchdog section of `latido check`.
 use latido_config::{NodeConfig, format_duration};
 use latido_platform::watchdog::{holder, known};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! `latido check --config witness.toml`: what a witness is told.
+//! `latido check --config witness.toml`: the check of a witness's configuration.
 use super::plural;
 use latido_config::{Diagnostic, WitnessConfig, colours};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! What the demo prints at the end.
+//! The summary table that the demo prints at the end.
 use super::{DemoArgs, DemoRun};
 use latido_lab::pair::StepResult;
 use serde_json::{Value, json};

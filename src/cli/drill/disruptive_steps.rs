@@ -1,4 +1,4 @@
-//! Steps that move groups, and those that end something.
+//! Drill steps that move groups, and those that end something.
 use super::outage_timer::OutageMeter;
 use super::{Disruption, Drill, DrillOutcome, OUT_OF_ORDER, status};
 use crate::cli::fence::switch_off;

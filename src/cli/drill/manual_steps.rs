@@ -1,4 +1,4 @@
-//! Steps that need somebody at the machines: cables, lamps, a button.
+//! Drill steps that need a person at the machines: cables, lamps, a button.
 use super::disruptive_steps::{moved, restore};
 use super::{Drill, DrillOutcome};
 use latido_api::report::Report;

@@ -1,4 +1,4 @@
-//! For how long an address was silent, asked from this machine.
+//! Measurement, from this machine, of how long an address did not answer.
 use latido_platform::echoes::Echoes;
 use std::net::IpAddr;
 use std::sync::Arc;

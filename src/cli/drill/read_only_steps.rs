@@ -1,4 +1,4 @@
-//! Steps that look, and change nothing.
+//! Read-only drill steps.
 use super::{Drill, DrillOutcome};
 use crate::linktest::asked;
 use latido_api::report::{NodeReport, Report};

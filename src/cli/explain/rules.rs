@@ -1,4 +1,5 @@
-//! Which rule of docs/protocol.md decided, and what followed from what was known.
+//! The explanation of a decision: which rule of docs/protocol.md decided, and what followed from
+//! what was known.
 use super::timeline::{StateAtEvent, Timeline};
 use super::times::RecordClock;
 use latido_api::span;

@@ -1,4 +1,4 @@
-//! What people see, and the same for programs.
+//! The output of `latido explain`, for people and for programs.
 use super::rules;
 use super::timeline::{HeartbeatStats, StateAtEvent, Timeline};
 use super::times::RecordClock;

@@ -1,4 +1,5 @@
-//! Each thing that came in, and each decision, as a line. What goes on all the time is summed up.
+//! The step list of `latido explain`: one line for each input and each decision. Routine activity
+//! is summed up.
 use super::timeline::{HeardPaths, HeartbeatStats, Timeline};
 use super::times::RecordClock;
 use latido_api::{Names, span};

@@ -1,4 +1,4 @@
-//! What a replay shows: who was heard, what was decided, and what was known at that moment.
+//! The findings of a replay: who was heard, what was decided, and what was known at that moment.
 use latido_api::Names;
 use latido_core::id::{GroupSet, LinkId, NodeId};
 use latido_core::io::{Event, Input, Output, Status};

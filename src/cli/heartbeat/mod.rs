@@ -1,5 +1,5 @@
-//! Called by the name of one of Heartbeat's commands (through a link), this program answers as that
-//! one did, version 3.0.6: arguments, output and exit codes.
+//! Emulation of Heartbeat's commands. Called by the name of one of them (through a link), this
+//! program answers as that one did, version 3.0.6: arguments, output and exit codes.
 //!
 //! The daemon is the one whose runtime directory `LATIDO_RUNTIME_DIR` names, else the usual one.
 mod cl_status;

@@ -1,4 +1,4 @@
-//! `latido events`: what has happened, with causes and durations.
+//! `latido events`: the event history, with causes and durations.
 use super::super::command::{CommandError, conclude};
 use super::{HistoryArgs, LoadedHistory, now};
 use latido_api::history::Record;

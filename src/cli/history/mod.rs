@@ -1,4 +1,4 @@
-//! `latido events` and `latido report`: what has happened, and what it has cost.
+//! `latido events` and `latido report`: the event history, and the downtime that it has caused.
 pub(super) mod events;
 mod render;
 pub(super) mod report;

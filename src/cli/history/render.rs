@@ -1,4 +1,4 @@
-//! A report as text, as a page, as a table and as JSON.
+//! Rendering of a report as text, as a page, as a table and as JSON.
 use super::events::moment;
 use super::report::ReportRow;
 use latido_api::history::{Outage, Span};

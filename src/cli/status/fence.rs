@@ -1,4 +1,4 @@
-//! The devices on the screen of `latido status`.
+//! The fence devices on the screen of `latido status`.
 use super::wrapped;
 use latido_api::report::Report;
 use latido_api::span;

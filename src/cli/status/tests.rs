@@ -1,3 +1,4 @@
+//! Tests of `latido status`.
 use super::*;
 use latido_api::RivalReport;
 use latido_api::report::{

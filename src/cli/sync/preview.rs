@@ -1,4 +1,4 @@
-//! What `latido sync setup` shows before the first copy: whose files replace whose.
+//! The preview that `latido sync setup` shows before the first copy: whose files replace whose.
 use super::SyncContext;
 use super::kept::{count, size};
 use crate::cli::command::CommandError;

@@ -1,4 +1,4 @@
-//! Whether a link that is called a cable from machine to machine can be one.
+//! Validation of direct links (a cable from machine to machine).
 use super::super::diagnostic::{At, Diagnostics};
 use super::super::raw::Raw;
 use super::super::{Link, Medium, ResourceSpec};

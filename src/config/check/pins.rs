@@ -1,4 +1,4 @@
-//! A pin has one role.
+//! Validation that each pin has one role.
 use super::super::DeviceKind;
 use super::super::diagnostic::{At, Diagnostics};
 use super::super::raw::Raw;

@@ -1,4 +1,4 @@
-//! Whether serial lines can carry what is asked of them.
+//! Validation that serial lines can carry the configured traffic.
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::line::frame_on_line;
 use super::super::raw::Raw;

@@ -1,4 +1,4 @@
-//! Whether two nodes hear each other over their links.
+//! Comparison of two nodes' links, to find out whether the nodes hear each other.
 //!
 //! What interfaces and devices are called is each node's own, and so are links that only one of
 //! them has. A port, a group or a speed is not: two sockets on different ports never hear each

@@ -1,5 +1,5 @@
-//! As much of Lua as configuration files have: calls with tables of plain values. What computes
-//! something is passed over, and said.
+//! A parser for as much Lua as configuration files use: calls with tables of plain values. Anything
+//! computed is skipped and reported.
 use super::{At, Diagnostics};
 use std::collections::BTreeMap;
 

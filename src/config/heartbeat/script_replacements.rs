@@ -1,4 +1,4 @@
-//! What Latido does itself, or has an OCF agent for, takes the place of Heartbeat's scripts.
+//! Replacement of Heartbeat's scripts by built-in resources or OCF agents.
 //!
 //! Those scripts were only a way to call an agent: their arguments are its parameters, in a fixed
 //! order. The resource keeps the name of the script, because a node that runs the script must see

@@ -1,4 +1,4 @@
-//! Resources as people write them who know another program, or think that blanks do not matter.
+//! Detection of misspelt resources: written in another program's syntax, or with misplaced blanks.
 use super::super::values;
 use super::ConfigWord;
 use super::haresources::{ADDRESS_AGENTS, AGENTS, looks_like_address};

@@ -1,4 +1,4 @@
-//! `stonith` and `stonith_host`: the device that each node shoots with.
+//! `stonith` and `stonith_host`: the fence device that each node uses.
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::fence::{self, DeviceKind, FenceDevice, Method, Parameters, RawDevice};
 use super::ConfigWord;

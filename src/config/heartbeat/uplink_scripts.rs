@@ -1,6 +1,7 @@
-//! Scripts that people wrote for two lines to the Internet, and handed on: `pingcheck` asked the
-//! router, `failcase` and `backnormal` changed the default route, `newdns` told the provider of a
-//! name. Latido does that itself, and says how that is written, with what the files know.
+//! Recognition of home-made scripts that people wrote for two uplinks, and handed on: `pingcheck`
+//! asked the router, `failcase` and `backnormal` changed the default route, `newdns` updated a name
+//! at its provider. Latido does that itself, and says how that is written, with what the files
+//! know.
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::raw::{RawGroup, RawResource};
 use super::super::{AddressConfig, ResourceSpec};

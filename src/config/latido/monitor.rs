@@ -1,4 +1,4 @@
-//! `[monitor]` and `[[watch]]`: everybody's services, by mon's keywords.
+//! `[monitor]` and `[[watch]]`: monitored services, by mon's keywords.
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::monitor::keywords::{
     self, GLOBAL, INHERITED, Keywords, OWN_GLOBAL, OWN_SERVICE, PERIOD, SERVICE, TAG, ValueKind,

@@ -1,4 +1,4 @@
-//! Reads the kinds of resources that are neither address, service nor script.
+//! The reader for the kinds of resources that are neither address, service nor script.
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::resource_kinds::{Mount, Ocf, Route, RunSpec};
 use super::super::{ResourceSpec, values};

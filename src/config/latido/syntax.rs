@@ -1,4 +1,4 @@
-//! TOML, and what people write instead of it.
+//! TOML parsing, and diagnosis of common syntax mistakes.
 use super::super::diagnostic::{At, Diagnostics};
 use toml::Spanned;
 use toml::de::DeTable;

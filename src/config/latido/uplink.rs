@@ -122,18 +122,7 @@ fn read_one(
     if let Some(name) = table.string("dns_name", report) {
         uplink.dns_name = name.value;
     }
-    uplink.http = table.string("http", report).map(|page| {
-        if !page.value.starts_with("http://") {
-            let cure = "such as \"http://detectportal.firefox.com/success.txt\"";
-            report.error(page.at, format!("`{}` is not asked", page.value), cure);
-        }
-        page.value
-    });
-    uplink.http_contains = table.string("http_contains", report).map(|part| part.value);
-    if uplink.http.is_none() && uplink.http_contains.is_some() {
-        let cure = "add `http = \"http://…\"`: the page in which this stands";
-        report.error(table.at("http_contains"), "there is no page that it could stand in", cure);
-    }
+    read_page(table, &mut uplink, report);
     read_times(table, &mut uplink, report);
     uplink.policy = table.boolean("policy", report).unwrap_or(true);
     if let Some(address) = table.string("address", report) {
@@ -224,4 +213,20 @@ fn join(group: &mut RawGroup, (address, bits): (Ipv4Addr, u8), interface: &str, 
         replaces: None,
     };
     group.resources.insert(0, resource);
+}
+
+/// The page that is fetched through the uplink, and the text that it must contain.
+fn read_page(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) {
+    uplink.http = table.string("http", report).map(|page| {
+        if !page.value.starts_with("http://") {
+            let cure = "such as \"http://detectportal.firefox.com/success.txt\"";
+            report.error(page.at, format!("`{}` is not asked", page.value), cure);
+        }
+        page.value
+    });
+    uplink.http_contains = table.string("http_contains", report).map(|part| part.value);
+    if uplink.http.is_none() && uplink.http_contains.is_some() {
+        let cure = "add `http = \"http://…\"`: the page in which this stands";
+        report.error(table.at("http_contains"), "there is no page that it could stand in", cure);
+    }
 }

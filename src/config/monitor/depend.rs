@@ -1,4 +1,4 @@
-//! What a service depends on: `routers:ping && (SELF:dns || other:dns)`.
+//! Dependency expressions of services: `routers:ping && (SELF:dns || other:dns)`.
 //!
 //! mon lets Perl evaluate it. Here it has Perl's operators of logic and nothing else, and names
 //! without an operator between them must all be well, as mon's own example has it.

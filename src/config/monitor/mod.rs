@@ -1,5 +1,5 @@
-//! Everybody's services, and who is alerted when they fail: `[monitor]` and `[[watch]]` of
-//! `latido.toml`, and mon's `mon.cf` and `auth.cf`.
+//! Settings of monitored services and their alerts: `[monitor]` and `[[watch]]` of `latido.toml`,
+//! and mon's `mon.cf` and `auth.cf`.
 //!
 //! Both kinds of files use mon's keywords (`keywords.rs`), and both become a [`MonPlan`]. It keeps
 //! each value as it was written, so that it can be written again, and shown to mon's clients.

@@ -1,5 +1,5 @@
-//! Who does the work of a monitor or an alert on this machine: a program, or Latido itself. And
-//! what else can be said of a plan only when all of it is known.
+//! Resolution of each monitor and alert on this machine to a program or a built-in. Also the checks
+//! of a plan that need all of it.
 use super::keywords::words;
 use super::{AlertAfter, Builtin, MonPlan, On, Service, depends_on};
 use std::path::{Path, PathBuf};

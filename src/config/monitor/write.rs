@@ -1,4 +1,4 @@
-//! A plan as `latido.toml` has it.
+//! Serialisation of a plan as `latido.toml`.
 use super::super::migrate::quote;
 use super::keywords::{self, GLOBAL, INHERITED, OWN_GLOBAL, PERIOD, SERVICE, ValueKind};
 use super::{MonPlan, MonSettings, Service};

@@ -1,3 +1,4 @@
+//! Tests of the requests to outdate a peer's disk.
 use super::*;
 use crate::config::{Config, GroupSettings, Identity, Rule, Settings, StopFailure};
 use crate::id::{Incarnation, LinkId, NodeSet};

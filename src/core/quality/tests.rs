@@ -1,3 +1,4 @@
+//! Tests of the link quality counters.
 use super::*;
 use proptest::prelude::*;
 

@@ -1,3 +1,4 @@
+//! Tests of key rotation.
 use super::*;
 use crate::config::{Config, Identity, Rule, Settings, StopFailure};
 use crate::id::{GroupSet, Incarnation, NodeSet};

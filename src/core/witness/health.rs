@@ -1,4 +1,4 @@
-//! What a witness on a board of its own says of itself, behind the body of its frames.
+//! The health report of a witness on a board of its own, behind the body of its frames.
 //!
 //! A body ends where its fields end, and whoever reads one asks for no more: what follows it is
 //! for those who know of it. So a node of an older version takes such a frame as any other.

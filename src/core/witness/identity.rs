@@ -1,4 +1,4 @@
-//! What the exhaustive search compares witnesses by; no part of the real thing.
+//! The state by which the exhaustive search compares witnesses; not used in production.
 use super::Witness;
 use super::table::{Table, Voter, VoterCandidate, WitnessGrant, WitnessGroup};
 use core::hash::{Hash, Hasher};

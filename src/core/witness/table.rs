@@ -1,4 +1,4 @@
-//! What a witness keeps of one cluster, and the rules by which it gives its vote.
+//! A witness's state for one cluster, and the rules by which it gives its vote.
 use super::body::Reader;
 use super::{Ciphers, Event, Note, Notes};
 use crate::config::Config;

@@ -1,4 +1,4 @@
-//! What does not work here, and somebody can mend.
+//! The list of local defects that an administrator can fix.
 use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
 use std::collections::BTreeMap;

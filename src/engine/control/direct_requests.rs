@@ -1,11 +1,10 @@
-//! What is answered without the engine: conditions, maintenance, single resources, checks.
+//! Requests that are answered without the core: conditions, maintenance, single resources, checks.
 use super::checks;
 use super::facts::Facts;
 use latido_api::checks::CheckFinding;
-use latido_api::direct_requests::ChecksReport;
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
 use latido_api::states::StateWord;
-use latido_api::{ConditionReport, Quality, span};
+use latido_api::{ChecksReport, ConditionReport, Quality, span};
 use latido_core::id::GroupId;
 use latido_core::time::Duration;
 use latido_platform::clock;

@@ -1,4 +1,5 @@
-//! From where the frames of a cluster come that has our name and our key: a copied file.
+//! Reports of the origin of frames from another cluster that has our name and our key: a copied
+//! configuration file.
 use super::Snapshot;
 use super::facts::Facts;
 use latido_api::Names;

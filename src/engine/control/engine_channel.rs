@@ -1,4 +1,5 @@
-//! Between the engine and the server's thread: three bounded wait-free queues, and a bell each way.
+//! The channel between the engine and the server's thread: three bounded wait-free queues, and a
+//! wake-up signal each way.
 use heapless::spsc::{Consumer, Producer, Queue};
 use latido_core::io::{Command, Reply, Status};
 use latido_core::limits::{LINKS_MAX, VOTERS_MAX};

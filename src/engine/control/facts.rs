@@ -1,5 +1,5 @@
-//! What the server knows besides the engine's snapshots: the configuration's part of a report, and
-//! what other threads note while the daemon runs.
+//! The server's data besides the engine's snapshots: the configuration's part of a report, and what
+//! other threads note while the daemon runs.
 use super::safety::{Basis, GateCoverage};
 use super::{
     CompanionReports, Conditions, CopySender, Defects, LinkProblems, OtherFiles, checks, own_links,

@@ -1,4 +1,5 @@
-//! Whether two nodes can never own one group at once: judged here and nowhere else.
+//! The safety verdict: whether two nodes can never own one group at once, judged here and nowhere
+//! else.
 //!
 //! What is not known counts against it. A node judges its own gate, clock and files; of the others
 //! it knows what their frames say, and `latido status` there says the rest.

@@ -1,4 +1,4 @@
-//! Serves the control socket, on a thread of its own.
+//! The control socket's server, on a thread of its own.
 use super::engine_channel::{EnginePort, ServerPort, Snapshot, Wakeups, connect, hush, ring};
 use super::facts::Facts;
 use super::report::report;

@@ -1,4 +1,4 @@
-//! What this node does with its disk when a peer requests that it be marked as outdated.
+//! Handling of a peer's request to mark this node's disk as outdated.
 use latido_core::outdating::{Answer, Request};
 use latido_node::resource::drbd::{self, DrbdPeer, DrbdResource};
 

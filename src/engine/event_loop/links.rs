@@ -1,4 +1,4 @@
-//! What the loop does with its links: frames come and go, ports are opened and lost.
+//! The loop's handling of its links: frames come and go, ports are opened and lost.
 use super::Engine;
 use crate::control::LinkProblem;
 use latido_core::id::{LinkId, LinkSet};

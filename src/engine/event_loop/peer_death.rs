@@ -1,4 +1,4 @@
-//! What this engine saw when a peer fell silent.
+//! The engine's observations at the moment when a peer fell silent.
 use super::Engine;
 use latido_core::id::{LinkId, LinkSet};
 use latido_core::io::{Doubt, Event};

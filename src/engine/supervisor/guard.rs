@@ -1,4 +1,5 @@
-//! Ends services whose lease is over when the engine hangs: another node starts them then.
+//! The guard that ends services whose lease is over when the engine hangs: another node starts them
+//! then.
 //!
 //! An engine that works stops them in time, or kills them itself. One that hangs does not, and its
 //! supervisor, which does nothing else, still can. What both cannot is left to the watchdog.

@@ -1,4 +1,4 @@
-//! Removes the groups' addresses when no engine is left that looks after them.
+//! Removal of the groups' addresses when no engine is left that looks after them.
 use super::SupervisorHooks;
 use latido_api::Level;
 use latido_config::{AddressConfig, NodeConfig};

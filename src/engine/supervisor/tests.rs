@@ -1,3 +1,4 @@
+//! Tests of the supervisor.
 use super::*;
 use std::path::Path;
 use std::sync::mpsc::{Receiver, Sender, channel};

@@ -1,4 +1,4 @@
-//! What a witness tells people. It knows nodes and groups only by their numbers.
+//! A witness's log messages. It knows nodes and groups only by their numbers.
 use latido_api::{Level, span};
 use latido_config::{WitnessConfig, tag_of};
 use latido_core::id::{LinkId, NodeId};

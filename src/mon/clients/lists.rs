@@ -1,4 +1,4 @@
-//! What mon's `list` and `get` answer, word for word as its clients expect it.
+//! The responses to mon's `list` and `get`, word for word as its clients expect them.
 use super::super::escape::escape;
 use super::super::now::MonTime;
 use super::super::scheduler::{DisableTarget, Scheduler};
@@ -36,10 +36,8 @@ pub(super) fn list(
         })
     };
     let last = |lines: Vec<String>| {
-        lines[lines.len().saturating_sub(board.history_length)..]
-            .iter()
-            .map(|it| escape(it))
-            .collect()
+        let older = lines.len().saturating_sub(board.history_length);
+        lines[older..].iter().map(|it| escape(it)).collect()
     };
     let name = |unit: usize| &board.units[unit].name;
     let lines: Vec<String> = match what {

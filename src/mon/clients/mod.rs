@@ -1,5 +1,5 @@
-//! Who speaks to the watcher: mon's clients and traps over the network, and `latido monitor` and
-//! the page by a socket in its directory, where they may do everything.
+//! The watcher's clients: mon's clients and traps over the network, and `latido monitor` and the
+//! page by a socket in its directory, where they may do everything.
 mod commands;
 mod lists;
 

@@ -1,4 +1,4 @@
-//! Sends alerts: by a program, or as mon's own `mail.alert` and `file.alert` would.
+//! Delivery of alerts: by a program, or as mon's own `mail.alert` and `file.alert` would.
 use super::super::alert::{Alert, AlertKind, detail, summary};
 use super::super::now::in_words;
 use super::super::scheduler::RunResult;

@@ -1,4 +1,5 @@
-//! The process with root's rights: reads mon's files, and runs monitors and alerts as their users.
+//! The executor, the process with root's rights: reads mon's files, and runs monitors and alerts as
+//! their users.
 //!
 //! It speaks to nobody but the engine and its watcher, and does not trust the watcher, which faces
 //! the network: a job names a service, and only what the files say of that service is run.

@@ -1,4 +1,4 @@
-//! Runs other people's monitors and alerts by mon's contract: mon(8), "MONITOR PROGRAMS".
+//! Execution of external monitors and alerts by mon's contract: mon(8), "MONITOR PROGRAMS".
 use super::super::alert::Alert;
 use super::super::monitors;
 use super::super::scheduler::RunResult;

@@ -1,4 +1,4 @@
-//! What this machine is asked: how many processes of a name it has, how much room on its disks.
+//! Monitors of this machine: the number of processes of a name, and free disk space.
 use super::bad;
 use latido_checks::{CheckError, CheckResult};
 

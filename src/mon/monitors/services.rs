@@ -1,4 +1,4 @@
-//! What one host is asked by the monitors for ping, pages, greetings, prompts and echoes.
+//! Per-host monitors for ping, pages, greetings, prompts and echoes.
 use super::super::service_state::one_line;
 use super::{bad, in_url};
 use latido_checks::{CheckError, CheckLimit, CheckResult};

@@ -1,4 +1,4 @@
-//! Which alerts are owed, and which of them this node sends now.
+//! Pending alerts, and which of them this node sends now.
 //!
 //! An alert stands in the ledger from the decision on, with the node that owes it. If that node
 //! dies first, the one that decides about the service from then on sends it.

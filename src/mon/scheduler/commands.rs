@@ -1,4 +1,4 @@
-//! What people and traps ask for. Switches are noted on any node; the rest is done by the node that
+//! Requests of users and traps. Switches are noted on any node; the rest is done by the node that
 //! decides about the service.
 use super::super::alert::AlertKind;
 use super::super::ledger::{AdminFlag, LedgerItem};

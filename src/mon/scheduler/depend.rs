@@ -1,4 +1,4 @@
-//! Whether what a service depends on is well.
+//! Evaluation of a service's dependencies.
 use super::super::now::MonTime;
 use super::super::service_state::{SUCCESSES, ServiceRecord};
 use super::Scheduler;

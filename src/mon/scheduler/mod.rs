@@ -1,4 +1,4 @@
-//! Decides: what is asked when, what follows from an answer, which alerts are owed.
+//! The scheduler: which monitor runs when, what follows from a result, which alerts are pending.
 //!
 //! It has no clock, and neither reads nor writes anything: the watcher's threads bring it what
 //! happens and fetch what is to be done. Tests run it in virtual time.

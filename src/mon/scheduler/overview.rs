@@ -1,4 +1,4 @@
-//! All of it for people: for `latido monitor list`, the page, and a line in `latido status`.
+//! The overview for people: for `latido monitor list`, the page, and a line in `latido status`.
 use super::super::alert::{detail, summary};
 use super::super::now::MonTime;
 use super::super::service_state::{ServiceRecord, UNTESTED, WELL, one_line};

@@ -1,4 +1,4 @@
-//! What follows from the answer of a monitor, or from a trap.
+//! Handling of monitor results and traps.
 use super::super::alert::{AlertKind, detail, summary};
 use super::super::ledger::{Downtime, LedgerItem};
 use super::super::now::MonTime;

@@ -1,4 +1,4 @@
-//! What is due: which services this node asks, when, and of which hosts.
+//! The schedule: which services this node tests, when, and on which hosts.
 use super::super::alert::AlertKind;
 use super::super::now::MonTime;
 use super::super::placement::{Decider, STAND_IN_WAITS};

@@ -1,4 +1,4 @@
-//! What the watcher and the engine tell each other: who owns what, and how the services are.
+//! The exchange between the watcher and the engine: who owns what, and how the services are.
 use super::super::alert::{Alert, AlertKind, summary};
 use super::super::now::MonTime;
 use super::super::scheduler::{RunResult, Scheduler};

@@ -1,4 +1,4 @@
-//! The watcher's end of its connection to the keeper: any thread gives a job, and waits for it.
+//! The watcher's end of its connection to the executor: any thread gives a job, and waits for it.
 use super::super::executor::ExecJob;
 use super::super::scheduler::RunResult;
 use super::spawn;

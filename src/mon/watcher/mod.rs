@@ -1,5 +1,5 @@
-//! The process without rights: its threads bring the [`Scheduler`] what happens, and do what it
-//! says.
+//! The unprivileged process: its threads pass events to the [`Scheduler`], and carry out its
+//! decisions.
 mod engine;
 mod jobs;
 

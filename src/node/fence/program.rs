@@ -1,4 +1,4 @@
-//! How each kind of device is called, and what its answer means.
+//! The invocation of each kind of fence device, and the meaning of its result.
 use super::relay::{ActionResult, GpioRelay};
 use super::witness::WitnessRelay;
 use latido_config::{DeviceKind, DeviceOptions, FenceDevice, Method, Parameters};

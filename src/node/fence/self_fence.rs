@@ -1,4 +1,5 @@
-//! Ends this machine: by a command that was prepared at the start, or without one by a reset.
+//! Self-fencing of this machine: by a command that was prepared at the start, or without one by a
+//! reset.
 use latido_config::SelfFence;
 use latido_platform::prepared_command::Prepared;
 use latido_platform::process::{ChildExit, Wake, wait_readable};

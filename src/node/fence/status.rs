@@ -1,4 +1,4 @@
-//! What is known of the devices, for `latido status`. Written by the threads here, read by the
+//! The state of the fence devices, for `latido status`. Written by the threads here, read by the
 //! control socket's; the engine never touches it.
 use latido_config::NodeConfig;
 use latido_core::id::NodeId;

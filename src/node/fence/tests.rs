@@ -1,4 +1,4 @@
-//! Against programs that speak the protocols as the real ones do.
+//! Fencing tests against programs that speak the protocols as the real ones do.
 use super::program::{FenceAction, FenceProgram};
 use super::*;
 use latido_config::ConfigSource;

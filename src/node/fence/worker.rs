@@ -1,4 +1,4 @@
-//! The thread of one node: tests its devices, and fences it.
+//! The fencing thread for one node: tests its devices, and fences it.
 use super::program::{BuiltinDevice, FenceAction, FenceProgram};
 use super::relay::{ActionResult, GpioRelay};
 use super::status::{FenceStatus, Test};

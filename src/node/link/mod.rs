@@ -1,4 +1,4 @@
-//! Moves frames: one socket or serial port for each configured link.
+//! Frame transport: one socket or serial port for each configured link.
 //!
 //! An [`Opener`] opens links in threads of its own and hands over [`Port`]s; the engine owns these,
 //! waits for them with epoll, and gives a lost one back. Nothing of a [`Port`] blocks or allocates

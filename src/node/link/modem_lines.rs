@@ -1,4 +1,5 @@
-//! Watches a serial port's modem lines in a thread of its own: asking a USB adapter may block.
+//! Monitoring of a serial port's modem lines in a thread of its own: asking a USB adapter may
+//! block.
 //!
 //! A line counts only once it was seen up: one that is not wired never was, and its silence says
 //! nothing. It has changed when several looks in a row agree, and one that keeps on dropping is

@@ -1,4 +1,4 @@
-//! Opens links, and opens them again after a loss, in threads of its own.
+//! Opening of links, and reopening after a loss, in threads of its own.
 //!
 //! Opening may block: a name server that does not answer, a driver that resets its adapter. So
 //! may closing a serial line. Links whose peers are names have a thread of their own, so that no

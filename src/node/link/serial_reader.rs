@@ -1,4 +1,4 @@
-//! Takes in what arrives on a serial line, in a thread of its own.
+//! Reception on a serial line, in a thread of its own.
 //!
 //! Reading a terminal waits for the kernel's worker that hands over what has arrived, even if it
 //! must not block, and so does asking with poll or epoll whether there is anything (`n_tty_read`,

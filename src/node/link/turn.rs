@@ -1,4 +1,4 @@
-//! Whose turn it is on a bus that carries one frame at a time (RS-485).
+//! Turn-taking on a bus that carries one frame at a time (RS-485).
 //!
 //! ```text
 //!  frame of 0 ─┤ slot of 1 │ slot of 2 │ slot of 0 │ slot of 1 …      nobody says anything

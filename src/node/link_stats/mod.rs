@@ -1,4 +1,4 @@
-//! Measures by the heartbeats how good each path is, and which times suit it.
+//! Link statistics from the heartbeats: the quality of each path, and the times that suit it.
 //!
 //! ```text
 //!  engine ── Recorder ── core's PeerQuality ──► Snapshot ──► latido status

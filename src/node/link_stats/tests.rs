@@ -1,3 +1,4 @@
+//! Tests of the link statistics and the advice.
 use super::*;
 use crate::run_dir::RuntimeDir;
 use latido_api::link_stats::advice::Bound;

@@ -1,5 +1,5 @@
-//! Sentences about groups: who claims, starts and stops them, and what keeps two nodes from owning
-//! one.
+//! Log messages about groups: who claims, starts and stops them, and what keeps two nodes from
+//! owning one.
 use super::text::{LogMessage, say};
 use latido_api::Level::{Error, Notice};
 use latido_api::{Names, span};

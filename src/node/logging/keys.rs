@@ -1,5 +1,5 @@
-//! Sentences about strangers: who has our key under another cluster's name, and from where frames
-//! come.
+//! Log messages about unexpected senders: who has our key under another cluster's name, and from
+//! where frames come.
 use super::text::{LogMessage, say};
 use crate::reachability::Origin;
 use latido_api::{Level, Names};

@@ -1,4 +1,4 @@
-//! Keeps the log small whatever happens: token buckets for each source, and for everything.
+//! Rate limiting of the log: token buckets for each source, and for everything.
 use std::time::{Duration, Instant};
 
 /// Sources that are told apart; the one that was silent longest makes room for a new one.

@@ -1,4 +1,4 @@
-//! Sentences about this node itself, and about its links.
+//! Log messages about this node itself, and about its links.
 use super::text::{LogMessage, say};
 use latido_api::Level::{Error, Notice, Warning};
 use latido_api::span;

@@ -1,4 +1,4 @@
-//! Tells people what happens: log lines, and the last events for `latido status`.
+//! Logging: log lines, and the last events for `latido status`.
 //!
 //! The engine hands over [`Notice`]s, small `Copy` values, through a bounded queue; one thread
 //! makes sentences of them and writes them wherever the configuration says. Nobody who has

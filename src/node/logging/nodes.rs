@@ -1,4 +1,5 @@
-//! Sentences about nodes: whether they are there, what their files and keys say, and their fencing.
+//! Log messages about nodes: whether they are there, what their files and keys say, and their
+//! fencing.
 use super::text::{LogMessage, say};
 use latido_api::Level::{Error, Notice, Warning};
 use latido_api::span;

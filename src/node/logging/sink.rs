@@ -1,4 +1,4 @@
-//! Where lines go: stderr, files, syslog.
+//! Log destinations: stderr, files, syslog.
 use super::heartbeat::{self, HeartbeatLine};
 use latido_api::Level;
 use latido_config::Log;

@@ -1,4 +1,4 @@
-//! Tells systemd how the service is: `sd_notify(3)`, without the library.
+//! Service status notifications to systemd: `sd_notify(3)`, without the library.
 //!
 //! The engine is not the unit's main process (the supervisor is): the unit needs
 //! `NotifyAccess=all`.

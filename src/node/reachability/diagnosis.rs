@@ -1,4 +1,4 @@
-//! Finds out why a dead peer is silent, within a second, so that people can be told.
+//! Diagnosis, within a second, of why a dead peer is silent, so that the cause can be reported.
 //!
 //! It begins when the peer counts as dead. It decides nothing and holds up nobody: a thread of its
 //! own asks the peer's machine (ICMP echo and ARP, at the addresses that its frames came from) and

@@ -1,5 +1,5 @@
-//! What is known of a silent peer besides its silence: references that are asked by ICMP echo, and
-//! the peer's addresses, which are probed on the LAN.
+//! Reachability evidence about a silent peer: references that are pinged by ICMP echo, and the
+//! peer's addresses, which are probed on the LAN.
 //!
 //! Under `assume-dead` a group is taken over because its owner is silent. Two things are looked at
 //! before. If the references do not answer either, this node has lost its own connection. If the

@@ -1,5 +1,5 @@
-//! Which machine is the other node: where its frames came from, and which Ethernet addresses answer
-//! for it on the LAN.
+//! Identification of the other node's machine: where its frames came from, and which Ethernet
+//! addresses answer for it on the LAN.
 //!
 //! When the other node is silent, two things are looked at: who answers for its addresses, and
 //! whether the references answer. Both can mislead. A router that answers ARP for everybody is not

@@ -1,4 +1,4 @@
-//! Asks the references all the time, and more often while a peer is late.
+//! Continuous pinging of the references, more frequent while a peer is late.
 //!
 //! A host that was within reach is lost when it has not answered for `dead`. While a peer is late
 //! that is too long: whether this node is cut off must be known before the peer counts as dead.

@@ -1,4 +1,4 @@
-//! Probes the LAN for a group's addresses while its owner is late.
+//! Probing of the LAN for a group's addresses while its owner is late.
 //!
 //! Sockets, frames and kernel filters are made at the start and whenever an interface changes, so
 //! that between the core's wish and the first probe on the wire lie a wake-up and a `sendto`.

@@ -1,4 +1,4 @@
-//! Looks up the names of references, in a thread of its own: a name server is often behind the
+//! Resolution of the names of references, in a thread of its own: a name server is often behind the
 //! very connection that is in doubt, and may take many seconds to stay silent.
 use latido_platform::process::{Wake, wait_readable};
 use latido_platform::thread;

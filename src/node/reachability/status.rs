@@ -1,4 +1,4 @@
-//! What is known of each reference, for `latido status`.
+//! The state of each reference, for `latido status`.
 use super::address_conflicts::{Rival, Rivals};
 use super::peer_identity::PeerAddresses;
 use latido_config::References;

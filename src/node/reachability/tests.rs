@@ -1,4 +1,4 @@
-//! Both threads against a real kernel, in network namespaces of their own; needs root.
+//! Tests of both threads against a real kernel, in network namespaces of their own; needs root.
 use super::*;
 use latido_config::References;
 use latido_platform::namespace::new_network;

@@ -1,5 +1,5 @@
-//! Runs one action of a program that stands for a resource: with its environment, its time limit,
-//! and its output in the log.
+//! Execution of one action of a resource's program: with its environment, its time limit, and its
+//! output in the log.
 use super::JobResult;
 use super::output_reader::OutputReader;
 use super::script::{ScriptKind, ScriptStatus};

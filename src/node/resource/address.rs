@@ -1,4 +1,4 @@
-//! Where an address goes, and whether it is there.
+//! The placement of an address, and the test for its presence.
 
 use latido_platform::netlink::{Flags, IfAddress, Interface, Ipv4Setting, Lifetime, NetlinkSocket};
 use latido_platform::virtual_mac;

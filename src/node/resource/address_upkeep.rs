@@ -1,5 +1,5 @@
-//! Keeps addresses alive, announced, and where they belong — and withdraws them when the engine
-//! no longer vouches for their group.
+//! Upkeep of addresses: they are kept alive, announced, and where they belong — and withdrawn when
+//! the engine no longer vouches for their group.
 //!
 //! What somebody takes away is put back as soon as the kernel tells of it, but never after a stop
 //! and never without a right: a stop removes an address from the list and from the machine under

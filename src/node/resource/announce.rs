@@ -1,4 +1,4 @@
-//! Tells the neighbours where an address lives now: gratuitous ARP, unsolicited NA; and asks them.
+//! Address announcements to the neighbours (gratuitous ARP, unsolicited NA), and queries to them.
 use latido_platform::{neighbour, netlink, packet};
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{

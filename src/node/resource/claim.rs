@@ -1,4 +1,4 @@
-//! What to do when another machine claims an address of ours (RFC 5227, section 2.4; RFC 4861).
+//! Handling of another machine's claim to an address of ours (RFC 5227, section 2.4; RFC 4861).
 use super::address::AddressPlan;
 use latido_config::Rule;
 use latido_platform::neighbour::{self, AddressHolder};

@@ -1,4 +1,4 @@
-//! What every program that is started here finds in its environment.
+//! The environment of every program that is started here.
 use std::path::Path;
 
 /// Heartbeat's variables: who runs here, and where its files are, if there are any.

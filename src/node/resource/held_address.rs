@@ -1,4 +1,4 @@
-//! An address that should be there, and when what is due with it.
+//! An address that this node should hold, and the timers of its upkeep.
 use super::address::AddressPlan;
 use super::announce::AGAIN;
 use super::claim::AddressClaims;

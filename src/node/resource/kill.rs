@@ -1,5 +1,5 @@
-//! Ends what does not end by itself: at the end of the lease everything at once, else what a stop
-//! has left of one resource.
+//! Killing of what does not end by itself: at the end of the lease everything at once, else what a
+//! stop has left of one resource.
 //!
 //! Under `majority` another node starts the group when its lease is over here. So an orderly stop
 //! that is still under way then is broken off, and all processes of the group are killed together:

@@ -1,5 +1,6 @@
-//! Stops what runs here although no configuration in force names it: a reload was broken off after
-//! it had started something new, or the whole daemon has died and was started with another file.
+//! Stopping of resources that run here although no configuration in force names them: a reload was
+//! broken off after it had started something new, or the whole daemon has died and was started with
+//! another file.
 //!
 //! A file lists it before it is started, so that it is not forgotten when the daemon dies; the next
 //! engine stops it. The group's own worker does that, so that the group counts as stopped here only

@@ -1,4 +1,4 @@
-//! Starts, stops and probes resources, outside the engine's thread.
+//! Starting, stopping and probing of resources, outside the engine's thread.
 //!
 //! Every group has a worker thread that does its jobs one after the other; a stop aborts a start
 //! or a probe that is under way, and is never called off itself. One more thread, the keeper,

@@ -1,4 +1,4 @@
-//! Makes sure that neighbours have learnt where an address lives now.
+//! Verification that neighbours have learnt where an address lives now.
 //!
 //! An announcement may be lost or ignored. So the gateway and the neighbours that are named are
 //! asked from the address: an ordinary ARP request, which everybody has to take up (RFC 826), and

@@ -1,4 +1,4 @@
-//! What people and checks have to say of single resources, handed to the group's worker.
+//! Orders of users and checks for single resources, handed to the group's worker.
 use super::address_upkeep::ResourcesShared;
 use super::status::ResourceHealth;
 use super::worker::Worker;

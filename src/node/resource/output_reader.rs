@@ -1,4 +1,4 @@
-//! Reads what a service prints after the script that started it has ended.
+//! A reader for what a service prints after the script that started it has ended.
 //!
 //! While a script runs, the engine reads and logs what it prints. A service that the script has
 //! started often has the same output; if nobody read that any more, SIGPIPE would kill the service

@@ -1,4 +1,4 @@
-//! Answers in the place of Pacemaker's commands, which promotable agents call.
+//! Emulation of Pacemaker's commands, which promotable agents call.
 //!
 //! A directory of links to this program stands first in their PATH. By the name under which it is
 //! called it acts like `crm_attribute`, `crm_mon` and the others, as far as the agents of Debian's

@@ -1,5 +1,5 @@
-//! Changes a group while it runs: a reload takes some of its resources out of the file and puts
-//! others in. What stays is not touched.
+//! Partial changes of a group while it runs: a reload takes some of its resources out of the file
+//! and puts others in. What stays is not touched.
 //!
 //! All of it happens under the engine that owns the group, and can be taken back: a new resource
 //! that does not start must not cost the service that runs.

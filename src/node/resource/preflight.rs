@@ -1,5 +1,5 @@
-//! Compares a configuration with this machine before anything of it is started: which scripts are
-//! missing, and which addresses are the machine's own.
+//! Comparison of a configuration with this machine before anything of it is started: which scripts
+//! are missing, and which addresses are the machine's own.
 use super::address::{machines, own, places};
 use super::script::{ScriptKind, executable};
 use latido_config::{NodeConfig, Question, Resource, ResourceSpec, RunSpec, name_hash, subject};

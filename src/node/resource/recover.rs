@@ -1,6 +1,5 @@
-//! What follows when a resource fails: it is started again where it is, with what depends on it; if
-//! that happens too often, its group goes to another node that is able, or stays and is tried
-//! again.
+//! Recovery of a failed resource: it is started again where it is, with what depends on it; if that
+//! happens too often, its group goes to another node that is able, or stays and is tried again.
 use super::JobResult;
 use super::status::{ResourceHealth, ResourceStatus};
 use super::watch::WatchedResource;

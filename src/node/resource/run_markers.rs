@@ -1,4 +1,4 @@
-//! Which resources have run on this machine and were not stopped since.
+//! The record of resources that have run on this machine and were not stopped since.
 //!
 //! A status that cannot tell counts as "stopped" only for the others: a node that lacks an agent's
 //! tools must be able to let a group go, but not one where the tools went missing while the

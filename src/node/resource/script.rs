@@ -1,4 +1,4 @@
-//! Which program stands for a service or script, how it is called and what its answer means.
+//! The program behind a service or script, how it is called and what its answer means.
 use super::native::Native;
 use super::ocf::Agent;
 use latido_config::ResourceSpec;

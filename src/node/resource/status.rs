@@ -1,4 +1,4 @@
-//! What people are told of each resource of this node.
+//! The reported status of each resource of this node.
 use super::lock;
 use latido_core::time::Instant;
 use latido_platform::clock;

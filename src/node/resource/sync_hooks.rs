@@ -1,5 +1,5 @@
-//! Files that are copied between the nodes of a group: whoever copies them is told before the group
-//! starts on this node, and after it was stopped.
+//! Hooks for file sync between the nodes of a group: the copier is notified before the group starts
+//! on this node, and after it was stopped.
 //!
 //! Nothing of another node may be written here once a service of the group runs; and what the
 //! service wrote last has to arrive before it runs elsewhere.

@@ -1,5 +1,5 @@
-//! Watches the resources of a group while it runs here, each by what tells soonest: the end of its
-//! processes, else its status at an interval.
+//! Monitoring of the resources of a group while it runs here, each by the fastest signal: the end
+//! of its processes, else its status at an interval.
 //!
 //! Nothing here waits: the worker sleeps until a process ends, an answer comes, or something is
 //! due, and a job of the engine's always comes first.

@@ -1,5 +1,5 @@
-//! What the supervisor ends when a lease is over and the engine hangs. The engine notes it, because
-//! the supervisor reads no configuration.
+//! The list of services that the supervisor ends when a lease is over and the engine hangs. The
+//! engine notes it, because the supervisor reads no configuration.
 use super::{RunDirError, RuntimeDir, SharedDeadlines};
 use latido_config::{Durability, replace_file};
 use std::path::Path;

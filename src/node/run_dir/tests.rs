@@ -1,3 +1,4 @@
+//! Tests of the runtime directory.
 use super::*;
 use proptest::prelude::*;
 use std::os::unix::fs::{FileExt, PermissionsExt};

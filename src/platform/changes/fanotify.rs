@@ -1,4 +1,4 @@
-//! fanotify(7): the file systems below which the directories lie tell of every change in them.
+//! fanotify(7): the file systems that hold the directories report every change in them.
 //!
 //! An event names a directory by a file handle, and an entry in it. The handle is turned into the
 //! path that the directory has now, and what lies elsewhere is dropped. No descriptor of a watched

@@ -1,4 +1,4 @@
-//! Notices every change below some directories at once.
+//! Immediate detection of every change below some directories.
 //!
 //! Where the kernel permits it, fanotify(7) watches the file systems as a whole: that costs nothing
 //! for each directory, and needs root and Linux 5.9. Elsewhere (containers, some overlays and btrfs

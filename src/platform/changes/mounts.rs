@@ -1,4 +1,4 @@
-//! Which file systems are mounted below some directories: proc_pid_mountinfo(5).
+//! The file systems that are mounted below some directories: proc_pid_mountinfo(5).
 use super::has;
 use rustix::event::PollFlags;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Both ways on real directories.
+//! Tests of fanotify and inotify on real directories.
 use super::*;
 use latido_testing::{TempDir, on_own_disk, with_own_mounts};
 use std::fs;

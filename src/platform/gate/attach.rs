@@ -1,4 +1,5 @@
-//! Puts the gate's programs on every Ethernet-like interface, beside the programs of others.
+//! Attachment of the gate's programs to every Ethernet-like interface, beside the programs of
+//! others.
 //!
 //! Two ways, of which neither needs a process or a file to hold the program. *tcx* (Linux 6.6):
 //! a list of programs on each side of an interface; ours is put first. *clsact* before that: a

@@ -1,4 +1,4 @@
-//! Waiting until the gate stands on interfaces that have just come.
+//! The wait until the gate is attached to new interfaces.
 use super::Quit;
 use std::fmt;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};

@@ -1,5 +1,5 @@
-//! Against the real kernel: the program on frames made by hand, and the gate in namespaces of its
-//! own. As root.
+//! Tests against the real kernel: the program on frames made by hand, and the gate in namespaces of
+//! its own. As root.
 use super::*;
 use crate::namespace::new_network;
 use rustix::fd::AsFd;

@@ -1,4 +1,4 @@
-//! Changes of interfaces and addresses, as the kernel tells them.
+//! Changes of interfaces and addresses, as the kernel reports them.
 use super::address::{IFADDRMSG, RTM_DELADDR, RTM_NEWADDR, identity};
 use super::codec::{NetlinkMessage, attributes, message, u32_at};
 use super::link::{

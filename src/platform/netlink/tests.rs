@@ -1,4 +1,4 @@
-//! Against the real kernel, each test in a network namespace of its own.
+//! Tests against the real kernel, each test in a network namespace of its own.
 use super::*;
 use crate::namespace::new_network;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};

@@ -1,4 +1,4 @@
-//! Who has a watchdog device open.
+//! Lookup of the process that has a watchdog device open.
 use super::super::process::printed_by;
 use std::fmt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};

@@ -1,5 +1,5 @@
-//! How long a watchdog took when it was tested: `latido watchdog test` writes marks until the
-//! machine is reset, and the last one that reached the disk tells.
+//! The measured timeout of a watchdog: `latido watchdog test` writes marks until the machine is
+//! reset, and the last one that reached the disk gives the time.
 use super::ArmedInfo;
 use crate::clock;
 use std::fs::{File, OpenOptions};

@@ -1,4 +1,4 @@
-//! Drivers whose watchdogs do not do what they say.
+//! Quirks of watchdog drivers that do not behave as they report.
 //!
 //! Each line stands beside its source in docs/outside.md.
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What the commands are told of the watchdog; and `latido watchdog test`, which stops the petting.
+//! The watchdog's status for the commands; and `latido watchdog test`, which stops the feeding.
 use super::ArmedInfo;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::sync::{Arc, OnceLock};

@@ -1,3 +1,4 @@
+//! Tests of the watchdog.
 use super::*;
 use std::cell::RefCell;
 use std::io::ErrorKind;

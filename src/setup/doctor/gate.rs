@@ -1,4 +1,4 @@
-//! Lease gates whose daemon is gone: they silence addresses on this machine for good.
+//! Detection of lease gates whose daemon is gone: they silence addresses on this machine for good.
 use super::{Diagnosis, FindingLevel};
 use latido_node::run_dir::DEFAULT_DIR;
 use latido_platform::gate::{Tag, places};

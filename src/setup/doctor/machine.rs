@@ -1,4 +1,4 @@
-//! Watchdog, clock, scheduling, power, sleep.
+//! Diagnosis of the machine: watchdog, clock, scheduling, power, sleep.
 use super::{Diagnosis, FindingLevel};
 use latido_platform::health::HealthSensors;
 use latido_platform::{gate, sched, slew};

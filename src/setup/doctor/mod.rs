@@ -1,4 +1,4 @@
-//! Looks for what would keep this machine from working as a node, and says how to mend it.
+//! Diagnosis of what would keep this machine from working as a node, with a fix for each finding.
 //!
 //! Everything is read below a root directory, so that a mounted card can be looked at, and tests
 //! can show any machine. Nothing is changed, and nothing is opened that could disturb a device.

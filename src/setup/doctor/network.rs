@@ -1,4 +1,4 @@
-//! Names, interfaces, and programs that think addresses are theirs.
+//! Diagnosis of the network: names, interfaces, and other programs that manage addresses.
 use super::{Diagnosis, FindingLevel};
 
 /// The name that a card has before somebody gives it one.

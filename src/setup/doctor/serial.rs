@@ -1,4 +1,4 @@
-//! Serial lines: there, free of consoles and services, wide awake.
+//! Diagnosis of serial lines: present, free of consoles and services, and not suspended.
 use super::{Diagnosis, FindingLevel};
 use crate::setup::card::holds_for_all;
 

@@ -1,4 +1,4 @@
-//! Cards and disks: read-only, worn, failing.
+//! Diagnosis of cards and disks: read-only, worn, failing.
 use super::{Diagnosis, FindingLevel};
 
 pub(super) fn look(patient: &mut Diagnosis<'_>) {

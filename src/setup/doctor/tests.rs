@@ -1,3 +1,4 @@
+//! Tests of `latido doctor`.
 use super::*;
 use crate::setup::named;
 use std::path::PathBuf;

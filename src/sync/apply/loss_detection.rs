@@ -1,4 +1,5 @@
-//! Whether the owner may have lost a file that it has had, rather than changed or deleted it.
+//! The decision whether the owner may have lost a file that it has had, rather than changed or
+//! deleted it.
 use super::super::protocol::{ChangeBatch, Welcome};
 use super::super::rsync::{ItemChange, RsyncItem};
 use latido_api::replica::{ChangeLog, hash_of};

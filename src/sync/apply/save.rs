@@ -1,4 +1,5 @@
-//! Conflict copies, made before files are overwritten or deleted. What cannot be saved stays.
+//! Conflict copies, made before files are overwritten or deleted. A file that cannot be saved
+//! stays.
 use super::super::conflict_store::{Batch, SaveError};
 use super::super::differences::{ChangedSide, FileDifference};
 use super::super::known_versions::version;

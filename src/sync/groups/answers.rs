@@ -1,4 +1,4 @@
-//! The companion's answers to the questions of `latido sync`: `ask.rs`.
+//! The companion's answers to the requests of `latido sync`: `requests.rs`.
 use super::super::conflict_store::{
     ConflictStore, batches, recount, remove_with_parents, review, room_of, walk,
 };

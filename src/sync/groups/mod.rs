@@ -1,5 +1,5 @@
-//! Who sends and who receives: for each group whose files are copied, what this node does with them
-//! now.
+//! The sender and receiver roles: for each group whose files are copied, what this node does with
+//! them now.
 //!
 //! The engine's status says who owns a group. Its workers say it sooner: a group starts here only
 //! after the last thing of another node was written, and counts as stopped only after the others

@@ -1,4 +1,4 @@
-//! What the companion says of each group's files each second: to the engine, and in their record.
+//! The companion's reports on each group's files each second: to the engine, and in their record.
 use super::super::conflict_store::ConflictStore;
 use super::super::differences::Differences;
 use super::super::receive::Receiver;

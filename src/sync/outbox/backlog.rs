@@ -1,4 +1,4 @@
-//! What one receiver lacks: the paths that have changed since it fetched them.
+//! The backlog of one receiver: the paths that have changed since it fetched them.
 //!
 //! It keeps where to look, not what is there: a path that changes a thousand times is one entry,
 //! and a directory that is new stands for all that is in it.

@@ -1,4 +1,5 @@
-//! Hard links: a file that changes has changed under all its names, and the kernel tells of one.
+//! Hard links: a file that changes has changed under all its names, and the kernel reports only
+//! one.
 //!
 //! Only a walk through all directories finds the others. One walk serves all files that have
 //! changed since the last, and walks take a small share of the time.

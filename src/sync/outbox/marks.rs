@@ -1,4 +1,4 @@
-//! Which generation a receiver has reached once it has fetched what it was told.
+//! The generation that a receiver has reached once it has fetched the changes announced to it.
 //!
 //! The generation counts batches of writes. It is raised, on disk, at the first change after a
 //! receiver was promised the present one: so the owner's record is ahead exactly while something is

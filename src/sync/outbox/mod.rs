@@ -1,4 +1,4 @@
-//! What the owner of a group has for the other nodes: which of its files they lack.
+//! The outbox of a group's owner: the files that the other nodes lack.
 //!
 //! One thread watches the files, one for each receiver tells it where to look. What is told is read
 //! from the disk at that moment, so nothing of the files is kept here.

@@ -1,4 +1,4 @@
-//! The conversation with one receiver: `words.rs`.
+//! The session with one receiver; its messages are in `protocol.rs`.
 use super::super::known_versions::{self, KnownVersions};
 use super::super::protocol::{
     Amount, BIG, ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome, WirePath,

@@ -1,4 +1,4 @@
-//! Whether what is to be sent is there at all.
+//! The check that the directories to be sent are present.
 //!
 //! Where a disk is not mounted its directory is empty, and all other nodes would remove their
 //! files.

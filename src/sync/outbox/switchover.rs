@@ -1,4 +1,5 @@
-//! Waits until receivers have the owner's files: before a switchover, and after the group's stop.
+//! The wait until receivers have the owner's files: before a switchover, and after the group's
+//! stop.
 use super::super::protocol::Amount;
 use super::{LOOK, OutboxPeer, OutboxState, SyncOutbox};
 use latido_core::generation::Generation;

@@ -1,5 +1,5 @@
-//! Brings what the owner's services write into its generation record, and notices when its files
-//! disappear without anybody having removed them.
+//! Recording of the owner's writes in its generation record, and detection of files that disappear
+//! without anybody having removed them.
 use super::super::protocol::EXACT_MAX;
 use super::backlog::NoticedChange;
 use super::{SyncOutbox, rested};

@@ -1,4 +1,4 @@
-//! Big files are fetched by a second rsync on a thread of its own, so that small ones do not wait.
+//! Transfer of big files by a second rsync on a thread of its own, so that small ones do not wait.
 use super::super::apply::Applier;
 use super::super::known_versions::version;
 use super::super::protocol::{BIG, ChangeBatch, ChangeEntry, EXACT_MAX, ReceiverReport};

@@ -1,4 +1,4 @@
-//! Dynamic DNS: names in the Internet lead to the node that owns a group, by the way out that
+//! Dynamic DNS: names in the Internet point to the node that owns a group, through the uplink that
 //! works.
 //!
 //! The owner looks at the address by which it is found from outside ([`address`]), and tells it to

@@ -1,4 +1,4 @@
-//! A name server of one's own: updates by RFC 2136, sealed by a key (TSIG, RFC 8945).
+//! Updates of one's own name server by RFC 2136, signed with a key (TSIG, RFC 8945).
 use super::provider::DdnsError;
 use domain::base::iana::{Class, Opcode, Rcode, Rtype};
 use domain::base::message_builder::{AdditionalBuilder, PushError, QuestionBuilder};

@@ -1,4 +1,4 @@
-//! Telling whoever answers for names which address they have now.
+//! Updates of DNS names to their current address at their provider.
 use super::super::http::{HttpCall, HttpError, HttpReply, fetch, host};
 use super::{clean, cloudflare, dyndns, name_server};
 use latido_config::{Ddns, DdnsProvider};

@@ -1,5 +1,5 @@
-//! What is known of each name: which address it has, who has refused to change it, and how often
-//! that was asked for. Providers shut out whoever asks too often, or for nothing.
+//! The state of each DNS name: its address, refused updates, and how often an update was requested.
+//! Providers block clients that update too often, or needlessly.
 use super::NameReport;
 use super::provider::DdnsError;
 use latido_config::{Ddns, Durability, replace_file};

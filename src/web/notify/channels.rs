@@ -1,4 +1,4 @@
-//! The ways to tell people something.
+//! Notification channels.
 use super::super::http::{self, HttpError};
 use super::message::Notification;
 use super::{mail, mqtt, program, webhook};

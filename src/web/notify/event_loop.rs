@@ -1,4 +1,4 @@
-//! Follows what happens, and has people told of it.
+//! The task that follows events and triggers notifications.
 use super::super::exchange::SILENT;
 use super::super::state::{PeerState, WebState};
 use super::channels::NotifyChannel;

@@ -1,4 +1,4 @@
-//! What each kind of event means to people who are not looking.
+//! The meaning of each kind of event for notifications.
 use super::incident::{EventClass, EventWeight, IncidentEvent};
 use latido_api::history::Record;
 
@@ -22,6 +22,7 @@ pub(super) enum Effect {
 /// What a record does.
 pub(super) fn effects(record: &Record) -> Vec<Effect> {
     use Effect::{Acknowledged, End, Explain, Moment, Open, Serves};
+    use EventClass::{Fence, Group, Link, Node, Switchover, Takeover, Watch};
     use EventWeight::{Asked, Light, Serious};
     let group = record.group.as_ref();
     let subject = || format!("group:{}", group.map_or("", String::as_str));
@@ -36,31 +37,31 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
     };
     let own = || format!("{}/{}", record.node, record.number);
     match record.event.as_str() {
-        "node-dead" => vec![Open(peer(), IncidentEvent::new("dead", EventClass::Node, Light))],
-        "node-left" => vec![Open(peer(), IncidentEvent::new("left", EventClass::Node, Asked))],
+        "node-dead" => vec![Open(peer(), IncidentEvent::new("dead", Node, Light))],
+        "node-left" => vec![Open(peer(), IncidentEvent::new("left", Node, Asked))],
         "node-alive" => vec![End(peer())],
         "node-why" => vec![Explain("node:".to_owned())],
-        "fenced" => vec![Open(peer(), IncidentEvent::new("fenced", EventClass::Fence, Asked))],
+        "fenced" => vec![Open(peer(), IncidentEvent::new("fenced", Fence, Asked))],
         "fence-failed" => {
-            vec![Open(peer(), IncidentEvent::new("unfenced", EventClass::Fence, Serious))]
+            vec![Open(peer(), IncidentEvent::new("unfenced", Fence, Serious))]
         }
         "held-back" => {
             let key = format!("held:{}", group.map_or("", String::as_str));
-            vec![Open(peer(), of_group(key, EventClass::Group, Light))]
+            vec![Open(peer(), of_group(key, Group, Light))]
         }
         "takeover" => {
             let subject = if record.peer.is_some() { peer() } else { subject() };
             let key = format!("takeover:{}", term());
-            vec![Open(subject, of_group(key, EventClass::Takeover, Serious))]
+            vec![Open(subject, of_group(key, Takeover, Serious))]
         }
         "switchover" => {
             let key = format!("switchover:{}", term());
-            vec![Moment(subject(), of_group(key, EventClass::Switchover, Asked))]
+            vec![Moment(subject(), of_group(key, Switchover, Asked))]
         }
         "group-running" => vec![Serves(group.cloned().unwrap_or_default()), End(subject())],
         "group-failed" => {
             let key = format!("failed:{}", record.node);
-            vec![Open(subject(), of_group(key, EventClass::Group, Serious))]
+            vec![Open(subject(), of_group(key, Group, Serious))]
         }
         "group-stopping" => {
             let weight = match cause {
@@ -69,35 +70,32 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
                 _ => return vec![Explain(subject())],
             };
             let key = format!("{cause}:{}", record.node);
-            vec![Open(subject(), of_group(key, EventClass::Group, weight))]
+            vec![Open(subject(), of_group(key, Group, weight))]
         }
         "group-nowhere" => {
-            vec![Open(subject(), of_group("nowhere".into(), EventClass::Group, Light))]
+            vec![Open(subject(), of_group("nowhere".into(), Group, Light))]
         }
         "group-by-hand" => {
             let key = format!("{cause}:{}", own());
-            vec![End(subject()), Moment(subject(), of_group(key, EventClass::Group, Asked))]
+            vec![End(subject()), Moment(subject(), of_group(key, Group, Asked))]
         }
         "split-brain" => {
             let key = format!("two:{}", term());
-            vec![Moment(subject(), of_group(key, EventClass::Group, Serious))]
+            vec![Moment(subject(), of_group(key, Group, Serious))]
         }
         "data" => data(record).map(|point| Moment(subject(), point)).into_iter().collect(),
         "link-down" => {
-            vec![Open(link(record), IncidentEvent::new("down", EventClass::Link, Light))]
+            vec![Open(link(record), IncidentEvent::new("down", Link, Light))]
         }
         "link-up" => vec![End(link(record))],
         "started" | "stalled" => {
-            vec![Moment(here(), IncidentEvent::new(own(), EventClass::Node, Asked))]
+            vec![Moment(here(), IncidentEvent::new(own(), Node, Asked))]
         }
         "resource" => vec![line(record)],
         // Its period has decided that it is worth telling, and says when it is again.
         "watch" => {
             let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
-            vec![Moment(
-                subject,
-                IncidentEvent::new(format!("{cause}:{}", own()), EventClass::Watch, Serious),
-            )]
+            vec![Moment(subject, IncidentEvent::new(format!("{cause}:{}", own()), Watch, Serious))]
         }
         "acknowledged" => {
             let by = record.by.clone().unwrap_or_default();

@@ -1,5 +1,5 @@
-//! What a broker has to hold for Home Assistant: one device for the cluster, with its groups and
-//! nodes. <https://www.home-assistant.io/integrations/mqtt/>
+//! The MQTT topics for Home Assistant: one device for the cluster, with its groups and nodes.
+//! <https://www.home-assistant.io/integrations/mqtt/>
 use latido_api::report::Report;
 use latido_config::Mqtt;
 use latido_core::io::Phase;

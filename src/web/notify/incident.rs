@@ -1,4 +1,4 @@
-//! What needs somebody, from its beginning to its end.
+//! Incidents: problems that need attention, from beginning to end.
 use latido_api::history::Record;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,5 +1,5 @@
-//! What has happened, and what people know of it. No clock and no I/O: whoever calls says what time
-//! it is, in seconds.
+//! The record of what has happened, and of what has been notified. No clock and no I/O: the caller
+//! passes the time, in seconds.
 use super::events::{Effect, effects};
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified};
 use super::snapshot::Facts;

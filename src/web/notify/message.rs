@@ -1,4 +1,4 @@
-//! What people read: a line for the lock screen of a telephone, and the rest.
+//! The notification message: a line for the lock screen of a telephone, and the rest.
 use super::channels::NotifyChannel;
 use super::incident::{Incident, IncidentLine, Notified};
 use super::ledger::IncidentLog;

@@ -1,4 +1,4 @@
-//! Tells people what happens: mail, webhooks, brokers, programs.
+//! Notifications: mail, webhooks, brokers, programs.
 //!
 //! What the nodes note opens and ends *incidents* ([`book`]), which have the same names on all
 //! nodes. For each way to tell people [`news`] says what they do not know yet, and [`turn`] which

@@ -1,4 +1,4 @@
-//! A broker: messages for people, and the state of the cluster for Home Assistant.
+//! MQTT notifications: messages for people, and the state of the cluster for Home Assistant.
 use super::super::http::HttpError;
 use super::super::trust;
 use super::channels::NotifyChannel;

@@ -1,4 +1,4 @@
-//! What a way has to tell, and when.
+//! Pending notifications of a channel, and when they are due.
 use super::channels::NotifyChannel;
 use super::incident::{EventWeight, Incident, IncidentEvent, Notified};
 use super::ledger::IncidentLog;

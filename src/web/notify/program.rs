@@ -1,5 +1,5 @@
-//! Programs that tell people: those of the configuration, and this machine's `sendmail`. They have
-//! no rights, as the desk has none.
+//! Notification programs: those of the configuration, and this machine's `sendmail`. They run
+//! unprivileged, like the web companion.
 use super::super::http::HttpError;
 use super::message::Notification;
 use latido_platform::process::{self, ChildExit, Launch};

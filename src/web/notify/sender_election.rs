@@ -1,5 +1,5 @@
-//! Which of the nodes tells people: the first one whose desk is there, and another one only if that
-//! does not get through.
+//! Choice of the node that sends notifications: the first one whose web companion is running, and
+//! another one only if that does not get through.
 use super::ChannelReport;
 
 /// The next node waits so much longer for the word of the one before it, in seconds.

@@ -1,4 +1,4 @@
-//! Who serves what at this moment, as the engine sees it.
+//! A snapshot of which node serves what, as the engine sees it.
 use super::incident::Incident;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_core::io::{LinkState, Phase};

@@ -1,4 +1,4 @@
-//! Keeps on disk what must not be forgotten when this process, or the machine, is started anew.
+//! Notification state on disk, which survives a restart of this process or the machine.
 use super::ledger::IncidentLog;
 use latido_config::{Durability, replace_file};
 use std::fs::File;

@@ -1,4 +1,4 @@
-//! Two desks and a clock that the test turns: who tells what, and how often.
+//! Tests with two web companions and a simulated clock: which one notifies of what, and how often.
 use super::super::http::HttpError;
 use super::channels::NotifyChannel;
 use super::ledger::IncidentLog;

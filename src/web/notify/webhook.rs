@@ -1,5 +1,4 @@
-//! What web servers want to have: ready-made requests for those that many people use, and a text of
-//! one's own for all others.
+//! Webhook requests: ready-made ones for popular services, and a custom text for all others.
 use super::super::http::{self, HttpCall, HttpError};
 use super::message::{Importance, Notification};
 use latido_config::Webhook;

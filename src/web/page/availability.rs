@@ -1,4 +1,4 @@
-//! How the groups were served: a bar of 90 days for each, and every interruption in words.
+//! Availability of the groups: a bar of 90 days for each, and every interruption in words.
 use super::html::Html;
 use super::labels::Label;
 use super::times;

@@ -1,4 +1,4 @@
-//! What has happened, newest first: one line for each thing, whoever has noted it.
+//! The event list, newest first: one line for each event, whichever node has recorded it.
 use super::html::Html;
 use super::labels::Label;
 use super::times;

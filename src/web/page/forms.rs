@@ -1,4 +1,4 @@
-//! What people can do on the page once they have logged in, and the question before it is done.
+//! Forms for logged-in users, and the confirmation before each action.
 use super::html::Html;
 use super::labels::{Label, list};
 use super::serving::{self, GroupView};

@@ -1,4 +1,4 @@
-//! Writes HTML. What stands in this program is markup; everything else is text, and escaped here.
+//! The HTML writer. Literals in this program are markup; everything else is text, and escaped here.
 use super::Language;
 use super::labels::Label;
 use crate::spanish;

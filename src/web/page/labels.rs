@@ -1,4 +1,4 @@
-//! What the page itself says, in each language. `{0}`, `{1}` … are places for names and numbers.
+//! The page's own labels, in each language. `{0}`, `{1}` … are places for names and numbers.
 use super::Language;
 
 /// One line for each label, so that none is without one of the languages.

@@ -1,5 +1,5 @@
-//! Situations that the page must tell at a glance, made as the desk makes them: from reports of the
-//! nodes and from records.
+//! Sample situations that the page must make clear at a glance, built as the web companion builds
+//! them: from reports of the nodes and from records.
 use super::{FormAction, Language, WatchFilter, WatchesPage};
 use crate::view::{GroupUptime, PeerView, View};
 use latido_api::ConditionReport;

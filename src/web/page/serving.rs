@@ -1,4 +1,4 @@
-//! Who serves each group: what the nodes say, joined.
+//! The serving node of each group, merged from the nodes' reports.
 use crate::view::{GroupUptime, View};
 use latido_api::report::{GroupReport, NodeReport, Report, ResourceReport};
 use latido_api::states::ResourceState;

@@ -1,3 +1,4 @@
+//! Tests of the status page.
 use super::*;
 use Language::{English, Spanish};
 use latido_api::history::Record;

@@ -1,4 +1,4 @@
-//! The first sentence: all is well, or what is wrong; and then what to do.
+//! The page's headline: all is well, or what is wrong; and then what to do.
 use super::html::Html;
 use super::labels::{Label, list};
 use super::serving::{self, GroupView};

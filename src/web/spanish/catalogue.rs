@@ -1,4 +1,4 @@
-//! The patterns of `es.txt`, and how a text is found among them.
+//! The patterns of `es.txt`, and the lookup of a text among them.
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 

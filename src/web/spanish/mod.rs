@@ -1,4 +1,4 @@
-//! What the daemon says, in Spanish.
+//! Translation of the daemon's messages into Spanish.
 //!
 //! The daemon makes its sentences in many places, in English. `es.txt` has each of them as a
 //! pattern with its Spanish: names and times stand in holes. What is in a hole may be a sentence of

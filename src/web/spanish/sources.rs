@@ -1,5 +1,5 @@
-//! Whether the catalogue has everything that the daemon says: its sources are read, and each text
-//! that people get is translated.
+//! A test that the catalogue covers all of the daemon's messages: its sources are read, and each
+//! text that people get is translated.
 use super::catalogue::CATALOGUE;
 use super::translate;
 use source::{Source, literal_end};

@@ -1,4 +1,4 @@
-//! The Spanish of what matters most, and that no text does harm.
+//! Tests of the most important Spanish translations, and that no text does harm.
 use super::catalogue::{self, CATALOGUE};
 use super::{TEXT_MAX, translate};
 use latido_api::problems;

@@ -1,5 +1,5 @@
 //! The whole core, fed with arbitrary inputs: frames of its peers that are plausible often enough
-//! to get far, frames of strangers, reports, commands, links, jumps of the clock, restarts.
+//! to get far, frames of unknown senders, reports, commands, links, jumps of the clock, restarts.
 use super::bytes::Bytes;
 use super::copies;
 use latido_core::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, Term};

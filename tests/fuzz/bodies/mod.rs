@@ -1,4 +1,5 @@
-//! What the fuzzer runs, and what the tests run with bytes of their own: one function a target.
+//! The fuzz targets, run by the fuzzer and, with bytes of their own, by the tests: one function a
+//! target.
 //!
 //! Each takes any bytes and panics if a promise is broken.
 mod bytes;

@@ -1,4 +1,5 @@
-//! A witness, fed with arbitrary frames of the nodes of two clusters, of strangers, and noise.
+//! A witness, fed with arbitrary frames of the nodes of two clusters, of unknown senders, and
+//! noise.
 use super::bytes::Bytes;
 use latido_core::id::{Incarnation, LinkId, LinkSet, NodeId, Term};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX, VOTERS_MAX};

@@ -1,4 +1,4 @@
-//! Whatever takes an address away, it is back; but not where it has no right to be.
+//! Tests that a removed address is put back, but not where it does not belong.
 use super::scene::{Pair, Setup};
 use latido_lab::{LAN, wait};
 use latido_platform::bpf::{BpfDirection, attached};

@@ -1,4 +1,4 @@
-//! A neighbour that ignores announcements reaches the new owner all the same.
+//! Tests that a neighbour that ignores announcements reaches the new owner all the same.
 use super::scene::{Pair, Setup};
 use latido_lab::wait;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Somebody else says to have the address.
+//! Tests with another machine that claims the address.
 use super::scene::{CLIENT_V6, Pair, Setup};
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{

@@ -1,5 +1,5 @@
-//! Names in the Internet lead to whoever serves: real daemons, a real name server, and web servers
-//! that answer as those of the providers do.
+//! Dynamic DNS names that point to the serving node: real daemons, a real name server, and web
+//! servers that answer as those of the providers do.
 mod name_server;
 mod providers;
 

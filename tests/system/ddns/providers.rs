@@ -1,4 +1,4 @@
-//! Providers that are told by web.
+//! Dynamic DNS providers that are updated over HTTP.
 use super::{events, pair, problem};
 use crate::world::web::{Got, Web};
 use latido_lab::{Exit, wait};

@@ -1,4 +1,5 @@
-//! Changing a running pair is boring: a new engine, a second one by mistake, what was left behind.
+//! Changes to a running pair, which must be uneventful: a new engine, a second one by mistake, what
+//! was left behind.
 use crate::world::{PROGRAM, Scene};
 use latido_lab::client::Probe;
 use latido_lab::{CLIENT, wait};

@@ -1,4 +1,4 @@
-//! The lease gate: an address is silent when its daemon's word is over, not a second later.
+//! The lease gate: an address is silent when its daemon's deadline is over, not a second later.
 use super::scene::{Pair, Setup, ms};
 use latido_platform::bpf::{BpfDirection, attached};
 use latido_platform::netlink::NetlinkSocket;

@@ -1,4 +1,4 @@
-//! Both at once: partitions that heal, and simultaneous starts.
+//! Two owners at once: partitions that heal, and simultaneous starts.
 use super::scene::{Pair, Setup, VIRTUAL, ms};
 use latido_lab::cable::CableEnd;
 use latido_lab::{CROSSOVER, LAN};

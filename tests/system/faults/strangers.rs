@@ -1,4 +1,4 @@
-//! Strangers: what a third machine on the LAN, or noise on the cable, can send.
+//! Foreign traffic: what a third machine on the LAN, or noise on the cable, can send.
 use super::scene::{Pair, STRANGER, Setup, VIRTUAL, ms};
 use latido_core::seal::Keys;
 use latido_core::wire::{Body, HEADER_LEN, Header};

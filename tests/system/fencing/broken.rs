@@ -1,4 +1,4 @@
-//! Devices that fail: told before they are needed, and never a reason to take a group.
+//! Fence devices that fail: reported before they are needed, and never a reason to take a group.
 use super::scene::{GROUP, Pair, VIRTUAL};
 use latido_lab::wait;
 use std::time::Duration;

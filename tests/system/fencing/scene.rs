@@ -1,4 +1,4 @@
-//! A pair whose power hangs on a strip of outlets that both nodes can ask.
+//! A pair powered through a strip of outlets that both nodes can ask.
 use crate::world::{PROGRAM, Scene, node_of};
 use latido_lab::cable::CableEnd;
 use latido_lab::client::{LabClient, Probe};

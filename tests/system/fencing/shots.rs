@@ -1,4 +1,4 @@
-//! Who is shot when, and that nothing runs twice.
+//! Tests of which node is fenced when, and that nothing runs twice.
 use super::scene::{GROUP, Pair, VIRTUAL};
 use latido_lab::wait;
 use std::time::Duration;

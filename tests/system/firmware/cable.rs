@@ -1,4 +1,4 @@
-//! What is said on the cable before a board is a witness.
+//! The provisioning protocol on the cable before a board is a witness.
 use super::scene::{Board, Site};
 use super::trio::WITNESS;
 

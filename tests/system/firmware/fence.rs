@@ -1,4 +1,4 @@
-//! The board's relays: they take the power from who hangs, by order of who holds the lease.
+//! The board's relays: they cut the power of a hung node, at the request of the lease holder.
 use super::scene::Site;
 use super::trio::{GROUP, NODES, VIRTUAL};
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! What the board's vote is good for, and what its failures cost: time, never a second owner.
+//! The benefit of the board's vote, and the cost of its failures: time, never a second owner.
 use super::scene::{Board, LONG, Site};
 use super::trio::{GROUP, NODES, WITNESS};
 use crate::world::PROGRAM;

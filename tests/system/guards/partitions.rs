@@ -1,4 +1,4 @@
-//! Two owners: for how long, with the guards and without; and what is told of it.
+//! Two owners: for how long, with the guards and without; and how that is reported.
 use super::scene::{Pair, Setup, ms};
 use latido_lab::wait;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! The LAN is asked before a silent node is presumed dead.
+//! Probing of the LAN before a silent node is presumed dead.
 use super::scene::{Pair, Setup, VIRTUAL, ms};
 use latido_lab::wait;
 use std::time::{Duration, Instant};

@@ -1,5 +1,5 @@
-//! What looks like the silent node and is not: a router that answers for everybody, a reference
-//! that is that node itself. And what holds a takeover back can be overruled.
+//! Machines that look like the silent node and are not: a router that answers for everybody, a
+//! reference that is that node itself. Also the override of what holds a takeover back.
 use super::scene::{Pair, Setup, ms};
 use latido_lab::{CLIENT, wait};
 

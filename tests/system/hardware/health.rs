@@ -1,4 +1,4 @@
-//! A node that is not well hands over while it still can.
+//! Tests that an unhealthy node gives up its groups while it still can.
 use super::PAIR;
 use crate::world::{Scene, node_of};
 use latido_lab::Exit;

@@ -1,4 +1,4 @@
-//! What the service manager hears of the engine: `sd_notify(3)`.
+//! The engine's notifications to the service manager: `sd_notify(3)`.
 use super::PAIR;
 use crate::world::{PROGRAM, SOON, Scene, run};
 use rustix::process::Signal;

@@ -1,4 +1,4 @@
-//! What a machine feels of itself, and what it does to its disk. Needs root.
+//! Tests of a machine's health monitoring, and of its disk writes. Needs root.
 mod drill;
 mod health;
 mod manager;

@@ -1,4 +1,4 @@
-//! Nothing is written to a disk while nothing happens: an SD card lives on writes.
+//! Tests that nothing is written to a disk while nothing happens: writes wear out an SD card.
 use super::PAIR;
 use crate::world::{PROGRAM, Scene, run};
 use rustix::fs::inotify::{self, CreateFlags, ReadFlags, Reader, WatchFlags};

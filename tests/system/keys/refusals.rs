@@ -1,4 +1,5 @@
-//! The wrong order: what would lock a node out changes nothing, and says what comes first.
+//! Key changes in the wrong order: what would lock a node out changes nothing, and says what comes
+//! first.
 use super::{key, keys_of, pair, refused};
 use crate::world::{Scene, fixture};
 use std::path::Path;

@@ -1,5 +1,5 @@
-//! What the heartbeats tell of the paths, and why a peer is silent, with real daemons in network
-//! namespaces; needs root.
+//! Link statistics from the heartbeats, and the diagnosis of a silent peer, with real daemons in
+//! network namespaces; needs root.
 mod advice;
 mod scene;
 mod why;

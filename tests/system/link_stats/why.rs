@@ -1,4 +1,4 @@
-//! The event for a dead peer says what was seen of it.
+//! The diagnosis in the event for a dead peer.
 use super::scene::{Links, running};
 use crate::world::{SOON, Scene, node_of};
 use latido_lab::cable::CableEnd;

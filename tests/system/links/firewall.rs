@@ -1,4 +1,4 @@
-//! What a firewall does to a link, and what it does not.
+//! The effects of a firewall on a link, and their limits.
 use super::scene::{Bare, GROUP, link};
 use crate::world::SOON;
 use latido_lab::Exit;

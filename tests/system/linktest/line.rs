@@ -1,4 +1,4 @@
-//! A serial line whose other end is played here: a daemon's voice, an echo, noise, silence.
+//! A serial line whose other end is played here: a daemon's frames, an echo, noise, silence.
 use super::KEY;
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use latido_core::id::{Incarnation, LinkSet, NodeId};

@@ -1,4 +1,4 @@
-//! What machines are made of: Debian's kernel and busybox, and this program.
+//! The parts of the emulated machines: Debian's kernel and busybox, and this program.
 //!
 //! apt fetches the packages into `$LATIDO_MACHINES_CACHE`, or `target/machines`, with settings of
 //! its own: nothing is installed, and the machine's own apt knows nothing of it.

@@ -1,4 +1,5 @@
-//! A node whose engine hangs, or whose stop does, is really reset; one that is stopped is not.
+//! Tests that a node whose engine hangs, or whose stop does, is really reset; one that is stopped
+//! is not.
 use super::board::Board;
 use super::machine::{Machine, Plan};
 use super::site::{KEYS, LONG};

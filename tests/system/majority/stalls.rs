@@ -1,4 +1,5 @@
-//! How long this machine stood still: a thread on each processor that does nothing but look.
+//! Measurement of how long this machine stalled: a thread on each processor that does nothing but
+//! look.
 use latido_platform::sched;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};

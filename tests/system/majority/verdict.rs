@@ -1,4 +1,4 @@
-//! What may be concluded from answers: how often the address has changed hands.
+//! The verdict from clients' answers: how often the address has changed hands.
 use latido_lab::record::AnsweredRequest;
 use std::time::Instant;
 

@@ -1,4 +1,4 @@
-//! What `latido check --mon` and `latido migrate --mon` make of mon's files.
+//! Handling of mon's files by `latido check --mon` and `latido migrate --mon`.
 use super::scene::{Directory, Site};
 use crate::world::{PROGRAM, fixture, run};
 use latido_config::monitor::read_mon_cf;

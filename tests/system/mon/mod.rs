@@ -1,5 +1,5 @@
-//! Everybody's services are watched, and each failure is alerted once: beside the real mon, with
-//! its real clients, and by real daemons that watch real servers.
+//! Tests that services are watched, and each failure is alerted once: beside the real mon, with its
+//! real clients, and by real daemons that watch real servers.
 mod beside_mon;
 mod clients;
 mod files;

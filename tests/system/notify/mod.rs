@@ -1,4 +1,4 @@
-//! People are told what happens: real daemons, and real receivers on the LAN of a pair.
+//! Notifications: real daemons, and real receivers on the LAN of a pair.
 mod once;
 mod receivers;
 mod ways;

@@ -1,4 +1,4 @@
-//! Everything is told once: whoever dies, whatever is cut.
+//! Tests that each notification is sent once: whoever dies, whatever is cut.
 use super::receivers::{titles, well};
 use super::world::SOON;
 use super::world::web::{Got, Web};

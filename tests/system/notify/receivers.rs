@@ -1,4 +1,4 @@
-//! Who gets the messages: a web server that the test answers for, a mail server and a broker.
+//! Receivers of notifications: a web server that the test answers for, a mail server and a broker.
 use super::RECEIVER;
 use crate::world::Scene;
 use crate::world::web::{Got, Web};

@@ -1,5 +1,5 @@
-//! What people bring along from Heartbeat besides its files: programs beside the daemon, variables,
-//! commands by their old names, log lines; and hooks.
+//! Heartbeat compatibility beyond its files: programs beside the daemon, variables, commands by
+//! their old names, log lines; and hooks.
 use crate::world::{PROGRAM, SOON, Scene};
 use latido_lab::Exit;
 use rustix::process::Signal;

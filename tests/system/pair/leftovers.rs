@@ -1,4 +1,5 @@
-//! What runs and stands in no file any more, or not yet: whoever dies meanwhile, it is stopped.
+//! Running resources that no file names any more, or not yet: whoever dies meanwhile, they are
+//! stopped.
 use super::{MAIL, WEB, config, two_groups};
 use crate::world::{PROGRAM, Scene, group_of};
 use latido_lab::wait;

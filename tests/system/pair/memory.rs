@@ -1,4 +1,4 @@
-//! What the daemon keeps of the machine's memory.
+//! The daemon's memory use.
 use super::two_groups;
 
 /// Kilobytes of the main thread's stack that are in memory.

@@ -1,4 +1,4 @@
-//! Reading the configuration again: by command and by SIGHUP.
+//! Configuration reload: by command and by SIGHUP.
 use super::{MAIL, WEB, config, two_groups};
 use crate::world::{Scene, node_of};
 use latido_lab::wait;

@@ -1,4 +1,4 @@
-//! What `status` says about safety: true only while everything it rests on works.
+//! The safety verdict of `status`: true only while everything it rests on works.
 use super::WEB;
 use crate::world::{PROGRAM, Scene};
 use latido_lab::plan::{self, Machine};

@@ -1,4 +1,4 @@
-//! What `latido check` says of serial lines.
+//! The output of `latido check` on serial lines.
 use crate::world;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;

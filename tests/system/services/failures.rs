@@ -1,4 +1,4 @@
-//! Each server is killed, stopped, deadlocked and misconfigured in turn.
+//! Tests in which each server is killed, stopped, deadlocked and misconfigured in turn.
 use super::scene::{NGINX, SERVERS, Servers};
 use rustix::process::Signal;
 

@@ -1,4 +1,4 @@
-//! Conflict copies are reported until a person has decided.
+//! Tests that conflict copies are reported until a person has decided.
 use super::scene::{Files, NODES, other};
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! A group runs on the newest complete copy of its files, and no last copy is destroyed.
+//! Tests that a group runs on the newest complete copy of its files, and no last copy is destroyed.
 use super::scene::{Files, NODES, owner};
 use crate::world::{group_of, run};
 use std::fs;

@@ -1,4 +1,4 @@
-//! A switchover completes or does not happen.
+//! Tests that a switchover completes or does not happen.
 use super::scene::{Files, owner};
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Files survive whatever happens to their owner, and nobody loses what he has written.
+//! Tests that files survive whatever happens to their owner, and that no write is lost.
 use super::scene::{Files, owner, sync_of};
 use crate::world::group_of;
 use std::fs;

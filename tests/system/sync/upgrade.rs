@@ -1,4 +1,4 @@
-//! A pair without generation records is upgraded: nothing is lost or copied again.
+//! The upgrade of a pair without generation records: nothing is lost or copied again.
 use super::scene::{Files, NODES};
 use std::fs;
 use std::os::unix::fs::MetadataExt;

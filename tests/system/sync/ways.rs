@@ -1,4 +1,4 @@
-//! The way between the nodes: their keys, and what one of them may do on another.
+//! The sync connection between the nodes: their keys, and what one of them may do on another.
 use super::world::{PROGRAM, Scene};
 use super::{SYNC, done, files, pair, run, start};
 use latido_lab::{CROSSOVER, LAN};

@@ -1,4 +1,5 @@
-//! What else there is on a machine: VPNs, people who change routes, cables, DHCP, strict filters.
+//! Interference from the rest of a machine: VPNs, people who change routes, cables, DHCP, strict
+//! filters.
 use super::scene::{ASKED, Office};
 use std::time::Instant;
 

@@ -1,5 +1,5 @@
-//! Ways out to the Internet: two routers with NAT and a small Internet behind them, in network
-//! namespaces; needs root.
+//! Uplinks: two routers with NAT and a small Internet behind them, in network namespaces; needs
+//! root.
 mod lines;
 mod machine;
 mod name;

@@ -1,4 +1,5 @@
-//! A name in the Internet follows the way out: whoever looks for it outside finds the office again.
+//! Tests that a dynamic DNS name follows the uplink: whoever looks for it outside finds the office
+//! again.
 use super::scene::{ASKED, Office};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;

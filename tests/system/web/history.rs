@@ -1,4 +1,4 @@
-//! What is kept, and shown by `latido events` and `latido report`.
+//! The stored history, as shown by `latido events` and `latido report`.
 use super::scene::{ADDRESS, curl, pair, until};
 use serde_json::Value;
 

@@ -1,5 +1,5 @@
-//! The companion `desk` of real daemons: the page and the figures that it serves, what the nodes
-//! tell each other, and what strangers can do to it.
+//! The web companion of real daemons: the page and the metrics that it serves, the exchange between
+//! the nodes, and what untrusted clients can do to it.
 mod history;
 mod metrics;
 mod page;

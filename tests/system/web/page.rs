@@ -1,4 +1,4 @@
-//! The page as a browser without eyes sees it: who may do what.
+//! Access control of the page, tested with a non-graphical client.
 use super::scene::{ADDRESS, Reply, add_user, curl, pair, until};
 
 const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n";

@@ -1,4 +1,4 @@
-//! A pair with a page, and a browser without eyes: `curl` in the client's network.
+//! A pair with a page, and a non-graphical client: `curl` in the client's network.
 use crate::world::{PAIR, PROGRAM, Scene};
 use latido_lab::{CLIENT, LabPlan};
 use std::io::Write;

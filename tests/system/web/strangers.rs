@@ -1,4 +1,4 @@
-//! What strangers can do: nothing that the pair would notice.
+//! Tests that untrusted clients can do nothing that the pair would notice.
 use super::scene::{ADDRESS, add_user, curl, pair, until};
 use crate::world::Scene;
 use chacha20poly1305::aead::AeadInOut;

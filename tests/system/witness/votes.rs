@@ -1,4 +1,4 @@
-//! What the third vote is good for, and what its loss costs.
+//! The benefit of the third vote, and the cost of its loss.
 use super::scene::{GROUP, LONG, NODES, Trio, VIRTUAL, WITNESS, Way};
 
 #[test]

@@ -1,4 +1,4 @@
-//! How a serial line is wired: `flow`, `mode`, `direction`, `slot`, `modem_lines`.
+//! The reader for a serial line's wiring: `flow`, `mode`, `direction`, `slot`, `modem_lines`.
 use super::super::super::diagnostic::Diagnostics;
 use super::super::super::suggest::did_you_mean;
 use super::super::super::{Bus, Direction, Flow, Modem, SerialLine};

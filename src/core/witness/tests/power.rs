@@ -1,4 +1,4 @@
-//! Whom the relays obey.
+//! Tests of whose requests the relays obey.
 use super::*;
 use crate::witness::power::{DARK, HOLD, Outcome, SETTLE, SwitchAnswer, SwitchRequest};
 

@@ -1,3 +1,4 @@
+//! Tests of the safety verdict.
 use super::*;
 
 fn voter(name: &str) -> VoterFacts {

@@ -1,3 +1,4 @@
+//! Tests of the control socket's server, with its client.
 use super::*;
 use latido_api::{Client, ClientError, Names};
 use latido_core::id::{GroupId, NodeId};

@@ -1,3 +1,4 @@
+//! Tests of raw Ethernet links.
 use super::udp::{Node, cable, each_hears_its_own, pair};
 use super::*;
 use latido_config::{ETHERTYPE, Mac};

@@ -1,3 +1,4 @@
+//! Tests of serial links.
 use super::*;
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use rustix::fd::OwnedFd;

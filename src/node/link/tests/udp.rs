@@ -1,3 +1,4 @@
+//! Tests of UDP links.
 use super::*;
 use std::net::UdpSocket;
 use std::process::Command;

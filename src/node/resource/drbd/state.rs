@@ -1,4 +1,4 @@
-//! What the kernel says of DRBD resources: the lines of `drbdsetup events2`, which DRBD 8.4 and 9
+//! The kernel's state of DRBD resources: the lines of `drbdsetup events2`, which DRBD 8.4 and 9
 //! write alike, and what follows from them.
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Finds a disk by its name, and what is on it; has it checked.
+//! Lookup of a disk by its name, identification of its contents, and its file system check.
 use latido_platform::process::printed_by;
 use std::fs::File;
 use std::os::unix::fs::{FileExt, FileTypeExt, MetadataExt};

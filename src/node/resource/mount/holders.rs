@@ -1,5 +1,5 @@
-//! Who keeps a file system busy: processes that work in it, have files of it open, or run programs
-//! of it.
+//! The processes that keep a file system busy: those that work in it, have files of it open, or run
+//! programs of it.
 use super::table::{MountTable, Mounted};
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};

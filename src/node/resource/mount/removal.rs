@@ -1,4 +1,4 @@
-//! Unmounts a file system, with all that stands on it and all that keeps it busy.
+//! Unmounting of a file system, with all that is mounted on it and all that keeps it busy.
 use super::super::native::{ActionDeadline, NativeResult};
 use super::MountTarget;
 use super::holders::{self, MountHolder};

@@ -1,4 +1,4 @@
-//! What is mounted: the lines of proc_pid_mountinfo(5).
+//! The mount table: the lines of proc_pid_mountinfo(5).
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! What fails while its group runs, and what stands behind it.
+//! Tests of resources that fail while their group runs, and of those behind them.
 use super::*;
 use latido_config::RunSpec;
 use latido_platform::process::{Launch, spawn_as};

@@ -1,4 +1,4 @@
-//! Addresses are put back, but only by whoever may have them, and behind the gate.
+//! Tests that addresses are put back, but only by whoever may have them, and behind the gate.
 use super::*;
 use latido_config::Rule;
 use latido_platform::clock;

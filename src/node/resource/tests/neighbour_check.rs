@@ -1,4 +1,4 @@
-//! Neighbours are asked until they have learnt, and not for ever.
+//! Tests that neighbours are asked until they have learnt, and not for ever.
 use super::super::address::resolve;
 use super::super::listeners::Listeners;
 use super::super::neighbour_check::{Learnt, NeighbourCheck};

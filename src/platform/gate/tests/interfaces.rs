@@ -671,7 +671,7 @@ fn vouching_process(lab: &Lab) -> Child {
         Command::new(program)
             .args([
                 "--exact",
-                "platform::gate::tests::living::whoever_vouches_is_stopped_or_killed",
+                "gate::tests::interfaces::whoever_vouches_is_stopped_or_killed",
             ])
             .env(CHILD, "1")
             .stdout(Stdio::null())

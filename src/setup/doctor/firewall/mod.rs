@@ -1,5 +1,5 @@
-//! Whether the firewall of this machine drops heartbeats, what the nodes' pages tell each other, or
-//! the files that are copied between them, and the line that it lacks.
+//! Firewall diagnosis: finds rules on this machine that drop heartbeats, traffic between the nodes'
+//! pages, or file sync, and names the missing rule.
 //!
 //! Only what is surely dropped is told: a false alarm would send somebody to open a firewall that
 //! is in order. Raw Ethernet passes the rules for IP, and serial lines know none.

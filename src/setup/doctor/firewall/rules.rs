@@ -1,4 +1,4 @@
-//! What a packet meets in a firewall, as far as that can be told for certain.
+//! Evaluation of firewall rules against a packet, as far as the result is certain.
 //!
 //! A condition that is not known may hold or not: then an `accept` counts and a `drop` does not.
 //! What is said to be dropped is dropped.

@@ -1,3 +1,4 @@
+//! Tests of the firewall checks.
 use super::*;
 
 const BROADCAST: &str = "udp = \"broadcast\"\ninterface = \"eth0\"";

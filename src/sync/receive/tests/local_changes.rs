@@ -1,4 +1,4 @@
-//! A node that takes over knows whether its files are still those that it has received.
+//! Tests that a node that takes over knows whether its files are still those that it has received.
 use super::super::super::protocol::ChangeEntry;
 use super::super::Receiver;
 use super::rig::{Rig, until};

@@ -1,4 +1,4 @@
-//! Whatever people do on both sides, both are the same in the end, and nothing is lost.
+//! Random changes on both sides: both are the same in the end, and nothing is lost.
 use super::super::super::protocol::ChangeEntry;
 use super::rig::{Rig, snapshot, text, until};
 use proptest::prelude::*;

@@ -1,6 +1,6 @@
-//! What clients were told has been written, and the invariant: an acknowledged write is served from
-//! then on, unless it was unsent at an unplanned takeover or made on the losing side of a split;
-//! then it is saved and reported.
+//! The ledger of writes acknowledged to clients, and the invariant: an acknowledged write is served
+//! from then on, unless it was unsent at an unplanned takeover or made on the losing side of a
+//! split; then it is saved and reported.
 use std::collections::BTreeMap;
 
 /// The files of one disk: names and texts. No text is written twice.

@@ -1,3 +1,4 @@
+//! Tests of the parser of DRBD's state.
 use super::*;
 
 /// DRBD 8.4.11: `drbdsetup events2 --now`, on the node that is not in use, its peer being copied.
