@@ -36,14 +36,15 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         format!("{}@{count}", group.map_or("", String::as_str))
     };
     let own = || format!("{}/{}", record.node, record.number);
+    let event = |key: &str, class, weight| IncidentEvent::new(key, class, weight);
     match record.event.as_str() {
-        "node-dead" => vec![Open(peer(), IncidentEvent::new("dead", Node, Light))],
-        "node-left" => vec![Open(peer(), IncidentEvent::new("left", Node, Asked))],
+        "node-dead" => vec![Open(peer(), event("dead", Node, Light))],
+        "node-left" => vec![Open(peer(), event("left", Node, Asked))],
         "node-alive" => vec![End(peer())],
         "node-why" => vec![Explain("node:".to_owned())],
-        "fenced" => vec![Open(peer(), IncidentEvent::new("fenced", Fence, Asked))],
+        "fenced" => vec![Open(peer(), event("fenced", Fence, Asked))],
         "fence-failed" => {
-            vec![Open(peer(), IncidentEvent::new("unfenced", Fence, Serious))]
+            vec![Open(peer(), event("unfenced", Fence, Serious))]
         }
         "held-back" => {
             let key = format!("held:{}", group.map_or("", String::as_str));
@@ -85,17 +86,17 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         }
         "data" => data(record).map(|point| Moment(subject(), point)).into_iter().collect(),
         "link-down" => {
-            vec![Open(link(record), IncidentEvent::new("down", Link, Light))]
+            vec![Open(link(record), event("down", Link, Light))]
         }
         "link-up" => vec![End(link(record))],
         "started" | "stalled" => {
-            vec![Moment(here(), IncidentEvent::new(own(), Node, Asked))]
+            vec![Moment(here(), event(&own(), Node, Asked))]
         }
         "resource" => vec![line(record)],
         // Its period has decided that it is worth telling, and says when it is again.
         "watch" => {
             let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
-            vec![Moment(subject, IncidentEvent::new(format!("{cause}:{}", own()), Watch, Serious))]
+            vec![Moment(subject, event(&format!("{cause}:{}", own()), Watch, Serious))]
         }
         "acknowledged" => {
             let by = record.by.clone().unwrap_or_default();

@@ -54,6 +54,7 @@ const SPEAKERS: &[&str] = &[
 /// Those among them that speak to others, or otherwise, and to whom.
 const ELSEWHERE: &[(&str, &str)] = &[
     ("src/api/client.rs", "whoever gives a command in a terminal"),
+    ("src/api/link_stats", "the same"),
     ("src/web/metrics.rs", "Prometheus"),
     ("src/web/notify", "people, by its own words in both languages"),
     ("src/web/page", "the same"),

@@ -669,10 +669,7 @@ fn vouching_process(lab: &Lab) -> Child {
     let program = std::env::current_exe().expect("this program");
     lab.node.run(move || {
         Command::new(program)
-            .args([
-                "--exact",
-                "gate::tests::interfaces::whoever_vouches_is_stopped_or_killed",
-            ])
+            .args(["--exact", "gate::tests::interfaces::whoever_vouches_is_stopped_or_killed"])
             .env(CHILD, "1")
             .stdout(Stdio::null())
             .stderr(Stdio::null())
