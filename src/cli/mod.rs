@@ -93,21 +93,6 @@ enum CliCommand {
     /// The engine process that `run` starts and watches.
     #[command(hide = true)]
     Engine(RunArgs),
-    /// Reads what a service prints after its script has ended; the engine starts it.
-    #[command(hide = true)]
-    Output {
-        /// Where the end of it is kept.
-        file: PathBuf,
-    },
-    /// Calls a program for each event; the engine starts it.
-    #[command(hide = true)]
-    Hooks,
-    /// Starts, stops or looks at a disk, a route …; the engine starts it.
-    #[command(hide = true)]
-    ResourceAction {
-        /// start, stop or status.
-        action: String,
-    },
     /// Asks the checks of resources; the engine starts it.
     #[command(hide = true)]
     Watch {
@@ -201,33 +186,28 @@ pub fn definition() -> clap::Command {
 
 /// Runs the program and returns its exit code: 0 done, 1 refused or failed, 2 usage, 3 not
 /// running, 4 unknown.
+// Inlined: the code of this module is not locked in memory, and a takeover comes through here.
+#[inline(always)]
 pub fn main() -> ExitCode {
+    match latido_engine::run_child_role() {
+        Some(code) => ExitCode::from(code),
+        None => run_command(),
+    }
+}
+
+#[inline(never)]
+fn run_command() -> ExitCode {
     if let Some(code) = heartbeat::command() {
         return code;
     }
-    let called = std::env::args_os().next().unwrap_or_default();
     let args: Vec<String> =
         std::env::args_os().skip(1).map_while(|arg| arg.into_string().ok()).collect();
-    if let Some(code) = latido_node::resource::answer(&called.to_string_lossy(), &args) {
-        return ExitCode::from(code);
-    }
     if let Some(code) = latido_lab::subcommand(&args) {
         return code;
     }
     match Cli::parse().command {
         CliCommand::Run(args) => run::run(&args),
         CliCommand::Engine(args) => run::engine(&args),
-        CliCommand::Output { file } => {
-            latido_node::resource::read_on(&file);
-            ExitCode::SUCCESS
-        }
-        CliCommand::Hooks => {
-            latido_node::logging::call();
-            ExitCode::SUCCESS
-        }
-        CliCommand::ResourceAction { action } => {
-            ExitCode::from(latido_node::resource::act(&action))
-        }
         CliCommand::Watch { user } => ExitCode::from(latido_checks::companion::run(user)),
         #[cfg(feature = "desk")]
         CliCommand::Desk => ExitCode::from(latido_web::run()),

@@ -4,6 +4,7 @@
 //! (scripts, opening of links, files, people) belongs to other threads, which report through
 //! bounded mailboxes.
 mod admin_state;
+mod child_roles;
 mod companions;
 pub mod control;
 mod downtime;
@@ -39,6 +40,7 @@ mod wires;
 pub mod witness;
 
 pub use last_good::source as kept_source;
+pub use child_roles::run_child_role;
 pub use latido_config::core_config;
 pub use watchdog::MANAGER_REBOOTS;
 
@@ -82,6 +84,8 @@ pub struct EngineOptions {
 }
 
 /// Runs the engine until it ends; the exit code is for the supervisor.
+// Not inlined: the code of its caller is not locked in memory.
+#[inline(never)]
 pub fn run(options: &EngineOptions) -> u8 {
     let started = clock::now();
     latido_platform::watchdog::inherit();

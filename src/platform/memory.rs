@@ -9,12 +9,13 @@ use std::ops::Range;
 /// everything is allocated.
 ///
 /// The program's text is read in as well: when the disk is what failed, the code that takes over
-/// must not come from it. Not read in are the tables for unwinding stacks, for a release ends where
-/// it panics (on 32-bit ARM they are), and the depths of the stacks that no thread has used yet. A
-/// page of these is kept as soon as it is used. Memory mapped later is not locked (no
-/// `MCL_FUTURE`): under a limit, every later allocation could fail, and the engine allocates
-/// nothing anyway.
+/// must not come from it. Not read in are the code of the commands and the companions, the tables
+/// for unwinding stacks, for a release ends where it panics (on 32-bit ARM they are), and the
+/// depths of the stacks that no thread has used yet. A page of these is kept as soon as it is used.
+/// Memory mapped later is not locked (no `MCL_FUTURE`): under a limit, every later allocation could
+/// fail, and the engine allocates nothing anyway.
 pub fn lock_memory() -> Result<(), SchedError> {
+    give_back_unlocked_code();
     // The soft limit is often below the hard one; where neither may be raised, mlockall decides.
     let limit = getrlimit(Resource::Memlock);
     let unlimited = Rlimit { current: None, maximum: None };
@@ -27,6 +28,7 @@ pub fn lock_memory() -> Result<(), SchedError> {
         Ok(()) => {
             let mut parts = super::thread::unused();
             parts.extend(unwind_tables());
+            parts.push(unlocked_code());
             read_in_all_but(&parts);
             Ok(())
         }
@@ -46,6 +48,40 @@ pub fn lock_memory() -> Result<(), SchedError> {
             }
         ),
     })
+}
+
+/// The addresses of the section `latido_unlocked`. In the shipped program the linker gathers there
+/// what only commands and companions need (packaging/unlocked.ld). In other builds it is as good as
+/// empty.
+#[allow(unsafe_code)]
+fn unlocked_code() -> Range<usize> {
+    // SAFETY: the linker defines these two for each section with a name like this one's.
+    unsafe extern "C" {
+        static __start_latido_unlocked: u8;
+        static __stop_latido_unlocked: u8;
+    }
+    // With it the section exists in every build. Nobody calls it.
+    #[unsafe(link_section = "latido_unlocked")]
+    fn anchor() {}
+    std::hint::black_box(anchor as fn());
+    (&raw const __start_latido_unlocked).addr()..(&raw const __stop_latido_unlocked).addr()
+}
+
+/// Unmaps the pages of the commands' and the companions' code that this process has used so far,
+/// such as the parser of its command line. The kernel maps a page again if it is needed.
+#[allow(unsafe_code)]
+pub fn give_back_unlocked_code() {
+    let (code, page) = (unlocked_code(), page_size());
+    let (from, to) = (code.start.next_multiple_of(page), code.end / page * page);
+    let Some(len) = to.checked_sub(from).filter(|len| *len > 0) else { return };
+    let at = std::ptr::with_exposed_provenance_mut(from);
+    // SAFETY: these pages are read-only and come from the program's file, so they come back the
+    // same. A refusal leaves them mapped.
+    unsafe {
+        // A mapping of its own: the kernel maps the neighbours of a page only within a mapping.
+        let _ = rustix::mm::madvise(at, len, Advice::LinuxDontDump);
+        let _ = rustix::mm::madvise(at, len, Advice::LinuxDontNeed);
+    }
 }
 
 #[allow(unsafe_code)]
@@ -180,10 +216,10 @@ fn unwind_tables() -> Option<Range<usize>> {
 mod tests {
     use super::*;
 
-    /// What the process has in memory, in kB.
-    fn resident() -> usize {
+    /// A figure of this process's memory; proc_pid_status(5).
+    fn kilobytes(field: &str) -> usize {
         let status = std::fs::read_to_string("/proc/self/status").expect("procfs");
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).expect("VmRSS");
+        let line = status.lines().find_map(|line| line.strip_prefix(field)).expect(field);
         line.trim().trim_end_matches(" kB").parse().expect("a number")
     }
 
@@ -209,49 +245,62 @@ mod tests {
         assert_eq!(mapping("1000-2000 ---p 0 0:0 0"), None);
     }
 
-    /// In a process of its own: a lock holds for all threads, and for as long as they live.
-    #[test]
-    fn locked_memory_is_locked_or_the_refusal_names_the_limit() {
-        const ASKED: &str = "LATIDO_TEST_LOCK_MEMORY";
-        if std::env::var_os(ASKED).is_none() {
-            let name = "memory::tests::locked_memory_is_locked_or_the_refusal_names_the_limit";
+    mod as_root {
+        use super::*;
+
+        /// Whether this is the process of its own that the test has started for itself: a lock
+        /// holds for all threads, and for as long as they live.
+        fn is_alone(test: &str) -> bool {
+            const ASKED: &str = "LATIDO_TEST_LOCK_MEMORY";
+            if std::env::var_os(ASKED).is_some() {
+                return true;
+            }
             let child = std::process::Command::new(std::env::current_exe().expect("this program"))
-                .args(["--exact", name, "--test-threads=1"])
+                .args(["--exact", &format!("memory::tests::as_root::{test}"), "--nocapture"])
                 .env(ASKED, "1")
                 .output()
                 .expect("starts");
-            assert!(child.status.success(), "{}", String::from_utf8_lossy(&child.stdout));
+            assert!(child.status.success(), "{}", String::from_utf8_lossy(&child.stderr));
             assert!(String::from_utf8_lossy(&child.stdout).contains("1 passed"));
-            return;
+            false
         }
-        const ROOMY: usize = 8 << 20;
-        let (tell, told) = std::sync::mpsc::channel();
-        let _waits = super::super::thread::start("roomy", ROOMY, move || {
-            tell.send(()).expect("somebody listens");
-            std::thread::park();
-        });
-        told.recv().expect("it runs");
-        let reserved: Vec<u8> = Vec::with_capacity(ROOMY);
-        prefault_stack();
-        let before = resident();
-        let result = lock_memory();
-        if result.is_ok() {
-            let more = resident().saturating_sub(before);
+
+        #[test]
+        fn what_is_reserved_is_locked_but_no_unused_stack() {
+            if !is_alone("what_is_reserved_is_locked_but_no_unused_stack") {
+                return;
+            }
+            const ROOMY: usize = 8 << 20;
+            let (tell, told) = std::sync::mpsc::channel();
+            let _waits = crate::thread::start("roomy", ROOMY, move || {
+                tell.send(()).expect("somebody listens");
+                std::thread::park();
+            });
+            told.recv().expect("it runs");
+            let reserved: Vec<u8> = Vec::with_capacity(ROOMY);
+            prefault_stack();
+            let before = kilobytes("VmRSS:");
+            lock_memory().expect("this test needs CAP_IPC_LOCK");
+            let more = kilobytes("VmRSS:").saturating_sub(before);
             let (least, most) = (ROOMY / 1024, ROOMY / 1024 * 3 / 2);
             assert!(more >= least, "what is reserved is there: {more} kB more");
             assert!(more < most + program(), "the stack that nobody uses is not: {more} kB more");
+            drop(reserved);
+            assert!(kilobytes("VmLck:") > 1000, "only {} kB are locked", kilobytes("VmLck:"));
         }
-        drop(reserved);
-        let status = std::fs::read_to_string("/proc/self/status").expect("procfs");
-        let locked = status.lines().find_map(|line| line.strip_prefix("VmLck:")).expect("VmLck");
-        let locked: u64 = locked.trim().trim_end_matches(" kB").parse().expect("a number");
-        match result {
-            Ok(()) => assert!(locked > 1000, "only {locked} kB are locked"),
-            Err(refused) => {
-                assert_eq!(locked, 0, "nothing changed");
-                let text = refused.to_string();
-                assert!(text.contains("CAP_IPC_LOCK") && text.contains("KiB"), "{text}");
+
+        #[test]
+        fn a_refusal_names_the_limit() {
+            if !is_alone("a_refusal_names_the_limit") {
+                return;
             }
+            let limit = Rlimit { current: Some(64 << 10), maximum: Some(64 << 10) };
+            setrlimit(Resource::Memlock, limit).expect("a lower limit");
+            let nobody = rustix::process::Uid::from_raw(65534);
+            rustix::thread::set_thread_uid(nobody).expect("this test needs root");
+            let text = lock_memory().expect_err("no right to").to_string();
+            assert!(text.contains("CAP_IPC_LOCK") && text.contains("64 KiB"), "{text}");
+            assert_eq!(kilobytes("VmLck:"), 0, "nothing changed");
         }
     }
 

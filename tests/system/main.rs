@@ -26,6 +26,7 @@ mod page;
 mod pair;
 mod serial;
 mod services;
+mod shipped;
 mod sync;
 mod uplink;
 mod web;

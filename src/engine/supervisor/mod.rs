@@ -147,12 +147,15 @@ pub fn is_started_again() -> bool {
 
 /// Waits until the engine has ended for good. Returns the exit code: that of an orderly engine
 /// (0), [`SupervisorPlan::refused`], else 1.
+// Not inlined: the code of its caller is not locked in memory.
+#[inline(never)]
 pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorHooks) -> u8 {
     let drawer = FdStore::new().ok();
     let mut watch =
         Supervisor { plan, signals, hands, drawer, quick_deaths: 0, stopping: false, again: false };
     // To parse the command line took more than to wait does.
     sched::give_back_stack(32 << 10);
+    sched::give_back_unlocked_code();
     loop {
         let started = Instant::now();
         let (status, lived) = match watch.start() {

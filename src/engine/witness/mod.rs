@@ -49,6 +49,8 @@ const TIMER: u64 = 102;
 ///
 /// # Errors
 /// Why it cannot begin.
+// Not inlined: the code of its caller is not locked in memory.
+#[inline(never)]
 pub fn run(config: &WitnessConfig, debug: u8) -> Result<u8, String> {
     let say = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
     let wanted = [signal::TERMINATE, signal::INTERRUPT];

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 /// Where the package is, as `./test` makes it.
 pub(super) fn package() -> PathBuf {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/packages/debug");
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/packages");
     let architecture = output(Command::new("dpkg").arg("--print-architecture"));
     let ending = format!("_{}.deb", architecture.trim());
     let files = fs::read_dir(&dir).into_iter().flatten().flatten().map(|entry| entry.path());
@@ -19,8 +19,7 @@ pub(super) fn package() -> PathBuf {
     fitting.sort_by_key(|path| path.metadata().and_then(|known| known.modified()).ok());
     fitting.pop().unwrap_or_else(|| {
         panic!(
-            "no package for {} in {}: packaging/build-all --debug TARGET, then packaging/pack \
-             --debug",
+            "no package for {} in {}: packaging/build-all TARGET, then packaging/pack",
             architecture.trim(),
             dir.display()
         )

@@ -1,0 +1,30 @@
+//! The roles in which a takeover starts this program again, as `/proc/self/exe`.
+//!
+//! They are recognised before the command line's parser runs, because that parser is not locked in
+//! memory (packaging/unlocked.ld).
+use latido_node::{logging, resource};
+use std::ffi::OsString;
+use std::path::Path;
+
+/// Acts in the role that the arguments of this process name, and returns the exit code. `None`:
+/// they name none.
+#[inline(never)]
+pub fn run_child_role() -> Option<u8> {
+    let mut args = std::env::args_os();
+    let called = args.next().unwrap_or_default();
+    let args: Vec<OsString> = args.collect();
+    let words: Vec<String> = args.iter().map_while(|arg| arg.to_str().map(str::to_owned)).collect();
+    if let Some(code) = resource::answer(&called.to_string_lossy(), &words) {
+        return Some(code);
+    }
+    match (words.first()?.as_str(), &args[1..]) {
+        // Starts, stops or looks at a disk, a route and the like.
+        ("resource-action", [action]) => return Some(resource::act(&action.to_string_lossy())),
+        // Reads what a service prints after its script has ended.
+        ("output", [file]) => resource::read_on(Path::new(file)),
+        // Calls a program for each event.
+        ("hooks", []) => logging::call(),
+        _ => return None,
+    }
+    Some(0)
+}
