@@ -92,6 +92,11 @@ impl CheckLimit {
         self.way
     }
 
+    /// When the time is over.
+    pub(super) fn deadline(&self) -> Instant {
+        self.end
+    }
+
     /// What is left of the time.
     pub(super) fn left(&self) -> Result<Duration, CheckError> {
         match self.end.saturating_duration_since(Instant::now()) {

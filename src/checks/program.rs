@@ -2,7 +2,7 @@
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect;
 use latido_platform::permissions::refuse_strangers;
-use latido_platform::process::{Child, ChildExit, Launch, spawn_as, wait_readable};
+use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use latido_platform::user::User;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;
@@ -10,9 +10,6 @@ use std::io::{self, BufRead, Read};
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
-
-/// Between two looks whether a program has ended that says nothing more.
-const LOOK: Duration = Duration::from_millis(20);
 
 /// A program and what it prints. When it is dropped, the program and all that it has started in its
 /// session ends.
@@ -39,30 +36,23 @@ impl CheckProcess {
 
     /// How it ends; it is killed when its time is over.
     fn end(&mut self) -> Result<ChildExit, CheckError> {
-        loop {
-            if let Some(end) = self.child.ended() {
-                return Ok(end);
-            }
-            wait_readable(&[self.child.fd()], Some(self.limit.left()?.min(LOOK)));
-        }
+        let end = self.child.run_until(self.limit.deadline(), Duration::ZERO, &mut ());
+        end.map_or_else(|| self.limit.over(), Ok)
     }
 }
 
 impl Read for CheckProcess {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        loop {
-            // In this order: what it printed before its end is in the pipe when the end is seen.
-            let ended = self.child.ended().is_some();
-            match rustix::io::read(&self.pipe, &mut *buffer) {
-                Ok(length) => return Ok(length),
-                Err(Errno::AGAIN) if ended => return Ok(0),
-                Err(Errno::AGAIN) => {
-                    let left = self.limit.left_io()?;
-                    wait_readable(&[Some(self.pipe.as_fd()), self.child.fd()], Some(left));
-                }
-                Err(Errno::INTR) => {}
-                Err(error) => return Err(error.into()),
-            }
+        let mut read = || match rustix::io::read(&self.pipe, &mut *buffer) {
+            Err(Errno::AGAIN | Errno::INTR) => None,
+            result => Some(result.map_err(io::Error::from)),
+        };
+        let check = |(): &(), _| read().map_or(Ok(self.limit.deadline()), Err);
+        match self.child.supervise(&mut (), Some(self.pipe.as_fd()), check) {
+            Err(result) => result,
+            // Its own children may keep the pipe open.
+            Ok(Some(_)) => read().unwrap_or(Ok(0)),
+            Ok(None) => Err(io::ErrorKind::TimedOut.into()),
         }
     }
 }

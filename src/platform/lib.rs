@@ -33,6 +33,7 @@ mod private_env;
 pub mod process;
 pub mod process_tree;
 pub mod reset;
+pub mod runner;
 pub mod sched;
 pub mod seal;
 pub mod signal;

@@ -1,4 +1,5 @@
 //! Script output, logged line by line: bounded in length and in rate.
+use super::runner::ChildOutput;
 use log::{Level, log};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
@@ -140,6 +141,16 @@ impl ScriptOutput {
         }
         self.budget -= 1;
         log!(target: self.target, self.level, "{}: {text}", self.label);
+    }
+}
+
+impl ChildOutput for ScriptOutput {
+    fn read(&mut self) {
+        ScriptOutput::read(self);
+    }
+
+    fn pipes(&self) -> [Option<BorrowedFd<'_>>; 2] {
+        [self.fd(), None]
     }
 }
 

@@ -1,6 +1,7 @@
 //! Child processes that cannot disturb the daemon: starting them and waiting for them.
 use super::private_env;
 use super::process_tree::{self, Family};
+use super::runner::{CapturedOutput, ChildOutput};
 use super::user::User;
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -19,7 +20,7 @@ const CLOSE_RANGE_CLOEXEC: libc::c_uint = 4;
 /// More than this is not read of what a program prints about something.
 const PRINTED_MAX: usize = 1 << 20;
 /// How often a kernel without pidfd (before 5.3) is asked whether the child has ended.
-const TICK: Duration = Duration::from_millis(20);
+pub(super) const TICK: Duration = Duration::from_millis(20);
 
 /// Wakes a thread that waits in `poll`: an eventfd(2), readable until it is drained.
 pub struct Wake(OwnedFd);
@@ -295,27 +296,13 @@ pub fn spawn_to_stay(mut command: Command, input: OwnedFd, output: OwnedFd) -> i
 /// more than a mebibyte. Not for the loop, which waits for nobody.
 pub fn printed_by(command: Command, limit: Duration) -> Option<String> {
     let (mut child, pipe) = spawn(command).ok()?;
-    let (end, mut text) = (Instant::now() + limit, Vec::new());
-    loop {
-        // In this order: what it printed before its end is in the pipe when the end is seen.
-        let ended = child.ended();
-        let mut part = [0; 1024];
-        while text.len() <= PRINTED_MAX
-            && let Ok(count @ 1..) = rustix::io::read(&pipe, &mut part)
-        {
-            text.extend_from_slice(&part[..count]);
-        }
-        if let Some(how) = ended {
-            return (how == ChildExit::Exited(0))
-                .then(|| String::from_utf8_lossy(&text).into_owned());
-        }
-        let left = end.saturating_duration_since(Instant::now());
-        if left.is_zero() || text.len() > PRINTED_MAX {
-            child.kill(Duration::ZERO);
-            return None;
-        }
-        wait_readable(&[child.fd()], Some(left.min(TICK)));
-    }
+    let (deadline, mut output) = (Instant::now() + limit, CapturedOutput::head(pipe, PRINTED_MAX));
+    let check = |output: &CapturedOutput, now| Ok(if output.is_flooded() { now } else { deadline });
+    let Ok::<_, ()>(Some(exit)) = child.supervise(&mut output, None, check) else {
+        child.kill(Duration::ZERO);
+        return None;
+    };
+    (exit == ChildExit::Exited(0) && !output.is_flooded()).then(|| output.text())
 }
 
 /// Runs in the child before the new program: system calls only.

@@ -1,14 +1,13 @@
 //! Execution of a program whose output is read line by line, until it ends or is cancelled.
 use super::protocol::LINE_MAX;
 use latido_platform::process::{ChildExit, Launch, Wake, spawn_as, spawn_connected, wait_readable};
+use latido_platform::runner::ChildOutput;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::io;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// Between two looks at the time.
-const TICK: Duration = Duration::from_millis(500);
 /// So long after its end a program's own children may take to end, too.
 const GONE: Duration = Duration::from_millis(300);
 
@@ -77,32 +76,19 @@ pub(super) fn read_lines(
         None => spawn_as(command, &launch)?,
     };
     drop(end);
-    let (mut output, mut errors) = (Pipe::new(output), Pipe::new(errors));
-    let mut heard = Instant::now();
-    let ended = loop {
-        // In this order: what it said before its end is in the pipes when the end is seen.
-        let end = child.ended();
-        let said = output.read(halt, &mut |line| on_line(OutputLine::Said(line)));
-        let complained = errors.read(halt, &mut |line| on_line(OutputLine::Complained(line)));
-        if halt.is_said() || said == PipeRead::Enough || complained == PipeRead::Enough {
-            break OutputEnd::Halted;
-        }
-        match end {
-            Some(ChildExit::Exited(code)) => break OutputEnd::Exited(code),
-            Some(ChildExit::Signalled(signal)) => break OutputEnd::Signalled(signal),
-            None => {}
-        }
-        if said == PipeRead::Some || complained == PipeRead::Some {
-            heard = Instant::now();
-        }
-        if heard.elapsed() >= silence
-            || said == PipeRead::Endless
-            || complained == PipeRead::Endless
-        {
-            break OutputEnd::Stuck;
-        }
-        let fds = [Some(halt.wake.as_fd()), child.fd(), output.fd(), errors.fd()];
-        wait_readable(&fds, Some(TICK.min(silence)));
+    let (output, errors) = (Pipe::new(output), Pipe::new(errors));
+    let (heard, last) = (Instant::now(), PipeRead::Nothing);
+    let mut lines = LineReader { output, errors, halt, on_line, heard, last };
+    let end = child.supervise(&mut lines, Some(halt.wake.as_fd()), |lines, _| {
+        let stop = halt.is_said() || lines.last >= PipeRead::Endless;
+        if stop { Err(()) } else { Ok(lines.heard + silence) }
+    });
+    let LineReader { mut output, mut errors, last, .. } = lines;
+    let ended = match end {
+        _ if halt.is_said() || last == PipeRead::Enough => OutputEnd::Halted,
+        Ok(Some(ChildExit::Exited(code))) => OutputEnd::Exited(code),
+        Ok(Some(ChildExit::Signalled(signal))) => OutputEnd::Signalled(signal),
+        Ok(None) | Err(()) => OutputEnd::Stuck,
     };
     if ended != OutputEnd::Exited(0) {
         child.kill(Duration::ZERO);
@@ -117,13 +103,38 @@ pub(super) fn read_lines(
     Ok(ended)
 }
 
-/// What came of a look into a pipe.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Both pipes of a program, and the receiver of their lines.
+struct LineReader<'a> {
+    output: Pipe,
+    errors: Pipe,
+    halt: &'a Halt,
+    on_line: &'a mut dyn FnMut(OutputLine<'_>) -> bool,
+    heard: Instant,
+    last: PipeRead,
+}
+
+impl ChildOutput for LineReader<'_> {
+    fn read(&mut self) {
+        let Self { output, errors, halt, on_line, .. } = self;
+        let said = output.read(halt, &mut |line| on_line(OutputLine::Said(line)));
+        self.last = said.max(errors.read(halt, &mut |line| on_line(OutputLine::Complained(line))));
+        if self.last == PipeRead::Some {
+            self.heard = Instant::now();
+        }
+    }
+
+    fn pipes(&self) -> [Option<BorrowedFd<'_>>; 2] {
+        [self.output.fd(), self.errors.fd()]
+    }
+}
+
+/// What came of a look into a pipe. Of two results the later variant counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum PipeRead {
     Nothing,
     Some,
-    Enough,
     Endless,
+    Enough,
 }
 
 struct Pipe {

@@ -5,11 +5,10 @@ use super::super::scheduler::RunResult;
 use latido_config::format_duration;
 use latido_config::monitor::{MonPlan, MonitorBy, Service, Watch};
 use latido_platform::permissions::refuse_strangers;
-use latido_platform::process::{ChildExit, Launch, file_of, spawn_connected, wait_readable};
+use latido_platform::process::{ChildExit, Launch, file_of, spawn_connected};
+use latido_platform::runner::CapturedOutput;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
-use rustix::io::Errno;
-use std::os::fd::AsFd;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
@@ -17,10 +16,6 @@ use std::time::{Duration, Instant};
 
 /// Seconds that a program may take, unless `timeout` says otherwise.
 const PATIENCE: u64 = 300;
-/// Between two looks at a program whose end the kernel does not announce.
-const LOOK: Duration = Duration::from_millis(200);
-/// A program that prints more than is kept gets so much time to print the next part.
-const FLOOD: Duration = Duration::from_millis(10);
 /// A user is looked up no more often than this: that reads all groups of the machine.
 const USER_KNOWN: Duration = Duration::from_secs(10);
 /// The exit code of what was killed, as a shell has it: this, and the number of the signal.
@@ -93,25 +88,15 @@ impl<'a> ServiceCall<'a> {
             started.map_err(|error| format!("{program} cannot be run as {name}: {error}"))?;
         let patience =
             Duration::from_secs(self.plan.settings.seconds("timeout").unwrap_or(PATIENCE));
-        let (deadline, mut output, mut open) = (Instant::now() + patience, Vec::new(), true);
-        let end = loop {
-            // In this order: what it printed before its end is in the pipe when the end is seen.
-            let end = child.ended();
-            let flood = read(&pipe, &mut output, &mut open);
-            let left = deadline.saturating_duration_since(Instant::now());
-            if end.is_some() || left.is_zero() {
-                break end;
-            }
-            let news = [child.fd(), (open && !flood).then(|| pipe.as_fd())];
-            wait_readable(&news, Some(left.min(if flood { FLOOD } else { LOOK })));
-        };
+        let mut output = CapturedOutput::head(pipe, RunResult::LONGEST);
+        let end = child.run_until(Instant::now() + patience, Duration::ZERO, &mut output);
         match (end, role) {
-            (Some(_), ProgramRole::Alert) => {}
+            (None, _) | (_, ProgramRole::Alert) => {}
             // Most leave nothing behind, and looking through all processes costs more than they do.
-            (Some(_), ProgramRole::Monitor) if !open => child.kill_group(),
+            _ if !output.is_open() => child.kill_group(),
             _ => _ = child.kill(Duration::ZERO),
         }
-        let output = String::from_utf8_lossy(&output).into_owned();
+        let output = output.text();
         let broken = |code, why: String| RunResult::of(code, format!("{why}\n{output}"));
         Ok(match end {
             Some(ChildExit::Exited(code)) => RunResult::of(code, output),
@@ -124,23 +109,6 @@ impl<'a> ServiceCall<'a> {
             }
         })
     }
-}
-
-/// Reads what waits in the pipe, a bounded part of it. Whether that was more than is kept.
-fn read(pipe: &impl AsFd, output: &mut Vec<u8>, open: &mut bool) -> bool {
-    let mut part = [0; 8192];
-    for _ in 0..16 {
-        match rustix::io::read(pipe, &mut part) {
-            Ok(count @ 1..) => output.extend_from_slice(&part[..count]),
-            Err(Errno::AGAIN | Errno::INTR) => break,
-            Ok(0) | Err(_) => {
-                *open = false;
-                break;
-            }
-        }
-    }
-    output.truncate(RunResult::LONGEST);
-    output.len() == RunResult::LONGEST
 }
 
 fn is_mons(name: &str) -> bool {

@@ -7,7 +7,7 @@ use super::{FenceResult, FenceSlot};
 use latido_config::{DeviceKind, NodeConfig, Rule};
 use latido_core::id::{JobId, NodeId};
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{Child, ChildExit, spawn, spawn_told, wait_readable};
+use latido_platform::process::{ChildExit, spawn, spawn_told, wait_readable};
 use log::{Level, error, info, warn};
 use rustix::fd::AsFd;
 use std::cell::RefCell;
@@ -344,24 +344,15 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         let quiet = matches!(action, FenceAction::Monitor | FenceAction::Status);
         let level = if quiet { Level::Debug } else { Level::Info };
         let mut output = ScriptOutput::new(pipe, "fence", label, level);
-        let end = loop {
-            // In this order: what it printed before its end is in the pipe when the end is seen.
-            let end = child.ended();
-            output.read();
-            if let Some(end) = end {
-                break Some(end);
-            }
-            if self.aborts(abort) {
-                child.kill(grace);
-                return Err(AgentError::Aborted);
-            }
-            let left = deadline.saturating_duration_since(Instant::now() + grace);
-            if left.is_zero() {
-                break self.overdue(&mut child, grace);
-            }
-            child.wait_for_news(output.fd(), &self.slot.wake, left);
+        let end = child.supervise(&mut output, Some(self.slot.wake.as_fd()), |_, _| {
             self.slot.wake.clear();
-        };
+            if self.aborts(abort) { Err(AgentError::Aborted) } else { Ok(deadline - grace) }
+        });
+        if !matches!(end, Ok(Some(_))) {
+            // An exit during the grace period does not count as success.
+            child.kill(grace);
+        }
+        let end = end?;
         output.read();
         output.finish();
         let last = output.last().to_owned();
@@ -374,12 +365,6 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
                 Err(AgentError::Because(format!("`{word}` was not done within {limit}: {said}")))
             }
         }
-    }
-
-    /// Kills what takes too long. A last-moment end counts for nothing.
-    fn overdue(&self, child: &mut Child, grace: Duration) -> Option<ChildExit> {
-        child.kill(grace);
-        None
     }
 
     fn aborts(&self, abort: FenceAbort) -> bool {

@@ -24,8 +24,6 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// What does not heed SIGTERM is killed after so long.
 const GRACE: Duration = Duration::from_secs(1);
-/// How often a program is looked at that prints nothing.
-const LOOK: Duration = Duration::from_millis(200);
 /// Most of what the caller says that is read at once.
 const READ_MAX: usize = 4096;
 
@@ -322,22 +320,10 @@ fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
     let (mut child, pipe) =
         spawn_told(command, &told.line()).map_err(|error| format!("it cannot be run: {error}"))?;
     let mut output = ScriptOutput::new(pipe, "hooks", program.clone(), log::Level::Debug);
-    let end = Instant::now() + calls.timeout;
-    let ended = loop {
-        output.read();
-        if let Some(ended) = child.ended() {
-            break ended;
-        }
-        let left = end.saturating_duration_since(Instant::now());
-        if left.is_zero() {
-            child.kill(GRACE);
-            let limit = latido_config::format_duration(calls.timeout);
-            return Err(format!("it was ended: it took longer than {limit}"));
-        }
-        // Without a pidfd (before Linux 5.3) its end is seen by looking.
-        wait_readable(&[child.fd(), output.fd()], Some(left.min(LOOK)));
+    let Some(ended) = child.run_until(Instant::now() + calls.timeout, GRACE, &mut output) else {
+        let limit = latido_config::format_duration(calls.timeout);
+        return Err(format!("it was ended: it took longer than {limit}"));
     };
-    output.read();
     output.finish();
     let how = match ended {
         ChildExit::Exited(0) => return Ok(()),

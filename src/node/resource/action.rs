@@ -8,7 +8,7 @@ use latido_config::Resource;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use log::{Level, debug, info, warn};
-use rustix::fd::OwnedFd;
+use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;
 use std::io;
 use std::process::Command;
@@ -282,36 +282,27 @@ impl<R: Fn(JobResult)> Worker<R> {
         let mut reader = if action == "start" { self.reader(label, &pipe) } else { None };
         let level = if matches!(action, "status" | "notify") { Level::Debug } else { Level::Info };
         let mut output = ScriptOutput::new(pipe, "resource", label.into(), level);
-        let end = loop {
-            // In this order: what it printed before its end is in the pipe when the end is seen.
-            let end = child.ended();
-            output.read();
-            if let Some(end) = end {
-                break Ok(end);
+        let (slots, starts) = (self.slots.clone(), matches!(action, "start" | "promote"));
+        let end = child.supervise(&mut output, Some(slots.wake.as_fd()), |_, now| {
+            slots.wake.clear();
+            self.pump();
+            match self.kill_due().filter(|_| !starts && !self.killed) {
+                _ if abort.is_due(&slots) => Err(ActionError::Aborted),
+                Some(at) if now >= at => Err(ActionError::LeaseOver),
+                kill => Ok(kill.map_or(deadline, |at| at.min(deadline))),
             }
-            if abort.is_due(&self.slots) {
-                child.kill(GRACE);
-                break Err(ActionError::Aborted);
-            }
-            let now = Instant::now();
-            let kill = self.kill_due().filter(|_| action != "start" && action != "promote");
-            if kill.is_some_and(|at| now >= at) && !self.killed {
+        });
+        match end {
+            Ok(Some(_)) => {}
+            Err(ActionError::LeaseOver) => {
                 child.kill(Duration::ZERO);
                 self.kill_all();
-                break Err(ActionError::LeaseOver);
             }
-            let left = deadline.saturating_duration_since(now);
-            if left.is_zero() {
+            Ok(None) | Err(_) => {
                 child.kill(GRACE);
                 output.read();
-                break Err(ActionError::TimedOut(String::new()));
             }
-            let kill = kill.filter(|_| !self.killed);
-            let left = kill.map_or(left, |at| left.min(at.saturating_duration_since(now)));
-            child.wait_for_news(output.fd(), &self.slots.wake, left);
-            self.slots.wake.clear();
-            self.pump();
-        };
+        }
         self.shared.scripts[self.id.index()].clear();
         output.finish();
         let (head, last) = (output.head().to_vec(), output.last().to_string());
@@ -321,10 +312,9 @@ impl<R: Fn(JobResult)> Worker<R> {
             reader = self.reader(label, pipe);
         }
         self.readers.extend(reader.map(OutputReader::take_over));
-        match end {
-            Ok(end) => Ok(ActionOutput { end, head, last: program.explain(end, &last) }),
-            Err(ActionError::TimedOut(_)) => Err(ActionError::TimedOut(last)),
-            Err(broken) => Err(broken),
+        match end? {
+            Some(end) => Ok(ActionOutput { end, head, last: program.explain(end, &last) }),
+            None => Err(ActionError::TimedOut(last)),
         }
     }
 

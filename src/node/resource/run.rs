@@ -51,16 +51,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         let reader = self.reader(label, &pipe);
         let mut output = ScriptOutput::new(pipe, "resource", label.to_owned(), Level::Info);
         let end = Instant::now() + SETTLED;
-        while child.ended().is_none() && !self.slots.stop_waits() {
-            let left = end.saturating_duration_since(Instant::now());
-            if left.is_zero() {
-                break;
-            }
-            wait_readable(&[child.fd(), output.fd()], Some(left));
-            output.read();
-        }
-        output.read();
-        let ended = child.ended();
+        let check = |_: &_, _| if self.slots.stop_waits() { Err(()) } else { Ok(end) };
+        let ended = child.supervise(&mut output, None, check).unwrap_or(None);
         if ended.is_some() {
             self.watched[index].family.begins_with(0);
         }

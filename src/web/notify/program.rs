@@ -3,14 +3,13 @@
 use super::super::http::HttpError;
 use super::message::Notification;
 use latido_platform::process::{self, ChildExit, Launch};
+use latido_platform::runner::CapturedOutput;
 use serde_json::{Value, json};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// Longest time for one program.
 const PATIENCE: Duration = Duration::from_secs(25);
-/// Between two looks at one whose end the kernel does not announce.
-const LOOK: Duration = Duration::from_millis(100);
 
 /// A message for programs.
 pub(super) fn json(message: &Notification) -> Value {
@@ -65,24 +64,10 @@ fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
     let input = process::file_of(input).map_err(|error| HttpError::Later(error.to_string()))?;
     let (mut child, pipe) =
         process::spawn_connected(command, input, &Launch::default()).map_err(refused)?;
-    let end = Instant::now() + PATIENCE;
-    let mut said = Vec::new();
-    let how = loop {
-        // In this order: what it printed before its end is in the pipe when the end is seen.
-        let how = child.ended();
-        let mut part = [0; 1024];
-        while let Ok(count @ 1..) = rustix::io::read(&pipe, &mut part) {
-            said.extend_from_slice(&part[..count]);
-            // Its last words say why.
-            said.drain(..said.len().saturating_sub(1024));
-        }
-        let left = end.saturating_duration_since(Instant::now());
-        if how.is_some() || left.is_zero() {
-            break how;
-        }
-        process::wait_readable(&[child.fd()], Some(left.min(LOOK)));
-    };
-    let said = String::from_utf8_lossy(&said);
+    // Its last line says why it failed.
+    let mut output = CapturedOutput::tail(pipe, 1024);
+    let how = child.run_until(Instant::now() + PATIENCE, Duration::ZERO, &mut output);
+    let said = output.text();
     let last = said.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
     let last = super::incident::clean(last.trim());
     let last = if last.is_empty() { last } else { format!(": {last}") };
@@ -96,7 +81,6 @@ fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
             Err(HttpError::Later(format!("{name} was killed by signal {signal}{last}")))
         }
         None => {
-            child.kill(Duration::ZERO);
             Err(HttpError::Later(format!("{name} was not done after 25 s and was killed{last}")))
         }
     }
