@@ -19,6 +19,7 @@ use latido_config::{NodeConfig, ResourceSpec, drbd_condition};
 use latido_core::io::Phase;
 use latido_node::logging::Logger;
 use latido_node::resource::drbd::{self, DrbdResource, DrbdState};
+use latido_platform::backoff::Backoff;
 use latido_platform::mailbox::Sender;
 use latido_platform::process::{Child, printed_by, spawn, wait_readable};
 use latido_platform::thread;
@@ -41,9 +42,8 @@ const FIRST: Duration = Duration::from_secs(1);
 const QUIET: Duration = Duration::from_millis(200);
 /// Between two looks at an owner that goes on without this node.
 const LOOK: Duration = Duration::from_secs(2);
-/// Before a program that has ended is started again: at first, and at most.
-const PAUSE: Duration = Duration::from_secs(1);
-const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// Before a program that has ended is started again.
+const PAUSES: Backoff = Backoff::millis(1000, 60_000);
 /// For a program of DRBD.
 const LIMIT: Duration = Duration::from_secs(20);
 /// How long after the end of the connection an owner must have been heard: it did not end with it.
@@ -164,7 +164,7 @@ impl DrbdEvents {
 
 impl DrbdWatcher {
     fn run(&mut self) {
-        let mut pause = PAUSE;
+        let mut pause = PAUSES.first;
         loop {
             let begun = Instant::now();
             if !drbd::is_loaded() {
@@ -177,7 +177,8 @@ impl DrbdWatcher {
                 }
                 self.names.values_mut().for_each(|known| (known.flaw, known.apart) = (None, None));
             }
-            pause = if begun.elapsed() > PAUSE_MAX { PAUSE } else { (pause * 2).min(PAUSE_MAX) };
+            pause =
+                if begun.elapsed() > PAUSES.longest { PAUSES.first } else { PAUSES.after(pause) };
             // A module that is loaded is noticed soon.
             std::thread::sleep(if drbd::is_loaded() { pause } else { LOOK });
         }
@@ -194,7 +195,7 @@ impl DrbdWatcher {
             } else if apart {
                 LOOK
             } else {
-                PAUSE_MAX
+                PAUSES.longest
             };
             match events.read(limit) {
                 Some(true) => fresh = true,

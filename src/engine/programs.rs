@@ -7,6 +7,7 @@
 use crate::control::{Conditions, Defects};
 use latido_config::{NodeConfig, Program};
 use latido_node::logging::{HookSettings, Logger};
+use latido_platform::backoff::Backoff;
 use latido_platform::gate::Tag;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, Wake, spawn_as, wait_readable};
@@ -35,8 +36,7 @@ const QUICK: Duration = Duration::from_secs(30);
 /// After more quick deaths in a row it is not started again.
 const QUICK_MAX: u32 = 10;
 /// Before the second quick start, and so on; the first one comes at once.
-const FIRST_PAUSE: Duration = Duration::from_millis(100);
-const LONGEST_PAUSE: Duration = Duration::from_secs(10);
+const PAUSES: Backoff = Backoff::millis(100, 10_000);
 /// What does not heed SIGTERM is killed after so long.
 const GRACE: Duration = Duration::from_secs(5);
 /// How often it is looked whether somebody has mended a program that was given up.
@@ -208,9 +208,7 @@ impl CrashCount {
         self.0 = if lived < QUICK { self.0 + 1 } else { 0 };
         match self.0 {
             0 | 1 => RestartDecision::Again(Duration::ZERO),
-            2..=QUICK_MAX => RestartDecision::Again(
-                FIRST_PAUSE.saturating_mul(1 << (self.0 - 2)).min(LONGEST_PAUSE),
-            ),
+            2..=QUICK_MAX => RestartDecision::Again(PAUSES.nth(self.0 - 2)),
             _ => RestartDecision::TooFast,
         }
     }
@@ -458,7 +456,7 @@ mod tests {
         assert_eq!(deaths.next(None, Duration::ZERO), RestartDecision::Again(Duration::ZERO));
         assert_eq!(
             deaths.next(Some(ChildExit::Exited(0)), second),
-            RestartDecision::Again(FIRST_PAUSE)
+            RestartDecision::Again(PAUSES.first)
         );
         assert_eq!(deaths.next(Some(ChildExit::Exited(100)), second), RestartDecision::Never);
     }

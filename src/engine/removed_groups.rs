@@ -7,14 +7,14 @@ use latido_api::report::Report;
 use latido_api::{Client, ClientError, Order};
 use latido_config::NodeConfig;
 use latido_core::io::NodeState;
+use latido_platform::backoff::Backoff;
 use latido_platform::thread;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Between the first two looks, and between two at most.
-const LOOK: Duration = Duration::from_millis(200);
-const LONGEST: Duration = Duration::from_secs(10);
+/// Between two looks.
+const PAUSES: Backoff = Backoff::millis(200, 10_000);
 /// Once all nodes are there, their frames have said by then what is stopped.
 const HEARD: Duration = Duration::from_secs(1);
 
@@ -67,12 +67,12 @@ struct DismissedGroups {
 
 impl DismissedGroups {
     fn run(mut self, place: &Path) {
-        let mut pause = LOOK;
+        let mut pause = PAUSES.first;
         while !self.left.is_empty() {
             std::thread::sleep(pause);
             // A node that is away may stay away for long, and still say when it returns that they
             // are stopped.
-            pause = (pause * 2).min(LONGEST);
+            pause = PAUSES.after(pause);
             // This engine may not answer yet.
             let ask = || -> Result<Report, ClientError> { Client::connect(place)?.status() };
             let Ok(status) = ask() else { continue };

@@ -1,5 +1,6 @@
 //! The Linux-specific layer: clock, netlink, packet sockets, scheduling, processes.
 
+pub mod backoff;
 pub mod bpf;
 pub mod calendar;
 pub mod changes;

@@ -20,6 +20,7 @@ use latido_api::replica::{Sample, before_records};
 use latido_config::FileSync;
 use latido_core::generation::Generation;
 use latido_core::replica::Replica;
+use latido_platform::backoff::Backoff;
 use latido_platform::changes::FsWatcher;
 use latido_platform::process::Wake;
 use latido_platform::thread::{self, lock};
@@ -35,8 +36,8 @@ use std::time::{Duration, Instant};
 
 /// The owner says something every 2 s. One that is silent for so long is gone.
 const SILENCE: Duration = Duration::from_secs(20);
-/// Before the next attempt to reach the owner, at first and at most.
-const AGAIN: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(3));
+/// Before the next attempt to reach the owner.
+const AGAIN: Backoff = Backoff::millis(500, 3000);
 /// A connection that has lasted for so long was a good one.
 const GOOD: Duration = Duration::from_secs(60);
 const STACK: usize = 1 << 20;
@@ -237,7 +238,7 @@ fn line_of(words: &impl Serialize) -> Vec<u8> {
 impl ReceiverShared {
     /// The thread that does it.
     fn talk(&self) {
-        let mut pause = AGAIN.0;
+        let mut pause = AGAIN.first;
         while !self.halt.is_said() {
             let began = Instant::now();
             let renewed = self.renewed();
@@ -253,10 +254,10 @@ impl ReceiverShared {
             *lock(&self.owner) = None;
             lock(&self.standing).disconnected(why, Instant::now());
             if began.elapsed() >= GOOD {
-                pause = AGAIN.0;
+                pause = AGAIN.first;
             }
             self.halt.wait(None, pause);
-            pause = (pause * 2).min(AGAIN.1);
+            pause = AGAIN.after(pause);
         }
     }
 

@@ -5,6 +5,7 @@ use super::rsync::RsyncError;
 use latido_api::{SyncPeerReport, span};
 use latido_core::replica::Replica;
 use latido_core::time::Duration as Span;
+use latido_platform::backoff::Backoff;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
@@ -12,15 +13,15 @@ use std::time::{Duration, Instant};
 const FRESH: Duration = Duration::from_secs(8);
 /// A connection that fails while a group moves is no trouble yet.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// After a failure everything is compared again, at first and at most after so long.
-const AGAIN: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
+/// After a failure everything is compared again, after these pauses.
+const AGAIN: Backoff = Backoff::millis(1000, 300_000);
 /// If it was only about some files the others are not to wait for so long: no longer than this
 /// many times what the comparison takes, and a little more.
 const SHARE: (u32, Duration) = (20, Duration::from_secs(5));
 /// More waiting entries are given up for a comparison.
 const WAITING_MAX: usize = 16 * ENTRIES_MAX;
-/// What is changed by hand again and again is repaired after growing pauses between these.
-const REPAIRS: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(60));
+/// What is changed by hand again and again is repaired after these pauses.
+const REPAIRS: Backoff = Backoff::millis(250, 60_000);
 
 /// What is to be done next.
 #[derive(Debug)]
@@ -115,7 +116,7 @@ impl ReceiverState {
             meddled: None,
             repairing: 0,
             repair_at: now,
-            repair_pause: REPAIRS.0,
+            repair_pause: REPAIRS.first,
             left: Amount::default(),
             waiting: VecDeque::new(),
             entries: 0,
@@ -125,7 +126,7 @@ impl ReceiverState {
             blocked: false,
             compare_at: now,
             by_content: false,
-            pause: AGAIN.0,
+            pause: AGAIN.first,
             comparing: now,
             compared: Duration::ZERO,
             unreached: None,
@@ -224,7 +225,7 @@ impl ReceiverState {
         if let Some(meddled) = self.meddled.take_if(|_| repairs && now >= self.repair_at) {
             let is_calm = now > self.repair_at + 4 * self.repair_pause;
             self.repair_pause =
-                if is_calm { REPAIRS.0 } else { (self.repair_pause * 2).min(REPAIRS.1) };
+                if is_calm { REPAIRS.first } else { REPAIRS.after(self.repair_pause) };
             (self.repair_at, self.repairing) =
                 (now + self.repair_pause, meddled.paths.len() as u64);
             return ReceiverTask::Repair(meddled);
@@ -239,7 +240,7 @@ impl ReceiverState {
     /// Somebody has changed files here.
     pub(super) fn meddled(&mut self, mut meddled: LocalChanges, now: Instant) {
         if meddled.more {
-            self.needs_comparison(now + self.compared.min(REPAIRS.1));
+            self.needs_comparison(now + self.compared.min(REPAIRS.longest));
         }
         if let Some(before) = self.meddled.take() {
             meddled.more |= before.more;
@@ -309,7 +310,7 @@ impl ReceiverState {
 
     /// What has failed is tried again at once.
     pub(super) fn retry(&mut self, now: Instant) {
-        (self.compare_at, self.pause) = (now, AGAIN.0);
+        (self.compare_at, self.pause) = (now, AGAIN.first);
     }
 
     /// Somebody wants to be sure.
@@ -364,7 +365,7 @@ impl ReceiverState {
         if self.covered == self.needs {
             (self.repairing, self.by_content) = (0, false);
         }
-        self.pause = AGAIN.0;
+        self.pause = AGAIN.first;
         self.trouble = None;
         self.arrived = self.taken;
         let trouble = Some(String::new());
@@ -384,7 +385,7 @@ impl ReceiverState {
             self.pause = self.pause.min(self.compared * SHARE.0 + SHARE.1);
         }
         self.compare_at = self.compare_at.min(now + self.pause);
-        self.pause = (self.pause * 2).min(AGAIN.1);
+        self.pause = AGAIN.after(self.pause);
         self.trouble = Some(text.clone());
         self.lost = matches!(fault, RsyncError::Lost(_));
         ReceiverReport {

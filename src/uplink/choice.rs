@@ -5,6 +5,7 @@
 //! soon after that.
 use latido_api::UplinkState;
 use latido_config::Uplink;
+use latido_platform::backoff::Backoff;
 use std::time::{Duration, Instant};
 
 /// A way that fails again and again is left alone for so many times as long, at most.
@@ -20,11 +21,12 @@ pub(super) struct UplinkHealth {
     pub(super) since: Instant,
     rise: u32,
     fall: u32,
-    hold: Duration,
+    /// The range of [`wait`](Self::wait).
+    hold: Backoff,
     /// Answers in a row that speak against its state.
     against: u32,
-    /// It has to work for so many times [`hold`](Self::hold) before it is gone back to.
-    patience: u32,
+    /// For so long it must work before it is gone back to.
+    wait: Duration,
     /// It is used as soon as it works: nobody has left it because it failed.
     trusted: bool,
     /// Since when it has been used, if it is.
@@ -39,9 +41,9 @@ impl UplinkHealth {
             since: now,
             rise: uplink.rise,
             fall: uplink.fall,
-            hold: uplink.hold,
+            hold: Backoff { first: uplink.hold, longest: uplink.hold.saturating_mul(PATIENCE_MAX) },
             against: 0,
-            patience: 1,
+            wait: uplink.hold,
             trusted,
             used: None,
         }
@@ -76,13 +78,13 @@ impl UplinkHealth {
 
     fn become_it(&mut self, state: UplinkState, now: Instant) -> bool {
         if state == UplinkState::Down {
-            let soon = |used: Instant| now - used < self.wait() * PROVEN;
+            let soon = |used: Instant| now - used < self.wait * PROVEN;
             match self.used {
                 // That it was trusted means that nobody had waited for it.
                 Some(used) if !self.trusted && soon(used) => {
-                    self.patience = (self.patience * 2).min(PATIENCE_MAX);
+                    self.wait = self.hold.after(self.wait);
                 }
-                Some(_) => self.patience = 1,
+                Some(_) => self.wait = self.hold.first,
                 None => {}
             }
             self.trusted = false;
@@ -91,15 +93,10 @@ impl UplinkHealth {
         true
     }
 
-    /// For so long it must work before it is gone back to.
-    fn wait(&self) -> Duration {
-        self.hold * self.patience
-    }
-
     /// After this time it is gone back to, if it goes on to work; `None`: it does not work.
     pub(super) fn returns_in(&self, now: Instant) -> Option<Duration> {
         let works = self.state == UplinkState::Up;
-        let left = (self.since + self.wait()).saturating_duration_since(now);
+        let left = (self.since + self.wait).saturating_duration_since(now);
         works.then_some(if self.trusted { Duration::ZERO } else { left })
     }
 
@@ -111,7 +108,7 @@ impl UplinkHealth {
     /// Somebody wants it now: if it works, nothing is waited for.
     pub(super) fn trust(&mut self) {
         self.trusted |= self.state != UplinkState::Down;
-        self.patience = 1;
+        self.wait = self.hold.first;
     }
 
     /// It is used from now on, or it is not.

@@ -2,6 +2,7 @@
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use argon2::{Algorithm, Argon2, Params, Version};
+use latido_platform::backoff::Backoff;
 use latido_platform::seal::{SealKeys, from_hex, open, random, seal, to_hex};
 use latido_platform::thread::lock;
 use serde::{Deserialize, Serialize};
@@ -15,8 +16,8 @@ const LASTS: Duration = Duration::from_secs(12 * 3600);
 const FREE: u32 = 3;
 /// Addresses whose mistakes are counted; the one that was quiet longest makes room.
 const COUNTED: usize = 256;
-/// The longest pause for those who guess.
-const PAUSE_MAX: Duration = Duration::from_secs(300);
+/// The pauses for those who guess.
+const PAUSES: Backoff = Backoff::millis(1000, 300_000);
 /// Passwords that are looked at or wait for that: each takes memory and a good part of a second.
 const WAITING: usize = 4;
 
@@ -149,8 +150,7 @@ impl Authenticator {
         let guesses = lock(&self.guesses);
         let one = guesses.iter().find(|one| one.from == from)?;
         let excess = one.count.checked_sub(FREE)?;
-        let pause = Duration::from_secs(1 << excess.min(16)).min(PAUSE_MAX);
-        pause.checked_sub(one.last.elapsed()).filter(|left| !left.is_zero())
+        PAUSES.nth(excess).checked_sub(one.last.elapsed()).filter(|left| !left.is_zero())
     }
 
     fn note(&self, from: IpAddr) {

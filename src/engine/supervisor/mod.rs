@@ -17,6 +17,7 @@ pub use release::release_addresses;
 pub use release::{Release, addresses, release_noted};
 
 use latido_api::Level;
+use latido_platform::backoff::Backoff;
 use latido_platform::signal::{self, Signals};
 use latido_platform::watchdog::FdStore;
 use latido_platform::{closer, sched};
@@ -322,8 +323,8 @@ impl Supervisor<'_> {
     fn back_off(&mut self) -> Option<u8> {
         let patience = self.plan.patience;
         let excess = self.quick_deaths.checked_sub(patience.free + 1)?;
-        let factor = 1u32 << excess.min(16);
-        let wait = patience.first_wait.saturating_mul(factor).min(patience.longest_wait);
+        let wait =
+            Backoff { first: patience.first_wait, longest: patience.longest_wait }.nth(excess);
         if wait >= patience.release_from {
             let count = self.quick_deaths;
             self.release(&format!(

@@ -8,6 +8,7 @@ use super::{OpenError, Port};
 use latido_config::Medium;
 use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
+use latido_platform::backoff::Backoff;
 use latido_platform::filter::HeaderFilter;
 use latido_platform::{sched, thread};
 use rustix::event::{EventfdFlags, eventfd};
@@ -18,9 +19,8 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
-/// Before the second attempt; doubled up to [`RETRY_MAX`].
-const RETRY_MIN: Duration = Duration::from_millis(200);
-const RETRY_MAX: Duration = Duration::from_secs(2);
+/// Between two attempts.
+const RETRY: Backoff = Backoff::millis(200, 2000);
 /// A link that lived so long is opened again at once; a shorter life counts as a failed attempt.
 const PROVEN: Duration = Duration::from_secs(2);
 /// How often the names of an open link are looked up again.
@@ -148,7 +148,7 @@ impl OpenJob {
             id,
             link,
             due: Some(Instant::now()),
-            retry: RETRY_MIN,
+            retry: RETRY.first,
             open_since: None,
             resolved: Resolved::default(),
             reported: None,
@@ -159,7 +159,7 @@ impl OpenJob {
     fn lost(&mut self, now: Instant) {
         let proven = self.open_since.take().is_some_and(|since| now - since >= PROVEN);
         if proven {
-            self.retry = RETRY_MIN;
+            self.retry = RETRY.first;
             self.due = Some(now);
         } else {
             self.wait(now);
@@ -169,7 +169,7 @@ impl OpenJob {
     /// Waits for the next attempt.
     fn wait(&mut self, now: Instant) {
         self.due = Some(now + self.retry);
-        self.retry = (self.retry * 2).min(RETRY_MAX);
+        self.retry = RETRY.after(self.retry);
     }
 
     /// Does what is due. Returns what the engine should hear of it.
@@ -199,7 +199,7 @@ impl OpenJob {
             }
             // The present port goes on with the old addresses.
             Err(_) if self.open_since.is_some() => {
-                self.due = Some(now + RETRY_MAX);
+                self.due = Some(now + RETRY.longest);
                 None
             }
             Err(error) => {
@@ -218,7 +218,7 @@ impl OpenJob {
     /// Names may get other addresses; those without one are asked for more often, because a peer
     /// that is off may not have one (mDNS).
     fn look_up_later(&mut self, resolved: &Resolved) {
-        let wait = if resolved.unknown.is_empty() { LOOKUP } else { RETRY_MAX };
+        let wait = if resolved.unknown.is_empty() { LOOKUP } else { RETRY.longest };
         self.due = has_names(&self.link).then(|| Instant::now() + wait);
     }
 }
@@ -318,7 +318,7 @@ mod tests {
         job.open_since = Some(now);
         job.lost(now + PROVEN);
         assert_eq!(job.due, Some(now + PROVEN), "one that has worked is opened at once");
-        assert_eq!(job.retry, RETRY_MIN);
+        assert_eq!(job.retry, RETRY.first);
     }
 
     #[test]

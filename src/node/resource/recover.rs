@@ -6,14 +6,13 @@ use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
 use latido_config::{Monitoring, format_duration};
 use latido_core::id::GroupId;
+use latido_platform::backoff::Backoff;
 use log::{error, info, warn};
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 /// Before the second restart within the window, and so on; the first one comes at once.
-const FIRST_PAUSE: Duration = Duration::from_millis(500);
-/// No pause between two restarts is longer.
-const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+const PAUSES: Backoff = Backoff::millis(500, 60_000);
 /// What has failed may take so long to end by itself: clients are without it meanwhile.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
 
@@ -63,7 +62,7 @@ impl Restarts {
         }
         let pause = match self.vain {
             0 if left && self.lately.len() == 1 => Duration::ZERO,
-            vain => FIRST_PAUSE.saturating_mul(1 << vain.min(8)).min(LONGEST_PAUSE),
+            vain => PAUSES.nth(vain),
         };
         self.vain = self.vain.saturating_add(1);
         self.again = Some(now + pause);
@@ -77,7 +76,7 @@ impl Restarts {
 
     /// The next one has to wait.
     pub(super) fn postpone(&mut self) {
-        self.again = Some(Instant::now() + FIRST_PAUSE);
+        self.again = Some(Instant::now() + PAUSES.first);
     }
 
     pub(super) fn succeeded(&mut self) {
@@ -86,7 +85,7 @@ impl Restarts {
 
     /// It runs: if it has done so for a while, the next pause is short again.
     pub(super) fn settle(&mut self) {
-        if self.lately.back().is_none_or(|last| last.elapsed() >= LONGEST_PAUSE) {
+        if self.lately.back().is_none_or(|last| last.elapsed() >= PAUSES.longest) {
             self.vain = 0;
         }
     }
@@ -235,8 +234,8 @@ mod tests {
             now = again;
         }
         assert_eq!(pauses[0], Duration::ZERO);
-        assert!(pauses[1] >= FIRST_PAUSE && pauses.windows(2).all(|pair| pair[0] <= pair[1]));
-        assert_eq!(pauses.last(), Some(&LONGEST_PAUSE));
+        assert!(pauses[1] >= PAUSES.first && pauses.windows(2).all(|pair| pair[0] <= pair[1]));
+        assert_eq!(pauses.last(), Some(&PAUSES.longest));
         // What was long ago does not count.
         restarts.succeeded();
         now += monitoring.window;

@@ -11,6 +11,7 @@ use super::script::{LOOK_UP, ScriptKind, ScriptStatus, unit_of};
 use super::status::ResourceHealth;
 use super::worker::{ScriptAbort, Worker};
 use latido_config::{Monitoring, Resource, ResourceSpec, Stray};
+use latido_platform::backoff::Backoff;
 use latido_platform::clock;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, printed_by};
@@ -23,8 +24,8 @@ use std::time::{Duration, Instant};
 /// What says that it does not run is asked once more after so long: somebody may be restarting it.
 const CONFIRM: Duration = Duration::from_millis(150);
 /// What has just been started is asked again and again until it says that it runs, so often at
-/// most: some need a moment. The first pause; each is twice as long as the one before.
-const EARLY: (u32, Duration) = (8, Duration::from_millis(50));
+/// most: some need a moment. With the pauses in between.
+const EARLY: (u32, Backoff) = (8, Backoff::millis(50, 6400));
 /// The same for what has said it before, and was started again.
 const EARLY_AGAIN: u32 = 6;
 /// Where a group does not run its resources are asked no more often than this.
@@ -256,7 +257,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             {
                 let watched = &mut self.watched[index];
                 if watched.silent < EARLY.0 {
-                    watched.next = Some(Instant::now() + EARLY.1 * (1 << watched.silent));
+                    watched.next = Some(Instant::now() + EARLY.1.nth(watched.silent));
                     watched.silent += 1;
                     if watched.silent == EARLY.0 {
                         // People are told that nothing watches it.

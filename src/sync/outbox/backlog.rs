@@ -3,6 +3,7 @@
 //! It keeps where to look, not what is there: a path that changes a thousand times is one entry,
 //! and a directory that is new stands for all that is in it.
 use super::super::protocol::{Amount, BIG, ENTRIES_MAX};
+use latido_platform::backoff::Backoff;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::path::Path;
@@ -19,8 +20,8 @@ pub(super) const PATHS_MAX: usize = 100_000;
 /// one: so what has arrived is known early.
 const NAMES_MAX: usize = 512 << 10;
 const BYTES_MAX: u64 = 256 << 20;
-/// A path that changes all the time is sent with growing pauses between these.
-const PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(10)];
+/// A path that changes all the time is sent with these pauses.
+const PAUSES: Backoff = Backoff::millis(500, 10_000);
 /// So many bytes of it may be sent each second: a small file never rests for longer than that.
 const BYTES_A_SECOND: u64 = 1 << 20;
 /// After so much time beyond its pause a path is calm again.
@@ -399,10 +400,9 @@ impl Backlog {
         if self.paces.len() >= PACES_MAX {
             self.paces.retain(|_, pace| !is_calm(pace));
         }
-        let [least, most] = PAUSES;
-        let most = most.min(Duration::from_secs(1 + bytes / BYTES_A_SECOND));
+        let most = Duration::from_secs(1 + bytes / BYTES_A_SECOND);
         let before = self.paces.get(path).filter(|pace| !is_calm(pace));
-        let pause = before.map_or(least, |pace| (pace.pause * 2).min(most));
+        let pause = before.map_or(PAUSES.first, |pace| PAUSES.after(pace.pause).min(most));
         if before.is_some() || self.paces.len() < PATHS_MAX {
             self.paces.insert(path.clone(), PathThrottle { sent: now, pause });
         }

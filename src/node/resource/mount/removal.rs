@@ -3,6 +3,7 @@ use super::super::native::{ActionDeadline, NativeResult};
 use super::MountTarget;
 use super::holders::{self, MountHolder};
 use super::table::{MountTable, Mounted};
+use latido_platform::backoff::Backoff;
 use latido_platform::namespace::in_mounts_of;
 use rustix::io::Errno;
 use rustix::mount::{UnmountFlags, unmount};
@@ -13,8 +14,8 @@ use std::time::{Duration, Instant};
 
 /// How long processes may take to end when they are asked to.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// Between two attempts: the first pause, and the longest.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
+/// Between two attempts.
+const PAUSES: Backoff = Backoff::millis(5, 250);
 /// Of the stop's time so much is kept to say what has gone wrong.
 const RESERVE: Duration = Duration::from_millis(500);
 
@@ -42,7 +43,7 @@ impl<'a> Removal<'a> {
     }
 
     pub(super) fn run(mut self) -> NativeResult {
-        let mut pause = PAUSES.0;
+        let mut pause = PAUSES.first;
         loop {
             let mut table = MountTable::read()?;
             let mut mounts = self.mounts(&table);
@@ -71,7 +72,7 @@ impl<'a> Removal<'a> {
             }
             self.end_holders(&holders);
             std::thread::sleep(pause);
-            pause = (pause * 2).min(PAUSES.1);
+            pause = PAUSES.after(pause);
         }
     }
 

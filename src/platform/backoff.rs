@@ -1,0 +1,42 @@
+//! Exponential back-off: pauses that double up to a limit.
+use std::time::Duration;
+
+/// The pauses between repeated attempts.
+#[derive(Clone, Copy, Debug)]
+pub struct Backoff {
+    /// The first pause.
+    pub first: Duration,
+    /// No pause is longer.
+    pub longest: Duration,
+}
+
+impl Backoff {
+    /// From the first pause and the longest one, in milliseconds.
+    pub const fn millis(first: u64, longest: u64) -> Backoff {
+        Backoff { first: Duration::from_millis(first), longest: Duration::from_millis(longest) }
+    }
+
+    /// The pause that follows this one.
+    pub fn after(self, pause: Duration) -> Duration {
+        pause.saturating_mul(2).min(self.longest)
+    }
+
+    /// The pause after so many earlier ones; 0 gives the first.
+    pub fn nth(self, earlier: u32) -> Duration {
+        self.first.saturating_mul(2u32.saturating_pow(earlier)).min(self.longest)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pauses_double_up_to_the_longest() {
+        let pauses = Backoff::millis(100, 500);
+        let counts = [0, 1, 2, 3, u32::MAX];
+        assert_eq!(counts.map(|count| pauses.nth(count).as_millis()), [100, 200, 400, 500, 500]);
+        assert_eq!(pauses.after(pauses.first), pauses.nth(1));
+        assert_eq!(pauses.after(Duration::MAX), pauses.longest);
+    }
+}
