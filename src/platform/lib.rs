@@ -20,6 +20,7 @@ pub mod mailbox;
 pub mod mapped_words;
 mod memory;
 pub mod modem;
+pub mod mount_table;
 pub mod namespace;
 pub mod neighbour;
 pub mod netlink;

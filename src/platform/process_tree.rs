@@ -4,6 +4,7 @@
 //! Each resource has a control group (cgroup v2) of its own, which no process leaves by itself. It
 //! lies below that of this program, so that the service manager still knows whose it is. Where
 //! there is no cgroup v2 a variable in the environment, which children inherit, tells them apart.
+use super::mount_table::MountTable;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
 use rustix::mount::{FsMountFlags, FsOpenFlags, MountAttrFlags, fsconfig_create, fsmount, fsopen};
@@ -192,9 +193,8 @@ pub(super) fn join(door: &CStr) {
 fn mount() -> Option<&'static Path> {
     static MOUNT: OnceLock<Option<PathBuf>> = OnceLock::new();
     let find = || {
-        let text = std::fs::read_to_string("/proc/self/mountinfo").ok()?;
-        let line = text.lines().find(|line| line.contains(" - cgroup2 "));
-        let place = line.and_then(|line| line.split(' ').nth(4)).map(PathBuf::from);
+        let table = MountTable::read().ok()?;
+        let place = table.iter().find(|one| one.fs == "cgroup2").map(|one| one.directory.clone());
         // Another mount may lie over it.
         place.filter(|place| place.join("cgroup.procs").exists()).or_else(mount_unseen)
     };

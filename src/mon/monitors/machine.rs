@@ -1,6 +1,7 @@
 //! Monitors of this machine: the number of processes of a name, and free disk space.
 use super::bad;
 use latido_checks::{CheckError, CheckResult};
+use latido_platform::mount_table::MountTable;
 
 /// Linux keeps so many bytes of a program's name.
 const NAME_MAX: usize = 15;
@@ -72,7 +73,5 @@ fn least(written: Option<&str>, whole: f64, plain: f64) -> Option<f64> {
 
 fn is_mount_point(path: &str) -> bool {
     let path = std::fs::canonicalize(path).unwrap_or_default();
-    let path = path.to_string_lossy().replace(' ', "\\040");
-    let mounts = std::fs::read("/proc/self/mounts").unwrap_or_default();
-    String::from_utf8_lossy(&mounts).lines().any(|line| line.split(' ').nth(1) == Some(&path))
+    MountTable::read().is_ok_and(|table| table.at(&path).next().is_some())
 }

@@ -7,6 +7,7 @@ pub use state::{DrbdPeer, DrbdResource, DrbdState};
 
 use super::native::{ActionDeadline, NativeResult, NativeState};
 use latido_platform::clock;
+use latido_platform::mount_table::MountTable;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -187,12 +188,10 @@ fn reason(printed: &str) -> Option<String> {
 
 /// Who uses a device: file systems, other devices on top of it, processes.
 fn users(minor: &str) -> Vec<String> {
-    let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
-    let device = format!("{MAJOR}:{minor}");
-    let mounted = mounts.lines().filter_map(|line| {
-        let fields: Vec<&str> = line.split(' ').collect();
-        (fields.get(2) == Some(&device.as_str())).then(|| format!("the mount {}", fields[4]))
-    });
+    let mounts = MountTable::read().unwrap_or_default();
+    let mounted =
+        mounts.iter().filter(|one| one.disk.0 == MAJOR && minor.parse() == Ok(one.disk.1));
+    let mounted = mounted.map(|one| format!("the mount {}", one.directory.display()));
     let entries = |path: String| {
         let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
         entries.map(|entry| entry.file_name().to_string_lossy().into_owned())

@@ -4,11 +4,11 @@ mod disk;
 mod holders;
 mod options;
 mod removal;
-mod table;
 
 use super::native::{ActionDeadline, MountContext, NativeResult, NativeState};
 use disk::MountSource;
 use latido_config::Mount;
+use latido_platform::mount_table::{MountTable, Mounted};
 use rustix::io::Errno;
 use rustix::mount::MountFlags;
 use std::ffi::CStr;
@@ -16,7 +16,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
-use table::{MountTable, Mounted};
 
 /// How long a disk may take to appear: udev gives it its names a moment after DRBD has promoted it.
 const APPEARS: Duration = Duration::from_secs(5);

@@ -1,15 +1,12 @@
 //! The file systems that are mounted below some directories: proc_pid_mountinfo(5).
 use super::has;
+use crate::mount_table::{MountTable, OWN_TABLE, unescape};
 use rustix::event::PollFlags;
 use std::collections::BTreeSet;
-use std::ffi::OsString;
 use std::fs::File;
 use std::os::fd::AsFd;
-use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-
-const TABLE: &str = "/proc/thread-self/mountinfo";
 
 /// The table of mounts; its descriptor tells of changes.
 pub(super) struct Mounts(Option<File>);
@@ -17,7 +14,7 @@ pub(super) struct Mounts(Option<File>);
 impl Mounts {
     /// Without /proc nothing is known of mounts.
     pub(super) fn open() -> Mounts {
-        Mounts(File::open(TABLE).ok())
+        Mounts(File::open(OWN_TABLE).ok())
     }
 
     /// Whether something was mounted or unmounted since the last call.
@@ -54,19 +51,12 @@ pub fn mount_of(path: &Path) -> Option<PathBuf> {
 /// by FUSE comes and goes, and is none.
 pub fn disks_below(path: &Path) -> BTreeSet<PathBuf> {
     let Ok(real) = std::fs::canonicalize(path) else { return BTreeSet::new() };
-    let table = std::fs::read(TABLE).unwrap_or_default();
-    disks_in(&table, &real)
+    disks_in(&MountTable::read().unwrap_or_default(), &real)
 }
 
-fn disks_in(table: &[u8], real: &Path) -> BTreeSet<PathBuf> {
-    let lines = table.split(|byte| *byte == b'\n').filter_map(|line| {
-        let mut words = line.split(|byte| *byte == b' ');
-        let place = words.nth(4).map(unescape)?;
-        // Optional words, a dash, and the type.
-        let kind = words.skip_while(|word| *word != b"-").nth(1)?;
-        (!kind.starts_with(b"fuse.")).then_some(place)
-    });
-    lines.filter(|place| place != real && place.starts_with(real)).collect()
+fn disks_in(table: &MountTable, real: &Path) -> BTreeSet<PathBuf> {
+    let places = table.iter().filter(|one| !one.fs.starts_with("fuse.")).map(|one| &one.directory);
+    places.filter(|place| *place != real && place.starts_with(real)).cloned().collect()
 }
 
 /// A disk that fstab(5) mounts where this path lies or below it, but that is not mounted. Below it,
@@ -94,23 +84,7 @@ fn missing_in(table: &[u8], path: &Path, mounted: &[PathBuf]) -> Option<PathBuf>
 
 /// Where something is mounted.
 fn points() -> Vec<PathBuf> {
-    let table = std::fs::read(TABLE).unwrap_or_default();
-    let lines = table.split(|byte| *byte == b'\n');
-    lines.filter_map(|line| line.split(|byte| *byte == b' ').nth(4).map(unescape)).collect()
-}
-
-/// The table writes blanks, line ends and backslashes as `\ooo`.
-fn unescape(word: &[u8]) -> PathBuf {
-    let mut bytes = Vec::with_capacity(word.len());
-    let mut rest = word;
-    while let Some((first, after)) = rest.split_first() {
-        let digits = after.get(..3).filter(|_| *first == b'\\');
-        let value =
-            digits.and_then(|digits| u8::from_str_radix(str::from_utf8(digits).ok()?, 8).ok());
-        bytes.push(value.unwrap_or(*first));
-        rest = if value.is_some() { &after[3..] } else { after };
-    }
-    PathBuf::from(OsString::from_vec(bytes))
+    MountTable::read().unwrap_or_default().iter().map(|one| one.directory.clone()).collect()
 }
 
 #[cfg(test)]
@@ -141,7 +115,7 @@ mod tests {
             b"1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 8:2 / /srv rw shared:1 - xfs /dev/b rw\n\
             3 2 8:3 / /srv/my\\040disk rw,noatime shared:2 master:1 - ext4 /dev/c rw\n\
             4 2 0:9 / /srv/ana rw - fuse.sshfs ana@host: rw\n5 1 8:4 / /srv2 rw - ext4 /dev/d rw\n";
-        let found = disks_in(table, Path::new("/srv"));
+        let found = disks_in(&MountTable::parse(table), Path::new("/srv"));
         assert_eq!(found, BTreeSet::from([PathBuf::from("/srv/my disk")]));
         let mounted = |places: &[&str]| {
             let mounted: Vec<PathBuf> = places.iter().map(PathBuf::from).collect();

@@ -36,6 +36,7 @@ const SPEAKERS: &[&str] = &[
     "src/mon",
     "src/platform/gate",
     "src/platform/memory.rs",
+    "src/platform/mount_table.rs",
     "src/platform/permissions.rs",
     "src/platform/sched.rs",
     "src/platform/user.rs",

@@ -1,6 +1,6 @@
 //! The processes that keep a file system busy: those that work in it, have files of it open, or run
 //! programs of it.
-use super::table::{MountTable, Mounted};
+use latido_platform::mount_table::{MountTable, Mounted};
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeMap, BTreeSet};

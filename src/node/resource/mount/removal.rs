@@ -2,8 +2,8 @@
 use super::super::native::{ActionDeadline, NativeResult};
 use super::MountTarget;
 use super::holders::{self, MountHolder};
-use super::table::{MountTable, Mounted};
 use latido_platform::backoff::Backoff;
+use latido_platform::mount_table::{MountTable, Mounted};
 use latido_platform::namespace::in_mounts_of;
 use rustix::io::Errno;
 use rustix::mount::{UnmountFlags, unmount};

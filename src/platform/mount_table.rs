@@ -3,20 +3,26 @@ use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 
+/// The table of the calling thread.
+pub(super) const OWN_TABLE: &str = "/proc/thread-self/mountinfo";
+
 /// A mounted file system, or a part of one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Mounted {
+pub struct Mounted {
     /// Its number; no other mount of this machine has the same, in whatever namespace.
-    pub(super) id: u64,
+    pub id: u64,
     /// The mount that it stands on.
     parent: u64,
     /// The number of the disk; that of some file systems (btrfs, NFS) is made up.
-    pub(super) disk: (u32, u32),
+    pub disk: (u32, u32),
     /// Which part of the file system; `/`: all of it.
-    pub(super) root: PathBuf,
-    pub(super) directory: PathBuf,
-    pub(super) fs: String,
-    pub(super) source: String,
+    pub root: PathBuf,
+    /// The mount point.
+    pub directory: PathBuf,
+    /// The type of the file system.
+    pub fs: String,
+    /// The device or server, as it was given to mount(2).
+    pub source: String,
     /// Those of the mount and those of the file system.
     options: String,
 }
@@ -25,44 +31,44 @@ impl Mounted {
     fn parse(line: &[u8]) -> Option<Mounted> {
         let mut words = line.split(|byte| *byte == b' ');
         let text = |word: &[u8]| String::from_utf8_lossy(word).into_owned();
-        let path = |word| PathBuf::from(OsString::from_vec(plain(word)));
         let (id, parent) = (text(words.next()?).parse().ok()?, text(words.next()?).parse().ok()?);
         let disk = text(words.next()?);
         let (major, minor) = disk.split_once(':')?;
         let disk = (major.parse().ok()?, minor.parse().ok()?);
-        let (root, directory) = (path(words.next()?), path(words.next()?));
+        let (root, directory) = (unescape(words.next()?), unescape(words.next()?));
         let options = text(words.next()?);
         words.find(|word| *word == b"-")?;
-        let (fs, source) = (text(words.next()?), text(&plain(words.next()?)));
+        let (fs, source) = (text(words.next()?), unescape(words.next()?));
+        let source = source.to_string_lossy().into_owned();
         let options = format!("{options},{}", text(words.next().unwrap_or_default()));
         Some(Mounted { id, parent, disk, root, directory, fs, source, options })
     }
 
     /// Whether it stands directly on another.
-    pub(super) fn is_on(&self, other: &Mounted) -> bool {
+    pub fn is_on(&self, other: &Mounted) -> bool {
         self.parent == other.id
     }
 
     /// Whether its number is made up, and not that of a disk.
-    pub(super) fn is_anonymous(&self) -> bool {
+    pub fn is_anonymous(&self) -> bool {
         self.disk.0 == 0
     }
 
     /// Whether both show the same file system. An anonymous number alone does not tell: the kernel
     /// gives it to the next file system as soon as it is free.
-    pub(super) fn is_same_disk(&self, other: &Mounted) -> bool {
+    pub fn is_same_disk(&self, other: &Mounted) -> bool {
         let alike = (&self.fs, &self.source) == (&other.fs, &other.source);
         self.disk == other.disk && (alike || !self.is_anonymous())
     }
 
     /// Whether one of its options is `option`.
-    pub(super) fn has(&self, option: &str) -> bool {
+    pub fn has(&self, option: &str) -> bool {
         self.options.split(',').any(|one| one == option)
     }
 }
 
 /// A field without its escapes: a space is `\040`.
-fn plain(field: &[u8]) -> Vec<u8> {
+pub(super) fn unescape(field: &[u8]) -> PathBuf {
     let mut bytes = Vec::with_capacity(field.len());
     let mut rest = field;
     while let Some((first, more)) = rest.split_first() {
@@ -78,38 +84,45 @@ fn plain(field: &[u8]) -> Vec<u8> {
             }
         }
     }
-    bytes
+    OsString::from_vec(bytes).into()
 }
 
 /// Everything that is mounted in one mount namespace.
-#[derive(Clone, Debug)]
-pub(super) struct MountTable(Vec<Mounted>);
+#[derive(Clone, Debug, Default)]
+pub struct MountTable(Vec<Mounted>);
 
 impl MountTable {
     /// That of this thread.
-    pub(super) fn read() -> Result<MountTable, String> {
-        Self::from("/proc/thread-self/mountinfo").ok_or_else(|| {
+    ///
+    /// # Errors
+    /// /proc is not mounted.
+    pub fn read() -> Result<MountTable, String> {
+        Self::from(OWN_TABLE).ok_or_else(|| {
             "nobody can tell what is mounted here: /proc/self/mountinfo cannot be read; mount /proc"
                 .to_owned()
         })
     }
 
     /// That of another process.
-    pub(super) fn of(pid: i32) -> Option<MountTable> {
+    pub fn of(pid: i32) -> Option<MountTable> {
         Self::from(&format!("/proc/{pid}/mountinfo"))
     }
 
     fn from(path: &str) -> Option<MountTable> {
-        let text = std::fs::read(path).ok()?;
-        Some(MountTable(text.split(|byte| *byte == b'\n').filter_map(Mounted::parse).collect()))
+        std::fs::read(path).ok().map(|text| Self::parse(&text))
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Mounted> {
+    pub(super) fn parse(text: &[u8]) -> MountTable {
+        MountTable(text.split(|byte| *byte == b'\n').filter_map(Mounted::parse).collect())
+    }
+
+    /// All mounts, in the kernel's order.
+    pub fn iter(&self) -> impl Iterator<Item = &Mounted> {
         self.0.iter()
     }
 
     /// A directory by the name that the table has for it: without links on the way.
-    pub(super) fn name(&self, directory: &Path) -> PathBuf {
+    pub fn name(&self, directory: &Path) -> PathBuf {
         let plain: PathBuf = directory.components().collect();
         // What is listed is not looked up: a server that hangs would hold that up.
         if self.0.iter().any(|one| one.directory == plain) {
@@ -119,12 +132,12 @@ impl MountTable {
     }
 
     /// What is mounted in a directory; several stand on each other.
-    pub(super) fn at<'a>(&'a self, directory: &'a Path) -> impl Iterator<Item = &'a Mounted> {
+    pub fn at<'a>(&'a self, directory: &'a Path) -> impl Iterator<Item = &'a Mounted> {
         self.0.iter().filter(move |one| one.directory == directory)
     }
 
     /// These mounts and all that stands on them.
-    pub(super) fn with_all_above(&self, first: impl Fn(&Mounted) -> bool) -> Vec<&Mounted> {
+    pub fn with_all_above(&self, first: impl Fn(&Mounted) -> bool) -> Vec<&Mounted> {
         let mut found: Vec<&Mounted> = self.0.iter().filter(|one| first(one)).collect();
         let mut next = 0;
         while let Some(id) = found.get(next).map(|one| one.id) {
@@ -139,7 +152,7 @@ impl MountTable {
     }
 
     /// Whether nothing stands on it.
-    pub(super) fn is_bare(&self, mounted: &Mounted) -> bool {
+    pub fn is_bare(&self, mounted: &Mounted) -> bool {
         !self.0.iter().any(|one| one.parent == mounted.id && one.id != mounted.id)
     }
 }
