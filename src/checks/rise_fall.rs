@@ -26,6 +26,16 @@ impl RiseFall {
             (self.failed, self.against) = (!well, 0);
         }
     }
+
+    /// Counts as failed at once, and needs `rise` good answers from now on.
+    pub fn fail(&mut self) {
+        (self.failed, self.against) = (true, 0);
+    }
+
+    /// Whether the last answer contradicted the state, without changing it.
+    pub fn is_contradicted(&self) -> bool {
+        self.against > 0
+    }
 }
 
 #[cfg(test)]

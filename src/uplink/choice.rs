@@ -4,6 +4,7 @@
 //! back to it only after it has worked for a while, and for longer each time that it fails again
 //! soon after that.
 use latido_api::UplinkState;
+use latido_checks::RiseFall;
 use latido_config::Uplink;
 use latido_platform::backoff::Backoff;
 use std::time::{Duration, Instant};
@@ -23,8 +24,7 @@ pub(super) struct UplinkHealth {
     fall: u32,
     /// The range of [`wait`](Self::wait).
     hold: Backoff,
-    /// Answers in a row that speak against its state.
-    against: u32,
+    answers: RiseFall,
     /// For so long it must work before it is gone back to.
     wait: Duration,
     /// It is used as soon as it works: nobody has left it because it failed.
@@ -42,7 +42,7 @@ impl UplinkHealth {
             rise: uplink.rise,
             fall: uplink.fall,
             hold: Backoff { first: uplink.hold, longest: uplink.hold.saturating_mul(PATIENCE_MAX) },
-            against: 0,
+            answers: RiseFall::default(),
             wait: uplink.hold,
             trusted,
             used: None,
@@ -51,28 +51,19 @@ impl UplinkHealth {
 
     /// Counts an answer. True: it has changed its state.
     pub(super) fn count(&mut self, well: bool, now: Instant) -> bool {
-        let agrees = match self.state {
-            UplinkState::Up => well,
-            UplinkState::Down => !well,
+        self.answers.count(well, (self.rise, self.fall), false);
+        let state = match (self.answers.failed, well) {
+            (true, _) => UplinkState::Down,
             // The first good answer is enough to begin with.
-            UplinkState::Unknown if well => return self.become_it(UplinkState::Up, now),
-            UplinkState::Unknown => false,
+            (false, true) => UplinkState::Up,
+            (false, false) => self.state,
         };
-        if agrees {
-            self.against = 0;
-            return false;
-        }
-        self.against += 1;
-        let (needed, next) = match well {
-            true => (self.rise, UplinkState::Up),
-            false => (self.fall, UplinkState::Down),
-        };
-        self.against >= needed && self.become_it(next, now)
+        state != self.state && self.become_it(state, now)
     }
 
     /// There is no doubt: it has no interface, or that has no carrier. True: that is news.
     pub(super) fn fail(&mut self, now: Instant) -> bool {
-        self.against = 0;
+        self.answers.fail();
         self.state != UplinkState::Down && self.become_it(UplinkState::Down, now)
     }
 
@@ -89,7 +80,7 @@ impl UplinkHealth {
             }
             self.trusted = false;
         }
-        (self.state, self.since, self.against) = (state, now, 0);
+        (self.state, self.since) = (state, now);
         true
     }
 
@@ -102,7 +93,7 @@ impl UplinkHealth {
 
     /// Nothing has answered by it since the start, where the machine's own routes have chosen it.
     fn is_doubtful(&self) -> bool {
-        self.state == UplinkState::Unknown && self.trusted && self.against > 0
+        self.state == UplinkState::Unknown && self.trusted && self.answers.is_contradicted()
     }
 
     /// Somebody wants it now: if it works, nothing is waited for.
