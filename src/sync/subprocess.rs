@@ -8,6 +8,8 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+/// The length of one wait when silence has no limit.
+const RECHECK: Duration = Duration::from_secs(3600);
 /// So long after its end a program's own children may take to end, too.
 const GONE: Duration = Duration::from_millis(300);
 
@@ -79,9 +81,10 @@ pub(super) fn read_lines(
     let (output, errors) = (Pipe::new(output), Pipe::new(errors));
     let (heard, last) = (Instant::now(), PipeRead::Nothing);
     let mut lines = LineReader { output, errors, halt, on_line, heard, last };
-    let end = child.supervise(&mut lines, Some(halt.wake.as_fd()), |lines, _| {
+    let end = child.supervise(&mut lines, Some(halt.wake.as_fd()), |lines, now| {
         let stop = halt.is_said() || lines.last >= PipeRead::Endless;
-        if stop { Err(()) } else { Ok(lines.heard + silence) }
+        // `silence` may be `Duration::MAX`.
+        if stop { Err(()) } else { Ok(lines.heard.checked_add(silence).unwrap_or(now + RECHECK)) }
     });
     let LineReader { mut output, mut errors, last, .. } = lines;
     let ended = match end {
@@ -235,6 +238,7 @@ mod tests {
             (ended, lines),
             (OutputEnd::Exited(3), vec!["1:a".into(), "1:bc".into(), "1:e".into(), "2:d".into()])
         );
+        assert_eq!(run("sleep 0.05", &halt, Duration::MAX).0, OutputEnd::Exited(0));
         assert_eq!(run("kill -9 $$", &halt, long).0, OutputEnd::Signalled(9));
         assert_eq!(run("echo enough; sleep 60", &halt, long).0, OutputEnd::Halted);
         assert_eq!(run("sleep 60", &halt, Duration::from_millis(50)).0, OutputEnd::Stuck);
