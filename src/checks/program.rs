@@ -1,7 +1,7 @@
 //! Checks by external programs: plug-ins as Nagios has them, and `curl`.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect;
-use latido_platform::permissions::refuse_strangers;
+use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use latido_platform::user::User;
 use rustix::fd::{AsFd, OwnedFd};
@@ -70,7 +70,7 @@ impl Drop for CheckProcess {
 pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) -> CheckResult {
     let Some((program, arguments)) = command.split_first() else { return not_asked("no program") };
     let is_root = user.map_or_else(|| rustix::process::geteuid().as_raw(), |user| user.uid) == 0;
-    if is_root && let Err(why) = refuse_strangers(Path::new(program)) {
+    if is_root && let Err(why) = reject_world_writable(Path::new(program)) {
         return not_asked(format!("{program} {why}"));
     }
     let mut asked = Command::new(program);

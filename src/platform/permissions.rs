@@ -3,7 +3,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 /// Refuses what everybody can change: it would run as root.
-pub fn refuse_strangers(path: &Path) -> Result<(), String> {
+pub fn reject_world_writable(path: &Path) -> Result<(), String> {
     const ALL_MAY_WRITE: u32 = 0o002;
     const STICKY: u32 = 0o1000;
     let open = |path: &Path, harmless: u32| {

@@ -113,5 +113,8 @@ pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<St
         let message = format!("the fence device's program {name} is not on this machine");
         found.push(HostFinding::warning(name, message, "install it: without it nobody is fenced"));
     }
+    for (name, why) in fence::rejected(config) {
+        found.push(HostFinding::warning(name, why, "run that chmod: until then it fences nobody"));
+    }
     (found.into_iter().map(|one| one.say(config)).collect(), notes)
 }

@@ -4,7 +4,7 @@ use super::super::monitors;
 use super::super::scheduler::RunResult;
 use latido_config::format_duration;
 use latido_config::monitor::{MonPlan, MonitorBy, Service, Watch};
-use latido_platform::permissions::refuse_strangers;
+use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{ChildExit, Launch, file_of, spawn_connected};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::thread::lock;
@@ -77,7 +77,7 @@ impl<'a> ServiceCall<'a> {
         let user = user(self.plan, role)?;
         let program = command.get_program().to_string_lossy().into_owned();
         if user.as_ref().is_some_and(|user| user.uid == 0) {
-            refuse_strangers(Path::new(&program)).map_err(|why| format!("{program} {why}"))?;
+            reject_world_writable(Path::new(&program)).map_err(|why| format!("{program} {why}"))?;
         }
         command.envs(user.iter().flat_map(User::environment));
         let launch = Launch { user: user.as_ref(), ..Launch::default() };

@@ -28,7 +28,19 @@ use std::thread::JoinHandle;
 
 /// The programs of a configuration's devices that are not on this machine.
 pub fn missing(config: &NodeConfig) -> Vec<&str> {
-    config.fencing.devices.iter().filter_map(|device| program::missing(&device.kind)).collect()
+    programs(config).filter(|name| program::locate(name).is_none()).collect()
+}
+
+/// The programs of devices and of `self_fence` that are not run because everybody can change them,
+/// each with a sentence that says so.
+pub fn rejected(config: &NodeConfig) -> Vec<(&str, String)> {
+    let own = config.fencing.own.iter().filter_map(|own| own.command.first());
+    let names = programs(config).chain(own.map(String::as_str));
+    names.filter_map(|name| Some((name, program::rejection(name)?))).collect()
+}
+
+fn programs(config: &NodeConfig) -> impl Iterator<Item = &str> {
+    config.fencing.devices.iter().filter_map(|device| program::name(&device.kind))
 }
 
 /// Bytes of a thread's stack. Small, because all of it is locked into memory.

@@ -2,29 +2,43 @@
 use super::relay::{ActionResult, GpioRelay};
 use super::witness::WitnessRelay;
 use latido_config::{DeviceKind, DeviceOptions, FenceDevice, Method, Parameters};
+use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::ChildExit;
 use std::cell::RefCell;
-use std::path::Path;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// Where programs are looked for besides the `PATH`.
 const DIRS: &str = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
 
-/// The program of a device that is called by one, if it is not on this machine.
-pub(super) fn missing(kind: &DeviceKind) -> Option<&str> {
-    let name = match kind {
-        DeviceKind::Command(command) => command.first()?.as_str(),
-        DeviceKind::Agent { agent, .. } => agent,
-        DeviceKind::Stonith { .. } => "stonith",
-        DeviceKind::Gpio(_) | DeviceKind::Witness(_) => return None,
-    };
-    let there = if name.contains('/') {
-        Path::new(name).is_file()
-    } else {
-        search_path().split(':').any(|dir| Path::new(dir).join(name).is_file())
-    };
-    (!there).then_some(name)
+/// The program of a device that is called by one.
+pub(super) fn name(kind: &DeviceKind) -> Option<&str> {
+    match kind {
+        DeviceKind::Command(command) => command.first().map(String::as_str),
+        DeviceKind::Agent { agent, .. } => Some(agent),
+        DeviceKind::Stonith { .. } => Some("stonith"),
+        DeviceKind::Gpio(_) | DeviceKind::Witness(_) => None,
+    }
+}
+
+/// The file that a program's name stands for: as for execvp(3), the first executable one, if any.
+pub(super) fn locate(name: &str) -> Option<PathBuf> {
+    let dirs = if name.contains('/') { String::new() } else { search_path() };
+    // Programs start in `/`.
+    let paths = dirs.split(':').map(|dir| Path::new("/").join(dir).join(name));
+    let mut files = paths.filter(|path| path.is_file());
+    let runs =
+        |path: &PathBuf| path.metadata().is_ok_and(|it| it.permissions().mode() & 0o111 != 0);
+    let first = files.next()?;
+    if runs(&first) { Some(first) } else { files.find(runs).or(Some(first)) }
+}
+
+/// Why a program must not be run as root, if everybody can change it.
+pub(super) fn rejection(name: &str) -> Option<String> {
+    let why = reject_world_writable(&locate(name)?).err()?;
+    Some(format!("{name} {why}"))
 }
 
 fn search_path() -> String {

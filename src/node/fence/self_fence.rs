@@ -28,8 +28,8 @@ struct Trigger {
 }
 
 impl SelfFencer {
-    /// Makes the command ready (without one the machine is reset at once), and a thread that waits
-    /// for the moment.
+    /// Makes the command ready (without a permitted one the machine is reset at once), and a thread
+    /// that waits for the moment.
     ///
     /// # Errors
     /// No thread or no eventfd is to be had.
@@ -44,7 +44,7 @@ impl SelfFencer {
             ];
             Ok((Prepared::new(&own.command, &added)?, own.takes))
         };
-        let ready = own.map(prepare).transpose()?;
+        let ready = own.filter(|own| is_permitted(own)).map(prepare).transpose()?;
         let trigger = Arc::new(Trigger { pulled: AtomicBool::new(false), wake: Wake::new()? });
         let shared = trigger.clone();
         thread::start("self-fence", super::STACK, move || {
@@ -69,6 +69,19 @@ impl SelfFencer {
         self.0.pulled.store(true, Ordering::Release);
         self.0.wake.set();
     }
+}
+
+/// Whether the command passes the permission check. One that does not is replaced by a reset: the
+/// other nodes count on this machine's end.
+pub(super) fn is_permitted(own: &SelfFence) -> bool {
+    let Some(why) = own.command.first().and_then(|name| super::program::rejection(name)) else {
+        return true;
+    };
+    error!(
+        target: "event",
+        "the self_fence command is replaced by a reset until Latido is restarted: {why}"
+    );
+    false
 }
 
 /// One try. It returns only if that was in vain.

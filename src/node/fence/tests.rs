@@ -25,6 +25,8 @@ impl Bench {
     fn new(name: &str) -> Bench {
         let dir = std::env::temp_dir().join(format!("latido-fence-{name}-{}", std::process::id()));
         fs::create_dir_all(&dir).expect("a directory");
+        // Whatever the umask is: a rejected self_fence command would reset this machine.
+        fs::set_permissions(&dir, fs::Permissions::from_mode(0o755)).expect("mode");
         Bench { dir }
     }
 
@@ -364,6 +366,30 @@ fn a_machine_ends_itself_and_tries_again_until_it_has() {
     own.reset();
     wait("the second try", || bench.has("reset-done").then_some(()));
     assert_eq!(bench.record()[..2], ["-f reset", "-f reset"]);
+}
+
+#[test]
+fn a_program_that_everybody_can_change_is_not_run() {
+    let bench = Bench::new("writable");
+    let (plug, reset) = (bench.script("plug", PLUG), bench.script("reset", ""));
+    let tables = "[[fence]]\nnodes = [\"a\", \"b\"]\ncommand = [\"{dir}/plug\"]\ntries = 1\n\
+        [self_fence]\ncommand = [\"{dir}/reset\"]\n";
+    let config = bench.config(tables);
+    let own = config.fencing.own.as_ref().expect("configured");
+    assert!(rejected(&config).is_empty() && self_fence::is_permitted(own));
+    for path in [&plug, &reset] {
+        fs::set_permissions(path, fs::Permissions::from_mode(0o777)).expect("mode");
+    }
+    let names: Vec<&str> = rejected(&config).into_iter().map(|(name, _)| name).collect();
+    assert_eq!(names, [&plug, &reset]);
+    assert!(!self_fence::is_permitted(own));
+    let (fences, reports) = bench.start(tables);
+    let test = tested(&fences, 0);
+    assert!(matches!(&test, Test::Failed(why) if why.contains("chmod o-w")), "{test:?}");
+    assert!(fences.fence(b(), JobId(1)));
+    assert!(!reports.recv_timeout(SOON).expect("a report").confirmed);
+    assert!(bench.record().is_empty(), "it was run");
+    assert!(program::locate("sh").is_some_and(|path| path.is_absolute()), "found by its name");
 }
 
 /// The agent's options never show, wherever a configuration is printed for debugging.

@@ -1,5 +1,5 @@
 //! The fencing thread for one node: tests its devices, and fences it.
-use super::program::{BuiltinDevice, FenceAction, FenceProgram};
+use super::program::{self, BuiltinDevice, FenceAction, FenceProgram};
 use super::relay::{ActionResult, GpioRelay};
 use super::status::{FenceStatus, Test};
 use super::witness::{PowerMailbox, WitnessRelay};
@@ -332,6 +332,9 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
                 ActionResult::Failed(why) => Err(AgentError::Because(why)),
                 ActionResult::Aborted => Err(AgentError::Aborted),
             };
+        }
+        if let Some(why) = program::name(&program.device.kind).and_then(program::rejection) {
+            return Err(AgentError::Because(why));
         }
         let grace = GRACE.min(program.device.timeout / 4);
         let left = deadline.saturating_duration_since(Instant::now());

@@ -313,7 +313,7 @@ pub fn call() {
 
 fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
     let program = &calls.program[0];
-    latido_platform::permissions::refuse_strangers(Path::new(program))?;
+    latido_platform::permissions::reject_world_writable(Path::new(program))?;
     let mut command = Command::new(program);
     command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
     command.envs(told.variables());

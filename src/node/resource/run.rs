@@ -83,7 +83,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             (user, group) => Some(User::find(user.as_deref().unwrap_or("root"), group.as_deref())?),
         };
         let program = run.command.first().map_or("", String::as_str);
-        latido_platform::permissions::refuse_strangers(std::path::Path::new(program))?;
+        latido_platform::permissions::reject_world_writable(std::path::Path::new(program))?;
         let mut command = Command::new(program);
         command.args(run.command.iter().skip(1));
         let mut command = self.prepare(command, "start", Duration::ZERO);

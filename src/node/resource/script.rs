@@ -2,7 +2,7 @@
 use super::native::Native;
 use super::ocf::Agent;
 use latido_config::ResourceSpec;
-use latido_platform::permissions::refuse_strangers;
+use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{ChildExit, printed_by};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -273,12 +273,12 @@ fn denies(printed: &[u8]) -> bool {
 /// must not be run.
 fn search(name: &Path, dirs: &[PathBuf]) -> Result<Option<PathBuf>, String> {
     let found = dirs.iter().map(|dir| dir.join(name)).find(|path| can_run(path).is_ok());
-    found.map(|path| refuse_strangers(&path).map(|()| path)).transpose()
+    found.map(|path| reject_world_writable(&path).map(|()| path)).transpose()
 }
 
 /// Whether it may be run, or why not.
 pub(super) fn executable(path: &Path) -> Result<(), String> {
-    can_run(path).and_then(|()| refuse_strangers(path))
+    can_run(path).and_then(|()| reject_world_writable(path))
 }
 
 fn can_run(path: &Path) -> Result<(), String> {
