@@ -1,6 +1,5 @@
 //! Settings of health checks: the target, the interval, the timeout and the tolerance of failures.
-use super::format_duration;
-use super::migrate::quote;
+use super::write::{TomlEntries, entry};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -133,24 +132,14 @@ impl Check {
     }
 
     /// As `latido.toml` has it.
-    pub(super) fn table(&self) -> String {
+    pub(super) fn table(&self) -> TomlEntries {
         let usual = Check::new(self.question.clone());
-        let mut fields = self.question.fields();
-        for (key, span, usual) in
-            [("every", self.every, usual.every), ("timeout", self.timeout, usual.timeout)]
-        {
-            if span != usual {
-                fields.push(format!("{key} = \"{}\"", format_duration(span)));
-            }
-        }
-        for (key, count, usual) in
-            [("rise", self.rise, usual.rise), ("fall", self.fall, usual.fall)]
-        {
-            if count != usual {
-                fields.push(format!("{key} = {count}"));
-            }
-        }
-        format!("{{ {} }}", fields.join(", "))
+        self.question
+            .fields()
+            .changed("every", self.every, usual.every)
+            .changed("timeout", self.timeout, usual.timeout)
+            .changed("rise", self.rise, usual.rise)
+            .changed("fall", self.fall, usual.fall)
     }
 }
 
@@ -168,32 +157,21 @@ impl Question {
         }
     }
 
-    fn fields(&self) -> Vec<String> {
-        let text = |key: &str, value: &str| format!("{key} = {}", quote(value));
+    fn fields(&self) -> TomlEntries {
         match self {
             Question::Service { protocol, host, port } => {
-                vec![text(protocol.word(), &place(host, *port))]
+                entry(protocol.word(), place(host, *port))
             }
-            Question::Http { url, status, contains, verify } => {
-                let mut fields = vec![text("http", url)];
-                fields.extend(status.map(|status| format!("status = {status}")));
-                fields.extend(contains.iter().map(|part| text("contains", part)));
-                if !verify {
-                    fields.push("verify = false".to_owned());
-                }
-                fields
-            }
-            Question::Icmp { host } => vec![text("icmp", host)],
-            Question::Dns { host, port, name, answer } => {
-                let mut fields = vec![text("dns", &place(host, *port)), text("name", name)];
-                fields.extend(answer.iter().map(|answer| text("answer", answer)));
-                fields
-            }
+            Question::Http { url, status, contains, verify } => entry("http", url)
+                .optional("status", *status)
+                .optional("contains", contains.as_ref())
+                .changed("verify", *verify, true),
+            Question::Icmp { host } => entry("icmp", host),
+            Question::Dns { host, port, name, answer } => entry("dns", place(host, *port))
+                .put("name", name)
+                .optional("answer", answer.as_ref()),
             Question::Exec { command, user } => {
-                let words: Vec<String> = command.iter().map(|word| quote(word)).collect();
-                let mut fields = vec![format!("exec = [{}]", words.join(", "))];
-                fields.extend(user.iter().map(|user| text("user", user)));
-                fields
+                entry("exec", command).optional("user", user.as_ref())
             }
         }
     }

@@ -1,7 +1,6 @@
 //! `[[ddns]]`: dynamic DNS names that point to the serving node. The web companion updates them.
-use super::format_duration;
-use super::migrate::{quote, quote_path};
-use super::web::{InlinedFile, Login, ca, list};
+use super::web::{InlinedFile, Login};
+use super::write::entry;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -132,30 +131,17 @@ impl Ddns {
 
     /// The table as `latido.toml` has it.
     pub(super) fn table(&self) -> String {
-        let mut text = format!("\n[[ddns]]\nprovider = \"{}\"\n", self.provider.word());
-        let mut say = |key: &str, value: String| text.push_str(&format!("{key} = {value}\n"));
-        if self.server != self.provider.usual_server() {
-            say("server", quote(&self.server));
-        }
-        say("names", list(&self.names));
-        if self.provider.has_users() {
-            say("user", quote(&self.login.user));
-        }
-        say("password_file", quote_path(&self.login.password_file));
-        say("group", quote(&self.group));
-        if self.family != DdnsFamily::V4 {
-            say("family", quote(self.family.word()));
-        }
-        if self.every != Ddns::EVERY {
-            say("every", format!("\"{}\"", format_duration(self.every)));
-        }
-        if self.ask != Ddns::ASK {
-            say("ask", list(&self.ask));
-        }
-        if self.algorithm != TsigAlgorithm::Sha256 {
-            say("algorithm", quote(self.algorithm.word()));
-        }
-        text.push_str(&ca(&self.ca));
-        text
+        entry("provider", self.provider.word())
+            .changed("server", &*self.server, self.provider.usual_server())
+            .put("names", &self.names)
+            .put_if(self.provider.has_users(), "user", &self.login.user)
+            .put("password_file", &self.login.password_file)
+            .put("group", &self.group)
+            .changed("family", self.family.word(), DdnsFamily::V4.word())
+            .changed("every", self.every, Ddns::EVERY)
+            .put_if(self.ask != Ddns::ASK, "ask", &self.ask)
+            .changed("algorithm", self.algorithm.word(), TsigAlgorithm::Sha256.word())
+            .optional("ca", self.ca.as_ref())
+            .under("[[ddns]]")
     }
 }

@@ -1,5 +1,5 @@
 //! `[health]`: when this machine is no longer fit, and hands its groups over before it fails.
-use super::format_duration;
+use super::write::{OrFalse, TomlEntries};
 use std::time::Duration;
 
 /// When a machine is no longer fit.
@@ -40,22 +40,15 @@ impl Default for HealthLimits {
 
 impl HealthLimits {
     /// The table as `latido.toml` has it.
-    pub(super) fn table(&self, quote: impl Fn(&str) -> String) -> String {
-        let number = |key: &str, value: Option<u32>| {
-            format!("{key} = {}\n", value.map_or("false".to_owned(), |value| value.to_string()))
-        };
-        let writable: Vec<String> = self.writable.iter().map(|path| quote(path)).collect();
-        let temperature = number("temperature", self.temperature);
-        format!(
-            "\n[health]\n{}under_voltage = {}\nthrottled = {}\nwritable = [{}]\n{}lasts = \"{}\"\n\
-             recovers = \"{}\"\n",
-            if self.usual_temperature { String::new() } else { temperature },
-            self.under_voltage,
-            self.throttled,
-            writable.join(", "),
-            number("disk_errors", self.disk_errors),
-            format_duration(self.lasts),
-            format_duration(self.recovers)
-        )
+    pub(super) fn table(&self) -> String {
+        TomlEntries::default()
+            .put_if(!self.usual_temperature, "temperature", OrFalse(self.temperature))
+            .put("under_voltage", self.under_voltage)
+            .put("throttled", self.throttled)
+            .put("writable", &self.writable)
+            .put("disk_errors", OrFalse(self.disk_errors))
+            .put("lasts", self.lasts)
+            .put("recovers", self.recovers)
+            .under("[health]")
     }
 }

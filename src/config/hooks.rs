@@ -1,6 +1,5 @@
 //! `[hooks]`: a program that is called when something happens.
-use super::format_duration;
-use super::migrate::quote;
+use super::write::entry;
 use std::time::Duration;
 
 /// What a hook can be called for, as `events` names it.
@@ -38,17 +37,9 @@ impl Hooks {
 
     /// The table as `latido.toml` has it.
     pub(super) fn table(&self) -> String {
-        let list = |words: &[String]| {
-            let words: Vec<String> = words.iter().map(|word| quote(word)).collect();
-            format!("[{}]", words.join(", "))
-        };
-        let mut text = format!("\n[hooks]\nprogram = {}\n", list(&self.program));
-        if self.timeout != Hooks::TIMEOUT {
-            text.push_str(&format!("timeout = \"{}\"\n", format_duration(self.timeout)));
-        }
-        if !self.events.is_empty() {
-            text.push_str(&format!("events = {}\n", list(&self.events)));
-        }
-        text
+        entry("program", &self.program)
+            .changed("timeout", self.timeout, Hooks::TIMEOUT)
+            .list("events", &self.events)
+            .under("[hooks]")
     }
 }

@@ -44,6 +44,7 @@ mod values;
 mod watchdog;
 mod web;
 mod witness;
+mod write;
 
 pub use announcing::Announcing;
 pub use check::SERVICE_TIMEOUT;
@@ -96,6 +97,7 @@ pub use web::{
     WebConfig, Webhook,
 };
 pub use witness::{CLUSTERS_MAX, ServedCluster, WitnessConfig};
+pub use write::toml_string;
 
 /// The quorum rule, and what becomes of a group that cannot be stopped: as the core has them.
 pub use latido_core::{Rule, StopFailure};

@@ -1,5 +1,5 @@
 //! Settings for monitoring a running resource, and for the reaction when it fails.
-use super::format_duration;
+use super::write::{OrFalse, TomlEntries};
 use std::time::Duration;
 
 /// How a resource is watched, and what follows when it fails.
@@ -46,33 +46,16 @@ impl Default for Monitoring {
 
 impl Monitoring {
     /// The keys that say something else than `usual`, as `latido.toml` has them.
-    pub(super) fn fields(&self, usual: &Monitoring) -> Vec<String> {
-        let mut fields = Vec::new();
-        if self.every != usual.every {
-            fields.push(match self.every {
-                Some(every) => format!("monitor = \"{}\"", format_duration(every)),
-                None => "monitor = false".to_owned(),
-            });
-        }
-        if self.restarts != usual.restarts {
-            fields.push(format!("restarts = {}", self.restarts));
-        }
-        if self.stray != usual.stray {
-            fields.push(format!("stray = \"{}\"", self.stray.word()));
-        }
-        for (key, span, usual) in [
-            ("monitor_timeout", self.timeout, usual.timeout),
-            ("restart_window", self.window, usual.window),
-            ("failure_timeout", self.failure_timeout, usual.failure_timeout),
-        ] {
-            if span != usual {
-                fields.push(format!("{key} = \"{}\"", format_duration(span)));
-            }
-        }
-        if let Some(span) = self.kill_timeout.filter(|span| Some(*span) != usual.kill_timeout) {
-            fields.push(format!("kill_timeout = \"{}\"", format_duration(span)));
-        }
-        fields
+    pub(super) fn fields(&self, usual: &Monitoring) -> TomlEntries {
+        let kill_timeout = self.kill_timeout.filter(|span| Some(*span) != usual.kill_timeout);
+        TomlEntries::default()
+            .changed("monitor", OrFalse(self.every), OrFalse(usual.every))
+            .changed("restarts", self.restarts, usual.restarts)
+            .changed("stray", self.stray.word(), usual.stray.word())
+            .changed("monitor_timeout", self.timeout, usual.timeout)
+            .changed("restart_window", self.window, usual.window)
+            .changed("failure_timeout", self.failure_timeout, usual.failure_timeout)
+            .optional("kill_timeout", kill_timeout)
     }
 }
 

@@ -1,4 +1,5 @@
 //! Wires, and `[panel]`: lamps that show this node's state, and a button that switches over.
+use super::write::TomlEntries;
 
 /// A heartbeat wire to the other node: `[[link]] gpio`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,14 +40,8 @@ impl Panel {
     }
 
     /// The table as `latido.toml` has it; empty without one.
-    pub(super) fn table(&self, quote: impl Fn(&str) -> String) -> String {
-        if self.is_empty() {
-            return String::new();
-        }
-        let lines = self
-            .pins()
-            .into_iter()
-            .filter_map(|(key, pin)| pin.as_ref().map(|pin| format!("{key} = {}\n", quote(pin))));
-        format!("\n[panel]\n{}", lines.collect::<String>())
+    pub(super) fn table(&self) -> String {
+        let pins = self.pins().into_iter().filter_map(|(key, pin)| Some((key, pin.as_ref()?)));
+        TomlEntries::of(pins).under_if_any("[panel]")
     }
 }

@@ -1,6 +1,6 @@
 //! `[[program]]`: programs that run beside the daemon on every node (Heartbeat's `respawn`), and
 //! `[environment]`: additional variables for scripts (its `env`).
-use super::migrate::quote;
+use super::write::entry;
 
 /// A program that runs as long as the daemon does, and is started again when it ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,21 +16,9 @@ pub struct Program {
 impl Program {
     /// The table as `latido.toml` has it.
     pub(super) fn table(&self) -> String {
-        let words: Vec<String> = self.command.iter().map(|word| quote(word)).collect();
-        let mut text = format!("\n[[program]]\ncommand = [{}]\n", words.join(", "));
-        text.extend(self.user.iter().map(|user| format!("user = {}\n", quote(user))));
-        if self.failfast {
-            text.push_str("failfast = true\n");
-        }
-        text
+        entry("command", &self.command)
+            .optional("user", self.user.as_ref())
+            .changed("failfast", self.failfast, false)
+            .under("[[program]]")
     }
-}
-
-/// The variables as `latido.toml` has them.
-pub(super) fn environment_table(environment: &[(String, String)]) -> String {
-    if environment.is_empty() {
-        return String::new();
-    }
-    let line = |(name, value): &(String, String)| format!("{} = {}\n", quote(name), quote(value));
-    format!("\n[environment]\n{}", environment.iter().map(line).collect::<String>())
 }

@@ -3,6 +3,7 @@
 use super::check::resource_name;
 use super::diagnostic::{At, Diagnostics, Located};
 use super::raw::RawGroup;
+use super::write::{RawToml, ToToml, entry};
 use super::{Link, Medium, NodeConfig, ResourceSpec, Rule, Timing, format_duration, values};
 use std::net::IpAddr;
 use std::time::Duration;
@@ -188,28 +189,20 @@ pub(super) fn probe_by_default(rule: Rule) -> bool {
 
 impl NodeConfig {
     /// `[references]` as text, empty without references.
-    pub(super) fn references_table(&self, quote: impl Fn(&str) -> String) -> String {
+    pub(super) fn references_table(&self) -> String {
         let References { hosts, interval, dead, settle } = &self.references;
         if hosts.is_empty() {
             return String::new();
         }
-        let list = |hosts: &Vec<String>| {
-            let quoted: Vec<String> = hosts.iter().map(|host| quote(host)).collect();
-            match &quoted[..] {
-                [one] => one.clone(),
-                several => format!("[{}]", several.join(", ")),
-            }
+        let one_or_list = |hosts: &Vec<String>| match &hosts[..] {
+            [one] => RawToml(one.toml()),
+            _ => RawToml(hosts.toml()),
         };
-        let lists: Vec<String> = hosts.iter().map(list).collect();
-        let settle = settle
-            .map_or("false   # groups stay; only takeovers are held back".into(), |time| {
-                format!("\"{}\"", format_duration(time))
-            });
-        format!(
-            "\n[references]\nhosts = [{}]\ninterval = \"{}\"\ndead = \"{}\"\nsettle = {settle}\n",
-            lists.join(", "),
-            format_duration(*interval),
-            format_duration(*dead)
-        )
+        let never = "false   # groups stay; only takeovers are held back";
+        entry("hosts", Vec::from_iter(hosts.iter().map(one_or_list)))
+            .put("interval", interval)
+            .put("dead", dead)
+            .put("settle", RawToml(settle.map_or(never.into(), |time| time.toml())))
+            .under("[references]")
     }
 }

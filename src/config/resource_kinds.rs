@@ -1,6 +1,6 @@
 //! The kinds of resources besides addresses, services and scripts: the parameters of each, its
 //! name, and how `latido.toml` writes it.
-use super::migrate::{quote, quote_path};
+use super::write::{TomlEntries, entry, quoted_keys};
 use super::{GroupConfig, ResourceSpec};
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
@@ -111,20 +111,14 @@ impl RunSpec {
         program.rsplit('/').next().unwrap_or(program).to_owned()
     }
 
-    pub(super) fn fields(&self) -> Vec<String> {
-        let words: Vec<String> = self.command.iter().map(|word| quote(word)).collect();
-        let mut fields = vec![format!("run = [{}]", words.join(", "))];
-        fields.extend(self.user.iter().map(|user| format!("user = {}", quote(user))));
-        fields.extend(self.group.iter().map(|group| format!("group = {}", quote(group))));
-        fields.extend(self.directory.iter().map(|dir| format!("directory = {}", quote_path(dir))));
-        if !self.env.is_empty() {
-            fields.push(format!("env = {}", table(&self.env)));
-        }
-        if !self.limits.is_empty() {
-            let limits = self.limits.iter().map(|(name, limit)| format!("{name} = {limit}"));
-            fields.push(format!("limits = {{ {} }}", limits.collect::<Vec<_>>().join(", ")));
-        }
-        fields
+    pub(super) fn fields(&self) -> TomlEntries {
+        let limits = TomlEntries::of(self.limits.iter().cloned());
+        entry("run", &self.command)
+            .optional("user", self.user.as_ref())
+            .optional("group", self.group.as_ref())
+            .optional("directory", self.directory.as_ref())
+            .put_if(!self.env.is_empty(), "env", quoted_keys(&self.env))
+            .put_if(!self.limits.is_empty(), "limits", limits)
     }
 }
 
@@ -142,15 +136,10 @@ impl Ocf {
         self.title() + &params.concat()
     }
 
-    pub(super) fn fields(&self) -> Vec<String> {
-        let mut fields = vec![format!("ocf = {}", quote(&self.title()))];
-        if !self.params.is_empty() {
-            fields.push(format!("params = {}", table(&self.params)));
-        }
-        if self.promotable {
-            fields.push("promotable = true".to_owned());
-        }
-        fields
+    pub(super) fn fields(&self) -> TomlEntries {
+        entry("ocf", self.title())
+            .put_if(!self.params.is_empty(), "params", quoted_keys(&self.params))
+            .changed("promotable", self.promotable, false)
     }
 }
 
@@ -160,24 +149,11 @@ impl Mount {
         self.device.starts_with("/dev/") || self.device.contains('=')
     }
 
-    pub(super) fn fields(&self) -> Vec<String> {
-        let mut fields = vec![
-            format!("mount = {}", quote_path(&self.directory)),
-            format!("device = {}", quote(&self.device)),
-        ];
-        fields.extend(self.fs.iter().map(|fs| format!("type = {}", quote(fs))));
-        if !self.options.is_empty() {
-            fields.push(format!("options = {}", quote(&self.options)));
-        }
-        if self.fsck {
-            fields.push("fsck = true".to_owned());
-        }
-        fields
+    pub(super) fn fields(&self) -> TomlEntries {
+        entry("mount", &self.directory)
+            .put("device", &self.device)
+            .optional("type", self.fs.as_ref())
+            .changed("options", &*self.options, "")
+            .changed("fsck", self.fsck, false)
     }
-}
-
-/// An inline table of texts.
-fn table(entries: &[(String, String)]) -> String {
-    let entry = |(name, value): &(String, String)| format!("{} = {}", quote(name), quote(value));
-    format!("{{ {} }}", entries.iter().map(entry).collect::<Vec<_>>().join(", "))
 }

@@ -1,6 +1,5 @@
 //! `[[sync]]`: files that are the same on all nodes of a group. The companion `sync` carries them.
-use super::format_duration;
-use super::migrate::{quote, quote_path};
+use super::write::TomlEntries;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -87,34 +86,17 @@ impl FileSync {
 
     /// The table as `latido.toml` has it.
     pub(super) fn table(&self) -> String {
-        let paths: Vec<String> = self.paths.iter().map(|path| quote_path(path)).collect();
-        let group = match self.group.is_empty() {
-            true => String::new(),
-            false => format!("group = {}\n", quote(&self.group)),
-        };
-        let mut text = format!("\n[[sync]]\n{group}paths = [{}]\n", paths.join(", "));
-        for (key, words) in [("exclude", &self.exclude), ("hosts", &self.hosts)] {
-            if !words.is_empty() {
-                let words: Vec<String> = words.iter().map(|word| quote(word)).collect();
-                text.push_str(&format!("{key} = [{}]\n", words.join(", ")));
-            }
-        }
-        for (key, span, usual) in [
-            ("full", self.full, FileSync::FULL),
-            ("lag", self.lag, FileSync::LAG),
-            ("kept_for", self.kept_for, FileSync::KEPT_FOR),
-        ] {
-            if span != usual {
-                text.push_str(&format!("{key} = \"{}\"\n", format_duration(span)));
-            }
-        }
-        if self.kept_mib != FileSync::KEPT_MIB {
-            text.push_str(&format!("kept_mib = {}\n", self.kept_mib));
-        }
-        if self.when_unsure == WhenUnsure::Wait {
-            text.push_str("when_unsure = \"wait\"\n");
-        }
-        text.extend(self.bwlimit.map(|limit| format!("bwlimit = {limit}\n")));
-        text
+        TomlEntries::default()
+            .changed("group", &*self.group, "")
+            .put("paths", &self.paths)
+            .list("exclude", &self.exclude)
+            .list("hosts", &self.hosts)
+            .changed("full", self.full, FileSync::FULL)
+            .changed("lag", self.lag, FileSync::LAG)
+            .changed("kept_for", self.kept_for, FileSync::KEPT_FOR)
+            .changed("kept_mib", self.kept_mib, FileSync::KEPT_MIB)
+            .put_if(self.when_unsure == WhenUnsure::Wait, "when_unsure", "wait")
+            .optional("bwlimit", self.bwlimit)
+            .under("[[sync]]")
     }
 }

@@ -1,7 +1,6 @@
 //! `[[uplink]]`: connections to the Internet, best first. The companion `uplink` tests them and
 //! chooses.
-use super::format_duration;
-use super::migrate::quote;
+use super::write::entry;
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -78,63 +77,23 @@ impl Uplink {
     /// The table as `latido.toml` has it.
     pub(super) fn table(&self) -> String {
         let usual = Uplink::new(&*self.name, &*self.interface);
-        let mut text = format!(
-            "\n[[uplink]]\nname = {}\ninterface = {}\n",
-            quote(&self.name),
-            quote(&self.interface)
-        );
-        let mut say = |key: &str, value: String| text.push_str(&format!("{key} = {value}\n"));
-        let addresses = |all: &[Ipv4Addr]| {
-            let all: Vec<String> = all.iter().map(|address| format!("\"{address}\"")).collect();
-            format!("[{}]", all.join(", "))
-        };
-        if let Some(gateway) = self.gateway {
-            say("gateway", format!("\"{gateway}\""));
-        }
-        if let Some((address, bits)) = self.address {
-            say("address", format!("\"{address}/{bits}\""));
-        }
-        if let Some(group) = &self.group {
-            say("group", quote(group));
-        }
-        if !self.nodes.is_empty() {
-            let nodes: Vec<String> = self.nodes.iter().map(|node| quote(node)).collect();
-            say("nodes", format!("[{}]", nodes.join(", ")));
-        }
-        if self.targets != usual.targets {
-            say("targets", addresses(&self.targets));
-        }
-        if self.dns != usual.dns {
-            say("dns", addresses(&self.dns));
-        }
-        if self.dns_name != usual.dns_name {
-            say("dns_name", quote(&self.dns_name));
-        }
-        if let Some(page) = &self.http {
-            say("http", quote(page));
-        }
-        if let Some(part) = &self.http_contains {
-            say("http_contains", quote(part));
-        }
-        for (key, span, usual) in [
-            ("every", self.every, usual.every),
-            ("timeout", self.timeout, usual.timeout),
-            ("hold", self.hold, usual.hold),
-        ] {
-            if span != usual {
-                say(key, format!("\"{}\"", format_duration(span)));
-            }
-        }
-        for (key, count, usual) in
-            [("rise", self.rise, usual.rise), ("fall", self.fall, usual.fall)]
-        {
-            if count != usual {
-                say(key, count.to_string());
-            }
-        }
-        if !self.policy {
-            say("policy", "false".to_owned());
-        }
-        text
+        entry("name", &self.name)
+            .put("interface", &self.interface)
+            .optional("gateway", self.gateway)
+            .optional("address", self.address.map(|(address, bits)| format!("{address}/{bits}")))
+            .optional("group", self.group.as_ref())
+            .list("nodes", &self.nodes)
+            .changed("targets", &self.targets, &usual.targets)
+            .changed("dns", &self.dns, &usual.dns)
+            .changed("dns_name", &self.dns_name, &usual.dns_name)
+            .optional("http", self.http.as_ref())
+            .optional("http_contains", self.http_contains.as_ref())
+            .changed("every", self.every, usual.every)
+            .changed("timeout", self.timeout, usual.timeout)
+            .changed("hold", self.hold, usual.hold)
+            .changed("rise", self.rise, usual.rise)
+            .changed("fall", self.fall, usual.fall)
+            .changed("policy", self.policy, true)
+            .under("[[uplink]]")
     }
 }

@@ -1,8 +1,9 @@
 //! `[watchdog]`: the device that resets this machine when the engine stops feeding it.
 use super::diagnostic::{At, Diagnostics};
 use super::raw::Raw;
+use super::write::entry;
 use super::{NodeConfig, format_duration};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// The first device of the kernel.
@@ -51,24 +52,17 @@ impl NodeConfig {
     }
 
     /// The `[watchdog]` table as `latido.toml` has it; empty without one.
-    pub(super) fn watchdog_table(&self, quote: impl Fn(&Path) -> String) -> String {
+    pub(super) fn watchdog_table(&self) -> String {
         let Some(watchdog) = &self.watchdog else { return String::new() };
-        let mut text = "\n[watchdog]\n".to_owned();
-        match &watchdog.gpio {
-            None => text.push_str(&format!("device = {}\n", quote(&watchdog.device))),
-            Some(pin) => text.push_str(&format!("gpio = {}\n", quote(Path::new(pin)))),
-        }
-        if let Some(pin) = &watchdog.enable {
-            text.push_str(&format!("enable = {}\n", quote(Path::new(pin))));
-        }
-        for (key, span) in
-            [("timeout", Some(watchdog.timeout)), ("pretimeout", watchdog.pretimeout)]
-        {
-            if let Some(span) = span {
-                text.push_str(&format!("{key} = \"{}\"\n", format_duration(span)));
-            }
-        }
-        text
+        let device = match &watchdog.gpio {
+            None => entry("device", &watchdog.device),
+            Some(pin) => entry("gpio", pin),
+        };
+        device
+            .optional("enable", watchdog.enable.as_ref())
+            .put("timeout", watchdog.timeout)
+            .optional("pretimeout", watchdog.pretimeout)
+            .under("[watchdog]")
     }
 }
 

@@ -1,8 +1,7 @@
 //! `[page]`, `[metrics]`, `[[notify]]` and `[[ddns]]`: the settings of the web companion. Each node
 //! has its own.
 use super::ddns::Ddns;
-use super::format_duration;
-use super::migrate::{quote, quote_path};
+use super::write::{ToToml, TomlEntries, entry, quoted_keys};
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -82,25 +81,17 @@ impl Page {
     }
 
     fn table(&self) -> String {
-        let mut text = "\n[page]\n".to_owned();
-        text.push_str(&listen(&self.listen));
-        if self.login {
-            text.push_str("login = true\n");
-        }
-        text.push_str(&format!("users = {}\n", quote_path(&self.users)));
-        match &self.tls {
-            None => {}
-            Some(Tls::Own) => text.push_str("tls = true\n"),
-            Some(Tls::Given { certificate, key }) => text.push_str(&format!(
-                "certificate = {}\nkey = {}\n",
-                quote_path(certificate),
-                quote_path(key)
-            )),
-        }
-        if !self.nodes.is_empty() {
-            text.push_str(&format!("nodes = {}\n", list(&self.nodes)));
-        }
-        text
+        let page = entry("listen", &self.listen)
+            .changed("login", self.login, false)
+            .put("users", &self.users);
+        let page = match &self.tls {
+            None => page,
+            Some(Tls::Own) => page.put("tls", true),
+            Some(Tls::Given { certificate, key }) => {
+                page.put("certificate", certificate).put("key", key)
+            }
+        };
+        page.list("nodes", &self.nodes).under("[page]")
     }
 }
 
@@ -114,8 +105,7 @@ pub struct Metrics {
 
 impl Metrics {
     fn table(&self) -> String {
-        let listen = if self.listen.is_empty() { String::new() } else { listen(&self.listen) };
-        format!("\n[metrics]\n{listen}")
+        TomlEntries::default().list("listen", &self.listen).under("[metrics]")
     }
 }
 
@@ -266,29 +256,20 @@ impl Notify {
     pub(super) const GATHER: Duration = Duration::from_secs(5);
 
     fn table(&self) -> String {
-        let mut text = format!("\n[[notify]]\n{}", self.way.lines());
-        for (key, words) in [("events", &self.events), ("groups", &self.groups)] {
-            if !words.is_empty() {
-                text.push_str(&format!("{key} = {}\n", list(words)));
-            }
-        }
-        if self.gather != Notify::GATHER {
-            text.push_str(&format!("gather = \"{}\"\n", format_duration(self.gather)));
-        }
-        if let Some((from, to)) = self.quiet {
-            let clock = |minutes: u16| format!("{:02}:{:02}", minutes / 60, minutes % 60);
-            text.push_str(&format!("quiet = \"{}-{}\"\n", clock(from), clock(to)));
-        }
-        if let Some(repeat) = self.repeat {
-            text.push_str(&format!("repeat = \"{}\"\n", format_duration(repeat)));
-        }
-        if !self.over {
-            text.push_str("over = false\n");
-        }
-        if self.language != "en" {
-            text.push_str(&format!("language = {}\n", quote(&self.language)));
-        }
-        text
+        let clock = |minutes: u16| format!("{:02}:{:02}", minutes / 60, minutes % 60);
+        self.way
+            .fields()
+            .list("events", &self.events)
+            .list("groups", &self.groups)
+            .changed("gather", self.gather, Notify::GATHER)
+            .optional(
+                "quiet",
+                self.quiet.map(|(from, to)| format!("{}-{}", clock(from), clock(to))),
+            )
+            .optional("repeat", self.repeat)
+            .changed("over", self.over, true)
+            .changed("language", &*self.language, "en")
+            .under("[[notify]]")
     }
 }
 
@@ -304,16 +285,14 @@ impl NotifyMethod {
         }
     }
 
-    fn lines(&self) -> String {
+    fn fields(&self) -> TomlEntries {
         let key = self.key();
         match self {
-            NotifyMethod::Mail(mail) => mail.lines(),
-            NotifyMethod::Webhook(hook) => hook.lines(),
-            NotifyMethod::Mqtt(mqtt) => mqtt.lines(),
-            NotifyMethod::Exec { command } => format!("{key} = {}\n", list(command)),
-            NotifyMethod::Ping { url, every } => {
-                format!("{key} = {}\nevery = \"{}\"\n", quote(url), format_duration(*every))
-            }
+            NotifyMethod::Mail(mail) => mail.fields(),
+            NotifyMethod::Webhook(hook) => hook.fields(),
+            NotifyMethod::Mqtt(mqtt) => mqtt.fields(),
+            NotifyMethod::Exec { command } => entry(key, command),
+            NotifyMethod::Ping { url, every } => entry(key, url).put("every", every),
         }
     }
 }
@@ -323,46 +302,34 @@ impl Mail {
     pub const SENDMAIL: [&'static str; 3] =
         ["/usr/sbin/sendmail", "/usr/lib/sendmail", "/usr/bin/sendmail"];
 
-    fn lines(&self) -> String {
-        let mut text = format!("mail = {}\n", list(&self.to));
-        text.extend(self.from.iter().map(|from| format!("from = {}\n", quote(from))));
-        if let Some(server) = &self.server {
-            let security = self.security.word();
-            text.push_str(&format!("server = {}\nsecurity = \"{security}\"\n", quote(server)));
-        }
-        text.push_str(&login(&self.login));
-        text.push_str(&ca(&self.ca));
-        text
+    fn fields(&self) -> TomlEntries {
+        entry("mail", &self.to)
+            .optional("from", self.from.as_ref())
+            .optional("server", self.server.as_ref())
+            .put_if(self.server.is_some(), "security", self.security.word())
+            .and(login(&self.login))
+            .optional("ca", self.ca.as_ref())
     }
 }
 
 impl Webhook {
-    fn lines(&self) -> String {
-        let (url, template) = (quote(&self.url), quote(&self.template));
-        let mut text = format!("webhook = {url}\ntemplate = {template}\n");
-        if !self.headers.is_empty() {
-            let one =
-                |(name, value): &(String, String)| format!("{} = {}", quote(name), quote(value));
-            let all: Vec<String> = self.headers.iter().map(one).collect();
-            text.push_str(&format!("headers = {{ {} }}\n", all.join(", ")));
-        }
-        let secret = self.secret.iter();
-        text.extend(secret.map(|one| format!("secret_file = {}\n", quote_path(&one.file))));
-        text.push_str(&ca(&self.ca));
-        text
+    fn fields(&self) -> TomlEntries {
+        entry("webhook", &self.url)
+            .put("template", &self.template)
+            .put_if(!self.headers.is_empty(), "headers", quoted_keys(&self.headers))
+            .optional("secret_file", self.secret.as_ref())
+            .optional("ca", self.ca.as_ref())
     }
 }
 
 impl Mqtt {
-    fn lines(&self) -> String {
+    fn fields(&self) -> TomlEntries {
         let scheme = if self.tls { "mqtts" } else { "mqtt" };
-        let broker = quote(&format!("{scheme}://{}", self.broker));
-        let (topic, discovery) = (quote(&self.topic), quote(&self.discovery));
-        format!(
-            "mqtt = {broker}\ntopic = {topic}\ndiscovery = {discovery}\n{}{}",
-            login(&self.login),
-            ca(&self.ca)
-        )
+        entry("mqtt", format!("{scheme}://{}", self.broker))
+            .put("topic", &self.topic)
+            .put("discovery", &self.discovery)
+            .and(login(&self.login))
+            .optional("ca", self.ca.as_ref())
     }
 }
 
@@ -377,23 +344,14 @@ impl Security {
     }
 }
 
-fn login(login: &Option<Login>) -> String {
-    let lines = |login: &Login| {
-        let file = quote_path(&login.password_file);
-        format!("user = {}\npassword_file = {file}\n", quote(&login.user))
-    };
-    login.as_ref().map(lines).unwrap_or_default()
+fn login(login: &Option<Login>) -> TomlEntries {
+    let fields = |it: &Login| entry("user", &it.user).put("password_file", &it.password_file);
+    login.as_ref().map(fields).unwrap_or_default()
 }
 
-pub(super) fn ca(ca: &Option<InlinedFile>) -> String {
-    ca.as_ref().map(|ca| format!("ca = {}\n", quote_path(&ca.file))).unwrap_or_default()
-}
-
-fn listen(addresses: &[SocketAddr]) -> String {
-    format!("listen = {}\n", list(&addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>()))
-}
-
-pub(super) fn list(words: &[String]) -> String {
-    let words: Vec<String> = words.iter().map(|word| quote(word)).collect();
-    format!("[{}]", words.join(", "))
+/// Its path, never its contents.
+impl ToToml for InlinedFile {
+    fn toml(&self) -> String {
+        self.file.toml()
+    }
 }

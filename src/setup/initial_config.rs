@@ -1,5 +1,6 @@
 //! The first `latido.toml` of a machine: short, complete, and explained.
 use super::Profile;
+use latido_config::toml_string;
 use std::fmt::Write as _;
 
 /// What the first configuration is to say.
@@ -21,13 +22,13 @@ pub struct InitialConfig {
 
 /// The text of the file. Everything in it is checked by `latido check` like any other.
 pub fn first_config(profile: &Profile, wish: &InitialConfig) -> String {
-    let [one, other] = &wish.nodes;
+    let [one, other] = wish.nodes.each_ref().map(|node| toml_string(node));
     let mut text = format!(
         "# Latido on {title}; the same file on both nodes. Check it: latido check\n\
          # Every key is explained in docs/configuration.md.\n\
          [cluster]\n\
-         name  = \"{cluster}\"\n\
-         nodes = [\"{one}\", \"{other}\"]   # as `uname -n` says; the first is preferred\n\n\
+         name  = {cluster}\n\
+         nodes = [{one}, {other}]   # as `uname -n` says; the first is preferred\n\n\
          [timing]\n\
          interval     = \"200ms\"\n\
          warn         = \"1s\"\n\
@@ -38,14 +39,14 @@ pub fn first_config(profile: &Profile, wish: &InitialConfig) -> String {
          # A witness (rule = \"majority\") or a power switch (rule = \"fencing\") ends that.\n\
          rule = \"assume-dead\"\n\n\
          [keys]\n\
-         file = \"{keys}\"   # made by `latido keygen`, copied to the other node\n\n\
+         file = {keys}   # made by `latido keygen`, copied to the other node\n\n\
          [[link]]\n\
          udp       = \"broadcast\"\n\
-         interface = \"{interface}\"\n\n",
+         interface = {interface}\n\n",
         title = profile.title,
-        cluster = wish.cluster,
-        keys = wish.keys,
-        interface = wish.interface,
+        cluster = toml_string(&wish.cluster),
+        keys = toml_string(&wish.keys),
+        interface = toml_string(&wish.interface),
     );
     let uart = &profile.uart;
     let begin = if wish.serial { "" } else { "# " };
@@ -56,24 +57,25 @@ pub fn first_config(profile: &Profile, wish: &InitialConfig) -> String {
         "# The cable that network trouble does not touch ({level}).\n\
          # {pins}\n\
          {begin}[[link]]\n\
-         {begin}serial = \"{device}\"\n\
+         {begin}serial = {device}\n\
          {begin}baud   = {baud}\n\n",
         level = uart.level,
         pins = uart.pins,
-        device = uart.device,
+        device = toml_string(&uart.device),
     );
     let _ = write!(
         text,
         "[[group]]\n\
          name      = \"web\"\n\
-         prefer    = [\"{one}\", \"{other}\"]\n\
-         failback  = \"manual\"    # or \"auto\": back to {one} when it is stable again\n\
+         prefer    = [{one}, {other}]\n\
+         failback  = \"manual\"    # or \"auto\": back to {first} when it is stable again\n\
          resources = [\n\
-         \x20 {{ address = \"{address}\", interface = \"{interface}\" }},\n\
+         \x20 {{ address = {address}, interface = {interface} }},\n\
          \x20 # {{ service = \"nginx\" }},\n\
          ]\n",
-        address = wish.address,
-        interface = wish.interface,
+        first = wish.nodes[0],
+        address = toml_string(&wish.address),
+        interface = toml_string(&wish.interface),
     );
     text
 }
