@@ -51,9 +51,7 @@ mod tests {
         });
         let seen = seen.join().expect("no panic");
         fs::remove_dir_all(&dir).expect("removed");
-        // A kernel without it says so.
-        if seen != Err(io::ErrorKind::Unsupported) {
-            assert_eq!(seen, Ok([true, true, false, false, false]));
-        }
+        let seen = seen.expect("a kernel with Landlock: Linux 5.13, and `landlock` in `lsm=`");
+        assert_eq!(seen, [true, true, false, false, false]);
     }
 }
