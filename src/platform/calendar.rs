@@ -1,4 +1,6 @@
-//! The local date and time, for log lines only: nothing is ever decided by it.
+//! The local date and time, for logs, reports, mon's alert periods and quiet hours.
+//!
+//! No heartbeat, lease or takeover depends on the wall clock.
 use std::time::{Duration, SystemTime};
 
 /// A local date and time of day.
@@ -31,11 +33,15 @@ pub fn is_set(since: Duration) -> bool {
 /// When the local day of this moment began, in seconds since 1970; where nobody has set the clock,
 /// the moment itself.
 pub fn midnight(seconds: f64) -> f64 {
+    day_start(seconds, 0)
+}
+
+/// When the local day begins that is so many `days` after this moment's. A day may have 23 or 25
+/// hours; where nobody has set the clock it has 24, counted from the moment.
+pub fn day_start(seconds: f64, days: i32) -> f64 {
     let at = SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.max(0.0));
-    Calendar::local(at).map_or(seconds, |day| {
-        let (hours, minutes) = (f64::from(day.hour) * 3600.0, f64::from(day.minute) * 60.0);
-        seconds.floor() - hours - minutes - f64::from(day.second)
-    })
+    let unset = seconds + f64::from(days) * 86_400.0;
+    Calendar::local(at).map_or(unset, |at| start_of(at.year, at.month, at.day + days))
 }
 
 /// The year and the month of a moment, in seconds since 1970.
@@ -45,13 +51,17 @@ pub fn month_of(seconds: f64) -> (i32, u32) {
 }
 
 /// When a month begins here, in seconds since 1970.
-#[allow(unsafe_code)]
 pub fn first_of(year: i32, month: u32) -> f64 {
+    start_of(year, i32::try_from(month).unwrap_or(1), 1)
+}
+
+/// The day may lie outside the month.
+#[allow(unsafe_code)]
+fn start_of(year: i32, month: i32, day: i32) -> f64 {
     // SAFETY: plain data on the stack, which mktime reads and completes.
     let seconds = unsafe {
         let mut tm: libc::tm = std::mem::zeroed();
-        (tm.tm_year, tm.tm_mday, tm.tm_isdst) = (year - 1900, 1, -1);
-        tm.tm_mon = i32::try_from(month).unwrap_or(1) - 1;
+        (tm.tm_year, tm.tm_mon, tm.tm_mday, tm.tm_isdst) = (year - 1900, month - 1, day, -1);
         libc::mktime(&mut tm)
     };
     seconds as f64
@@ -91,6 +101,19 @@ fn broken_down(seconds: u64) -> Option<libc::tm> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_day_has_23_or_25_hours_when_the_clocks_change() {
+        if !latido_testing::is_in_central_europe("a_day_has_23_or_25_hours") {
+            return;
+        }
+        for (start, hours) in [(1_774_738_800.0, 23.0), (1_792_879_200.0, 25.0)] {
+            let (noon, end) = (start + 12.0 * 3600.0, start + hours * 3600.0);
+            assert_eq!([midnight(noon), midnight(end - 0.5), midnight(end)], [start, start, end]);
+            assert_eq!([day_start(noon, 1), day_start(end, -1)], [end, start]);
+        }
+        assert_eq!(first_of(2026, 13), first_of(2027, 1));
+    }
 
     #[test]
     fn a_clock_that_was_never_set_has_no_date() {

@@ -2,9 +2,11 @@
 //! repository.
 mod mounts;
 mod temp_dir;
+mod time_zone;
 
 pub use mounts::{on_own_disk, with_own_mounts};
 pub use temp_dir::TempDir;
+pub use time_zone::is_in_central_europe;
 
 use std::path::{Path, PathBuf};
 

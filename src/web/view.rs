@@ -2,15 +2,15 @@
 use super::state::WebState;
 use latido_api::history::{Availability, Day, Objective, Record, Span, availability};
 use latido_api::report::Report;
+use latido_platform::calendar::day_start;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 /// Days of availability on the page.
-const DAYS: usize = 90;
+const DAYS: i32 = 90;
 /// Events on the page.
 pub(super) const EVENTS: usize = 60;
-const DAY: f64 = 86_400.0;
 
 /// What a page shows.
 #[derive(Clone, Debug, Default)]
@@ -109,13 +109,9 @@ impl GroupUptime {
         objective: Option<Objective>,
         now: f64,
     ) -> GroupUptime {
-        let midnight = latido_platform::calendar::midnight(now);
-        let first = midnight - (DAYS - 1) as f64 * DAY;
-        let whole = availability(history, group, Span { from: first, to: now });
-        let day = |number: usize| {
-            let from = first + number as f64 * DAY;
-            whole.day(Span { from, to: (from + DAY).min(now) })
-        };
+        let start = |number: i32| day_start(now, number + 1 - DAYS);
+        let whole = availability(history, group, Span { from: start(0), to: now });
+        let day = |number| whole.day(Span { from: start(number), to: start(number + 1).min(now) });
         let days = (0..DAYS).map(day).collect();
         GroupUptime {
             group: group.to_owned(),
@@ -146,4 +142,19 @@ fn began(history: &[Record], group: &str) -> BTreeMap<String, f64> {
         }
     }
     began
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_days_of_the_bar_follow_summer_time() {
+        if latido_testing::is_in_central_europe("the_days_of_the_bar_follow_summer_time") {
+            // The 27th of October 2026, at 12:00.
+            let days = GroupUptime::of(&[], "web", None, 1_793_098_800.0).days;
+            let hours: Vec<f64> = days.iter().map(|day| day.span.seconds() / 3600.0).collect();
+            assert_eq!(hours[86..], [24.0, 25.0, 24.0, 12.0]);
+        }
+    }
 }

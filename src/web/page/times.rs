@@ -1,10 +1,9 @@
 //! Moments and lengths of time as people say them, by the clock of the node that serves the page.
 use super::Language;
 use super::labels::Label;
-use latido_platform::calendar::{Calendar, midnight};
+use latido_platform::calendar::{Calendar, day_start, midnight};
 use std::time::{Duration, SystemTime};
 
-const DAY: f64 = 86_400.0;
 const MONTHS: [[&str; 12]; 2] = [
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"],
     ["ene", "feb", "mar", "abr", "may", "jun", "jul", "ago", "sep", "oct", "nov", "dic"],
@@ -31,12 +30,11 @@ pub(super) fn clock(seconds: f64) -> String {
 
 /// `03:12` of today, `yesterday 23:50`, `4 Dec 12:00`. Empty: no clock was set at that moment.
 pub(super) fn moment(seconds: f64, now: f64, language: Language) -> String {
-    let (today, clock) = (midnight(now), clock(seconds));
-    if clock.is_empty() || seconds >= today && seconds < today + DAY {
+    let (day, clock) = (midnight(seconds), clock(seconds));
+    if clock.is_empty() || day == midnight(now) {
         return clock;
     }
-    // Noon of the day before, whatever summer time has done to its length.
-    if midnight(seconds) == midnight(today - DAY / 2.0) {
+    if day == day_start(now, -1) {
         return Label::Yesterday.with(language, &[&clock]);
     }
     format!("{} {clock}", date(seconds, now, language))
@@ -77,6 +75,8 @@ fn decimal(text: String, language: Language) -> String {
 mod tests {
     use super::*;
     use Language::{English, Spanish};
+
+    const DAY: f64 = 86_400.0;
 
     #[test]
     fn lengths_and_parts_are_short_and_never_flatter() {
