@@ -24,6 +24,7 @@ mod ledger;
 mod listen;
 mod monitors;
 mod now;
+mod pattern;
 mod peers;
 mod placement;
 mod scheduler;

@@ -28,7 +28,6 @@ pub mod other_daemons;
 pub mod output;
 pub mod packet;
 pub mod password;
-pub mod pattern;
 pub mod permissions;
 pub mod prepared_command;
 mod private_env;

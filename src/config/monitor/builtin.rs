@@ -1,5 +1,6 @@
 //! The monitors that are built in, with the names and the options of mon's own programs.
 use super::super::Protocol;
+use super::pattern::{needs_perl, prompt_needs_perl};
 use std::time::Duration;
 
 /// A monitor with its options.
@@ -162,7 +163,8 @@ impl Builtin {
     fn with(name: &str, options: MonitorOptions) -> Result<Builtin, String> {
         let path = options.text("u").unwrap_or_else(|| "/".to_owned());
         let mut seconds = options.number("t")?;
-        if let Some(pattern) = options.text("m").or(options.text("l")).filter(|it| needs_perl(it)) {
+        let prompt = options.text("l").filter(|it| prompt_needs_perl(it));
+        if let Some(pattern) = options.text("m").filter(|it| needs_perl(it)).or(prompt) {
             return Err(format!("only Perl understands `{pattern}`"));
         }
         let (monitor, port, usual_seconds) = match name {
@@ -209,14 +211,6 @@ impl Builtin {
         let timeout = Duration::from_secs_f64(seconds.unwrap_or(usual_seconds).clamp(0.01, 3600.0));
         Ok(Builtin { monitor, port, timeout, arguments: options.arguments })
     }
-}
-
-/// Whether a regular expression has more than POSIX's, and than `\d`, `\s`, `\w` and `\b`.
-fn needs_perl(pattern: &str) -> bool {
-    let plain = pattern.trim_start_matches("(?i)").replace("\\\\", "").replace("(?:", "");
-    let is_other =
-        |rest: &str| rest.starts_with(|c: char| c.is_alphabetic() && !"dswbDSWB".contains(c));
-    plain.contains("(?") || plain.split('\\').skip(1).any(is_other)
 }
 
 /// `named:1-`, and no IPv6 address.

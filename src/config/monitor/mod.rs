@@ -8,6 +8,7 @@ mod builtin;
 mod depend;
 pub(super) mod keywords;
 mod mon_cf;
+mod pattern;
 mod period;
 mod programs;
 mod write;

@@ -4,12 +4,12 @@ mod commands;
 mod lists;
 
 use super::listen;
+use super::pattern::PerlRegex;
 use super::trap::TrapFilter;
 use super::watcher::{Watcher, say};
 use commands::MonSession;
 use latido_api::watched::at_socket;
 use latido_config::monitor::{MON_PORT, MonSettings};
-use latido_platform::pattern::PosixRegex;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -58,8 +58,9 @@ pub(super) fn serve_network(watcher: &Arc<Watcher>) {
 /// `clientallow`: regular expressions for whole addresses, in which a dot is a dot.
 fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
     let fits = |pattern: &str| {
-        let dots = pattern.replace("\\.", ".").replace("[.]", ".").replace('.', "[.]");
-        PosixRegex::new(&format!("^({dots})$"), false).is_some_and(|it| it.is_in(&from.to_string()))
+        let dots = pattern.replace("\\.", ".").replace('.', "\\.");
+        let regex = PerlRegex::new(&format!("^({dots})$"), "");
+        regex.is_some_and(|it| it.is_in(from.to_string().as_bytes()))
     };
     patterns.is_none_or(|patterns| patterns.split_whitespace().any(fits))
 }

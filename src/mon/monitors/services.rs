@@ -1,10 +1,10 @@
 //! Per-host monitors for ping, pages, greetings, prompts and echoes.
+use super::super::pattern::PerlRegex;
 use super::super::service_state::one_line;
 use super::{bad, in_url};
 use latido_checks::{CheckError, CheckLimit, CheckResult};
 use latido_config::monitor::{Builtin, MonitorKind};
 use latido_config::{Check, Question, format_duration};
-use latido_platform::pattern::PosixRegex;
 use std::time::{Duration, Instant};
 
 /// What mon's `http.monitor` takes for well.
@@ -79,9 +79,9 @@ fn quickest(times: u64, slowest: Option<Duration>, ask: &dyn Fn() -> CheckResult
     }
 }
 
-fn compile(pattern: &str, any_case: bool) -> Result<PosixRegex, CheckError> {
+fn compile(pattern: &str, flags: &str) -> Result<PerlRegex, CheckError> {
     let none = || CheckError::NotAsked(format!("`{pattern}` is no regular expression"));
-    PosixRegex::new(pattern, any_case).ok_or_else(none)
+    PerlRegex::new(pattern, flags).ok_or_else(none)
 }
 
 fn page(
@@ -90,7 +90,7 @@ fn page(
     pattern: Option<&str>,
     limit: CheckLimit,
 ) -> CheckResult {
-    let wanted = pattern.map(|pattern| compile(pattern, false)).transpose()?;
+    let wanted = pattern.map(|pattern| compile(pattern, "s")).transpose()?;
     let mut more = |heard: &[u8]| (wanted.is_some() || !heard.contains(&b'\n')).then(Vec::new);
     let heard = latido_checks::converse(server, request.as_bytes(), limit, &mut more)?;
     let text = String::from_utf8_lossy(&heard);
@@ -99,7 +99,7 @@ fn page(
     match (status, wanted) {
         (None, _) if first.is_empty() => bad("it hung up without an answer"),
         // As with mon, what is looked for counts more than the status.
-        (_, Some(wanted)) if wanted.is_in(&text) => Ok(first),
+        (_, Some(wanted)) if wanted.is_in(&heard) => Ok(first),
         (_, Some(_)) => {
             let pattern = pattern.unwrap_or_default();
             bad(format!("{first}, but `{pattern}` does not stand in the page"))
@@ -113,8 +113,8 @@ fn page(
 fn telnet(server: (&str, u16), prompt: &str, limit: CheckLimit) -> CheckResult {
     let parts = prompt.strip_prefix('/').and_then(|rest| rest.rsplit_once('/'));
     let (pattern, flags) = parts.unwrap_or((prompt, ""));
-    let wanted = compile(pattern, flags.contains('i'))?;
-    let has_prompt = |heard: &[u8]| wanted.is_in(&String::from_utf8_lossy(heard));
+    let wanted = compile(pattern, flags)?;
+    let has_prompt = |heard: &[u8]| wanted.is_in(heard);
     let mut answered = 0;
     // A server shows its prompt only when all its wishes were answered: each one is refused.
     let mut refuse = |heard: &[u8]| {
