@@ -1,8 +1,8 @@
 //! The present moment, for what has no clock of its own.
 use latido_config::monitor::{Moment, is_in_period};
-use latido_platform::calendar::Calendar;
+use latido_platform::calendar::local_time;
 use latido_platform::clock;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 /// A moment, in whole seconds.
 #[derive(Clone, Copy, Debug, Default)]
@@ -37,15 +37,16 @@ impl MonTime {
 }
 
 fn local(wall: u64) -> Option<Moment> {
-    let time = SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(wall))?;
-    let Calendar { year, month, day, hour, minute, second, .. } = Calendar::local(time)?;
-    let leap_days = |year: i32| year / 4 - year / 100 + year / 400;
-    let before = [0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334];
-    let leap_day = if month > 2 { leap_days(year) - leap_days(year - 1) } else { 0 };
-    let day_of_year = before.get(usize::try_from(month - 1).ok()?)? + leap_day + day;
-    // The first day of the year 1 was a Monday, and each year moves it on by one.
-    let weekday = (year - 1 + leap_days(year - 1) + day_of_year) % 7 + 1;
-    Some(Moment { year, month, day, day_of_year, weekday, hour, minute, second })
+    local_time(wall).map(|at| Moment {
+        year: at.year().into(),
+        month: at.month().into(),
+        day: at.day().into(),
+        day_of_year: at.day_of_year().into(),
+        weekday: at.weekday().to_sunday_one_offset().into(),
+        hour: at.hour().into(),
+        minute: at.minute().into(),
+        second: at.second().into(),
+    })
 }
 
 /// A time as Perl's `localtime` writes it: `Sat Dec 26 06:07:50 2026`.

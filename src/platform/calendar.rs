@@ -1,6 +1,11 @@
 //! The local date and time, for logs, reports, mon's alert periods and quiet hours.
 //!
 //! No heartbeat, lease or takeover depends on the wall clock.
+use jiff::civil::{Date, DateTime};
+use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp};
+use std::path::Path;
+use std::sync::LazyLock;
 use std::time::{Duration, SystemTime};
 
 /// A local date and time of day.
@@ -25,9 +30,30 @@ pub struct Calendar {
 /// The wall clock reads less than this (2024-01-01) only while nobody has set it.
 const PLAUSIBLE_S: u64 = 1_704_067_200;
 
+/// The zone of `TZ` or `/etc/localtime`, or else UTC. Read once, as localtime_r(3) does.
+static ZONE: LazyLock<TimeZone> = LazyLock::new(|| {
+    let name = std::env::var("TZ").unwrap_or_else(|_| "/etc/localtime".into());
+    read_zone(name.trim_start_matches(':')).unwrap_or(TimeZone::UTC)
+});
+
+/// A zone by its name, path or POSIX rule. jiff's own look-up would list all files of zones first.
+fn read_zone(name: &str) -> Option<TimeZone> {
+    let dir = std::env::var_os("TZDIR").unwrap_or_else(|| "/usr/share/zoneinfo".into());
+    match std::fs::read(Path::new(&dir).join(name)) {
+        Ok(data) => TimeZone::tzif(name, &data).ok(),
+        Err(_) => TimeZone::posix(name).ok(),
+    }
+}
+
 /// Whether somebody has set a clock that reads so long after 1970.
 pub fn is_set(since: Duration) -> bool {
     since.as_secs() >= PLAUSIBLE_S
+}
+
+/// The local time so many seconds after 1970; `None` while the wall clock is not set.
+pub fn local_time(seconds: u64) -> Option<DateTime> {
+    let at = Timestamp::from_second(seconds.try_into().ok()?).ok()?;
+    is_set(Duration::from_secs(seconds)).then(|| ZONE.to_datetime(at))
 }
 
 /// When the local day of this moment began, in seconds since 1970; where nobody has set the clock,
@@ -39,32 +65,27 @@ pub fn midnight(seconds: f64) -> f64 {
 /// When the local day begins that is so many `days` after this moment's. A day may have 23 or 25
 /// hours; where nobody has set the clock it has 24, counted from the moment.
 pub fn day_start(seconds: f64, days: i32) -> f64 {
-    let at = SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.max(0.0));
-    let unset = seconds + f64::from(days) * 86_400.0;
-    Calendar::local(at).map_or(unset, |at| start_of(at.year, at.month, at.day + days))
+    let later = SignedDuration::from_hours(24 * i64::from(days));
+    let start =
+        local_time(seconds as u64).and_then(|at| start_of(at.date().checked_add(later).ok()?));
+    start.unwrap_or(seconds + later.as_secs_f64())
 }
 
 /// The year and the month of a moment, in seconds since 1970.
 pub fn month_of(seconds: f64) -> (i32, u32) {
-    let at = SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.max(0.0));
-    Calendar::local(at).map_or((1970, 1), |at| (at.year, at.month.unsigned_abs()))
+    local_time(seconds as u64)
+        .map_or((1970, 1), |at| (at.year().into(), at.month().unsigned_abs().into()))
 }
 
 /// When a month begins here, in seconds since 1970.
 pub fn first_of(year: i32, month: u32) -> f64 {
-    start_of(year, i32::try_from(month).unwrap_or(1), 1)
+    let months = i64::from(year) * 12 + i64::from(month) - 1;
+    let date = |year| Date::new(year, (months % 12) as i8 + 1, 1).ok();
+    i16::try_from(months / 12).ok().and_then(date).and_then(start_of).unwrap_or(-1.0)
 }
 
-/// The day may lie outside the month.
-#[allow(unsafe_code)]
-fn start_of(year: i32, month: i32, day: i32) -> f64 {
-    // SAFETY: plain data on the stack, which mktime reads and completes.
-    let seconds = unsafe {
-        let mut tm: libc::tm = std::mem::zeroed();
-        (tm.tm_year, tm.tm_mon, tm.tm_mday, tm.tm_isdst) = (year - 1900, month - 1, day, -1);
-        libc::mktime(&mut tm)
-    };
-    seconds as f64
+fn start_of(date: Date) -> Option<f64> {
+    ZONE.to_timestamp(date.into()).ok().map(|at| at.as_second() as f64)
 }
 
 impl Calendar {
@@ -72,35 +93,29 @@ impl Calendar {
     /// a battery-backed clock, before NTP has answered).
     pub fn local(time: SystemTime) -> Option<Calendar> {
         let since = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or(Duration::ZERO);
-        if !is_set(since) {
-            return None;
-        }
-        broken_down(since.as_secs()).map(|tm| Calendar {
-            year: tm.tm_year + 1900,
-            month: tm.tm_mon + 1,
-            day: tm.tm_mday,
-            hour: tm.tm_hour,
-            minute: tm.tm_min,
-            second: tm.tm_sec,
+        local_time(since.as_secs()).map(|at| Calendar {
+            year: at.year().into(),
+            month: at.month().into(),
+            day: at.day().into(),
+            hour: at.hour().into(),
+            minute: at.minute().into(),
+            second: at.second().into(),
             millis: since.subsec_millis(),
         })
-    }
-}
-
-#[allow(unsafe_code)]
-fn broken_down(seconds: u64) -> Option<libc::tm> {
-    // To a time_t: 32 bits wide on some machines (until 2038).
-    let seconds = seconds.try_into().ok()?;
-    // SAFETY: localtime_r fills the structure it is given and keeps no pointer to it.
-    unsafe {
-        let mut tm: libc::tm = std::mem::zeroed();
-        (!libc::localtime_r(&seconds, &mut tm).is_null()).then_some(tm)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_zone_is_a_name_a_path_or_a_rule() {
+        let offset = |name| read_zone(name).map(|it| it.to_offset(Timestamp::UNIX_EPOCH).seconds());
+        let names = ["Asia/Tokyo", "/usr/share/zoneinfo/Asia/Tokyo", "JST-9"];
+        assert_eq!(names.map(offset), [Some(9 * 3600); 3], "the package tzdata is needed");
+        assert_eq!(["", "No/Where"].map(offset), [None; 2]);
+    }
 
     #[test]
     fn a_day_has_23_or_25_hours_when_the_clocks_change() {
