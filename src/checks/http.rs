@@ -1,5 +1,5 @@
 //! HTTP checks. Plain pages are fetched here; for the others this machine's `curl` is called,
-//! because every library for TLS needs a C compiler for each kind of machine.
+//! because the build without the web companion has these checks too, and no TLS library.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect::{self, TimedStream};
 use super::program::CheckProcess;

@@ -181,6 +181,24 @@ mod tests {
     }
 
     #[test]
+    fn internationalised_domains_are_accepted() {
+        // The second ends in a combining mark, for which `idna` needs its Unicode tables.
+        for address in ["ana@españa.example", "ana@บ้านใหม่.example"]
+        {
+            let mail = Mail {
+                to: vec![address.into()],
+                from: Some(address.into()),
+                server: None,
+                security: Security::None,
+                login: None,
+                ca: None,
+            };
+            let letter = letter(&mail, &Notification::default()).expect(address);
+            assert_eq!(letter.envelope().to()[0].to_string(), address);
+        }
+    }
+
+    #[test]
     fn servers_are_taken_apart() {
         assert_eq!(split("smtp.example.org", 587), ("smtp.example.org", 587));
         assert_eq!(split("smtp.example.org:2525", 587), ("smtp.example.org", 2525));

@@ -1,5 +1,7 @@
 //! Availability of the groups: a bar of 90 days for each, and every interruption in words.
-use super::html::Html;
+use super::Language;
+use super::html::daemon;
+use maud::{Markup, html};
 use super::labels::Label;
 use super::times;
 use crate::view::{GroupUptime, View};
@@ -12,65 +14,58 @@ const DAY: f64 = 86_400.0;
 const WIDTH: usize = 4;
 const HEIGHT: f64 = 20.0;
 
-pub(super) fn write(html: &mut Html, view: &View) {
-    html.raw("<section class=days><h2>").label(Label::Past).raw("</h2>");
-    for (number, served) in view.served.iter().enumerate() {
-        html.raw("<div class=past><h3>").text(&served.group).raw("</h3>");
-        figures(html, view, served);
-        bar(html, served);
-        outages(html, view, served, number);
-        html.raw("</div>");
-    }
-    if let Some(first) = view.served.first().and_then(|served| served.days.first()) {
-        let date = times::date(first.span.from, view.now, html.language);
-        html.raw("<p class=axis><span>").text(&date).raw("</span> <span>");
-        html.label(Label::Today).raw("</span></p>");
-    }
-    html.raw("</section>");
+pub(super) fn section(view: &View, language: Language) -> Markup {
+    html! { section.days {
+        h2 { (Label::Past.of(language)) }
+        @for (number, served) in view.served.iter().enumerate() {
+            div.past {
+                h3 { (served.group) }
+                p { (figures(view, language, served)) }
+                (bar(served, language))
+                (outages(view, language, served, number))
+            }
+        }
+        @if let Some(first) = view.served.first().and_then(|served| served.days.first()) {
+            p.axis {
+                span { (times::date(first.span.from, view.now, language)) } " "
+                span { (Label::Today.of(language)) }
+            }
+        }
+    } }
 }
 
-fn figures(html: &mut Html, view: &View, served: &GroupUptime) {
-    let language = html.language;
-    html.raw("<p>");
+fn figures(view: &View, language: Language, served: &GroupUptime) -> Markup {
     let Some(ratio) = served.whole.ratio() else {
-        html.label(Label::NothingKnown).raw("</p>");
-        return;
+        return html! { (Label::NothingKnown.of(language)) };
     };
     let known = served.whole.known;
     if known.seconds() < DAY {
         // A second in the first minute says nothing of the months to come.
         let moment = times::moment(known.from, view.now, language);
-        html.say(Label::KnownSince, &[&moment]).raw("</p>");
-        return;
+        return html! { (Label::KnownSince.with(language, &[&moment])) };
     }
-    html.raw("<b>").text(&times::percent(ratio, language)).raw("</b>");
-    if let Some(objective) = served.objective {
-        let missed = served.whole.reaches(objective) == Some(false);
-        let label = if missed { Label::ObjectiveMissed } else { Label::Objective };
-        html.raw(", ").say(label, &[&times::percent(objective.0, language)]);
+    html! {
+        b { (times::percent(ratio, language)) }
+        @if let Some(objective) = served.objective {
+            @let missed = served.whole.reaches(objective) == Some(false);
+            @let label = if missed { Label::ObjectiveMissed } else { Label::Objective };
+            ", " (label.with(language, &[&times::percent(objective.0, language)]))
+        }
+        @if known.from > served.days.first().map_or(0.0, |day| day.span.to) {
+            ", " (Label::KnownSince.with(language, &[&times::date(known.from, view.now, language)]))
+        }
     }
-    let first = served.days.first().map_or(0.0, |day| day.span.to);
-    if known.from > first {
-        let date = times::date(known.from, view.now, language);
-        html.raw(", ").say(Label::KnownSince, &[&date]);
-    }
-    html.raw("</p>");
 }
 
 /// A quiet row of ticks; a day with an interruption stands out, the higher the longer it was, and
 /// narrow if all of it was planned.
-fn bar(html: &mut Html, served: &GroupUptime) {
+fn bar(served: &GroupUptime, language: Language) -> Markup {
     let is_down = |day: &&Day| day.planned + day.unplanned >= 0.05;
     let down = served.days.iter().filter(is_down).count().to_string();
-    let text = Label::BarText.with(html.language, &[&served.group, &down]);
-    let wide = (served.days.len() * WIDTH).to_string();
-    html.raw("<svg class=bar preserveAspectRatio=none role=img").attribute("aria-label", &text);
-    html.attribute("viewBox", &format!("0 0 {wide} {HEIGHT}")).raw(">");
+    let text = Label::BarText.with(language, &[&served.group, &down]);
+    let wide = served.days.len() * WIDTH;
+    let size = format!("0 0 {wide} {HEIGHT}");
     let unknown = served.days.iter().take_while(|day| day.known <= 0.0).count() * WIDTH;
-    if unknown > 0 {
-        html.raw("<path class=none").attribute("d", &format!("M1 19H{unknown}")).raw("/>");
-    }
-    html.raw("<path class=ok").attribute("d", &format!("M{unknown} 17H{wide}")).raw("/>");
     let mut towers = String::new();
     for (number, day) in served.days.iter().enumerate().filter(|(_, day)| is_down(day)) {
         let seconds = day.planned + day.unplanned;
@@ -83,38 +78,29 @@ fn bar(html: &mut Html, served: &GroupUptime) {
         };
         towers.push_str(&format!("M{left} 20h{wide}v-{high:.0}h-{wide}z"));
     }
-    if !towers.is_empty() {
-        html.raw("<path").attribute("d", &towers).raw("/>");
-    }
-    html.raw("</svg>");
+    html! { svg.bar preserveAspectRatio="none" role="img" aria-label=(text) viewBox=(size) {
+        @if unknown > 0 { path.none d={ "M1 19H" (unknown) } {} }
+        path.ok d={ "M" (unknown) " 17H" (wide) } {}
+        @if !towers.is_empty() { path d=(towers) {} }
+    } }
 }
 
-fn outages(html: &mut Html, view: &View, served: &GroupUptime, number: usize) {
+fn outages(view: &View, language: Language, served: &GroupUptime, number: usize) -> Markup {
     let all = &served.whole.outages;
-    let language = html.language;
-    if all.is_empty() {
-        return;
-    }
     let down = served.whole.down(true) + served.whole.down(false);
-    html.raw("<details").attribute("id", &format!("o{number}")).raw("><summary>");
-    html.say(Label::Interrupted, &[&times::length(down, language)]);
-    html.raw("</summary><ul class=parts>");
-    for outage in all.iter().rev().take(OUTAGES) {
-        let length = times::length(outage.span.seconds(), language);
-        html.raw("<li>").text(&times::moment(outage.span.from, view.now, language));
-        html.raw(": <b>").text(&length).raw("</b>, ");
-        match why(outage) {
-            Some(label) => html.label(label),
-            None => html.daemon(&outage.cause),
-        };
-        for (told, label) in [(outage.planned, Label::Planned), (outage.lasts, Label::Lasts)] {
-            if told {
-                html.raw(", ").label(label);
+    html! { @if !all.is_empty() { details id={ "o" (number) } {
+        summary { (Label::Interrupted.with(language, &[&times::length(down, language)])) }
+        ul.parts { @for outage in all.iter().rev().take(OUTAGES) { li {
+            (times::moment(outage.span.from, view.now, language)) ": "
+            b { (times::length(outage.span.seconds(), language)) } ", "
+            @match why(outage) {
+                Some(label) => (label.of(language)),
+                None => (daemon(&outage.cause, language)),
             }
-        }
-        html.raw("</li>");
-    }
-    html.raw("</ul></details>");
+            @if outage.planned { ", " (Label::Planned.of(language)) }
+            @if outage.lasts { ", " (Label::Lasts.of(language)) }
+        } } }
+    } } }
 }
 
 /// The words of [`latido_api::history::Outage::cause`].

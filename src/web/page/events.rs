@@ -1,5 +1,7 @@
 //! The event list, newest first: one line for each event, whichever node has recorded it.
-use super::html::Html;
+use super::Language;
+use super::html::daemon;
+use maud::{Markup, html};
 use super::labels::Label;
 use super::times;
 use crate::view::View;
@@ -12,20 +14,20 @@ const TOGETHER: f64 = 10.0;
 /// So many seconds after the start of a node it is no news that it is heard.
 const START: f64 = 60.0;
 
-pub(super) fn write(html: &mut Html, view: &View) {
-    html.raw("<section class=events><h2>").label(Label::Events).raw("</h2>");
+pub(super) fn section(view: &View, language: Language) -> Markup {
     let told: Vec<&Record> = view.events.iter().filter(|event| is_told(event, view)).collect();
-    if told.is_empty() {
-        html.raw("<p>").label(Label::NoEvents).raw("</p>");
-    }
     let (first, rest) = told.split_at(told.len().min(SHOWN));
-    list(html, first, view);
-    if !rest.is_empty() {
-        html.raw("<details id=earlier><summary>").label(Label::Earlier).raw("</summary>");
-        list(html, &rest[..rest.len().min(3 * SHOWN)], view);
-        html.raw("</details>");
-    }
-    html.raw("</section>");
+    html! { section.events {
+        h2 { (Label::Events.of(language)) }
+        @if told.is_empty() { p { (Label::NoEvents.of(language)) } }
+        (list(view, language, first))
+        @if !rest.is_empty() {
+            details id="earlier" {
+                summary { (Label::Earlier.of(language)) }
+                (list(view, language, &rest[..rest.len().min(3 * SHOWN)]))
+            }
+        }
+    } }
 }
 
 /// Whether it belongs to the start of a node, as always.
@@ -60,31 +62,26 @@ fn is_told(event: &Record, view: &View) -> bool {
     }
 }
 
-fn list(html: &mut Html, events: &[&Record], view: &View) {
-    html.raw("<ol class=story>");
-    for event in events {
-        html.raw("<li")
-            .attribute("id", &format!("e{}-{}", event.number, event.node))
-            .raw("><time>");
-        html.text(&times::moment(event.time, view.now, html.language)).raw("</time> <p>");
-        sentence(html, event);
-        if let Some(cost) = cost(event, view) {
-            let cost = times::length(cost, html.language);
-            html.raw(" <span>· ").say(Label::CostClients, &[&cost]).raw("</span>");
+fn list(view: &View, language: Language, events: &[&Record]) -> Markup {
+    html! { ol.story { @for event in events {
+        li id={ "e" (event.number) "-" (event.node) } {
+            time { (times::moment(event.time, view.now, language)) } " "
+            p {
+                (sentence(event, language))
+                @if let Some(cost) = cost(event, view) {
+                    @let cost = times::length(cost, language);
+                    " " span { "· " (Label::CostClients.with(language, &[&cost])) }
+                }
+            }
         }
-        html.raw("</p></li>");
-    }
-    html.raw("</ol>");
+    } } }
 }
 
-fn sentence(html: &mut Html, event: &Record) {
-    let Some(label) = label_of(event) else {
-        html.daemon(&event.text);
-        return;
-    };
+fn sentence(event: &Record, language: Language) -> Markup {
+    let Some(label) = label_of(event) else { return daemon(&event.text, language) };
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
     let with = [event.node.clone(), text(&event.group), text(&event.peer), text(&event.link)];
-    html.say(label, &with.each_ref().map(String::as_str));
+    html! { (label.with(language, &with.each_ref().map(String::as_str))) }
 }
 
 /// The page's own words for it. `None`: the line of the log says it best.

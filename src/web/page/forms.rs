@@ -1,5 +1,7 @@
 //! Forms for logged-in users, and the confirmation before each action.
-use super::html::Html;
+use super::Language;
+use super::html::{daemon, hidden};
+use maud::{Markup, html};
 use super::labels::{Label, list};
 use super::serving::{self, GroupView};
 use super::times;
@@ -48,128 +50,121 @@ fn action(view: &View, what: &str, group: &str, node: &str) -> FormAction {
     FormAction { what, group, node, ..FormAction::default() }
 }
 
-/// Begins a form that asks for this; what stands within it follows.
-fn form(html: &mut Html, view: &View, to: &'static str, action: &FormAction) {
-    let to = format!("{to}?lang={}", html.language.code());
-    html.raw("<form method=post").attribute("action", &to).raw(">");
-    html.hidden("token", &view.token);
-    for (name, value) in action.fields() {
-        html.hidden(name, value);
-    }
+/// A form that asks for this, with `controls` in it.
+fn form(view: &View, language: Language, to: &str, action: &FormAction, controls: Markup) -> Markup {
+    html! { form method="post" action={ (to) "?lang=" (language.code()) } {
+        (hidden("token", &view.token))
+        @for (name, value) in action.fields() { (hidden(name, value)) }
+        (controls)
+    } }
 }
 
-fn button(html: &mut Html, view: &View, to: &'static str, action: &FormAction, text: &str) {
-    form(html, view, to, action);
-    html.raw("<button>").text(text).raw("</button></form>");
+fn button(view: &View, language: Language, to: &str, action: &FormAction, text: &str) -> Markup {
+    form(view, language, to, action, html! { button { (text) } })
 }
 
 /// Where a group can go.
-pub(super) fn of_group(html: &mut Html, view: &View, serving: &GroupView) {
+pub(super) fn of_group(view: &View, language: Language, serving: &GroupView) -> Markup {
     if view.user.is_none() || serving.group.stopped_by_hand {
-        return;
+        return html! {};
     }
-    let (name, language) = (&serving.group.name, html.language);
-    html.raw("<div class=do>");
+    let name = &serving.group.name;
     let others: Vec<&str> = serving.others().collect();
-    if let [node] = others[..] {
-        let text = Label::MoveTo.with(language, &[node]);
-        button(html, view, "/ask", &action(view, "takeover", name, node), &text);
-    } else if !others.is_empty() {
-        form(html, view, "/ask", &action(view, "takeover", name, ""));
-        html.raw("<label>").label(Label::MoveToOne).raw(" <select name=node>");
-        for node in others {
-            html.raw("<option>").text(node);
+    html! { div.do {
+        @if let [node] = others[..] {
+            @let text = Label::MoveTo.with(language, &[node]);
+            (button(view, language, "/ask", &action(view, "takeover", name, node), &text))
+        } @else if !others.is_empty() {
+            (form(view, language, "/ask", &action(view, "takeover", name, ""), html! {
+                label {
+                    (Label::MoveToOne.of(language)) " "
+                    select name="node" { @for node in &others { option { (node) } } }
+                }
+                " " button { (Label::Move.of(language)) }
+            }))
         }
-        html.raw("</select></label> <button>").label(Label::Move).raw("</button></form>");
-    }
-    if let Some(node) = serving.node().filter(|_| serving.group.pinned) {
-        let back = action(view, "failback", name, node);
-        button(html, view, "/ask", &back, Label::MoveBack.of(language));
-    }
-    html.raw("</div>");
+        @if let Some(node) = serving.node().filter(|_| serving.group.pinned) {
+            @let back = action(view, "failback", name, node);
+            (button(view, language, "/ask", &back, Label::MoveBack.of(language)))
+        }
+    } }
 }
 
 /// Work on each node whose desk answers.
-pub(super) fn of_nodes(html: &mut Html, view: &View) {
-    if view.user.is_none() {
-        return;
-    }
-    for (number, (report, _)) in serving::reports(view).enumerate() {
-        html.raw("<details").attribute("id", &format!("w{number}")).raw("><summary>");
-        html.say(Label::Work, &[&report.node]).raw("</summary><div class=do>");
-        maintenance(html, view, report);
-        let standby = report.nodes.iter().any(|node| node.me && node.standby);
-        let (what, label) = match standby {
-            true => ("failback", Label::EndStandby),
-            false => ("standby", Label::Empty),
-        };
-        let text = label.with(html.language, &[&report.node]);
-        button(html, view, "/ask", &action(view, what, "", &report.node), &text);
-        html.raw("</div></details>");
-    }
+pub(super) fn of_nodes(view: &View, language: Language) -> Markup {
+    html! { @if view.user.is_some() {
+        @for (number, (report, _)) in serving::reports(view).enumerate() {
+            @let (what, label) = match report.nodes.iter().any(|node| node.me && node.standby) {
+                true => ("failback", Label::EndStandby),
+                false => ("standby", Label::Empty),
+            };
+            @let text = label.with(language, &[&report.node]);
+            details id={ "w" (number) } {
+                summary { (Label::Work.with(language, &[&report.node])) }
+                div.do {
+                    (maintenance(view, language, report))
+                    (button(view, language, "/ask", &action(view, what, "", &report.node), &text))
+                }
+            }
+        }
+    } }
 }
 
-fn maintenance(html: &mut Html, view: &View, report: &Report) {
+fn maintenance(view: &View, language: Language, report: &Report) -> Markup {
     let on = report.maintenance.is_some();
     let state = if on { "off" } else { "on" }.to_owned();
     let action = FormAction { state, ..action(view, "maintenance", "", &report.node) };
     if on {
-        let text = Label::EndMaintenance.of(html.language);
-        button(html, view, "/do", &action, text);
-        return;
+        return button(view, language, "/do", &action, Label::EndMaintenance.of(language));
     }
-    form(html, view, "/do", &action);
-    html.raw("<label>").label(Label::MaintenanceFor).raw(" <select name=for>");
-    for minutes in MINUTES {
-        html.raw("<option").attribute("value", &minutes.to_string()).raw(">");
-        let (label, number) =
-            if minutes < 60 { (Label::Minutes, minutes) } else { (Label::Hours, minutes / 60) };
-        html.say(label, &[&number.to_string()]);
-    }
-    html.raw("</select></label> <button>").label(Label::Begin).raw("</button></form>");
+    let controls = html! {
+        label {
+            (Label::MaintenanceFor.of(language)) " "
+            select name="for" { @for minutes in MINUTES {
+                @let (label, per) =
+                    if minutes < 60 { (Label::Minutes, 1) } else { (Label::Hours, 60) };
+                option value=(minutes) { (label.with(language, &[&(minutes / per).to_string()])) }
+            } }
+        }
+        " " button { (Label::Begin.of(language)) }
+    };
+    form(view, language, "/do", &action, controls)
 }
 
 /// What people were told, and nobody has taken on yet.
-pub(super) fn open(html: &mut Html, view: &View) {
-    if view.open.is_empty() {
-        return;
-    }
-    html.raw("<div class=open><p>").label(Label::Nobody).raw("</p><ul class=parts>");
-    for (subject, words) in &view.open {
-        html.raw("<li>").daemon(words);
-        if view.user.is_some() {
-            html.raw(" ");
-            let subject = subject.clone();
-            let action = FormAction { subject, ..action(view, "acknowledge", "", "") };
-            button(html, view, "/do", &action, Label::Acknowledge.of(html.language));
-        }
-        html.raw("</li>");
-    }
-    html.raw("</ul></div>");
+pub(super) fn open(view: &View, language: Language) -> Markup {
+    html! { @if !view.open.is_empty() { div.open {
+        p { (Label::Nobody.of(language)) }
+        ul.parts { @for (subject, words) in &view.open { li {
+            (daemon(words, language))
+            @if view.user.is_some() {
+                @let subject = subject.clone();
+                @let action = FormAction { subject, ..action(view, "acknowledge", "", "") };
+                " " (button(view, language, "/do", &action, Label::Acknowledge.of(language)))
+            }
+        } } }
+    } } }
 }
 
 /// The question: what will happen, and the button that does it.
-pub(super) fn confirm(html: &mut Html, view: &View, action: &FormAction) {
-    let groups = serving::all(view);
-    let (title, text) = question(html, view, action, &groups);
-    html.raw("<h1>").text(&title).raw("</h1>");
-    if !text.is_empty() {
-        html.raw("<p class=lead>").text(&text).raw("</p>");
+pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> Markup {
+    let (title, text) = question(view, language, action, &serving::all(view));
+    html! {
+        h1 { (title) }
+        @if !text.is_empty() { p.lead { (text) } }
+        div.do {
+            (button(view, language, "/do", action, Label::Yes.of(language)))
+            (super::way_back(Label::No, language))
+        }
     }
-    html.raw("<div class=do>");
-    let yes = Label::Yes.of(html.language);
-    button(html, view, "/do", action, yes);
-    super::way_back(html, Label::No);
-    html.raw("</div>");
 }
 
 fn question(
-    html: &Html,
     view: &View,
+    language: Language,
     action: &FormAction,
     groups: &[GroupView],
 ) -> (String, String) {
-    let language = html.language;
     let say = |label: Label, with: &[&str]| label.with(language, with);
     let node = if action.node.is_empty() { &view.node } else { &action.node };
     let group = groups.iter().find(|serving| serving.group.name == action.group);
@@ -220,32 +215,33 @@ fn last_move(serving: &GroupView) -> Option<f64> {
 }
 
 /// The fields of the login. `wrong`: `wrong`, for how many seconds nobody is let in, or a sentence.
-pub(super) fn login(html: &mut Html, view: &View, wrong: Option<&str>) {
-    html.raw("<h1>").say(Label::LogInTo, &[&view.cluster]).raw("</h1>");
-    if let Some(wrong) = wrong {
-        html.raw("<p class=wrong role=alert>");
-        match wrong.parse::<u32>() {
-            Ok(seconds) => html.say(Label::TooMany, &[&seconds.to_string()]),
-            Err(_) if wrong == "wrong" => html.label(Label::Wrong),
-            Err(_) => html.daemon(wrong),
-        };
-        html.raw("</p>");
+pub(super) fn login(view: &View, language: Language, wrong: Option<&str>) -> Markup {
+    html! {
+        h1 { (Label::LogInTo.with(language, &[&view.cluster])) }
+        @if let Some(wrong) = wrong {
+            p.wrong role="alert" { @match wrong.parse::<u32>() {
+                Ok(seconds) => (Label::TooMany.with(language, &[&seconds.to_string()])),
+                Err(_) if wrong == "wrong" => (Label::Wrong.of(language)),
+                Err(_) => (daemon(wrong, language)),
+            } }
+        }
+        @if !view.has_users {
+            p.lead {
+                (Label::NoUsers.of(language)) " " (Label::WhoMay.with(language, &[""]))
+                code { "latido page user add" }
+            }
+        }
+        form.login method="post" action={ "/login?lang=" (language.code()) } {
+            label for="user" { (Label::User.of(language)) }
+            input id="user" name="user" autocomplete="username" autocapitalize="none" required
+                autofocus;
+            label for="password" { (Label::Password.of(language)) }
+            input id="password" name="password" type="password" autocomplete="current-password"
+                required;
+            div.do {
+                button { (Label::LogIn.of(language)) }
+                (super::way_back(Label::Back, language))
+            }
+        }
     }
-    if !view.has_users {
-        html.raw("<p class=lead>").label(Label::NoUsers).raw(" ");
-        html.say(Label::WhoMay, &[""]).raw("<code>latido page user add</code></p>");
-    }
-    let to = format!("/login?lang={}", html.language.code());
-    html.raw("<form class=login method=post").attribute("action", &to);
-    html.raw("><label for=user>").label(Label::User).raw(
-        "</label><input id=user name=user autocomplete=username autocapitalize=none required \
-         autofocus><label for=password>",
-    );
-    html.label(Label::Password).raw(
-        "</label><input id=password name=password type=password \
-         autocomplete=current-password required><div class=do><button>",
-    );
-    html.label(Label::LogIn).raw("</button>");
-    super::way_back(html, Label::Back);
-    html.raw("</div></form>");
 }

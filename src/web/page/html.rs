@@ -1,115 +1,56 @@
-//! The HTML writer. Literals in this program are markup; everything else is text, and escaped here.
+//! Pieces of HTML that all pages use, and the last step before a page is sent.
 use super::Language;
 use super::labels::Label;
 use crate::spanish;
+use maud::{Markup, html};
 
-/// A document that grows.
-pub(super) struct Html {
-    out: String,
-    pub(super) language: Language,
-}
-
-impl Html {
-    pub(super) fn new(language: Language) -> Html {
-        Html { out: String::with_capacity(16 << 10), language }
-    }
-
-    /// Markup. It can only be a text of this program: names and log lines do not live for ever.
-    pub(super) fn raw(&mut self, markup: &'static str) -> &mut Html {
-        self.out.push_str(markup);
-        self
-    }
-
-    /// Any text.
-    pub(super) fn text(&mut self, text: &str) -> &mut Html {
-        escape(text, &mut self.out);
-        self
-    }
-
-    /// ` name="value"`, within a tag.
-    pub(super) fn attribute(&mut self, name: &'static str, value: &str) -> &mut Html {
-        self.out.push(' ');
-        self.out.push_str(name);
-        self.out.push_str("=\"");
-        escape(value, &mut self.out);
-        self.out.push('"');
-        self
-    }
-
-    /// A hidden field of a form.
-    pub(super) fn hidden(&mut self, name: &'static str, value: &str) -> &mut Html {
-        self.raw("<input type=hidden").attribute("name", name).attribute("value", value).raw(">")
-    }
-
-    /// Words of the page itself.
-    pub(super) fn label(&mut self, label: Label) -> &mut Html {
-        self.text(label.of(self.language))
-    }
-
-    /// The same with names, numbers and times in their places.
-    pub(super) fn say(&mut self, label: Label, with: &[&str]) -> &mut Html {
-        let said = label.with(self.language, with);
-        self.text(&said)
-    }
-
-    /// The same, with what stands in the places emphasised.
-    pub(super) fn stress(&mut self, label: Label, with: &[&str]) -> &mut Html {
-        for part in label.parts(self.language) {
-            match part {
-                Ok(words) => self.text(words),
-                Err(place) => {
-                    let text = with.get(place).copied().unwrap_or_default();
-                    self.raw("<b>").text(text).raw("</b>")
-                }
-            };
-        }
-        self
-    }
-
-    /// What the daemon says: in the language of the page as far as that is known, with commands
-    /// set apart, so that they can be copied.
-    pub(super) fn daemon(&mut self, english: &str) -> &mut Html {
-        let translated = match self.language {
-            Language::English => english.to_owned(),
-            Language::Spanish => spanish::translate(english),
-        };
-        let foreign = self.language != Language::English && translated == english;
-        if foreign {
-            self.raw("<span lang=en>");
-        }
-        for (command, text) in commands(&translated) {
-            if command {
-                self.raw("<code>").text(text).raw("</code>");
-            } else {
-                self.text(text);
+/// A label, with what fills its places emphasised.
+pub(super) fn stress(label: Label, language: Language, with: &[&str]) -> Markup {
+    html! {
+        @for part in label.parts(language) {
+            @match part {
+                Ok(words) => (words),
+                Err(place) => b { (with.get(place).copied().unwrap_or_default()) },
             }
         }
-        if foreign {
-            self.raw("</span>");
-        }
-        self
-    }
-
-    pub(super) fn finish(self) -> String {
-        self.out
     }
 }
 
-/// Characters that would end the text, or that no reader expects in one: control characters, and
-/// those that turn the direction of what follows.
-fn escape(text: &str, out: &mut String) {
-    for c in text.chars() {
+/// What the daemon says: in the language of the page as far as that is known, with commands set
+/// apart, so that they can be copied.
+pub(super) fn daemon(english: &str, language: Language) -> Markup {
+    let translated = match language {
+        Language::English => english.to_owned(),
+        Language::Spanish => spanish::translate(english),
+    };
+    let sentence = html! {
+        @for (command, text) in commands(&translated) {
+            @if command { code { (text) } } @else { (text) }
+        }
+    };
+    let foreign = language != Language::English && translated == english;
+    if foreign { html! { span lang="en" { (sentence) } } } else { sentence }
+}
+
+/// A hidden field of a form.
+pub(super) fn hidden(name: &str, value: &str) -> Markup {
+    html! { input type="hidden" name=(name) value=(value); }
+}
+
+/// The text to send. `maud` escapes only `&<>"`; this also escapes the apostrophe, and replaces
+/// control characters and those that turn the direction of what follows. The markup itself
+/// contains none of them.
+pub(super) fn finish(page: Markup) -> String {
+    let mut out = String::with_capacity(page.0.len());
+    for c in page.into_string().chars() {
         match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
             '\'' => out.push_str("&#39;"),
             '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => out.push('\u{fffd}'),
             c if c.is_control() => out.push(' '),
             c => out.push(c),
         }
     }
+    out
 }
 
 /// Splits a sentence into text and commands. Those stand between backticks, or at the end of a
@@ -142,10 +83,11 @@ mod tests {
     #[test]
     fn text_stays_text_whatever_is_in_it() {
         let odd = "</b><script>alert(\"1\")</script>'&\u{0}\u{202e}";
-        let mut html = Html::new(Language::English);
-        html.raw("<b").attribute("title", odd).raw(">").text(odd).daemon(odd);
-        html.say(Label::On, &[odd]).stress(Label::On, &[odd]).hidden("x", odd);
-        let page = html.finish();
+        let language = Language::English;
+        let page = finish(html! {
+            b title=(odd) { (odd) (daemon(odd, language)) (Label::On.with(language, &[odd])) }
+            (stress(Label::On, language, &[odd])) (hidden("x", odd))
+        });
         assert!(!page.contains("<script") && !page.contains('\'') && !page.contains('\u{0}'));
         assert_eq!(page.matches("&lt;script&gt;").count(), 6, "{page}");
         assert!(!page.contains('\u{202e}'));

@@ -26,8 +26,10 @@ pub(super) use samples::pages as sample_pages;
 pub(super) use watches::{WatchFilter, WatchesPage};
 
 use super::view::View;
-use html::Html;
+use html::{daemon, finish, hidden};
 use labels::Label;
+use maud::{DOCTYPE, Markup, html};
+use serving::GroupView;
 use verdict::Headline;
 
 /// `/style.css`
@@ -77,121 +79,123 @@ impl Language {
 pub(super) fn whole(view: &View, language: Language) -> String {
     let groups = serving::all(view);
     let verdict = Headline::of(view, &groups, language);
-    let mut html = following(view, language, (&verdict.title(view, language), verdict.mood));
-    html.raw(">");
-    content(&mut html, view, &groups, &verdict);
-    html.raw("</main></html>");
-    html.finish()
+    let main = html! {
+        main data-lang=(language.code()) { (content(view, language, &groups, &verdict)) }
+    };
+    following(view, language, (&verdict.title(view, language), verdict.mood), main)
 }
 
-/// A page that follows by itself, up to the attributes of its `<main>`.
+/// A page that follows by itself, around its `<main>`.
 fn following(
     view: &View,
     language: Language,
     (title, mood): (&str, verdict::OverallHealth),
-) -> Html {
-    let mut html = head(language, title, mood.icon(), true);
-    html.raw("<p id=lost role=status").attribute("data-text", Label::Lost.of(language));
-    html.raw("></p><p id=news class=sr role=status></p><noscript><p class=still>");
-    html.say(Label::Still, &[&times::clock(view.now)]).raw(" ");
-    way_back(&mut html, Label::Again);
-    html.raw("</p></noscript><main").attribute("data-lang", language.code());
-    html
+    main: Markup,
+) -> String {
+    let rest = html! {
+        script src="/page.js" defer {}
+        p id="lost" role="status" data-text=(Label::Lost.of(language)) {}
+        p id="news" class="sr" role="status" {}
+        noscript { p.still {
+            (Label::Still.with(language, &[&times::clock(view.now)])) " "
+            (way_back(Label::Again, language))
+        } }
+        (main)
+    };
+    document(language, title, mood.icon(), rest)
 }
 
 /// What changes: the content of `<main>`. Its first heading tells the window's title.
 pub(super) fn part(view: &View, language: Language) -> String {
     let groups = serving::all(view);
     let verdict = Headline::of(view, &groups, language);
-    let mut html = Html::new(language);
-    content(&mut html, view, &groups, &verdict);
-    html.finish()
+    finish(content(view, language, &groups, &verdict))
 }
 
 /// The question before something is moved.
 pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> String {
-    single(language, &view.cluster, |html| forms::confirm(html, view, action))
+    single(language, &view.cluster, forms::confirm(view, language, action))
 }
 
 /// Where people log in. `wrong`: why they could not.
 pub(super) fn login(view: &View, language: Language, wrong: Option<&str>) -> String {
-    single(language, &view.cluster, |html| forms::login(html, view, wrong))
+    single(language, &view.cluster, forms::login(view, language, wrong))
 }
 
 /// A refusal or an error.
 pub(super) fn message(language: Language, title: &str, text: &str) -> String {
-    single(language, title, |html| {
-        html.raw("<h1>").daemon(title).raw("</h1><p class=lead>").daemon(text).raw("</p>");
-        html.raw("<div class=do>");
-        way_back(html, Label::Back);
-        html.raw("</div>");
-    })
+    let content = html! {
+        h1 { (daemon(title, language)) }
+        p.lead { (daemon(text, language)) }
+        div.do { (way_back(Label::Back, language)) }
+    };
+    single(language, title, content)
 }
 
 /// A page that says one thing.
-fn single(language: Language, title: &str, write: impl FnOnce(&mut Html)) -> String {
-    let mut html = head(language, title, verdict::OverallHealth::Well.icon(), false);
-    html.raw("<main class=single>");
-    write(&mut html);
-    html.raw("</main></html>");
-    html.finish()
+fn single(language: Language, title: &str, content: Markup) -> String {
+    let icon = verdict::OverallHealth::Well.icon();
+    document(language, title, icon, html! { main.single { (content) } })
 }
 
-fn head(language: Language, title: &str, icon: &str, follows: bool) -> Html {
-    let mut html = Html::new(language);
-    html.raw("<!doctype html><html").attribute("lang", language.code()).raw(
-        "><meta charset=utf-8><meta name=viewport content=\"width=device-width,initial-scale=1\">\
-         <meta name=color-scheme content=\"light dark\"><title>",
-    );
-    html.text(title).raw("</title><link rel=icon").attribute("href", icon);
-    html.raw("><link rel=stylesheet href=/style.css>");
-    if follows {
-        html.raw("<script src=/page.js defer></script>");
-    }
-    html
+fn document(language: Language, title: &str, icon: &str, rest: Markup) -> String {
+    finish(html! {
+        (DOCTYPE)
+        html lang=(language.code()) {
+            meta charset="utf-8";
+            meta name="viewport" content="width=device-width,initial-scale=1";
+            meta name="color-scheme" content="light dark";
+            title { (title) }
+            link rel="icon" href=(icon);
+            link rel="stylesheet" href="/style.css";
+            (rest)
+        }
+    })
 }
 
 /// A link to the page itself.
-fn way_back(html: &mut Html, label: Label) {
-    let address = format!("/?lang={}", html.language.code());
-    html.raw("<a").attribute("href", &address).raw(">").label(label).raw("</a>");
+fn way_back(label: Label, language: Language) -> Markup {
+    html! { a href={ "/?lang=" (language.code()) } { (label.of(language)) } }
 }
 
-fn content(html: &mut Html, view: &View, groups: &[serving::GroupView], verdict: &Headline) {
-    top(html, view, "/");
-    verdict::write(html, view, groups, verdict);
-    html.raw("<div class=now>");
-    groups::write(html, view, groups);
-    if let Some(status) = &view.status {
-        network::write(html, view, groups, status);
+fn content(view: &View, language: Language, groups: &[GroupView], verdict: &Headline) -> Markup {
+    html! {
+        (top(view, language, "/"))
+        (verdict::section(view, language, groups, verdict))
+        div.now {
+            (groups::section(view, language, groups))
+            @if let Some(status) = &view.status {
+                (network::section(view, language, groups, status))
+            }
+            (conditions::section(view, language))
+            (watches::link(view, language))
+        }
+        div.before { (events::section(view, language)) (availability::section(view, language)) }
     }
-    conditions::write(html, view);
-    watches::link(html, view);
-    html.raw("</div><div class=before>");
-    events::write(html, view);
-    availability::write(html, view);
-    html.raw("</div>");
 }
 
 /// Which cluster, and who answers; the language and the login. `path`: of this page.
-fn top(html: &mut Html, view: &View, path: &str) {
-    let other = html.language.other();
-    html.raw("<header><p><b>").text(&view.cluster).raw("</b> <span id=from>");
-    html.say(Label::AnsweredBy, &[&view.node]).raw("</span></p><nav");
-    html.attribute("aria-label", Label::Options.of(html.language)).raw("><a");
-    html.attribute("href", &format!("{path}?lang={}", other.code()));
-    html.attribute("hreflang", other.code()).attribute("lang", other.code()).raw(">");
-    html.label(Label::OtherLanguage).raw("</a>");
-    if let Some(user) = &view.user {
-        let address = format!("/logout?lang={}", html.language.code());
-        html.raw("<form method=post").attribute("action", &address).raw(">");
-        html.hidden("token", &view.token).text(user).raw(" <button>").label(Label::LogOut);
-        html.raw("</button></form>");
-    } else {
-        let address = format!("/login?lang={}", html.language.code());
-        html.raw("<a").attribute("href", &address).raw(">").label(Label::LogIn).raw("</a>");
-    }
-    html.raw("</nav></header>");
+fn top(view: &View, language: Language, path: &str) -> Markup {
+    let (code, other) = (language.code(), language.other().code());
+    html! { header {
+        p {
+            b { (view.cluster) } " "
+            span id="from" { (Label::AnsweredBy.with(language, &[&view.node])) }
+        }
+        nav aria-label=(Label::Options.of(language)) {
+            a href={ (path) "?lang=" (other) } hreflang=(other) lang=(other) {
+                (Label::OtherLanguage.of(language))
+            }
+            @if let Some(user) = &view.user {
+                form method="post" action={ "/logout?lang=" (code) } {
+                    (hidden("token", &view.token))
+                    (user) " " button { (Label::LogOut.of(language)) }
+                }
+            } @else {
+                a href={ "/login?lang=" (code) } { (Label::LogIn.of(language)) }
+            }
+        }
+    } }
 }
 
 #[cfg(test)]

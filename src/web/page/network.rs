@@ -8,7 +8,8 @@
 //! ```
 use super::forms;
 use super::groups::since;
-use super::html::Html;
+use super::Language;
+use maud::{Markup, html};
 use super::labels::{Label, list};
 use super::serving::{GroupView, is_cut_off, reports};
 use crate::view::View;
@@ -25,51 +26,41 @@ enum LinkContact {
     Unknown,
 }
 
-pub(super) fn write(html: &mut Html, view: &View, groups: &[GroupView], status: &Report) {
-    html.raw("<section class=network><h2>").label(Label::Nodes).raw("</h2><table>");
-    for node in &status.nodes {
-        row(html, view, groups, status, node, false);
-    }
-    for witness in &status.witnesses {
-        row(html, view, groups, status, witness, true);
-    }
-    // From the inside outwards: a line ends where its name begins.
-    for (number, link) in status.links.iter().enumerate().rev() {
-        html.raw("<tr class=names aria-hidden=true>");
-        for _ in 0..number {
-            html.raw("<td class=pass>");
+pub(super) fn section(view: &View, language: Language, groups: &[GroupView], status: &Report) -> Markup {
+    let nodes = status.nodes.iter().map(|node| (node, false));
+    let voters = nodes.chain(status.witnesses.iter().map(|node| (node, true)));
+    html! { section.network {
+        h2 { (Label::Nodes.of(language)) }
+        table {
+            @for (node, witness) in voters { tr {
+                @for (number, link) in status.links.iter().enumerate() {
+                    (cell(&link.name, language, contact(view, status, node, number, witness)))
+                }
+                th scope="row" {
+                    (node.name) " " span { (state(view, language, groups, node, witness)) }
+                }
+            } }
+            // From the inside outwards: a line ends where its name begins.
+            @for (number, link) in status.links.iter().enumerate().rev() {
+                tr.names aria-hidden="true" {
+                    @for _ in 0..number { td.pass {} }
+                    td.turn {}
+                    td colspan=(status.links.len() - number) { (link.name) }
+                }
+            }
         }
-        let span = (status.links.len() - number).to_string();
-        html.raw("<td class=turn><td").attribute("colspan", &span).raw(">").text(&link.name);
-    }
-    html.raw("</table>");
-    forms::of_nodes(html, view);
-    html.raw("</section>");
+        (forms::of_nodes(view, language))
+    } }
 }
 
-fn row(
-    html: &mut Html,
-    view: &View,
-    groups: &[GroupView],
-    status: &Report,
-    node: &NodeReport,
-    witness: bool,
-) {
-    html.raw("<tr>");
-    for (number, link) in status.links.iter().enumerate() {
-        let contact = contact(view, status, node, number, witness);
-        let (cell, label) = match contact {
-            LinkContact::Works => ("<td class=up>", Label::Works),
-            LinkContact::OneWay => ("<td class=half>", Label::OneWay),
-            LinkContact::Silent => ("<td class=down>", Label::IsSilent),
-            LinkContact::Unknown => ("<td class=pass>", Label::NotKnown),
-        };
-        html.raw(cell).raw("<span class=sr>").text(&link.name).raw(": ").label(label);
-        html.raw("</span>");
-    }
-    html.raw("<th scope=row>").text(&node.name).raw(" <span>");
-    state(html, view, groups, node, witness);
-    html.raw("</span>");
+fn cell(link: &str, language: Language, contact: LinkContact) -> Markup {
+    let (class, label) = match contact {
+        LinkContact::Works => ("up", Label::Works),
+        LinkContact::OneWay => ("half", Label::OneWay),
+        LinkContact::Silent => ("down", Label::IsSilent),
+        LinkContact::Unknown => ("pass", Label::NotKnown),
+    };
+    html! { td class=(class) { span.sr { (link) ": " (label.of(language)) } } }
 }
 
 fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bool) -> LinkContact {
@@ -94,28 +85,23 @@ fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bo
     }
 }
 
-fn state(html: &mut Html, view: &View, groups: &[GroupView], node: &NodeReport, witness: bool) {
+fn state(view: &View, language: Language, groups: &[GroupView], node: &NodeReport, witness: bool) -> Markup {
     if node.standby && (node.me || node.is_heard()) {
-        html.label(Label::Standby);
-        return;
+        return html! { (Label::Standby.of(language)) };
     }
     let runs = groups.iter().filter(|group| group.nodes.contains(&node.name.as_str()));
     let runs: Vec<&str> = runs.map(|group| group.group.name.as_str()).collect();
     if (node.me || node.state == NodeState::Alive) && !runs.is_empty() {
-        html.say(Label::Serves, &[&list(&runs, html.language)]);
-        return;
+        return html! { (Label::Serves.with(language, &[&list(&runs, language)])) };
     }
     if node.me {
-        html.label(Label::Alive);
-        return;
+        return html! { (Label::Alive.of(language)) };
     }
     if is_cut_off(view, node) {
-        html.raw("<b>").label(Label::Unheard).raw("</b>");
-        return;
+        return html! { b { (Label::Unheard.of(language)) } };
     }
     if node.refused.is_some() {
-        html.raw("<b>").label(Label::Refused).raw("</b>");
-        return;
+        return html! { b { (Label::Refused.of(language)) } };
     }
     let label = match node.state.known() {
         Some(NodeState::Alive) if witness => Label::Witness,
@@ -126,11 +112,14 @@ fn state(html: &mut Html, view: &View, groups: &[GroupView], node: &NodeReport, 
         Some(NodeState::Seen) => Label::Seen,
         Some(NodeState::Unknown) | None => Label::Unknown,
     };
-    let fine = matches!(label, Label::Alive | Label::Witness);
-    html.raw(if fine { "<i>" } else { "<b>" }).say(label, &[&view.node]);
-    if let Some(silent) = node.silence_ms.filter(|_| label == Label::Dead) {
-        html.raw(" ");
-        since(html, view.now - silent as f64 / 1e3, view.now);
+    let words = label.with(language, &[&view.node]);
+    if matches!(label, Label::Alive | Label::Witness) {
+        return html! { i { (words) } };
     }
-    html.raw(if fine { "</i>" } else { "</b>" });
+    html! { b {
+        (words)
+        @if let Some(silent) = node.silence_ms.filter(|_| label == Label::Dead) {
+            " " (since(view.now - silent as f64 / 1e3, view.now, language))
+        }
+    } }
 }

@@ -1,5 +1,6 @@
 //! The page's headline: all is well, or what is wrong; and then what to do.
-use super::html::Html;
+use super::html::{daemon, stress};
+use maud::{Markup, html};
 use super::labels::{Label, list};
 use super::serving::{self, GroupView};
 use super::{Language, times};
@@ -205,104 +206,87 @@ fn is_same(known: &Problem, node: &str, text: &str) -> bool {
     ours == words(text, [&known.by, node]) || ours == words(text, [node, &known.by])
 }
 
-/// Writes the first sentence and what belongs to it.
-pub(super) fn write(html: &mut Html, view: &View, groups: &[GroupView], verdict: &Headline) {
-    let language = html.language;
-    html.raw("<section class=verdict").attribute("data-mood", verdict.mood.word()).raw(">");
-    for (report, _) in serving::reports(view) {
-        maintenance(html, report, view.now);
-    }
-    html.raw("<h1").attribute("data-title", &verdict.title(view, language));
-    html.attribute("data-icon", verdict.mood.icon());
-    html.attribute("data-version", env!("CARGO_PKG_VERSION")).raw(">");
-    if verdict.mood != OverallHealth::Well {
-        html.raw(MARK);
-    }
-    html.text(&verdict.text(language)).raw("</h1>");
+/// The first sentence and what belongs to it.
+pub(super) fn section(view: &View, language: Language, groups: &[GroupView], verdict: &Headline) -> Markup {
     let silent = verdict.label == Label::Silent;
-    if silent {
-        html.raw("<p class=lead>").label(Label::SilentCure);
-        html.raw("<code>latido status</code></p>");
-    } else if verdict.label == Label::RunsTwice {
-        html.raw("<p class=lead>").label(Label::TwiceCure).raw("</p>");
-    } else if verdict.mood == OverallHealth::Well {
-        ready(html, groups);
-    }
     let mut found = if silent { Vec::new() } else { found(view) };
-    for node in view.status.iter().flat_map(|status| &status.nodes) {
-        if serving::is_cut_off(view, node) {
-            // What those say of each other who know only heartbeats: that the other one is dead,
-            // and what to do then.
-            let pair = [&view.node, &node.name];
-            found.retain(|problem| {
-                let other = pair.iter().find(|name| **name != &problem.by);
-                let of_pair = pair.contains(&&problem.by);
-                !of_pair || !other.is_some_and(|other| is_about(&problem.text, other))
-            });
-            html.raw("<p class=lead>").say(Label::ApartCure, &[&view.node, &node.name]).raw("</p>");
-        }
+    let nodes = view.status.iter().flat_map(|status| &status.nodes);
+    let cut_off: Vec<_> = nodes.filter(|node| serving::is_cut_off(view, node)).collect();
+    for node in &cut_off {
+        // What those say of each other who know only heartbeats: that the other one is dead, and
+        // what to do then.
+        let pair = [&view.node, &node.name];
+        found.retain(|problem| {
+            let other = pair.iter().find(|name| **name != &problem.by);
+            let of_pair = pair.contains(&&problem.by);
+            !of_pair || !other.is_some_and(|other| is_about(&problem.text, other))
+        });
     }
     let (first, rest) = found.split_at(found.len().min(SHOWN));
-    list_problems(html, first, view);
-    if !rest.is_empty() {
-        html.raw("<details id=more><summary>");
-        html.say(Label::MoreProblems, &[&rest.len().to_string()]).raw("</summary>");
-        list_problems(html, rest, view);
-        html.raw("</details>");
-    }
-    super::forms::open(html, view);
-    html.raw("</section>");
+    html! { section.verdict data-mood=(verdict.mood.word()) {
+        @for (report, _) in serving::reports(view) { (maintenance(report, view.now, language)) }
+        h1 data-title=(verdict.title(view, language)) data-icon=(verdict.mood.icon())
+            data-version=(env!("CARGO_PKG_VERSION")) {
+            // What a triangle says without words; the words stand behind it.
+            @if verdict.mood != OverallHealth::Well {
+                svg.mark viewBox="0 0 24 24" aria-hidden="true" {
+                    path d="M12 2 23 22H1z" {}
+                    path.in d="M11 9h2v6h-2zm0 7.5h2v2h-2z" {}
+                }
+            }
+            (verdict.text(language))
+        }
+        @if silent {
+            p.lead { (Label::SilentCure.of(language)) code { "latido status" } }
+        } @else if verdict.label == Label::RunsTwice {
+            p.lead { (Label::TwiceCure.of(language)) }
+        } @else if verdict.mood == OverallHealth::Well {
+            @if let Some(ready) = ready(groups, language) { p.lead { (ready) } }
+        }
+        @for node in cut_off {
+            p.lead { (Label::ApartCure.with(language, &[&view.node, &node.name])) }
+        }
+        (list_problems(view, language, first))
+        @if !rest.is_empty() {
+            details id="more" {
+                summary { (Label::MoreProblems.with(language, &[&rest.len().to_string()])) }
+                (list_problems(view, language, rest))
+            }
+        }
+        (super::forms::open(view, language))
+    } }
 }
-
-/// What a triangle says without words; the words stand behind it.
-const MARK: &str = "<svg class=mark viewBox=\"0 0 24 24\" aria-hidden=true><path d=\"M12 2 23 22H1z\
-                    \"/><path class=in d=\"M11 9h2v6h-2zm0 7.5h2v2h-2z\"/></svg>";
 
 /// Who would go on if the serving node failed.
-fn ready(html: &mut Html, groups: &[GroupView]) {
-    let mut running = groups.iter().filter(|group| group.is_up()).peekable();
-    if running.peek().is_none() {
-        return;
-    }
-    let pairs: Option<Vec<(&str, &str)>> =
-        running.map(|group| Some((group.node()?, group.others().next()?))).collect();
-    let Some(pairs) = pairs else { return };
-    let same = pairs.iter().all(|pair| *pair == pairs[0]);
-    html.raw("<p class=lead>");
-    match same {
-        true => html.say(Label::SecondReady, &[pairs[0].0, pairs[0].1]),
-        false => html.label(Label::AnyReady),
-    };
-    html.raw("</p>");
+fn ready(groups: &[GroupView], language: Language) -> Option<String> {
+    let running = groups.iter().filter(|group| group.is_up());
+    let pairs: Vec<[&str; 2]> =
+        running.map(|group| Some([group.node()?, group.others().next()?])).collect::<Option<_>>()?;
+    let first = pairs.first()?;
+    let same = pairs.iter().all(|pair| pair == first);
+    Some(if same { Label::SecondReady } else { Label::AnyReady }.with(language, first))
 }
 
-fn maintenance(html: &mut Html, report: &Report, now: f64) {
-    let Some(maintenance) = &report.maintenance else { return };
-    html.raw("<p class=notice>");
-    match maintenance.left_s {
-        Some(left) => {
-            let until = times::clock(now + left as f64 + 30.0);
-            html.stress(Label::MaintenanceUntil, &[&report.node, &until])
+fn maintenance(report: &Report, now: f64, language: Language) -> Markup {
+    html! { @if let Some(maintenance) = &report.maintenance { p.notice {
+        @if let Some(left) = maintenance.left_s {
+            @let until = times::clock(now + left as f64 + 30.0);
+            (stress(Label::MaintenanceUntil, language, &[&report.node, &until]))
+        } @else {
+            (stress(Label::Maintenance, language, &[&report.node]))
         }
-        None => html.stress(Label::Maintenance, &[&report.node]),
-    };
-    html.raw("</p>");
+    } } }
 }
 
-fn list_problems(html: &mut Html, problems: &[Problem], view: &View) {
-    if problems.is_empty() {
-        return;
-    }
-    let several = !view.others.is_empty();
-    html.raw("<ul class=problems>");
-    for problem in problems {
-        html.raw("<li>");
-        if several && is_relative(&problem.text) {
-            html.raw("<b class=by>").say(Label::Says, &[&problem.by]).raw("</b> ");
-        }
-        html.daemon(&problem.text).raw("</li>");
-    }
-    html.raw("</ul>");
+fn list_problems(view: &View, language: Language, problems: &[Problem]) -> Markup {
+    html! { @if !problems.is_empty() { ul.problems {
+        @for problem in problems { li {
+            @if !view.others.is_empty() && is_relative(&problem.text) {
+                b.by { (Label::Says.with(language, &[&problem.by])) } " "
+            }
+            (daemon(&problem.text, language))
+        } }
+    } } }
 }
 
 /// Whether it can only be understood if one knows which node says it.

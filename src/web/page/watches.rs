@@ -1,6 +1,7 @@
 //! The page of the watched services: Minotaur's three tables, in its order, and by its rule that
 //! nothing is coloured while all is well.
-use super::html::Html;
+use super::html::{daemon, finish, hidden};
+use maud::{Markup, html};
 use super::labels::Label;
 use super::verdict::OverallHealth;
 use super::{Language, times};
@@ -42,6 +43,18 @@ impl WatchFilter {
         query
     }
 
+    /// The services of a watch that are shown, in their order.
+    fn services<'a>(&self, watch: &'a WatchReport) -> Vec<&'a WatchedService> {
+        let hosts = watch.hosts.join(" ");
+        let is_off = watch.disabled.is_some() || !watch.disabled_hosts.is_empty();
+        let is_shown = |it: &&WatchedService| {
+            let is_calm = it.state == ServiceHealth::Well && it.disabled.is_none() && !is_off;
+            let name = format!("{}/{}", watch.name, it.name);
+            !(self.only_trouble && is_calm) && self.finds(&[&name, &hosts, &it.description])
+        };
+        watch.in_order().into_iter().filter(is_shown).collect()
+    }
+
     fn finds(&self, texts: &[&str]) -> bool {
         self.text.is_empty() || texts.join("\n").to_lowercase().contains(&self.text.to_lowercase())
     }
@@ -55,37 +68,35 @@ pub(crate) struct WatchesPage<'a> {
 }
 
 /// For the first page: a line that leads here.
-pub(super) fn link(html: &mut Html, view: &View) {
+pub(super) fn link(view: &View, language: Language) -> Markup {
     let Some(watches) = view.status.as_ref().and_then(|status| status.watches.as_ref()) else {
-        return;
+        return html! {};
     };
-    let address = format!("/watches?lang={}", html.language.code());
     let (all, failing) = (watches.services.to_string(), watches.failing.to_string());
-    html.raw("<section><h2>").label(Label::Watched).raw("</h2><p><a").attribute("href", &address);
-    match watches.failing {
-        0 => html.raw(">").say(Label::NoneFails, &[&all]),
-        _ => html.raw(" class=bad>").say(Label::SomeFail, &[&failing, &all]),
+    let (class, text) = match watches.failing {
+        0 => (None, Label::NoneFails.with(language, &[&all])),
+        _ => (Some("bad"), Label::SomeFail.with(language, &[&failing, &all])),
     };
-    html.raw("</a></p></section>");
+    html! { section {
+        h2 { (Label::Watched.of(language)) }
+        p { a href={ "/watches?lang=" (language.code()) } class=[class] { (text) } }
+    } }
 }
 
 impl WatchesPage<'_> {
     /// The whole page.
     pub(crate) fn whole(&self, language: Language) -> String {
         let (mood, sentence) = self.verdict(language);
-        let mut html = super::following(self.view, language, (&self.title(&sentence), mood));
-        html.attribute("data-follow", &format!("&page=watches{}", self.filter.query()));
-        html.raw(" class=watches>");
-        self.write(&mut html);
-        html.raw("</main></html>");
-        html.finish()
+        let main = html! {
+            main data-lang=(language.code()) data-follow={ "&page=watches" (self.filter.query()) }
+                class="watches" { (self.content(language)) }
+        };
+        super::following(self.view, language, (&self.title(&sentence), mood), main)
     }
 
     /// What changes: the content of `<main>`.
     pub(crate) fn part(&self, language: Language) -> String {
-        let mut html = Html::new(language);
-        self.write(&mut html);
-        html.finish()
+        finish(self.content(language))
     }
 
     fn title(&self, sentence: &str) -> String {
@@ -112,123 +123,90 @@ impl WatchesPage<'_> {
         }
     }
 
-    fn write(&self, html: &mut Html) {
-        let (mood, sentence) = self.verdict(html.language);
-        super::top(html, self.view, "/watches");
-        html.raw("<div class=verdict><h1").attribute("data-title", &self.title(&sentence));
-        html.attribute("data-icon", mood.icon())
-            .attribute("data-version", env!("CARGO_PKG_VERSION"));
-        html.raw(if mood == OverallHealth::Well { ">" } else { " class=bad>" })
-            .text(&sentence)
-            .raw("</h1>");
+    fn content(&self, language: Language) -> Markup {
+        let (mood, sentence) = self.verdict(language);
         let troubles =
             self.known.as_ref().map_or_else(std::slice::from_ref, |known| &known.troubles);
-        for trouble in troubles {
-            html.raw("<p class=lead>").daemon(trouble).raw("</p>");
-        }
-        html.raw("<p class=do>");
-        super::way_back(html, Label::TheCluster);
-        html.raw("</p></div>");
-        if let Ok(known) = self.known {
-            self.filters(html);
-            self.status(html, known);
-            self.cross_views(html, known);
-            self.history(html, known);
+        html! {
+            (super::top(self.view, language, "/watches"))
+            div.verdict {
+                h1 data-title=(self.title(&sentence)) data-icon=(mood.icon())
+                    data-version=(env!("CARGO_PKG_VERSION"))
+                    class=[(mood != OverallHealth::Well).then_some("bad")] { (sentence) }
+                @for trouble in troubles { p.lead { (daemon(trouble, language)) } }
+                p.do { (super::way_back(Label::TheCluster, language)) }
+            }
+            @if let Ok(known) = self.known {
+                (self.filters(language))
+                (self.status(language, known))
+                @if !known.cross_views.is_empty() { (self.cross_views(language, known)) }
+                (self.history(language, known))
+            }
         }
     }
 
-    fn filters(&self, html: &mut Html) {
+    fn filters(&self, language: Language) -> Markup {
         let WatchFilter { text, only_trouble, hours } = self.filter;
-        let language = html.language.code();
-        html.raw("<form class=\"do filter\" action=/watches>").hidden("lang", language);
-        html.raw("<label>").label(Label::Find).raw(" <input name=find").attribute("value", text);
-        html.raw("></label><label><input type=checkbox name=only");
-        html.raw(if *only_trouble { " checked> " } else { "> " }).label(Label::OnlyTrouble);
-        html.raw("</label><label>")
-            .label(Label::Historic)
-            .raw(" <select name=hours><option value=\"\">");
-        html.say(Label::LastLines, &[&HISTORY.to_string()]);
-        for choice in HOURS {
-            html.raw("<option").attribute("value", &choice.to_string());
-            html.raw(if *hours == Some(choice) { " selected>" } else { ">" });
-            let length = times::length(f64::from(choice) * 3600.0, html.language);
-            html.text(&length);
-        }
-        html.raw("</select></label><button>").label(Label::Show).raw("</button></form>");
-    }
-
-    fn status(&self, html: &mut Html, known: &Overview) {
-        use Label::{LastAt, NextIn, Service, State, Watch};
-        begin(html, Label::StatusTable, &[Watch, Service, State, LastAt, NextIn]);
-        for watch in known.in_order() {
-            let hosts = watch.hosts.join(" ");
-            let is_off = watch.disabled.is_some() || !watch.disabled_hosts.is_empty();
-            let is_shown = |it: &&WatchedService| {
-                let is_calm = it.state == ServiceHealth::Well && it.disabled.is_none() && !is_off;
-                let name = format!("{}/{}", watch.name, it.name);
-                !(self.filter.only_trouble && is_calm)
-                    && self.filter.finds(&[&name, &hosts, &it.description])
-            };
-            let shown: Vec<&WatchedService> =
-                watch.in_order().into_iter().filter(is_shown).collect();
-            for (row, service) in shown.iter().enumerate() {
-                html.raw("<tr")
-                    .attribute("id", &format!("s:{}:{}", watch.name, service.name))
-                    .raw(">");
-                if row == 0 {
-                    html.raw("<th scope=row")
-                        .attribute("rowspan", &shown.len().to_string())
-                        .raw(">");
-                    self.watch(html, watch);
-                    html.raw("</th>");
+        html! { form.do.filter action="/watches" {
+            (hidden("lang", language.code()))
+            label { (Label::Find.of(language)) " " input name="find" value=(text); }
+            label {
+                input type="checkbox" name="only" checked[*only_trouble];
+                " " (Label::OnlyTrouble.of(language))
+            }
+            label { (Label::Historic.of(language)) " " select name="hours" {
+                option value="" { (Label::LastLines.with(language, &[&HISTORY.to_string()])) }
+                @for choice in HOURS {
+                    option value=(choice) selected[*hours == Some(choice)] {
+                        (times::length(f64::from(choice) * 3600.0, language))
+                    }
                 }
-                self.service(html, (watch, service), known.now);
-                html.raw("</tr>");
-            }
-        }
-        html.raw(END);
+            } }
+            button { (Label::Show.of(language)) }
+        } }
     }
 
-    fn watch(&self, html: &mut Html, watch: &WatchReport) {
-        html.raw("<b>").text(&watch.name).raw("</b>");
-        if let Some(by) = &watch.disabled {
-            html.raw("<p class=off>").say(Label::DisabledBy, &[by]).raw("</p>");
-        }
-        let mut choices =
-            vec![(format!("watch {}", watch.name), watch.name.clone(), watch.disabled.is_some())];
-        for host in &watch.hosts {
-            let is_off = watch.disabled_hosts.contains(host);
-            match is_off {
-                true => html.raw("<p class=off>").say(Label::HostDisabled, &[host]),
-                false => html.raw("<p class=soft>").text(host),
-            };
-            html.raw("</p>");
-            // A watch goes with its only host.
-            choices.extend(
-                (watch.hosts.len() > 1 || is_off)
-                    .then(|| (format!("host {host}"), host.clone(), is_off)),
-            );
-        }
-        if self.begin_form(html, None) {
-            for (subject, name, is_off) in choices {
-                let (what, label) =
-                    if is_off { ("enable", Label::Enable) } else { ("disable", Label::Disable) };
-                button(html, &format!("{what} {subject}"), label, &name);
+    fn status(&self, language: Language, known: &Overview) -> Markup {
+        use Label::{LastAt, NextIn, Service, State, Watch};
+        let rows = html! { @for watch in known.in_order() {
+            @let shown = self.filter.services(watch);
+            @for (row, service) in shown.iter().enumerate() {
+                tr id={ "s:" (watch.name) ":" (service.name) } {
+                    @if row == 0 {
+                        th scope="row" rowspan=(shown.len()) { (self.watch(language, watch)) }
+                    }
+                    (self.service(language, (watch, service), known.now))
+                }
             }
-            html.raw(END_FORM);
+        } };
+        table(Label::StatusTable, language, &[Watch, Service, State, LastAt, NextIn], rows)
+    }
+
+    fn watch(&self, language: Language, watch: &WatchReport) -> Markup {
+        let is_off = |host: &String| watch.disabled_hosts.contains(host);
+        let offer = |kind: &str, name: &str, is_off| {
+            button(toggle(is_off), language, &format!("{kind} {name}"), name)
+        };
+        html! {
+            b { (watch.name) }
+            @if let Some(by) = &watch.disabled {
+                p.off { (Label::DisabledBy.with(language, &[by])) }
+            }
+            @for host in &watch.hosts {
+                @if is_off(host) { p.off { (Label::HostDisabled.with(language, &[host])) } }
+                @else { p.soft { (host) } }
+            }
+            (self.form(language, Label::ChangeWatch, html! {
+                (offer("watch", &watch.name, watch.disabled.is_some()))
+                // A watch goes with its only host.
+                @for host in watch.hosts.iter().filter(|it| watch.hosts.len() > 1 || is_off(it)) {
+                    (offer("host", host, is_off(host)))
+                }
+            }))
         }
     }
 
-    fn service(
-        &self,
-        html: &mut Html,
-        (watch, service): (&WatchReport, &WatchedService),
-        now: u64,
-    ) {
-        html.raw("<td>").text(&service.name);
-        if !service.description.is_empty() {
-            html.raw("<p class=soft>").text(&service.description).raw("</p>");
-        }
+    fn service(&self, language: Language, (watch, service): (&WatchReport, &WatchedService), now: u64) -> Markup {
         // Green is for what is well beside something that is not.
         let (class, label) = match service.state.known() {
             _ if service.disabled.is_some() || watch.disabled.is_some() => ("off", Label::Disabled),
@@ -240,73 +218,66 @@ impl WatchesPage<'_> {
             Some(ServiceHealth::Untested) => ("untested", Label::Untested),
             _ => ("untested", Label::NotAskable),
         };
-        html.raw("</td><td").attribute("class", class).raw("><b>").label(label).raw("</b> ");
-        html.text(&service.summary);
-        if let Some(since) = service.failing_since {
-            let since = times::moment(since as f64, now as f64, html.language);
-            html.raw("<p>").say(Label::FailsSince, &[&since]).raw("</p>");
-        }
-        service.detail.lines().for_each(|line| _ = html.raw("<p>").daemon(line).raw("</p>"));
-        for (label, by) in
-            [(Label::AcknowledgedBy, &service.acknowledged), (Label::DisabledBy, &service.disabled)]
-        {
-            by.iter().for_each(|by| _ = html.raw("<p>").say(label, &[by]).raw("</p>"));
-        }
-        if service.dependency_fails {
-            html.raw("<p>").label(Label::DependencyFails).raw("</p>");
-        }
-        self.buttons(html, watch, service);
-        let last = service.last.map(|last| times::moment(last as f64, now as f64, html.language));
+        let moment = |at: u64| times::moment(at as f64, now as f64, language);
+        let last = service.last.map(moment);
         let next = service.next_in_s.filter(|_| watch.disabled.is_none());
         let next = next.map(|next| format!("{}:{:02}", next / 60, next % 60));
-        // A phone has no room for the heads of the columns.
-        for (label, time) in [(Label::LastAt, last), (Label::NextIn, next)] {
-            let label = label.of(html.language);
-            html.raw("</td><td class=time").attribute("data-label", label).raw(">");
-            html.text(&time.unwrap_or_default());
+        let notes = [
+            (Label::AcknowledgedBy, &service.acknowledged),
+            (Label::DisabledBy, &service.disabled),
+        ];
+        html! {
+            td {
+                (service.name)
+                @if !service.description.is_empty() { p.soft { (service.description) } }
+            }
+            td class=(class) {
+                b { (label.of(language)) } " " (service.summary)
+                @if let Some(since) = service.failing_since {
+                    p { (Label::FailsSince.with(language, &[&moment(since)])) }
+                }
+                @for line in service.detail.lines() { p { (daemon(line, language)) } }
+                @for (label, by) in notes {
+                    @if let Some(by) = by { p { (label.with(language, &[by])) } }
+                }
+                @if service.dependency_fails { p { (Label::DependencyFails.of(language)) } }
+                (self.buttons(language, watch, service))
+            }
+            // A phone has no room for the heads of the columns.
+            @for (label, time) in [(Label::LastAt, last), (Label::NextIn, next)] {
+                td.time data-label=(label.of(language)) { (time.unwrap_or_default()) }
+            }
         }
-        html.raw("</td>");
     }
 
-    fn buttons(&self, html: &mut Html, watch: &WatchReport, service: &WatchedService) {
+    fn buttons(&self, language: Language, watch: &WatchReport, service: &WatchedService) -> Markup {
         let subject = format!("service {} {}", watch.name, service.name);
-        if !self.begin_form(html, Some(&service.name)) {
-            return;
-        }
-        let mut offer =
-            |what: &str, label| button(html, &format!("{what} {subject}"), label, &service.name);
-        // The first button is the one that the Enter key presses.
-        if service.state == ServiceHealth::Failing && service.acknowledged.is_none() {
-            offer("ack", Label::TakeCare);
-        }
-        if service.next_in_s.is_some() {
-            offer("test", Label::TestNow);
-        }
-        match service.disabled {
-            Some(_) => offer("enable", Label::Enable),
-            None => offer("disable", Label::Disable),
-        }
-        html.raw(END_FORM);
+        let offer = |what| button(what, language, &subject, &service.name);
+        let buttons = html! {
+            // The first button is the one that the Enter key presses.
+            @if service.state == ServiceHealth::Failing && service.acknowledged.is_none() {
+                (offer(("ack", Label::TakeCare)))
+            }
+            @if service.next_in_s.is_some() { (offer(("test", Label::TestNow))) }
+            (offer(toggle(service.disabled.is_some())))
+        };
+        self.form(language, Label::Change, buttons)
     }
 
-    /// False: nobody has logged in, and there is none.
-    fn begin_form(&self, html: &mut Html, service: Option<&str>) -> bool {
-        if self.view.user.is_some() {
-            let to = format!("/watch?lang={}{}", html.language.code(), self.filter.query());
-            html.raw("<details><summary>")
-                .label(service.map_or(Label::ChangeWatch, |_| Label::Change));
-            html.raw("</summary><form class=do method=post").attribute("action", &to).raw(">");
-            html.hidden("token", &self.view.token).raw("<label>").label(Label::Why);
-            html.raw(" <input name=why maxlength=200></label>");
-        }
-        self.view.user.is_some()
+    /// A folded form with these buttons; nothing unless somebody has logged in.
+    fn form(&self, language: Language, title: Label, buttons: Markup) -> Markup {
+        let query = self.filter.query();
+        html! { @if self.view.user.is_some() { details {
+            summary { (title.of(language)) }
+            form.do method="post" action={ "/watch?lang=" (language.code()) (query) } {
+                (hidden("token", &self.view.token))
+                label { (Label::Why.of(language)) " " input name="why" maxlength="200"; }
+                (buttons)
+            }
+        } } }
     }
 
-    fn cross_views(&self, html: &mut Html, known: &Overview) {
-        if known.cross_views.is_empty() {
-            return;
-        }
-        begin(html, Label::CrossView, &[Label::Name, Label::Service, Label::State]);
+    fn cross_views(&self, language: Language, known: &Overview) -> Markup {
         // Those in which something fails come first.
         let all = || {
             known
@@ -315,47 +286,32 @@ impl WatchesPage<'_> {
                 .map(|it| (it.services.iter().any(|row| !row.failed.is_empty()), it))
         };
         let calm = all().filter(|(fails, _)| !fails && !self.filter.only_trouble);
-        for (fails, view) in all().filter(|(fails, _)| *fails).chain(calm) {
-            let names: Vec<&str> = view.services.iter().map(|row| row.name.as_str()).collect();
-            let is_shown = self.filter.finds(&[&view.name, &view.description, &names.join(" ")]);
-            for (number, row) in view.services.iter().enumerate().filter(|_| is_shown) {
-                html.raw("<tr>");
-                if number == 0 {
-                    html.raw("<th scope=row").attribute("rowspan", &names.len().to_string());
-                    html.raw("><b>").text(&view.name).raw("</b><p class=soft>");
-                    html.text(&view.description).raw("</p></th>");
+        let is_web = |url: &&String| url.starts_with("http://") || url.starts_with("https://");
+        let rows = html! { @for (fails, view) in all().filter(|(fails, _)| *fails).chain(calm) {
+            @let names: Vec<&str> = view.services.iter().map(|row| row.name.as_str()).collect();
+            @let is_shown = self.filter.finds(&[&view.name, &view.description, &names.join(" ")]);
+            @for (number, row) in view.services.iter().enumerate().filter(|_| is_shown) { tr {
+                @if number == 0 {
+                    th scope="row" rowspan=(names.len()) {
+                        b { (view.name) } p.soft { (view.description) }
+                    }
                 }
-                match row
-                    .url
-                    .as_ref()
-                    .filter(|url| url.starts_with("http://") || url.starts_with("https://"))
-                {
-                    Some(url) => html
-                        .raw("<td><a")
-                        .attribute("href", url)
-                        .raw(">")
-                        .text(&row.name)
-                        .raw("</a>"),
-                    None => html.raw("<td>").text(&row.name),
-                };
-                let (class, label, names) = match (&row.failed[..], &row.unknown[..]) {
+                td { @match row.url.as_ref().filter(is_web) {
+                    Some(url) => a href=(url) { (row.name) },
+                    None => (row.name),
+                } }
+                @let (class, label, names) = match (&row.failed[..], &row.unknown[..]) {
                     ([], []) => (if fails { "fine" } else { "plain" }, Label::IsWell, &[][..]),
                     ([], unknown) => ("untested", Label::NobodyWatches, unknown),
                     (failed, _) => ("fails", Label::Fails, failed),
                 };
-                html.raw("</td><td")
-                    .attribute("class", class)
-                    .raw("><b>")
-                    .label(label)
-                    .raw("</b> ");
-                html.text(&names.join(", ")).raw("</td></tr>");
-            }
-        }
-        html.raw(END);
+                td class=(class) { b { (label.of(language)) } " " (names.join(", ")) }
+            } }
+        } };
+        table(Label::CrossView, language, &[Label::Name, Label::Service, Label::State], rows)
     }
 
-    fn history(&self, html: &mut Html, known: &Overview) {
-        begin(html, Label::Historic, &[Label::When, Label::Service, Label::State]);
+    fn history(&self, language: Language, known: &Overview) -> Markup {
         let oldest =
             self.filter.hours.map_or(0, |it| known.now.saturating_sub(u64::from(it) * 3600));
         let name = |past: &PastAlert| format!("{}/{}", past.watch, past.service);
@@ -363,7 +319,8 @@ impl WatchesPage<'_> {
             .history
             .iter()
             .filter(|it| it.time >= oldest && self.filter.finds(&[&name(it), &it.summary]));
-        for past in shown.take(self.filter.hours.map_or(HISTORY, |_| usize::MAX)) {
+        let shown = shown.take(self.filter.hours.map_or(HISTORY, |_| usize::MAX));
+        let row = |past: &PastAlert| {
             let (label, said) = match past.kind.as_str() {
                 "upalert" => (Label::WellAgain, ""),
                 "startupalert" => (Label::WatchingBegan, ""),
@@ -380,17 +337,16 @@ impl WatchesPage<'_> {
                 && watch.is_some_and(|watch| {
                     watch.services.iter().any(|it| lasts(it) && is_red(watch, it))
                 });
-            let when = times::moment(past.time as f64, known.now as f64, html.language);
-            html.raw("<tr><td class=time>").text(&when).raw("</td><td>").text(&name(past));
-            html.raw(if is_red { "</td><td class=bad><b>" } else { "</td><td><b>" }).label(label);
-            html.raw("</b> ").text(said).raw("</td></tr>");
-        }
-        html.raw(END);
+            html! { tr {
+                td.time { (times::moment(past.time as f64, known.now as f64, language)) }
+                td { (name(past)) }
+                td class=[is_red.then_some("bad")] { b { (label.of(language)) } " " (said) }
+            } }
+        };
+        let rows = html! { @for past in shown { (row(past)) } };
+        table(Label::Historic, language, &[Label::When, Label::Service, Label::State], rows)
     }
 }
-
-const END: &str = "</tbody></table></section>";
-const END_FORM: &str = "</form></details>";
 
 /// Whether it fails, and nobody has switched it off.
 fn is_red(watch: &WatchReport, service: &WatchedService) -> bool {
@@ -399,17 +355,22 @@ fn is_red(watch: &WatchReport, service: &WatchedService) -> bool {
         && watch.disabled.is_none()
 }
 
-/// Begins a table with these columns.
-fn begin(html: &mut Html, title: Label, columns: &[Label]) {
-    html.raw("<section><h2>").label(title).raw("</h2><table><thead><tr>");
-    columns.iter().for_each(|column| _ = html.raw("<th scope=col>").label(*column).raw("</th>"));
-    html.raw("</tr></thead><tbody>");
+/// A table with these columns, under a heading.
+fn table(title: Label, language: Language, columns: &[Label], rows: Markup) -> Markup {
+    html! { section {
+        h2 { (title.of(language)) }
+        table {
+            thead { tr { @for column in columns { th scope="col" { (column.of(language)) } } } }
+            tbody { (rows) }
+        }
+    } }
 }
 
-fn button(html: &mut Html, order: &str, label: Label, name: &str) {
-    html.raw("<button name=do")
-        .attribute("value", order)
-        .raw(">")
-        .say(label, &[name])
-        .raw("</button>");
+/// The command that enables what is off or disables what is on, and its label.
+fn toggle(is_off: bool) -> (&'static str, Label) {
+    if is_off { ("enable", Label::Enable) } else { ("disable", Label::Disable) }
+}
+
+fn button((what, label): (&str, Label), language: Language, subject: &str, name: &str) -> Markup {
+    html! { button name="do" value={ (what) " " (subject) } { (label.with(language, &[name])) } }
 }
