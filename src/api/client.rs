@@ -95,6 +95,11 @@ impl Client {
         Client { stream: BufReader::new(stream), path: PathBuf::from("the control socket") }
     }
 
+    /// The connection itself. No reply may be outstanding.
+    pub fn into_stream(self) -> UnixStream {
+        self.stream.into_inner()
+    }
+
     /// For a process that faces the network: the connection can do little more from now on than ask
     /// for checks, and tell what they have come to.
     ///
@@ -102,7 +107,7 @@ impl Client {
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn restricted(mut self) -> Result<OwnedFd, ClientError> {
         self.give(&ControlRequest::of(Order::Restrict))?;
-        Ok(self.stream.into_inner().into())
+        Ok(self.into_stream().into())
     }
 
     /// The same for the companion `desk`: it can do what its page offers.
@@ -141,14 +146,14 @@ impl Client {
         self.report(&ControlRequest::of(Order::Desk))
     }
 
-    /// For the companion of this name, `sync` or `uplink`: the connection can do what that needs.
+    /// For the companion of this name, such as `sync`: the connection can do what that needs.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn restricted_to(mut self, companion: &str) -> Result<OwnedFd, ClientError> {
         let name = Some(companion.to_owned());
         self.give(&ControlRequest { name, ..ControlRequest::of(Order::Restrict) })?;
-        Ok(self.stream.into_inner().into())
+        Ok(self.into_stream().into())
     }
 
     /// What the companion `sync` works by.
@@ -196,9 +201,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn checks(&mut self) -> Result<ChecksReport, ClientError> {
-        let line = self.ask(&ControlRequest::of(Order::Checks))?;
-        let answer: ControlReply = self.read(&line)?;
-        if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
+        self.report(&ControlRequest::of(Order::Checks))
     }
 
     /// Gives a command. The answer says that it has begun; the outcome is seen in the status.
@@ -349,9 +352,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn measured(&mut self) -> Result<MeasuredReport, ClientError> {
-        let line = self.ask(&ControlRequest::of(Order::Advise))?;
-        let answer: ControlReply = self.read(&line)?;
-        if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
+        self.report(&ControlRequest::of(Order::Advise))
     }
 
     /// Asks again for a while as long as too many others do.

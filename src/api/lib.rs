@@ -7,6 +7,7 @@ pub mod address_conflicts;
 mod cause;
 pub mod checks;
 mod client;
+pub mod companion;
 pub mod companions;
 pub mod conditions;
 pub mod config_differences;

@@ -176,44 +176,6 @@ pub enum Order {
 }
 
 impl Order {
-    /// Whether the companion `desk` may give it: what its page offers to those who have logged in.
-    pub fn is_for_desk(self) -> bool {
-        matches!(
-            self,
-            Order::Status
-                | Order::Events
-                | Order::Desk
-                | Order::Note
-                | Order::Standby
-                | Order::Takeover
-                | Order::Failback
-                | Order::Maintenance
-        )
-    }
-
-    /// Whether the companion `sync` may give it.
-    pub fn is_for_sync(self) -> bool {
-        matches!(self, Order::Status | Order::Events | Order::Note | Order::Sync | Order::Told)
-    }
-
-    /// Whether the companion `uplink` may give it.
-    pub fn is_for_uplink(self) -> bool {
-        matches!(self, Order::Status | Order::Events | Order::Note | Order::Uplink | Order::Told)
-    }
-
-    /// Whether the companion `monitor` may give it.
-    pub fn is_for_monitor(self) -> bool {
-        matches!(
-            self,
-            Order::Status | Order::Note | Order::Monitor | Order::Told | Order::Condition
-        )
-    }
-
-    /// Whether a companion may give it, which faces the network.
-    pub fn is_harmless(self) -> bool {
-        matches!(self, Order::Status | Order::Checks | Order::Checked | Order::Condition)
-    }
-
     /// The word on the command line.
     pub fn word(self) -> &'static str {
         match self {

@@ -3,16 +3,13 @@
 //! it was not fit: nobody would end that.
 use crate::control::Defects;
 use latido_api::Level;
-use latido_config::{Durability, NodeConfig, replace_file};
+use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::Wishes;
 use latido_node::logging::Logger;
-use latido_platform::thread;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::mpsc::SyncSender;
 
-/// Writing a file needs little, and all of it is locked into memory.
-const STACK: usize = 128 << 10;
 /// Bytes of the largest note.
 const NOTE_MAX: usize = 512;
 /// What the file begins with: others of later versions are not read.
@@ -20,7 +17,7 @@ const FORMAT: &str = "latido wishes 1\n";
 
 /// Where it is noted.
 pub(super) struct AdminStopFile {
-    path: PathBuf,
+    file: StateFile<Wishes>,
     /// Is there while a standby is the machine's own.
     unfit: PathBuf,
 }
@@ -42,20 +39,16 @@ impl AdminStopFile {
     ) -> AdminStopFile {
         let node = config.nodes.get(me).map_or("", String::as_str);
         let path = state.join(format!("wishes-{}-{node}", config.cluster));
-        AdminStopFile { path, unfit: runtime.join(super::health::NOTE) }
+        AdminStopFile { file: file(path), unfit: runtime.join(super::health::NOTE) }
     }
 
     /// What was noted; nothing if there is no note. One that cannot be read is no reason to stay
     /// down: it is told.
     pub(super) fn read(&self, teller: &Logger) -> Wishes {
-        let path = self.path.display();
-        let why = match std::fs::read(&self.path) {
-            Ok(bytes) => match bytes.strip_prefix(FORMAT.as_bytes()).map(Wishes::decode) {
-                Some(Some(wishes)) => return wishes,
-                _ => "it is damaged, or of a later version".to_owned(),
-            },
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Wishes::default(),
-            Err(error) => error.to_string(),
+        let path = self.file.path().display();
+        let why = match self.file.read() {
+            Ok(wishes) => return wishes.unwrap_or_default(),
+            Err(error) => error,
         };
         let lost = "this node's standby, and which groups were stopped by hand, are forgotten: \
                     repeat `latido standby` or `latido stop --group NAME` if you still want that";
@@ -70,44 +63,35 @@ impl AdminStopFile {
         teller: Logger,
         defects: Defects,
     ) -> io::Result<AdminStopWriter> {
-        let (sender, orders) = sync_channel::<Wishes>(1);
-        let work = move || {
-            while let Ok(wishes) = orders.recv() {
-                while let Err(error) = self.write(&wishes) {
-                    let text = format!(
-                        "cannot note standby and stopped groups in {}: {error}; a reboot forgets \
-                         them: make that place writable, or choose another one with --state-dir",
-                        self.path.display()
-                    );
-                    if defects.add("wishes", text.clone()) {
-                        teller.say(Level::Warning, text);
-                    }
-                    std::thread::sleep(super::leases::AGAIN);
-                }
-                defects.remove("wishes");
-            }
+        let write = move |wishes: &Wishes| {
+            self.write(wishes).map_err(|error| {
+                format!(
+                    "cannot note standby and stopped groups in {}: {error}; a reboot forgets them: \
+                     make that place writable, or choose another one with --state-dir",
+                    self.file.path().display()
+                )
+            })
         };
-        thread::start("wishes", STACK, work)?;
-        Ok(AdminStopWriter { orders: sender, noted, waits: false })
+        let orders =
+            super::state_writer::start(("wishes", Level::Warning), teller, defects, write)?;
+        Ok(AdminStopWriter { orders, noted, waits: false })
     }
 
     fn write(&self, wishes: &Wishes) -> io::Result<()> {
         let mut wishes = wishes.clone();
         wishes.standby &= !self.unfit.exists();
-        if wishes.is_empty() {
-            return match std::fs::remove_file(&self.path) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-                _ => Ok(()),
-            };
-        }
-        let mut encoded = [0; NOTE_MAX];
-        let len = wishes.encode(&mut encoded).ok_or(io::ErrorKind::InvalidData)?;
-        let note = [FORMAT.as_bytes(), encoded.get(..len).unwrap_or_default()].concat();
-        if let Some(dir) = self.path.parent() {
-            std::fs::create_dir_all(dir)?;
-        }
-        replace_file(&self.path, &note, 0o644, Durability::PowerCut)
+        if wishes.is_empty() { self.file.remove() } else { self.file.write(&wishes) }
     }
+}
+
+fn file(path: PathBuf) -> StateFile<Wishes> {
+    let encode = |wishes: &Wishes| {
+        let mut encoded = [0; NOTE_MAX];
+        let len = wishes.encode(&mut encoded)?;
+        Some([FORMAT.as_bytes(), encoded.get(..len)?].concat())
+    };
+    let decode = |bytes: &[u8]| Wishes::decode(bytes.strip_prefix(FORMAT.as_bytes())?);
+    StateFile::new(path, 0o644, Durability::PowerCut, encode, decode).creating_directory()
 }
 
 impl AdminStopWriter {
@@ -129,7 +113,7 @@ mod tests {
     fn what_people_said_is_read_back_and_what_the_machine_said_is_not() {
         let dir = std::env::temp_dir().join(format!("latido-wishes-{}", std::process::id()));
         std::fs::create_dir_all(&dir).expect("directory");
-        let note = AdminStopFile { path: dir.join("wishes-c-a"), unfit: dir.join("unfit") };
+        let note = AdminStopFile { file: file(dir.join("wishes-c-a")), unfit: dir.join("unfit") };
         let settings = latido_node::logging::LogSettings::new(latido_config::Log::default());
         let (teller, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
         let mut standby = Wishes::default();
@@ -139,7 +123,7 @@ mod tests {
         std::fs::write(&note.unfit, "").expect("written");
         note.write(&standby).expect("written");
         assert!(note.read(&teller).is_empty(), "it would stay in standby for ever");
-        std::fs::write(&note.path, "something else").expect("written");
+        std::fs::write(note.file.path(), "something else").expect("written");
         assert!(note.read(&teller).is_empty());
         std::fs::remove_dir_all(&dir).expect("removed");
     }

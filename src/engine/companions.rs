@@ -7,7 +7,7 @@
 //! not ask for is not started. A thread of its own looks after them, and nothing waits for it.
 use super::uplinks::{UplinkRouting, ways_of};
 use crate::control::{CompanionReports, Defects};
-use latido_api::{Client, UNNAMED, UNSERVED, UNTOLD, watched};
+use latido_api::{Client, Order, UNNAMED, UNSERVED, UNTOLD, watched};
 use latido_config::{NodeConfig, Question, format_duration};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
@@ -36,10 +36,110 @@ const DATA: u32 = libc::RLIMIT_DATA as u32;
 const CORE: u32 = libc::RLIMIT_CORE as u32;
 /// Who has lived for so long has not died of its start.
 const SETTLED: Duration = Duration::from_secs(60);
+/// So many short runs in a row may end with exit code 0 before that counts as a failure: the
+/// monitor exits like that when it is reset, and every companion when its connection ends.
+const CLEAN_EXITS: u32 = 3;
 /// Between two tries to reach the control socket, which is opened after this thread is started.
 const KNOCK: Duration = Duration::from_millis(50);
 /// The socket may be out of reach for so long before it is worth a word.
 const PATIENCE: Duration = Duration::from_secs(5);
+
+/// How one kind of companion is started, and what it may do.
+struct CompanionSpec {
+    /// Its name in the log, in the list of defects and on the control socket.
+    name: &'static str,
+    /// The subcommand of this program.
+    command: &'static str,
+    /// What is missing without it.
+    missing: &'static str,
+    /// The log level of what it prints.
+    level: Level,
+    /// It runs as the engine's user, not as one without rights.
+    privileged: bool,
+    /// This and the next three: as in [`Launch`].
+    raw_sockets: bool,
+    routes: bool,
+    limits: &'static [(u32, u64)],
+    outlives: bool,
+    /// What its connection to the control socket may ask for.
+    requests: &'static [Order],
+}
+
+const CHECKS: CompanionSpec = CompanionSpec {
+    name: "checks",
+    command: "watch",
+    missing: "the checks are not asked",
+    level: Level::Warn,
+    privileged: false,
+    raw_sockets: true,
+    routes: false,
+    limits: &[],
+    outlives: false,
+    requests: &[Order::Status, Order::Checks, Order::Checked, Order::Condition],
+};
+const DESK: CompanionSpec = CompanionSpec {
+    name: "desk",
+    command: "desk",
+    missing: "page, metrics and notifications are missing",
+    level: Level::Warn,
+    privileged: false,
+    raw_sockets: false,
+    routes: false,
+    // No core file: its memory holds secrets.
+    limits: &[(DATA, DESK_BYTES), (CORE, 0)],
+    outlives: false,
+    // What its page offers to those who have logged in.
+    requests: {
+        use Order::*;
+        &[Status, Events, Desk, Note, Standby, Takeover, Failback, Maintenance]
+    },
+};
+const SYNC: CompanionSpec = CompanionSpec {
+    name: "sync",
+    command: "sync run",
+    missing: "files are not copied between the nodes",
+    // It prints its everyday work; what needs attention is in the status.
+    level: Level::Info,
+    // It reads and writes everybody's files.
+    privileged: true,
+    raw_sockets: false,
+    routes: false,
+    limits: &[(CORE, 0)],
+    outlives: false,
+    requests: &[Order::Status, Order::Events, Order::Note, Order::Sync, Order::Told],
+};
+const UPLINK: CompanionSpec = CompanionSpec {
+    name: "uplink",
+    command: "uplink run",
+    missing: "the ways out are not watched, and stay as they are",
+    level: Level::Info,
+    privileged: false,
+    raw_sockets: true,
+    routes: true,
+    limits: &[],
+    outlives: false,
+    requests: &[Order::Status, Order::Events, Order::Note, Order::Uplink, Order::Told],
+};
+const MONITOR: CompanionSpec = CompanionSpec {
+    name: "monitor",
+    command: "monitor run",
+    missing: "no service is watched from this node",
+    level: Level::Warn,
+    // It runs programs as several users, and starts a process without rights for the rest.
+    privileged: true,
+    raw_sockets: false,
+    routes: false,
+    limits: &[(CORE, 0)],
+    // It ends by itself when its connection does, after the alerts that are under way.
+    outlives: true,
+    requests: &[Order::Status, Order::Note, Order::Monitor, Order::Told, Order::Condition],
+};
+const SPECS: [&CompanionSpec; 5] = [&CHECKS, &DESK, &SYNC, &UPLINK, &MONITOR];
+
+/// What the companion of this name may ask for. Any other name gets the requests of the checks.
+pub(super) fn allowed_requests(name: Option<&str>) -> &'static [Order] {
+    SPECS.into_iter().find(|spec| Some(spec.name) == name).unwrap_or(&CHECKS).requests
+}
 
 /// Starts those that the configuration asks for.
 ///
@@ -52,13 +152,17 @@ pub(super) fn start(
     (defects, told): (Defects, CompanionReports),
     ways: Arc<UplinkRouting>,
 ) -> std::io::Result<()> {
-    let jobs = users(config).into_iter().map(CompanionKind::Watch);
-    let monitor = config.monitor.is_wanted().then(|| CompanionKind::Monitor(watched::place(&desk)));
-    let desk = config.desk.is_wanted().then_some(CompanionKind::Desk(desk));
-    let sync = (!config.syncs.is_empty()).then_some(CompanionKind::Sync);
-    let uplink = ways_of(config, node).next().is_some().then_some(CompanionKind::Uplink);
-    let jobs = jobs.chain(desk).chain(sync).chain(uplink).chain(monitor);
-    let mut companions: Vec<Companion> = jobs.map(Companion::new).collect();
+    let checks = users(config).into_iter().map(|user| Companion::new(&CHECKS, user, None));
+    let monitor = watched::place(&desk);
+    let others = [
+        (config.desk.is_wanted(), &DESK, Some(desk)),
+        (!config.syncs.is_empty(), &SYNC, None),
+        (ways_of(config, node).next().is_some(), &UPLINK, None),
+        (config.monitor.is_wanted(), &MONITOR, Some(monitor)),
+    ];
+    let others = others.into_iter().filter(|(wanted, ..)| *wanted);
+    let others = others.map(|(_, spec, place)| Companion::new(spec, None, place));
+    let mut companions: Vec<Companion> = checks.chain(others).collect();
     if companions.is_empty() {
         return Ok(());
     }
@@ -66,23 +170,19 @@ pub(super) fn start(
     thread::start("companions", STACK, move || {
         loop {
             companions.iter_mut().for_each(|companion| companion.look_after(&runtime, &ways));
-            if companions
-                .iter()
-                .any(|one| matches!(one.job, CompanionKind::Sync) && one.process.is_none())
-            {
+            if companions.iter().any(|one| one.is(&SYNC) && one.process.is_none()) {
                 told.forget_sync_peers();
             }
-            for word in ["checks", "desk", "sync", "uplink", "monitor"] {
-                let those = companions.iter().filter(|companion| companion.job.word() == word);
+            for spec in SPECS {
+                let those = companions.iter().filter(|companion| companion.is(spec));
                 let wrong: Vec<&str> = those.filter_map(|one| one.wrong.as_deref()).collect();
                 match wrong.is_empty() {
-                    true => defects.remove(word),
-                    false => _ = defects.add(word, wrong.join("; ")),
+                    true => defects.remove(spec.name),
+                    false => _ = defects.add(spec.name, wrong.join("; ")),
                 }
             }
             // It says so again if it is still so.
-            let tells = |one: &Companion| one.process.is_some() && one.job.word() == "desk";
-            if !companions.iter().any(tells) {
+            if !companions.iter().any(|one| one.is(&DESK) && one.process.is_some()) {
                 [UNTOLD, UNSERVED, UNNAMED].iter().for_each(|defect| defects.remove(defect));
             }
             let due = companions.iter().map(Companion::due).min().unwrap_or(LONGEST_PAUSE);
@@ -103,90 +203,18 @@ fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
     resources.flat_map(|resource| &resource.checks).map(|check| user(&check.question)).collect()
 }
 
-/// What a companion does.
-enum CompanionKind {
-    /// Asks the programs of this user; `None`: all other checks.
-    Watch(Option<String>),
-    /// The page, metrics and notifications. It may write to this directory.
-    Desk(PathBuf),
-    /// The same files on all nodes of a group.
-    Sync,
-    /// Ways out to the Internet.
-    Uplink,
-    /// Everybody's services. It may write to this directory.
-    Monitor(PathBuf),
-}
-
-impl CompanionKind {
-    /// How the log and the list of defects call it.
-    fn word(&self) -> &'static str {
-        match self {
-            CompanionKind::Watch(_) => "checks",
-            CompanionKind::Desk(_) => "desk",
-            CompanionKind::Sync => "sync",
-            CompanionKind::Uplink => "uplink",
-            CompanionKind::Monitor(_) => "monitor",
-        }
-    }
-
-    /// The subcommand of this program.
-    fn command(&self) -> &'static str {
-        match self {
-            CompanionKind::Watch(_) => "watch",
-            CompanionKind::Desk(_) => "desk",
-            CompanionKind::Sync => "sync run",
-            CompanionKind::Uplink => "uplink run",
-            CompanionKind::Monitor(_) => "monitor run",
-        }
-    }
-
-    /// What is missing without it.
-    fn missing(&self) -> String {
-        match self {
-            CompanionKind::Watch(None) => "the checks are not asked".to_owned(),
-            CompanionKind::Watch(Some(user)) => {
-                format!("the checks by {user}'s programs are not asked")
-            }
-            CompanionKind::Desk(_) => "page, metrics and notifications are missing".to_owned(),
-            CompanionKind::Sync => "files are not copied between the nodes".to_owned(),
-            CompanionKind::Uplink => {
-                "the ways out are not watched, and stay as they are".to_owned()
-            }
-            CompanionKind::Monitor(_) => "no service is watched from this node".to_owned(),
-        }
-    }
-
-    /// What it prints is worth this much of a line in the log.
-    fn level(&self) -> Level {
-        match self {
-            CompanionKind::Watch(_) | CompanionKind::Desk(_) | CompanionKind::Monitor(_) => {
-                Level::Warn
-            }
-            // It is their everyday work that they tell; what needs somebody stands in the status.
-            CompanionKind::Sync | CompanionKind::Uplink => Level::Info,
-        }
-    }
-
-    /// Whom it runs as; `None`: as this process, which is not root: a trial by hand.
-    fn user(&self) -> Result<Option<User>, String> {
-        match self {
-            CompanionKind::Watch(Some(name)) => User::find(name, None).map(Some),
-            // It reads and writes everybody's files.
-            CompanionKind::Sync => Ok(None),
-            // It runs programs as several users, and starts a process without rights for the rest.
-            CompanionKind::Monitor(_) => Ok(None),
-            _ if rustix::process::geteuid().is_root() => User::without_rights().map(Some),
-            _ => Ok(None),
-        }
-    }
-}
-
 struct Companion {
-    job: CompanionKind,
+    spec: &'static CompanionSpec,
+    /// For checks: the user whose programs it runs, and as whom it runs itself.
+    user: Option<String>,
+    /// The directory that it may write to.
+    place: Option<PathBuf>,
     process: Option<CompanionProcess>,
     /// When it is started next.
     next: Instant,
     pause: Duration,
+    /// Exits with code 0 since it last ran for [`SETTLED`].
+    clean_exits: u32,
     /// Since when the control socket has been out of reach.
     knocking: Option<Instant>,
     /// Why it does nothing, and what follows.
@@ -202,9 +230,14 @@ struct CompanionProcess {
 }
 
 impl Companion {
-    fn new(job: CompanionKind) -> Companion {
-        let next = Instant::now();
-        Companion { job, process: None, next, pause: FIRST_PAUSE, knocking: None, wrong: None }
+    fn new(spec: &'static CompanionSpec, user: Option<String>, place: Option<PathBuf>) -> Self {
+        let (next, pause, clean_exits) = (Instant::now(), FIRST_PAUSE, 0);
+        let (process, knocking, wrong) = (None, None, None);
+        Companion { spec, user, place, process, next, pause, clean_exits, knocking, wrong }
+    }
+
+    fn is(&self, spec: &CompanionSpec) -> bool {
+        self.spec.name == spec.name
     }
 
     fn look_after(&mut self, runtime: &Path, ways: &UplinkRouting) {
@@ -219,40 +252,50 @@ impl Companion {
             self.wrong = None;
         }
         let end = process.child.ended();
-        if end.is_some() && matches!(self.job, CompanionKind::Uplink) && ways.ended() {
+        if end.is_some() && self.spec.name == UPLINK.name && ways.ended() {
             (self.process, self.next) = (None, Instant::now() + LONGEST_PAUSE);
             return;
         }
         let why = match end {
-            // Its connection has ended: so does the engine, or the socket was made anew.
-            Some(ChildExit::Exited(0)) => {
-                (self.process, self.next) = (None, Instant::now() + KNOCK);
-                return;
-            }
+            Some(ChildExit::Exited(0)) => None,
             Some(ChildExit::Exited(code)) => {
                 let last = process.output.last();
-                format!(
-                    "has ended with exit code {code}{}{last}",
-                    if last.is_empty() { "" } else { ": " }
-                )
+                let colon = if last.is_empty() { "" } else { ": " };
+                Some(format!("has ended with exit code {code}{colon}{last}"))
             }
-            Some(ChildExit::Signalled(signal)) => format!("was killed by signal {signal}"),
+            Some(ChildExit::Signalled(signal)) => Some(format!("was killed by signal {signal}")),
             None if silent && process.heard.elapsed() >= SILENT => {
                 process.child.kill(Duration::ZERO);
-                format!("did not answer for {} and was killed", format_duration(SILENT))
+                Some(format!("did not answer for {} and was killed", format_duration(SILENT)))
             }
             None => return,
         };
-        if process.started.elapsed() >= SETTLED {
-            self.pause = FIRST_PAUSE;
-        }
+        let lived = process.started.elapsed();
+        self.ended(why, lived);
+    }
+
+    /// Schedules the next start. `failure` is `None` after exit code 0.
+    fn ended(&mut self, failure: Option<String>, lived: Duration) {
         self.process = None;
-        self.fail(&format!("its process (`latido {}`) {why}", self.job.command()));
+        if lived >= SETTLED {
+            (self.pause, self.clean_exits) = (FIRST_PAUSE, 0);
+        }
+        if failure.is_none() && self.clean_exits < CLEAN_EXITS {
+            (self.clean_exits, self.next) = (self.clean_exits + 1, Instant::now() + KNOCK);
+            return;
+        }
+        let why =
+            failure.as_deref().unwrap_or("keeps ending, or losing its connection to the engine");
+        self.fail(&format!("its process (`latido {}`) {why}", self.spec.command));
     }
 
     /// It does nothing until the next start.
     fn fail(&mut self, why: &str) {
-        let (missing, pause) = (self.job.missing(), format_duration(self.pause));
+        let missing = match &self.user {
+            Some(user) => &format!("the checks by {user}'s programs are not asked"),
+            None => self.spec.missing,
+        };
+        let pause = format_duration(self.pause);
         let wrong =
             format!("{missing}: {why}; what runs goes on, and a new try follows within {pause}");
         warn!("{wrong}");
@@ -261,13 +304,7 @@ impl Companion {
     }
 
     fn start(&mut self, runtime: &Path, ways: &UplinkRouting) {
-        let connected = Client::connect(runtime).and_then(|client| match self.job {
-            CompanionKind::Watch(_) => client.restricted(),
-            CompanionKind::Desk(_) => client.restricted_to_desk(),
-            CompanionKind::Sync | CompanionKind::Uplink | CompanionKind::Monitor(_) => {
-                client.restricted_to(self.job.word())
-            }
-        });
+        let connected = Client::connect(runtime).and_then(|it| it.restricted_to(self.spec.name));
         let connection = match connected {
             Ok(connection) => connection,
             Err(error) => {
@@ -282,8 +319,8 @@ impl Companion {
         self.knocking = None;
         match self.spawn(connection) {
             Ok(process) => {
-                info!("process {}: `latido {}`", process.child.pid(), self.job.command());
-                if matches!(self.job, CompanionKind::Uplink) {
+                info!("process {}: `latido {}`", process.child.pid(), self.spec.command);
+                if self.is(&UPLINK) {
                     ways.begun(&process.child);
                 }
                 self.process = Some(process);
@@ -293,8 +330,14 @@ impl Companion {
     }
 
     fn spawn(&self, connection: rustix::fd::OwnedFd) -> Result<CompanionProcess, String> {
-        let user = self.job.user()?;
-        if let CompanionKind::Desk(place) | CompanionKind::Monitor(place) = &self.job {
+        let CompanionSpec { command: name, level, routes, limits, outlives, .. } = *self.spec;
+        let user = match &self.user {
+            Some(name) => Some(User::find(name, None)?),
+            // An engine that is not root, in a trial by hand, cannot change the user.
+            None if self.spec.privileged || !rustix::process::geteuid().is_root() => None,
+            None => Some(User::without_rights()?),
+        };
+        if let Some(place) = &self.place {
             // Without it it forgets what people were told when it is started anew.
             if let Err(error) = super::web::make_place(place) {
                 warn!("{}: {error}: make it writable, or use --state-dir", place.display());
@@ -302,29 +345,16 @@ impl Companion {
         }
         // Not the path: a package upgrade may have replaced the file.
         let mut command = Command::new("/proc/self/exe");
-        let name = self.job.command();
         command.arg0("latido").args(name.split(' '));
-        if let CompanionKind::Watch(Some(user)) = &self.job {
-            command.arg(format!("--user={user}"));
-        }
+        command.args(self.user.iter().map(|user| format!("--user={user}")));
         command.envs(user.iter().flat_map(User::environment));
-        let routes = matches!(self.job, CompanionKind::Uplink);
-        let raw_sockets = routes || matches!(self.job, CompanionKind::Watch(None));
-        let limits: &[(u32, u64)] = match self.job {
-            CompanionKind::Watch(_) | CompanionKind::Uplink => &[],
-            CompanionKind::Sync | CompanionKind::Monitor(_) => &[(CORE, 0)],
-            // What is in it are secrets: no core file.
-            CompanionKind::Desk(_) => &[(DATA, DESK_BYTES), (CORE, 0)],
-        };
-        // It ends by itself when its connection does, after the alerts that are under way.
-        let (user, outlives) = (user.as_ref(), matches!(self.job, CompanionKind::Monitor(_)));
+        let (user, raw_sockets) = (user.as_ref(), self.spec.raw_sockets && self.user.is_none());
         let launch = Launch { user, raw_sockets, routes, limits, outlives, ..Launch::default() };
         let (child, pipe) = spawn_connected(command, connection, &launch).map_err(|error| {
             let user = user.map_or("this user", |user| &user.name);
             format!("`latido {name}` cannot be started as {user}: {error}")
         })?;
-        let output =
-            ScriptOutput::new(pipe, self.job.word(), format!("latido {name}"), self.job.level());
+        let output = ScriptOutput::new(pipe, self.spec.name, format!("latido {name}"), level);
         let now = Instant::now();
         Ok(CompanionProcess { child, output, started: now, heard: now })
     }
@@ -350,5 +380,33 @@ impl CompanionProcess {
             self.heard = Instant::now();
         }
         heard
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_companion_that_keeps_exiting_with_0_backs_off_and_is_a_defect() {
+        let mut sync = Companion::new(&SYNC, None, None);
+        let mut exit = |lived| {
+            sync.ended(None, lived);
+            (sync.due() > KNOCK, sync.wrong.take())
+        };
+        (0..CLEAN_EXITS).for_each(|_| assert_eq!(exit(Duration::ZERO), (false, None)));
+        for pause in [FIRST_PAUSE, 2 * FIRST_PAUSE].map(format_duration) {
+            let (waits, wrong) = exit(Duration::ZERO);
+            let wrong = wrong.expect("a defect");
+            assert!(waits && wrong.contains("keeps ending") && wrong.ends_with(&pause), "{wrong}");
+        }
+        assert_eq!(exit(SETTLED), (false, None));
+    }
+
+    #[test]
+    fn no_companion_can_widen_its_rights() {
+        assert!(SPECS.iter().all(|spec| !spec.requests.contains(&Order::Restrict)));
+        assert_eq!(allowed_requests(Some("desk")), DESK.requests);
+        assert_eq!(allowed_requests(Some("unknown")), CHECKS.requests);
     }
 }

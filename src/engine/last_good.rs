@@ -1,6 +1,6 @@
 //! The configuration in force, kept in the runtime directory: whatever an engine dies of, its
 //! successor goes on by this. The file belongs to whoever edits it, until somebody says `reload`.
-use latido_config::{ConfigSource, Durability, NodeConfig};
+use latido_config::{ConfigSource, Durability, NodeConfig, StateFile};
 use latido_core::wire::NameHash;
 use latido_core::{MEMORY_MAX, rename_groups};
 use latido_node::run_dir::RuntimeDir;
@@ -31,14 +31,14 @@ pub(super) fn replace(
 ) -> io::Result<()> {
     let hash = latido_config::name_hash;
     let line = |(old, new): &(&str, &str)| format!("{} {}\n", hash(old), hash(new));
-    write(&names(runtime), &renamed.iter().map(line).collect::<String>())?;
+    text_file(names(runtime)).write(&renamed.iter().map(line).collect())?;
     keep(config, runtime)
 }
 
 /// The memory of the last engine, with the names that its groups have now.
 pub(super) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Vec<u8>> {
     let memory = memory?;
-    let text = std::fs::read_to_string(names(runtime)).unwrap_or_default();
+    let text = text_file(names(runtime)).load().unwrap_or_default();
     let name = |line: &str| {
         let (old, new) = line.split_once(' ')?;
         Some((NameHash(old.parse().ok()?), NameHash(new.parse().ok()?)))
@@ -57,15 +57,16 @@ pub(super) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Ve
 /// Keeps `config`. Not for the real-time loop.
 pub(super) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> {
     let (file, keys) = paths(runtime);
-    write(&keys, &latido_config::key_file(&config.keys))?;
+    text_file(keys).write(&latido_config::key_file(&config.keys))?;
     let kind = match config.source {
         ConfigSource::Latido(_) => "latido",
         ConfigSource::Heartbeat(_) => "heartbeat",
         ConfigSource::HeartbeatScripts(_) => "heartbeat-scripts",
     };
-    write(&origin(runtime.path()), &format!("{kind} {}", config.source.path().display()))?;
+    text_file(origin(runtime.path()))
+        .write(&format!("{kind} {}", config.source.path().display()))?;
     // It stands beside the copy, however the runtime directory was named.
-    write(&file, &latido_config::migrate_with_keys(config, Path::new(KEYS)))
+    text_file(file).write(&latido_config::migrate_with_keys(config, Path::new(KEYS)))
 }
 
 /// Where it stands of what files the configuration in force was read.
@@ -76,7 +77,7 @@ fn origin(runtime_dir: &Path) -> PathBuf {
 /// What the configuration in force was read of, for an engine that starts in the very moment in
 /// which somebody replaces that file.
 pub fn source(runtime_dir: &Path) -> Option<ConfigSource> {
-    let text = std::fs::read_to_string(origin(runtime_dir)).ok()?;
+    let text = text_file(origin(runtime_dir)).load()?;
     let (kind, path) = text.split_once(' ').filter(|_| is_kept(runtime_dir))?;
     match kind {
         "heartbeat" => Some(ConfigSource::Heartbeat(path.into())),
@@ -127,7 +128,7 @@ pub(super) fn compare(config: &NodeConfig) -> io::Result<()> {
     thread::start("file", STACK, look).map(drop)
 }
 
-/// Replaces a file of the runtime directory that only root may read.
-pub(super) fn write(path: &Path, text: &str) -> io::Result<()> {
-    latido_config::replace_file(path, text.as_bytes(), 0o600, Durability::Process)
+/// A file of the runtime directory that only root may read.
+pub(super) fn text_file(path: PathBuf) -> StateFile<String> {
+    StateFile::text(path, 0o600, Durability::Process)
 }

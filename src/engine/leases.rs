@@ -5,24 +5,18 @@
 //! every voter waits for anyway, are not noted.
 use crate::control::Defects;
 use latido_api::Level;
-use latido_config::{Durability, NodeConfig, Rule, replace_file};
+use latido_config::{Durability, NodeConfig, Rule, StateFile};
 use latido_core::Cluster;
 use latido_core::id::{GroupId, JobId};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Duration;
 use latido_node::logging::Logger;
-use latido_platform::thread;
 use std::collections::BTreeMap;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::mpsc::{SyncSender, sync_channel};
-use std::{fs, io};
-
-/// After a note that could not be written: tried again after so long.
-pub(super) const AGAIN: std::time::Duration = std::time::Duration::from_secs(2);
-/// Writing a file needs little, and all of it is locked into memory.
-const STACK: usize = 128 << 10;
+use std::sync::mpsc::SyncSender;
 
 /// What stands in the note.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,7 +30,7 @@ struct NotedLeases {
 /// Where the longest leases are noted.
 #[derive(Clone, Debug)]
 pub(super) struct LeaseNote {
-    path: PathBuf,
+    file: StateFile<NotedLeases>,
     digest: u32,
     groups: Vec<String>,
     matters: bool,
@@ -73,7 +67,7 @@ impl LeaseNote {
     pub(super) fn read(config: &NodeConfig, dir: &Path, me: usize) -> Result<LeaseNote, String> {
         let node = config.nodes.get(me).map_or("", String::as_str);
         let mut note = LeaseNote {
-            path: dir.join(format!("leases-{}-{node}", config.cluster)),
+            file: file(dir.join(format!("leases-{}-{node}", config.cluster))),
             digest: config.digest(),
             groups: config.groups.iter().map(|group| group.name.clone()).collect(),
             matters: config.rule == Rule::Majority,
@@ -86,20 +80,19 @@ impl LeaseNote {
     }
 
     fn look(&mut self) -> Result<(), String> {
-        let path = self.path.display();
-        let text = match fs::read_to_string(&self.path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-            Err(error) => return Err(format!("cannot read the longest leases, {path}: {error}")),
-        };
-        self.known = parse(&text).ok_or_else(|| {
-            format!(
+        let path = self.file.path().display();
+        let noted = self.file.read().map_err(|error| match error.kind() {
+            io::ErrorKind::InvalidData => format!(
                 "{path} does not say how long the leases last that this node may have granted: \
                  remove it once Latido has been stopped on every node for longer than the longest \
                  lease, that of former configurations included (`latido check` shows only those of \
                  the present file)"
-            )
+            ),
+            _ => format!("cannot read the longest leases, {path}: {error}"),
         })?;
+        if let Some(noted) = noted {
+            self.known = noted;
+        }
         Ok(())
     }
 
@@ -138,7 +131,7 @@ impl LeaseNote {
         if self.known == before || !longer && before.leases.is_empty() {
             return Ok(());
         }
-        self.write().map_err(|error| self.trouble(&error))
+        self.write()
     }
 
     /// Takes over what the core says.
@@ -154,24 +147,13 @@ impl LeaseNote {
 
     /// A thread that writes what the engine orders, and says which order was carried out last.
     fn notary(mut self, teller: Logger, defects: Defects) -> io::Result<LeaseWriter> {
-        let (sender, orders) = sync_channel::<LeaseWrite>(1);
         let done: Arc<AtomicU32> = Arc::default();
         let tell = done.clone();
-        let work = move || {
-            while let Ok(order) = orders.recv() {
-                self.take(&order);
-                while let Err(error) = self.write() {
-                    let text = self.trouble(&error);
-                    if defects.add("leases", text.clone()) {
-                        teller.say(Level::Error, text);
-                    }
-                    std::thread::sleep(AGAIN);
-                }
-                defects.remove("leases");
-                tell.store(order.number.0, Ordering::Release);
-            }
+        let write = move |order: &LeaseWrite| {
+            self.take(order);
+            self.write().map(|()| tell.store(order.number.0, Ordering::Release))
         };
-        thread::start("leases", STACK, work)?;
+        let sender = super::state_writer::start(("leases", Level::Error), teller, defects, write)?;
         Ok((sender, done))
     }
 
@@ -180,24 +162,29 @@ impl LeaseNote {
             "cannot note the longest leases in {}: {error}; until that works this node grants no \
              leases longer than those noted before, and must not be rebooted with shorter times in \
              its configuration: make that place writable, or choose another one with --state-dir",
-            self.path.display()
+            self.file.path().display()
         )
     }
 
-    fn write(&self) -> io::Result<()> {
-        if let Some(dir) = self.path.parent() {
-            fs::create_dir_all(dir)?;
-        }
-        let mut text = format!("configuration {:08x}\n", self.known.digest);
-        for (name, lease) in &self.known.leases {
-            text += &format!("{lease} {name}\n");
-        }
-        replace_file(&self.path, text.as_bytes(), 0o644, Durability::PowerCut)
+    fn write(&self) -> Result<(), String> {
+        self.file.write(&self.known).map_err(|error| self.trouble(&error))
     }
 }
 
-fn parse(text: &str) -> Option<NotedLeases> {
-    let mut lines = text.lines();
+fn file(path: PathBuf) -> StateFile<NotedLeases> {
+    StateFile::new(path, 0o644, Durability::PowerCut, encode, decode).creating_directory()
+}
+
+fn encode(noted: &NotedLeases) -> Option<Vec<u8>> {
+    let mut text = format!("configuration {:08x}\n", noted.digest);
+    for (name, lease) in &noted.leases {
+        text += &format!("{lease} {name}\n");
+    }
+    Some(text.into_bytes())
+}
+
+fn decode(bytes: &[u8]) -> Option<NotedLeases> {
+    let mut lines = str::from_utf8(bytes).ok()?.lines();
     let digest = u32::from_str_radix(lines.next()?.strip_prefix("configuration ")?, 16).ok()?;
     let lease = |line: &str| {
         let (lease, name) = line.split_once(' ')?;
@@ -209,12 +196,13 @@ fn parse(text: &str) -> Option<NotedLeases> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
 
     #[test]
     fn what_is_written_is_read() {
         let dir = std::env::temp_dir().join(format!("latido-leases-{}", std::process::id()));
         let note = |digest| LeaseNote {
-            path: dir.join("leases-c-a"),
+            file: file(dir.join("leases-c-a")),
             digest,
             groups: vec!["web".into(), "db".into()],
             matters: true,
@@ -225,6 +213,8 @@ mod tests {
         let mut first = note(7);
         first.take(&LeaseWrite { number: JobId(1), leases, settled: true });
         first.write().expect("written");
+        let written = fs::read(first.file.path()).expect("there");
+        assert_eq!(written, b"configuration 00000007\n61000000 db\n0 web\n");
         let mut next = note(8);
         next.look().expect("read");
         assert_eq!((next.known.digest, next.known.leases["db"]), (7, 61_000_000));
@@ -237,7 +227,7 @@ mod tests {
             settled: true,
         });
         assert_eq!((next.known.digest, next.known.leases["db"]), (8, 0));
-        fs::write(&next.path, "configuration 00000007\nlong db\n").expect("written");
+        fs::write(next.file.path(), "configuration 00000007\nlong db\n").expect("written");
         assert!(next.look().expect_err("no number").contains("remove it"));
         fs::remove_dir_all(&dir).expect("removed");
     }

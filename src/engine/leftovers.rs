@@ -161,12 +161,9 @@ fn once(groups: Vec<GroupConfig>, mut seen: Vec<Resource>) -> Vec<GroupConfig> {
 
 /// A configuration without keys, because those in force go with an orderly end.
 fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<()> {
-    let file = place.join(FILE);
+    let file = last_good::text_file(place.join(FILE));
     if groups.is_empty() {
-        return match std::fs::remove_file(&file) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
-        };
+        return file.remove();
     }
     let everybody: Vec<usize> = (0..base.nodes.len()).collect();
     let group = |group: GroupConfig| GroupConfig { prefer: everybody.clone(), ..group };
@@ -175,7 +172,7 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
         keys: ClusterKeys { authenticated: false, active: 0, keys: Vec::new() },
         ..base.clone()
     };
-    last_good::write(&file, &format!("{}{}", boot(), latido_config::migrate(&config)))?;
+    file.write(&format!("{}{}", boot(), latido_config::migrate(&config)))?;
     // What cannot be read back would be forgotten.
     match read(place).is_empty() {
         true => Err(io::Error::other("more than one configuration can hold")),
@@ -185,7 +182,7 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
 
 fn read(place: &Path) -> Vec<GroupConfig> {
     let file = place.join(FILE);
-    let text = std::fs::read_to_string(&file).unwrap_or_default();
+    let text = last_good::text_file(file.clone()).load().unwrap_or_default();
     // Nothing of another boot runs.
     if text.is_empty() || !text.starts_with(&boot()) {
         return Vec::new();

@@ -30,6 +30,7 @@ mod removed_groups;
 mod resource_changes;
 mod roles;
 mod startup;
+mod state_writer;
 pub mod supervisor;
 mod systemd_status;
 mod uplinks;

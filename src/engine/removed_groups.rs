@@ -2,15 +2,15 @@
 //! `latido stop --group`, because a node with the old file would have started them. But no person
 //! has ordered that stop. So a group that is in the file again, or whose reload was broken off, is
 //! started again.
-use super::last_good::write;
+use super::last_good::text_file;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, Order};
-use latido_config::NodeConfig;
+use latido_config::{NodeConfig, StateFile};
 use latido_core::io::NodeState;
 use latido_platform::backoff::Backoff;
 use latido_platform::thread;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// Between two looks.
@@ -18,28 +18,27 @@ const PAUSES: Backoff = Backoff::millis(200, 10_000);
 /// Once all nodes are there, their frames have said by then what is stopped.
 const HEARD: Duration = Duration::from_secs(1);
 
-fn file(place: &Path) -> PathBuf {
-    place.join("dismissed")
+fn file(place: &Path) -> StateFile<String> {
+    text_file(place.join("dismissed"))
 }
 
 fn noted(place: &Path) -> Vec<String> {
-    let text = std::fs::read_to_string(file(place)).unwrap_or_default();
-    text.lines().map(str::to_owned).collect()
+    file(place).load().unwrap_or_default().lines().map(str::to_owned).collect()
 }
 
 /// Notes that these groups are about to be stopped only because the file lacks them.
 pub(super) fn note(names: &[String], place: &Path) -> io::Result<()> {
     let mut all = noted(place);
     all.extend(names.iter().filter(|name| !noted(place).contains(name)).cloned());
-    write(&file(place), &all.join("\n"))
+    file(place).write(&all.join("\n"))
 }
 
 /// They are started again, or somebody has said something of them since.
 pub(super) fn forget(names: &[String], place: &Path) {
     let mut all = noted(place);
     all.retain(|name| !names.contains(name));
-    if let Err(error) = write(&file(place), &all.join("\n")) {
-        log::warn!("{} cannot be written: {error}", file(place).display());
+    if let Err(error) = file(place).write(&all.join("\n")) {
+        log::warn!("{} cannot be written: {error}", file(place).path().display());
     }
 }
 

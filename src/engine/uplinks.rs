@@ -2,7 +2,7 @@
 //! has selected, and what is left of them when the daemon ends.
 use super::file_sync::in_force;
 use latido_api::{ControlReply, UplinkSettings};
-use latido_config::{ConfigSource, Durability, NodeConfig, Uplink, replace_file};
+use latido_config::{ConfigSource, Durability, NodeConfig, StateFile, Uplink};
 use latido_node::run_dir::RuntimeDir;
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::process::{Child, ProcessGroup};
@@ -109,8 +109,9 @@ pub fn remove_left(runtime: &Path) -> bool {
 }
 
 /// Where it stands which way out somebody wants.
-fn place(config: &NodeConfig, state_dir: &Path, node: &str) -> PathBuf {
-    state_dir.join(format!("uplink-{}-{node}", config.cluster.replace('/', "_")))
+fn place(config: &NodeConfig, state_dir: &Path, node: &str) -> StateFile<String> {
+    let path = state_dir.join(format!("uplink-{}-{node}", config.cluster.replace('/', "_")));
+    StateFile::text(path, 0o600, Durability::PowerCut).creating_directory()
 }
 
 /// What the control socket's thread asks when the companion `uplink` does.
@@ -124,12 +125,12 @@ pub(super) fn settings_hook(
         let node = config.nodes.get(me).cloned().unwrap_or_default();
         let uplinks: Vec<Uplink> = ways_of(&config, &node).cloned().collect();
         let place = place(&config, &state_dir, &node);
-        let wanted = std::fs::read_to_string(&place).ok().map(|name| name.trim().to_owned());
+        let wanted = place.load().map(|name| name.trim().to_owned());
         let is_there = |name: &String| uplinks.iter().any(|known| known.name == *name);
         let by_hand = wanted.clone().filter(is_there);
         if wanted.is_some() && by_hand.is_none() {
             // Else a way that gets this name some day is used by a choice that nobody recalls.
-            let _ = note(&place, None);
+            let _ = place.remove();
         }
         Ok(UplinkSettings { ok: true, node, uplinks, by_hand })
     })
@@ -155,23 +156,10 @@ pub(super) fn wish_hook(
             return Err(ControlReply::no(format!("there is no way out called {name}"), cure));
         }
         let place = place(&config, &state_dir, &node);
-        note(&place, wanted).map_err(|error| {
-            let why = format!("{}: {error}", place.display());
+        let noted = wanted.map_or_else(|| place.remove(), |name| place.write(&format!("{name}\n")));
+        noted.map_err(|error| {
+            let why = format!("{}: {error}", place.path().display());
             ControlReply::no(why, "make it writable, or use --state-dir")
         })
     })
-}
-
-/// Notes it so that it is there after a power cut, too.
-fn note(place: &Path, wanted: Option<&str>) -> io::Result<()> {
-    let Some(name) = wanted else {
-        return match std::fs::remove_file(place) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            Ok(()) | Err(_) => Ok(()),
-        };
-    };
-    if let Some(dir) = place.parent() {
-        std::fs::create_dir_all(dir)?;
-    }
-    replace_file(place, format!("{name}\n").as_bytes(), 0o600, Durability::PowerCut)
 }

@@ -3,16 +3,12 @@
 //! differ by one voter.
 use crate::control::Defects;
 use latido_api::Level;
-use latido_config::{Durability, NodeConfig, Rule, replace_file};
+use latido_config::{Durability, NodeConfig, Rule, StateFile};
 use latido_node::logging::Logger;
-use latido_platform::thread;
 use std::collections::BTreeSet;
+use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{SyncSender, sync_channel};
-use std::{fs, io};
-
-/// Writing a file needs little, and all of it is locked into memory.
-const STACK: usize = 128 << 10;
+use std::sync::mpsc::SyncSender;
 
 /// What the note says of the configured list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +22,7 @@ pub(super) enum VoterListState {
 /// Where the list in force is noted.
 #[derive(Clone, Debug)]
 pub(super) struct VoterListFile {
-    path: PathBuf,
+    file: StateFile<Vec<String>>,
     voters: BTreeSet<String>,
     matters: bool,
 }
@@ -36,7 +32,7 @@ impl VoterListFile {
     pub(super) fn new(config: &NodeConfig, dir: &Path, me: usize) -> VoterListFile {
         let node = config.nodes.get(me).map_or("", String::as_str);
         VoterListFile {
-            path: dir.join(format!("voters-{}-{node}", config.cluster)),
+            file: file(dir.join(format!("voters-{}-{node}", config.cluster))),
             voters: config.voters().map(str::to_owned).collect(),
             matters: config.rule == Rule::Majority,
         }
@@ -50,17 +46,13 @@ impl VoterListFile {
         if !self.matters {
             return Ok(VoterListState::InForce);
         }
-        let text = match fs::read_to_string(&self.path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Ok(VoterListState::New);
-            }
-            Err(error) => {
-                let path = self.path.display();
-                return Err(format!("cannot read the list of voters in force, {path}: {error}"));
-            }
+        let path = self.file.path().display();
+        let unreadable =
+            |error| format!("cannot read the list of voters in force, {path}: {error}");
+        let Some(noted) = self.file.read().map_err(unreadable)? else {
+            return Ok(VoterListState::New);
         };
-        let noted: BTreeSet<String> = text.lines().map(str::to_owned).collect();
+        let noted = BTreeSet::from_iter(noted);
         let changed: Vec<&str> =
             noted.symmetric_difference(&self.voters).map(String::as_str).collect();
         match changed.len() {
@@ -73,28 +65,15 @@ impl VoterListFile {
                  others the file that ends in their own names",
                 list(&noted),
                 list(&self.voters),
-                self.path.display()
+                self.file.path().display()
             )),
         }
     }
 
     /// A thread that notes the list when the engine says so: the engine waits for no disk.
     pub(super) fn notary(self, teller: Logger, defects: Defects) -> io::Result<SyncSender<()>> {
-        let (sender, orders) = sync_channel::<()>(1);
-        let work = move || {
-            while orders.recv().is_ok() {
-                while let Err(error) = self.note() {
-                    let text = self.trouble(&error);
-                    if defects.add("voters", text.clone()) {
-                        teller.say(Level::Warning, text);
-                    }
-                    std::thread::sleep(super::leases::AGAIN);
-                }
-                defects.remove("voters");
-            }
-        };
-        thread::start("voters", STACK, work)?;
-        Ok(sender)
+        let write = move |(): &()| self.note().map_err(|error| self.trouble(&error));
+        super::state_writer::start(("voters", Level::Warning), teller, defects, write)
     }
 
     fn trouble(&self, error: &io::Error) -> String {
@@ -102,17 +81,17 @@ impl VoterListFile {
             "cannot note the list of voters in {}: {error}; after the next start this node claims \
              nothing before it has heard every node: make that place writable, or choose another \
              one with --state-dir",
-            self.path.display()
+            self.file.path().display()
         )
     }
 
     fn note(&self) -> io::Result<()> {
-        if let Some(dir) = self.path.parent() {
-            fs::create_dir_all(dir)?;
-        }
-        let text: String = self.voters.iter().map(|voter| format!("{voter}\n")).collect();
-        replace_file(&self.path, text.as_bytes(), 0o644, Durability::PowerCut)
+        self.file.write(&self.voters.iter().cloned().collect())
     }
+}
+
+fn file(path: PathBuf) -> StateFile<Vec<String>> {
+    StateFile::lines(path, 0o644, Durability::PowerCut).creating_directory()
 }
 
 fn list(voters: &BTreeSet<String>) -> String {
@@ -123,10 +102,11 @@ fn list(voters: &BTreeSet<String>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
 
     fn list_of(path: &Path, voters: &[&str]) -> VoterListFile {
         let voters = voters.iter().map(|name| (*name).to_owned()).collect();
-        VoterListFile { path: path.join("voters-c-a"), voters, matters: true }
+        VoterListFile { file: file(path.join("voters-c-a")), voters, matters: true }
     }
 
     #[test]

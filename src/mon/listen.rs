@@ -1,9 +1,9 @@
 //! Listening ports, each served by threads of a bounded number.
 use super::watcher::{Watcher, spawn};
-use latido_platform::thread::lock;
+use latido_platform::connection_limit::ConnLimiter;
 use std::io;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Connections that are served at once at one port.
@@ -40,45 +40,19 @@ pub(super) fn serve<S: Send + 'static>(
     accept: &dyn Fn() -> io::Result<(S, Option<IpAddr>)>,
     work: fn(&Watcher, S),
 ) {
-    let guests = MonClients::default();
+    let guests = ConnLimiter::new(GUESTS_MAX, EACH_MAX);
     loop {
         let Ok((connection, from)) = accept() else {
             // Out of descriptors, most likely: that passes.
             std::thread::sleep(AGAIN / 10);
             continue;
         };
-        if let Some(seat) = ClientGuard::take(&guests, from) {
+        if let Some(seat) = guests.admit(from, None) {
             let watcher = watcher.clone();
             spawn("guest", move || {
                 work(&watcher, connection);
                 drop(seat);
             });
-        }
-    }
-}
-
-/// Where each connection comes from; `None`: by this machine's own socket.
-type MonClients = Arc<Mutex<Vec<Option<IpAddr>>>>;
-
-/// Counts as long as it lives, also if its thread was never started.
-struct ClientGuard(MonClients, Option<IpAddr>);
-
-impl ClientGuard {
-    fn take(guests: &MonClients, from: Option<IpAddr>) -> Option<ClientGuard> {
-        let mut all = lock(guests);
-        let own = all.iter().filter(|known| from.is_some() && **known == from).count();
-        (all.len() < GUESTS_MAX && own < EACH_MAX).then(|| {
-            all.push(from);
-            ClientGuard(guests.clone(), from)
-        })
-    }
-}
-
-impl Drop for ClientGuard {
-    fn drop(&mut self) {
-        let mut all = lock(&self.0);
-        if let Some(at) = all.iter().position(|known| *known == self.1) {
-            all.swap_remove(at);
         }
     }
 }

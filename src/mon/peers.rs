@@ -177,7 +177,7 @@ fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, SealContext)
     let hosts: Vec<String> = watcher.with(|board, _| {
         let named = board.plan.settings.text("nodes").unwrap_or_default().to_owned();
         let heard = board.cluster.node(node).and_then(|node| node.address.clone());
-        heard.into_iter().chain(named.split_whitespace().map(str::to_owned)).collect()
+        latido_api::companion::peer_hosts(heard.as_deref(), named.split_whitespace())
     });
     let mut error = io::Error::other("no link tells its address: name it in `nodes` of [monitor]");
     let found = hosts.iter().filter_map(|host| (host.as_str(), WATCH_PORT).to_socket_addrs().ok());

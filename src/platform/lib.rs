@@ -6,6 +6,7 @@ pub mod calendar;
 pub mod changes;
 pub mod clock;
 pub mod closer;
+pub mod connection_limit;
 pub mod echo;
 pub mod echoes;
 pub mod filter;

@@ -5,7 +5,7 @@
 //! directory a [`BatchInfo`] says where it comes from.
 use super::duplicate::{dress, duplicate, flush_disk};
 use super::known_versions::version;
-use latido_config::{Durability, FileSync, replace_file};
+use latido_config::{Durability, FileSync, StateFile};
 use latido_platform::calendar::{Calendar, is_set};
 use serde::{Deserialize, Serialize};
 use std::fs;
@@ -95,21 +95,18 @@ fn note_file(batch: &Path) -> PathBuf {
     batch.with_added_extension("json")
 }
 
+fn note_state(batch: &Path) -> StateFile<BatchInfo> {
+    StateFile::json(note_file(batch), 0o600, Durability::Process)
+}
+
 fn note_of(batch: &Path) -> BatchInfo {
-    let read = fs::read(note_file(batch)).ok();
-    let note = read.and_then(|bytes| serde_json::from_slice(&bytes).ok());
     // A power cut may have taken it.
-    note.unwrap_or_else(|| {
+    note_state(batch).load().unwrap_or_else(|| {
         let (files, bytes) = measure(batch);
         let time = fs::metadata(batch).and_then(|meta| meta.modified()).unwrap_or(UNIX_EPOCH);
         let at = time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
         BatchInfo { at, files, bytes, why: String::new(), reviewed: None }
     })
-}
-
-fn write_note(batch: &Path, note: &BatchInfo) -> io::Result<()> {
-    let text = serde_json::to_vec(note).unwrap_or_default();
-    replace_file(&note_file(batch), &text, 0o600, Durability::Process)
 }
 
 /// Everything below a directory that is no directory itself, and empty directories; a directory
@@ -156,13 +153,13 @@ pub(super) fn recount(batch: &Path) -> io::Result<()> {
     if files == 0 {
         return remove_batch(batch);
     }
-    write_note(batch, &BatchInfo { files, bytes, ..note_of(batch) })
+    note_state(batch).write(&BatchInfo { files, bytes, ..note_of(batch) })
 }
 
 /// A person has reviewed a batch.
 pub(super) fn review(batch: &Path) -> io::Result<()> {
     let note = note_of(batch);
-    write_note(batch, &BatchInfo { reviewed: note.reviewed.or(Some(now())), ..note })
+    note_state(batch).write(&BatchInfo { reviewed: note.reviewed.or(Some(now())), ..note })
 }
 
 pub(super) fn remove_batch(batch: &Path) -> io::Result<()> {
@@ -218,7 +215,7 @@ impl ConflictStore {
         for (batch, note) in &mut all {
             let unset = [Some(&mut note.at), note.reviewed.as_mut()].into_iter().flatten();
             if unset.filter(|at| !is_set(span(**at))).map(|at| *at = now).count() > 0 {
-                let _ = write_note(batch, note);
+                let _ = note_state(batch).write(note);
             }
         }
         all
@@ -350,15 +347,13 @@ impl Batch<'_> {
                 Err(error) => return Err(error),
                 Ok(()) => {
                     let (at, why) = (now(), self.why.clone());
-                    write_note(
-                        &dir,
-                        &BatchInfo {
-                            at,
-                            why,
-                            reviewed: self.reviewed.then_some(at),
-                            ..BatchInfo::default()
-                        },
-                    )?;
+                    let reviewed = self.reviewed.then_some(at);
+                    note_state(&dir).write(&BatchInfo {
+                        at,
+                        why,
+                        reviewed,
+                        ..Default::default()
+                    })?;
                     self.dir = Some(dir.clone());
                     return Ok(dir);
                 }

@@ -46,15 +46,12 @@ pub use serve::serve;
 pub use setup::set_up;
 
 use groups::{SyncGroups, SyncNotice};
+use latido_api::companion::{self, AfterEngine, CompanionExit};
 use latido_api::history::Record;
-use latido_api::{Client, ClientError, ControlRequest, Order, SyncReport};
+use latido_api::{Client, ClientError, ControlRequest, Order, SyncReport, SyncSettings};
 use latido_config::SYNC_DOOR;
 use latido_platform::thread;
 use port::SyncPort;
-use rustix::process::{Signal, set_parent_process_death_signal};
-use std::io::Write as _;
-use std::os::fd::AsFd;
-use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
@@ -70,22 +67,10 @@ const REMIND: Duration = Duration::from_secs(10);
 
 /// The process itself. Returns the exit code.
 pub fn run() -> u8 {
-    // It was started as /proc/self/exe, and `top` would know it as "exe".
-    let _ = rustix::thread::set_name(c"latido-sync");
-    let _ = set_parent_process_death_signal(Some(Signal::KILL));
-    let Ok(input) = std::io::stdin().as_fd().try_clone_to_owned() else { return 1 };
-    let mut client = Client::inherited(UnixStream::from(input));
-    let settings = match client.sync_settings() {
-        Ok(settings) => settings,
-        Err(ClientError::Refused(answer)) => {
-            println!("the engine refuses: {}", answer.why.unwrap_or_default());
-            return 1;
-        }
-        Err(_) => {
-            println!("this command is for Latido's own use: see `latido --help`");
-            return 1;
-        }
-    };
+    companion::main(c"latido-sync", AfterEngine::Killed, Client::sync_settings, work)
+}
+
+fn work(client: Client, settings: SyncSettings) -> CompanionExit {
     let groups = Arc::new(SyncGroups::new(settings.clone()));
     let door = settings.runtime.join(SYNC_DOOR);
     let opened = socket::open(&door, groups.clone())
@@ -98,10 +83,7 @@ pub fn run() -> u8 {
         Ok((news, port)) => {
             SyncLoop { client, groups, port, told: Vec::new(), looked: None }.run(&news)
         }
-        Err(why) => {
-            println!("{why}");
-            1
-        }
+        Err(why) => CompanionExit::Failed(why),
     }
 }
 
@@ -135,27 +117,18 @@ struct SyncLoop {
 }
 
 impl SyncLoop {
-    fn run(&mut self, news: &Receiver<()>) -> u8 {
+    fn run(&mut self, news: &Receiver<()>) -> CompanionExit {
         let mut fresh = true;
-        loop {
-            // The engine takes a companion that prints nothing for a dead one. It logs no empty
-            // lines.
-            let _ = std::io::stdout().write_all(b"\n").and_then(|()| std::io::stdout().flush());
-            match self.turn(fresh) {
-                Ok(()) => {}
-                Err(ClientError::Refused(answer)) => {
-                    println!("the engine refuses: {}", answer.why.unwrap_or_default());
-                    return 1;
-                }
-                // The engine has ended.
-                Err(_) => return 0,
-            }
+        companion::repeat(|| {
+            companion::keep_alive();
+            self.turn(fresh)?;
             let waited = news.recv_timeout(TICK);
             fresh = waited.is_ok();
             if waited == Err(std::sync::mpsc::RecvTimeoutError::Disconnected) {
                 std::thread::sleep(TICK);
             }
-        }
+            Ok(())
+        })
     }
 
     fn turn(&mut self, fresh: bool) -> Result<(), ClientError> {

@@ -5,6 +5,7 @@
 use super::{identity, programs, setup};
 use latido_api::{Client, SyncSettings};
 use latido_config::SYNC_PORT;
+use latido_platform::connection_limit::{ConnLimiter, ConnPermit, network};
 use latido_platform::process::{Launch, spawn_serving, wait_readable};
 use latido_platform::thread::{self, lock};
 use rustix::fs::OFlags;
@@ -53,8 +54,8 @@ struct PortShared {
     unfit: Mutex<Option<String>>,
     /// Why sshd lets nobody in.
     refuses: Mutex<Option<String>>,
-    /// From where those come who have not shown yet who they are.
-    strangers: Mutex<Vec<IpAddr>>,
+    /// The connections that have not authenticated yet.
+    strangers: ConnLimiter,
 }
 
 impl SyncPort {
@@ -69,7 +70,7 @@ impl SyncPort {
             closed: Mutex::default(),
             unfit: Mutex::default(),
             refuses: Mutex::default(),
-            strangers: Mutex::default(),
+            strangers: ConnLimiter::new(STRANGERS_MAX, SAME_MAX),
         }));
         let listening = port.clone();
         thread::start("port", STACK, move || listening.listen())?;
@@ -150,7 +151,7 @@ impl SyncPort {
     }
 
     fn admit(&self, stream: TcpStream, from: IpAddr) {
-        let Some(pass) = PreAuthSlot::new(&self.0, from) else { return };
+        let Some(pass) = self.0.strangers.admit(Some(network(from)), None) else { return };
         let port = self.clone();
         // Without a thread for it the connection ends, and the other node tries again.
         let _ = thread::start("caller", STACK, move || match first(&stream) {
@@ -165,7 +166,7 @@ impl SyncPort {
     }
 
     /// Lets sshd speak with it, and ends with it: the kernel ends sshd when this thread ends.
-    fn hand_over(&self, stream: TcpStream, pass: PreAuthSlot, settings: &SyncSettings) {
+    fn hand_over(&self, stream: TcpStream, pass: ConnPermit, settings: &SyncSettings) {
         let Some(sshd) = programs::find("sshd") else { return };
         if identity::lay_out(settings).is_err() || stream.set_read_timeout(None).is_err() {
             return;
@@ -183,7 +184,7 @@ impl SyncPort {
     }
 
     /// Reads what an sshd says until it ends.
-    fn listen_to(&self, pipe: File, pass: PreAuthSlot) {
+    fn listen_to(&self, pipe: File, pass: ConnPermit) {
         let (mut lines, mut pass) = (BufReader::new(pipe), Some(pass));
         let (mut line, mut silent) = (Vec::new(), true);
         while matches!(lines.by_ref().take(LINE_MAX).read_until(b'\n', &mut line), Ok(1..)) {
@@ -288,63 +289,9 @@ fn first(stream: &TcpStream) -> Option<u8> {
     (stream.peek(&mut byte).ok()? == 1).then_some(byte[0])
 }
 
-/// The place of one who has not shown yet who it is.
-struct PreAuthSlot(Arc<PortShared>, IpAddr);
-
-impl PreAuthSlot {
-    /// `None`: there are too many.
-    fn new(shared: &Arc<PortShared>, from: IpAddr) -> Option<PreAuthSlot> {
-        let from = network(from);
-        let mut strangers = lock(&shared.strangers);
-        let same = strangers.iter().filter(|one| **one == from).count();
-        if strangers.len() >= STRANGERS_MAX || same >= SAME_MAX {
-            return None;
-        }
-        strangers.push(from);
-        Some(PreAuthSlot(Arc::clone(shared), from))
-    }
-}
-
-impl Drop for PreAuthSlot {
-    fn drop(&mut self) {
-        let mut strangers = lock(&self.0.strangers);
-        if let Some(place) = strangers.iter().position(|one| *one == self.1) {
-            strangers.swap_remove(place);
-        }
-    }
-}
-
-/// Whoever has one address of IPv6 has the whole network of it.
-fn network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-        address => address,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn one_stranger_cannot_take_all_places() {
-        let shared = Arc::new(PortShared {
-            settings: Mutex::default(),
-            asked: Mutex::default(),
-            closed: Mutex::default(),
-            unfit: Mutex::default(),
-            refuses: Mutex::default(),
-            strangers: Mutex::default(),
-        });
-        let from = |text: &str| PreAuthSlot::new(&shared, text.parse().expect("an address"));
-        let mut taken: Vec<PreAuthSlot> =
-            (0..SAME_MAX).filter_map(|_| from("2001:db8::1")).collect();
-        assert_eq!(taken.len(), SAME_MAX);
-        assert!(from("2001:db8::2:3").is_none(), "the same network");
-        assert!(from("192.0.2.1").is_some());
-        taken.pop();
-        assert!(from("2001:db8::2:3").is_some(), "one has gone");
-    }
 
     #[test]
     fn what_keeps_everybody_out_is_told_with_the_cure() {

@@ -14,15 +14,9 @@ const PATIENCE: Duration = Duration::from_millis(2500);
 /// Where a node may be, best first: from where its heartbeats come, and what the configuration
 /// names. Several may be wrong ones: whoever answers must have the node's key.
 pub(super) fn addresses(settings: &SyncSettings, report: &Report, node: &str) -> Vec<String> {
-    let known = report.nodes.iter().filter(|known| known.name == node);
-    let heard = known.filter_map(|known| known.address.clone());
-    let mut all: Vec<String> = Vec::new();
-    for address in heard.chain(settings.syncs.iter().flat_map(|sync| sync.hosts.clone())) {
-        if !all.contains(&address) {
-            all.push(address);
-        }
-    }
-    all
+    let known = report.nodes.iter().find(|known| known.name == node);
+    let named = settings.syncs.iter().flat_map(|sync| &sync.hosts).map(String::as_str);
+    latido_api::companion::peer_hosts(known.and_then(|known| known.address.as_deref()), named)
 }
 
 /// Why nobody could be connected to.

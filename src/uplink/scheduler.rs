@@ -11,7 +11,6 @@ use latido_core::io::Phase;
 use latido_platform::netlink::{self, NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
 use latido_platform::{thread, uplink_routes};
-use std::io::Write as _;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
@@ -383,8 +382,7 @@ impl UplinkLoop {
 
     /// Says how everything is, and hears what somebody wants.
     fn tell(&mut self) -> Result<(), ClientError> {
-        // The engine takes a companion that prints nothing for a dead one. It logs no empty lines.
-        let _ = std::io::stdout().write_all(b"\n").and_then(|()| std::io::stdout().flush());
+        latido_api::companion::keep_alive();
         let told = self.told();
         let answer = self.client.send(&told)?;
         let wanted = answer.note;

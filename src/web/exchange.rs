@@ -220,11 +220,12 @@ async fn connect(desk: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), 
 /// configuration names.
 async fn addresses(desk: &WebState, node: &str) -> Vec<SocketAddr> {
     let status = desk.status();
-    let known = status.iter().flat_map(|(report, _)| &report.nodes);
-    let heard = known.filter(|one| one.name == node).filter_map(|one| one.address.clone());
-    let named = desk.known.desk.page.iter().flat_map(|page| page.nodes.iter().cloned());
+    let known = status.iter().flat_map(|(report, _)| &report.nodes).find(|one| one.name == node);
+    let named = desk.known.desk.page.iter().flat_map(|page| &page.nodes).map(String::as_str);
+    let hosts =
+        latido_api::companion::peer_hosts(known.and_then(|it| it.address.as_deref()), named);
     let mut found = Vec::new();
-    for name in heard.chain(named) {
+    for name in hosts {
         let whole = match name.contains(':') && !name.contains('[') {
             true => format!("[{name}]:{PAGE_PORT}"),
             false => format!("{name}:{PAGE_PORT}"),

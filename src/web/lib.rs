@@ -16,7 +16,6 @@
 //! ```
 mod body;
 mod commands;
-mod connections;
 mod ddns;
 mod engine;
 mod engine_requests;
@@ -42,11 +41,9 @@ pub use login::hash;
 pub use notify::{OpenIncident, open_notices, way_labels};
 
 use engine::EngineClient;
-use latido_api::DeskReport;
-use rustix::process::{Signal, set_parent_process_death_signal};
+use latido_api::companion::{self, AfterEngine, CompanionExit};
+use latido_api::{Client, DeskReport};
 use state::WebState;
-use std::io::Write as _;
-use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::time::Duration;
@@ -62,35 +59,20 @@ pub fn sample_pages() -> Vec<(String, String)> {
 
 /// The process itself. Returns the exit code.
 pub fn run() -> u8 {
-    // It was started as /proc/self/exe, and `top` would know it as "exe".
-    let _ = rustix::thread::set_name(c"latido-desk");
-    // A companion that is stopped would outlive its engine.
-    let _ = set_parent_process_death_signal(Some(Signal::KILL));
-    let Ok(input) = std::io::stdin().as_fd().try_clone_to_owned() else { return 1 };
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = match runtime {
-        Ok(runtime) => runtime,
-        Err(error) => {
-            println!("no event loop is to be had: {error}");
-            return 1;
+    companion::main(c"latido-desk", AfterEngine::Killed, Client::desk, |client, known| {
+        match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+            Ok(runtime) => runtime.block_on(serve(client.into_stream(), known)),
+            Err(error) => CompanionExit::Failed(format!("no event loop is to be had: {error}")),
         }
-    };
-    runtime.block_on(serve(UnixStream::from(input)))
+    })
 }
 
-async fn serve(connection: UnixStream) -> u8 {
+async fn serve(connection: UnixStream, known: DeskReport) -> CompanionExit {
     let (engine, events) = match EngineClient::connect(connection) {
         Ok(connected) => connected,
         Err(error) => {
-            println!("the connection to the engine cannot be used: {error}");
-            return 1;
-        }
-    };
-    let known: DeskReport = match engine.ask(&engine_requests::request()).await {
-        Ok(known) => known,
-        Err(why) => {
-            println!("the engine does not say what to do: {why}");
-            return 1;
+            let why = format!("the connection to the engine cannot be used: {error}");
+            return CompanionExit::Failed(why);
         }
     };
     for trouble in &known.troubles {
@@ -104,13 +86,13 @@ async fn serve(connection: UnixStream) -> u8 {
     tokio::spawn(live());
     // Ends when the engine does.
     state::follow(desk, events).await;
-    0
+    CompanionExit::Ended
 }
 
-/// Says that this process does its work. The engine logs no empty lines.
+/// Says that this process does its work.
 async fn live() {
     loop {
-        let _ = std::io::stdout().write_all(b"\n").and_then(|()| std::io::stdout().flush());
+        companion::keep_alive();
         tokio::time::sleep(ALIVE).await;
     }
 }

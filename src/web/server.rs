@@ -1,5 +1,4 @@
 //! The HTTP server for browsers, Prometheus and the other nodes' web companions.
-use super::connections::{ConnGuard, ConnTable};
 use super::notify::note;
 use super::routes::{self, RouteScope};
 use super::state::WebState;
@@ -8,6 +7,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use latido_config::{PAGE_PORT, Page};
+use latido_platform::connection_limit::{ConnLimiter, ConnPermit, network};
 use socket2::{Domain, Socket, Type};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -17,9 +17,13 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
+/// Connections at once: in total, and from one address (of IPv6: one network).
+const CONNECTIONS: usize = 256;
+const PER_SOURCE: usize = 64;
 /// Whoever has connected has so long to ask for something.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// Between two tries to listen: an address may come later.
@@ -33,7 +37,7 @@ const HANDSHAKE: u8 = 22;
 #[derive(Clone)]
 struct ServerState {
     desk: Arc<WebState>,
-    guests: ConnTable,
+    guests: ConnLimiter,
     tls: Option<TlsAcceptor>,
 }
 
@@ -65,7 +69,8 @@ pub(super) async fn run(desk: Arc<WebState>) {
     });
     let own = own.filter(|at| !places.contains(at));
     let wanted: Vec<(SocketAddr, RouteScope)> = pages.chain(own.map(|at| (at, alone))).collect();
-    let house = ServerState { desk: desk.clone(), guests: ConnTable::default(), tls };
+    let guests = ConnLimiter::new(CONNECTIONS, PER_SOURCE);
+    let house = ServerState { desk: desk.clone(), guests, tls };
     for (address, scope) in &wanted {
         let both =
             wanted.iter().any(|(other, _)| other.is_ipv4() && other.port() == address.port());
@@ -148,9 +153,12 @@ async fn serve(house: ServerState, listener: TcpListener, scope: RouteScope) {
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {
+                let (from, evicted) = (network(from.ip()), Arc::new(Notify::new()));
+                let evict = evicted.clone();
+                let evict = Box::new(move || evict.notify_one());
                 // No room: it is closed at once.
-                if let Some(guest) = house.guests.admit(from.ip()) {
-                    tokio::spawn(attend(house.clone(), stream, Arc::new(guest), scope));
+                if let Some(permit) = house.guests.admit(Some(from), Some(evict)) {
+                    tokio::spawn(attend(house.clone(), stream, (permit, from), evicted, scope));
                 }
             }
             // No descriptor is left: some of the guests leave soon.
@@ -159,8 +167,13 @@ async fn serve(house: ServerState, listener: TcpListener, scope: RouteScope) {
     }
 }
 
-async fn attend(house: ServerState, stream: TcpStream, guest: Arc<ConnGuard>, scope: RouteScope) {
-    let leaves = guest.clone();
+async fn attend(
+    house: ServerState,
+    stream: TcpStream,
+    guest: (ConnPermit, IpAddr),
+    evicted: Arc<Notify>,
+    scope: RouteScope,
+) {
     let work = async {
         let _ = stream.set_nodelay(true);
         let mut first = [0];
@@ -184,20 +197,20 @@ async fn attend(house: ServerState, stream: TcpStream, guest: Arc<ConnGuard>, sc
     };
     tokio::select! {
         () = work => {}
-        () = leaves.leaves() => {}
+        () = evicted.notified() => {}
     }
 }
 
 async fn answer(
     desk: Arc<WebState>,
     stream: impl AsyncRead + AsyncWrite + Unpin,
-    guest: Arc<ConnGuard>,
+    (permit, from): (ConnPermit, IpAddr),
     scope: RouteScope,
     secure: bool,
 ) {
     let service = service_fn(move |request| {
-        guest.asks();
-        let visitor = routes::HttpPeer { from: guest.from, scope, secure };
+        permit.mark_busy();
+        let visitor = routes::HttpPeer { from, scope, secure };
         let desk = desk.clone();
         async move { Ok::<_, Infallible>(routes::answer(&desk, visitor, request).await) }
     });

@@ -4,7 +4,6 @@ use latido_api::checks::{CheckFinding, CheckId, PlacedCheck};
 use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_config::Question;
 use latido_platform::{clock, thread};
-use std::io::Write as _;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
@@ -74,8 +73,7 @@ impl CheckLoop {
     /// one: what was counted before says nothing about it.
     fn look(&mut self) -> Result<(), ClientError> {
         let listed = self.client.checks()?.checks;
-        // The engine takes a companion that prints nothing for a dead one. It logs no empty lines.
-        let _ = std::io::stdout().write_all(b"\n").and_then(|()| std::io::stdout().flush());
+        latido_api::companion::keep_alive();
         let mut before = std::mem::take(&mut self.checks);
         let now = Instant::now();
         for placed in listed {

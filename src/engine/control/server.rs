@@ -172,8 +172,8 @@ struct ClientConn {
     waiting: ClientWait,
     active: Instant,
     gone: bool,
-    /// What commands it may give.
-    may: fn(Order) -> bool,
+    /// What commands it may give; `None`: all.
+    may: Option<&'static [Order]>,
     /// It is told of events after this number, between the replies; when that was last done.
     follows: Option<(u64, Instant)>,
 }
@@ -383,7 +383,7 @@ impl ServerLoop {
                 waiting: ClientWait::Nothing,
                 active: Instant::now(),
                 gone: false,
-                may: |_| true,
+                may: None,
                 follows: None,
             };
             if self.clients.len() < CLIENTS {
@@ -428,7 +428,7 @@ impl ServerLoop {
 
     fn request(&mut self, index: usize, request: &ControlRequest, now: Instant) {
         let client = &mut self.clients[index];
-        if !(client.may)(request.command) {
+        if client.may.is_some_and(|may| !may.contains(&request.command)) {
             let cure = "ask by a connection of your own";
             return client
                 .reply(&ControlReply::no("this connection may not give that command", cure));
@@ -439,13 +439,7 @@ impl ServerLoop {
             return client.reply(&answer);
         }
         if request.command == Order::Restrict {
-            client.may = match request.name.as_deref() {
-                Some("desk") => Order::is_for_desk,
-                Some("sync") => Order::is_for_sync,
-                Some("uplink") => Order::is_for_uplink,
-                Some("monitor") => Order::is_for_monitor,
-                _ => Order::is_harmless,
-            };
+            client.may = Some(crate::companions::allowed_requests(request.name.as_deref()));
             return client.reply(&ControlReply::done(None));
         }
         let journal = self.teller.journal();

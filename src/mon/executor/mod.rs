@@ -10,6 +10,7 @@ use super::alert::Alert;
 use super::scheduler::{MonitorRun, RunResult};
 use super::watcher::{say, spawn};
 use latido_api::Client;
+use latido_api::companion::{self, AfterEngine, CompanionExit};
 use latido_api::watched::{self, MonitorSettings};
 use latido_config::monitor::{Auth, MonPlan, MonitorBy, complete_plan};
 use latido_config::{Diagnostic, plan_of};
@@ -104,20 +105,17 @@ struct Executor {
 
 /// The process itself. Its standard input leads to the engine. Returns the exit code.
 pub fn run() -> u8 {
-    // It was started as /proc/self/exe, and `top` would know it as "exe".
-    let _ = rustix::thread::set_name(c"latido-keeper");
-    keep().unwrap_or_else(|why| {
-        say(&why.to_string());
-        1
-    })
+    let work = |client: Client, settings| {
+        keep(client.into_stream(), settings)
+            .unwrap_or_else(|why| CompanionExit::Failed(why.to_string()))
+    };
+    companion::main(c"latido-keeper", AfterEngine::Finishes, Client::monitor_settings, work)
 }
 
-fn keep() -> Result<u8, Box<dyn std::error::Error>> {
-    let engine = std::io::stdin().as_fd().try_clone_to_owned()?;
-    let Ok(settings) = Client::inherited(engine.try_clone()?.into()).monitor_settings() else {
-        println!("this command is for Latido's own use: see `latido --help`");
-        return Ok(1);
-    };
+fn keep(
+    engine: UnixStream,
+    settings: MonitorSettings,
+) -> Result<CompanionExit, Box<dyn std::error::Error>> {
     let _turn = watched::take_turn(&settings.runtime, &|| say(""));
     let (ours, theirs) = UnixStream::pair()?;
     let user = rustix::process::geteuid().is_root().then(User::without_rights).transpose()?;
@@ -130,14 +128,15 @@ fn keep() -> Result<u8, Box<dyn std::error::Error>> {
     let limits = [(libc::RLIMIT_DATA as u32, WATCHER_BYTES)];
     let (user, errors) = (user.as_ref(), Some(log.as_fd()));
     let launch = Launch { user, raw_sockets: true, limits: &limits, errors, ..Launch::default() };
-    let mut watcher = spawn_between(command, engine, theirs.into(), &launch)?;
+    let mut watcher = spawn_between(command, engine.into(), theirs.into(), &launch)?;
     let answers = Mutex::new(ours.try_clone()?);
     serve(&Arc::new(Executor { settings, plan: Mutex::default(), answers }), ours);
     wait_readable(&[watcher.fd()], Some(Duration::from_secs(1)));
     match watcher.ended() {
-        Some(ChildExit::Exited(code)) => Ok(u8::from(code != 0)),
+        Some(ChildExit::Exited(0)) => Ok(CompanionExit::Ended),
         Some(ChildExit::Signalled(signal)) => Err(format!("was killed by signal {signal}").into()),
-        None => Ok(1),
+        // The watcher has printed the reason itself.
+        _ => Ok(CompanionExit::Failed(String::new())),
     }
 }
 

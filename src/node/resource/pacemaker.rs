@@ -6,7 +6,7 @@
 //! the engine has written down, so nobody waits for it here.
 use super::address_upkeep::ResourcesShared;
 use super::lock;
-use latido_config::{Durability, NewFile, replace_file};
+use latido_config::{Durability, NewFile, StateFile};
 use rustix::system::uname;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
@@ -48,16 +48,16 @@ impl CrmView {
     /// # Errors
     /// The kernel's.
     pub fn write(&self, runtime: &Path) -> io::Result<()> {
-        let place = place(runtime);
-        std::fs::create_dir_all(&place)?;
-        let text = serde_json::to_vec(self)?;
-        replace_file(&place.join(CLUSTER), &text, 0o644, Durability::Process)
+        CrmView::file(&place(runtime)).write(self)
     }
 
     fn read(place: &Path) -> CrmView {
         // Before the engine has written it nobody knows anything.
-        let text = std::fs::read(place.join(CLUSTER)).unwrap_or_default();
-        serde_json::from_slice(&text).unwrap_or_default()
+        CrmView::file(place).load().unwrap_or_default()
+    }
+
+    fn file(place: &Path) -> StateFile<CrmView> {
+        StateFile::json(place.join(CLUSTER), 0o644, Durability::Process).creating_directory()
     }
 
     /// Where a group runs.

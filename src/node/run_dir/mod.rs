@@ -33,7 +33,6 @@ pub use other_daemons::{RunningDaemon, occupied, others, rival, running};
 pub use services::{NotedService, ProcessOwner, noted_services};
 
 use latido_api::socket_path;
-use latido_config::{Durability, replace_file};
 use latido_core::id::Incarnation;
 use latido_platform::clock;
 use latido_platform::mapped_words::MappedWords;
@@ -213,18 +212,19 @@ impl RuntimeDir {
     /// # Errors
     /// The file cannot be written.
     pub fn note_addresses(&self, addresses: &[NotedAddress]) -> Result<(), RunDirError> {
-        let path = self.path.join("addresses");
+        let file = notes::note(&self.path, "addresses");
         let text: String = addresses
             .iter()
             .map(|noted| {
                 format!("{} {}\n", noted.address, noted.interface.as_deref().unwrap_or("-"))
             })
             .collect();
-        if std::fs::read_to_string(&path).is_ok_and(|noted| noted == text) {
+        if file.load().is_some_and(|noted| noted == text) {
             return Ok(());
         }
-        replace_file(&path, text.as_bytes(), 0o644, Durability::Process)
-            .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
+        file.write(&text).map_err(|error| {
+            RunDirError::new(file.path(), error, "make the runtime directory writable")
+        })
     }
 }
 
@@ -239,7 +239,7 @@ pub struct NotedAddress {
 
 /// The addresses noted by the last engine on this directory; none if there are no notes.
 pub fn noted_addresses(dir: &Path) -> Vec<NotedAddress> {
-    let Ok(text) = std::fs::read_to_string(dir.join("addresses")) else { return Vec::new() };
+    let text = notes::note(dir, "addresses").load().unwrap_or_default();
     text.lines()
         .filter_map(|line| {
             let (address, interface) = line.split_once(' ')?;

@@ -1,6 +1,6 @@
 //! Short notes of the engine for the commands.
 use super::RuntimeDir;
-use latido_config::{Durability, replace_file};
+use latido_config::{Durability, StateFile};
 use rustix::fd::OwnedFd;
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
 use std::io;
@@ -17,7 +17,7 @@ impl RuntimeDir {
     /// The file cannot be written, or there is no such process.
     pub fn note_supervisor(&self, pid: u32) -> io::Result<()> {
         let started = start_time(pid).ok_or(io::ErrorKind::NotFound)?;
-        self.note(SUPERVISOR, &format!("{pid} {started}\n"))
+        note(self.path(), SUPERVISOR).write(&format!("{pid} {started}\n"))
     }
 
     /// Notes what the engine leaves running, one line each, for [`not_stopped`]; nothing removes
@@ -26,24 +26,20 @@ impl RuntimeDir {
     /// # Errors
     /// The file cannot be written.
     pub fn note_not_stopped(&self, lines: &[String]) -> io::Result<()> {
-        if !lines.is_empty() {
-            return self.note(NOT_STOPPED, &(lines.join("\n") + "\n"));
-        }
-        match std::fs::remove_file(self.path().join(NOT_STOPPED)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
-        }
+        let file = note(self.path(), NOT_STOPPED);
+        if lines.is_empty() { file.remove() } else { file.write(&(lines.join("\n") + "\n")) }
     }
+}
 
-    fn note(&self, name: &str, text: &str) -> io::Result<()> {
-        replace_file(&self.path().join(name), text.as_bytes(), 0o644, Durability::Process)
-    }
+/// A file of the runtime directory that everybody may read.
+pub(super) fn note(dir: &Path, name: &str) -> StateFile<String> {
+    StateFile::text(dir.join(name), 0o644, Durability::Process)
 }
 
 /// The supervisor of the last engine on this directory, if it still lives: its process number, and
 /// a descriptor that surely is that process.
 pub fn supervisor(dir: &Path) -> Option<(u32, OwnedFd)> {
-    let text = std::fs::read_to_string(dir.join(SUPERVISOR)).ok()?;
+    let text = note(dir, SUPERVISOR).load()?;
     let (pid, started) = text.trim().split_once(' ')?;
     let (pid, started): (u32, u64) = (pid.parse().ok()?, started.parse().ok()?);
     let process = pidfd_open(Pid::from_raw(i32::try_from(pid).ok()?)?, PidfdFlags::empty()).ok()?;
@@ -53,8 +49,7 @@ pub fn supervisor(dir: &Path) -> Option<(u32, OwnedFd)> {
 
 /// What the last engine on this directory could not stop, one line each.
 pub fn not_stopped(dir: &Path) -> Vec<String> {
-    let text = std::fs::read_to_string(dir.join(NOT_STOPPED)).unwrap_or_default();
-    text.lines().map(str::to_owned).collect()
+    note(dir, NOT_STOPPED).load().unwrap_or_default().lines().map(str::to_owned).collect()
 }
 
 /// The note of what was not copied to the other nodes when a group last stopped here.

@@ -1,7 +1,7 @@
 //! The list of services that the supervisor ends when a lease is over and the engine hangs. The
 //! engine notes it, because the supervisor reads no configuration.
+use super::notes::note;
 use super::{RunDirError, RuntimeDir, SharedDeadlines};
-use latido_config::{Durability, replace_file};
 use std::path::Path;
 use std::time::Duration;
 
@@ -44,15 +44,16 @@ impl RuntimeDir {
             let (lease, ahead) = (service.lease.as_micros(), service.ahead.as_micros());
             format!("{} {lease} {ahead} {kind} {name}\n", service.group)
         };
-        let (path, text) = (self.path().join(FILE), services.iter().map(line).collect::<String>());
-        replace_file(&path, text.as_bytes(), 0o644, Durability::Process)
-            .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
+        let file = note(self.path(), FILE);
+        file.write(&services.iter().map(line).collect()).map_err(|error| {
+            RunDirError::new(file.path(), error, "make the runtime directory writable")
+        })
     }
 }
 
 /// The services noted by the last engine on this directory.
 pub fn noted_services(dir: &Path) -> Vec<NotedService> {
-    let text = std::fs::read_to_string(dir.join(FILE)).unwrap_or_default();
+    let text = note(dir, FILE).load().unwrap_or_default();
     let read = |line: &str| {
         let mut words = line.splitn(5, ' ');
         let group = words.next()?.parse().ok().filter(|group| *group < SharedDeadlines::WORDS)?;

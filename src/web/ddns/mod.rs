@@ -107,7 +107,7 @@ impl DdnsTable {
 
 impl DdnsState {
     pub(super) fn new(known: &DeskReport) -> DdnsState {
-        let book = state::read(&known.place);
+        let book = state::file(&known.place).load().unwrap_or_default();
         let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         DdnsState {
             tables: Mutex::new(DdnsTable::all(known)),
@@ -147,7 +147,7 @@ impl DdnsState {
             book.written = now;
             book.clone()
         };
-        let written = tokio::task::spawn_blocking(move || state::write(&place, &book)).await;
+        let written = tokio::task::spawn_blocking(move || state::file(&place).write(&book)).await;
         if let Ok(Err(error)) = written {
             println!(
                 "{}: {error}: after a restart names are told again; make it writable for this \

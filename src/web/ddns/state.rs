@@ -2,13 +2,11 @@
 //! Providers block clients that update too often, or needlessly.
 use super::NameReport;
 use super::provider::DdnsError;
-use latido_config::{Ddns, Durability, replace_file};
+use latido_config::{Ddns, Durability, StateFile};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::fs::File;
-use std::io::{self, Read};
 use std::net::IpAddr;
 use std::path::Path;
 use std::time::Duration;
@@ -278,21 +276,9 @@ impl DdnsEntry {
     }
 }
 
-/// What was kept; nothing if it cannot be read.
-pub(super) fn read(place: &Path) -> DdnsLedger {
-    let mut text = Vec::new();
-    let file = File::open(place.join("names.json")).map(|file| file.take(LARGEST));
-    let read = file.and_then(|mut file| file.read_to_end(&mut text));
-    read.ok().and_then(|_| serde_json::from_slice(&text).ok()).unwrap_or_default()
-}
-
-/// Keeps this instead, whole or not at all.
-///
-/// # Errors
-/// It cannot be written; what was kept before still is.
-pub(super) fn write(place: &Path, book: &DdnsLedger) -> io::Result<()> {
-    let text = serde_json::to_vec(book)?;
-    replace_file(&place.join("names.json"), &text, 0o600, Durability::PowerCut)
+/// The ledger on disk.
+pub(super) fn file(place: &Path) -> StateFile<DdnsLedger> {
+    StateFile::json(place.join("names.json"), 0o600, Durability::PowerCut).at_most(LARGEST)
 }
 
 #[cfg(test)]

@@ -132,7 +132,7 @@ impl StateSaver {
         if std::mem::take(&mut state.changed) {
             state.book.written = notices.now();
             let (place, book) = (notices.place.clone(), state.book.clone());
-            let write = move || store::write(&place, &book);
+            let write = move || store(&place).write(&book);
             self.under_way = Some(tokio::task::spawn_blocking(write));
         }
     }

@@ -17,7 +17,6 @@ mod pending;
 mod program;
 mod sender_election;
 mod snapshot;
-mod store;
 #[cfg(test)]
 mod tests;
 mod texts;
@@ -32,7 +31,7 @@ use channels::NotifyChannel;
 use latido_api::history::Record;
 use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest, DeskReport, Order};
-use latido_config::NotifyMethod;
+use latido_config::{Durability, NotifyMethod, StateFile};
 use latido_platform::calendar::{self, Calendar};
 use latido_platform::thread::lock;
 use ledger::IncidentLog;
@@ -94,6 +93,11 @@ pub(super) struct Notifier {
     state: Mutex<NotifierState>,
 }
 
+/// The incidents on disk, in the one directory that this process may write to.
+fn store(place: &Path) -> StateFile<IncidentLog> {
+    StateFile::json(place.join("notices.json"), 0o600, Durability::PowerCut).at_most(4 << 20)
+}
+
 #[derive(Default)]
 struct NotifierState {
     book: IncidentLog,
@@ -107,7 +111,7 @@ struct NotifierState {
 
 impl Notifier {
     pub(super) fn new(known: &DeskReport) -> Notifier {
-        let mut book = store::read(&known.place);
+        let mut book = store(&known.place).load().unwrap_or_default();
         // What is wrong is said again by whoever finds it.
         book.courses
             .values_mut()
@@ -296,7 +300,7 @@ pub fn open_notices(place: &Path, report: &Report) -> Vec<OpenIncident> {
     let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let mut scene = Scene { now: wall.as_secs_f64(), wall: Some(0.0), ..Scene::default() };
     scene.look(report);
-    let book = store::read(place);
+    let book = store(place).load().unwrap_or_default();
     let all = message::summaries(&book, &scene).into_iter();
     let open = all.map(|(incident, text)| OpenIncident {
         subject: incident.subject.clone(),

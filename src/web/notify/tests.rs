@@ -371,9 +371,9 @@ fn a_restart_forgets_nothing() {
     pair.pass(60.0);
     let mut book = pair.desks[0].notices.state.lock().expect("free").book.clone();
     book.written = pair.now;
-    super::store::write(&place, &book).expect("written");
+    super::store(&place).write(&book).expect("written");
     let again = notices("pi", &[notify()], place.clone());
-    std::fs::write(super::store::file(&place), b"{\"incidents\": [{}").expect("written");
+    std::fs::write(super::store(&place).path(), b"{\"incidents\": [{}").expect("written");
     let broken = notices("pi", &[notify()], place.clone());
     std::fs::remove_dir_all(&place).expect("removed");
     let state = Mutex::new(NotifierState {

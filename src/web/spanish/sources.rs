@@ -14,6 +14,7 @@ mod source;
 /// Files and directories whose texts reach the page or a notification.
 const SPEAKERS: &[&str] = &[
     "src/config/fence_agents.rs",
+    "src/config/state_file.rs",
     "src/api",
     "src/engine/control",
     "src/web",
@@ -28,6 +29,7 @@ const SPEAKERS: &[&str] = &[
     "src/engine/leftovers.rs",
     "src/engine/panel.rs",
     "src/engine/programs.rs",
+    "src/engine/state_writer.rs",
     "src/engine/voters.rs",
     "src/engine/watchdog.rs",
     "src/engine/admin_state.rs",
@@ -110,6 +112,7 @@ const EXCEPTIONS: &[(&str, &str)] = &[
     (", not {wanted}", "a part of the line that follows"),
     ("{name} is {}", "too little to know it by"),
     ("{} groups, but only", "a mistake of the program itself"),
+    ("this command is for", "a terminal"),
     ("asked to end", "the output of a helper"),
     ("not running", "what scripts say"),
     ("Not running", "the same"),

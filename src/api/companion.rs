@@ -1,0 +1,125 @@
+//! The start-up and the end of a companion process, and what all companions do alike.
+//!
+//! The engine starts a companion with a restricted connection to the control socket as its standard
+//! input, and logs what it prints.
+use crate::{Client, ClientError};
+use rustix::process::{Signal, set_parent_process_death_signal};
+use std::ffi::CStr;
+use std::io::{self, Write};
+use std::os::fd::AsFd;
+
+/// What becomes of a companion when its engine ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AfterEngine {
+    /// The kernel kills it, even if it is stopped.
+    Killed,
+    /// It finishes its work, and exits by itself.
+    Finishes,
+}
+
+/// Why a companion exits.
+#[derive(Debug, PartialEq, Eq)]
+pub enum CompanionExit {
+    /// Exit code 0: its connection has ended, or it wants to be restarted.
+    Ended,
+    /// Exit code 1, after printing this reason. An empty one is not logged.
+    Failed(String),
+}
+
+impl From<ClientError> for CompanionExit {
+    fn from(error: ClientError) -> CompanionExit {
+        let ClientError::Refused(answer) = error else { return CompanionExit::Ended };
+        CompanionExit::Failed(format!("the engine refuses: {}", answer.why.unwrap_or_default()))
+    }
+}
+
+/// Runs this process as the companion `name`: fetches its `settings` from the engine, then calls
+/// `work`. Returns the exit code.
+pub fn main<S>(
+    name: &CStr,
+    after_engine: AfterEngine,
+    settings: fn(&mut Client) -> Result<S, ClientError>,
+    work: impl FnOnce(Client, S) -> CompanionExit,
+) -> u8 {
+    // It was started as /proc/self/exe, so `top` would show it as "exe".
+    let _ = rustix::thread::set_name(name);
+    if after_engine == AfterEngine::Killed {
+        let _ = set_parent_process_death_signal(Some(Signal::KILL));
+    }
+    let Ok(input) = io::stdin().as_fd().try_clone_to_owned() else { return 1 };
+    let exit = run(Client::inherited(input.into()), settings, work);
+    let CompanionExit::Failed(why) = exit else { return 0 };
+    let _ = writeln!(io::stdout(), "{why}");
+    1
+}
+
+fn run<S>(
+    mut client: Client,
+    settings: fn(&mut Client) -> Result<S, ClientError>,
+    work: impl FnOnce(Client, S) -> CompanionExit,
+) -> CompanionExit {
+    match settings(&mut client) {
+        Ok(settings) => work(client, settings),
+        Err(refusal @ ClientError::Refused(_)) => refusal.into(),
+        Err(_) => CompanionExit::Failed(BY_HAND.to_owned()),
+    }
+}
+
+/// No engine answers on standard input.
+const BY_HAND: &str = "this command is for Latido's own use: see `latido --help`";
+
+/// Calls `turn` until it fails.
+pub fn repeat(mut turn: impl FnMut() -> Result<(), ClientError>) -> CompanionExit {
+    loop {
+        if let Err(error) = turn() {
+            return error.into();
+        }
+    }
+}
+
+/// Prints an empty line, which is not logged: the engine kills a companion that prints nothing.
+pub fn keep_alive() {
+    let _ = io::stdout().write_all(b"\n").and_then(|()| io::stdout().flush());
+}
+
+/// The hosts at which another node's companion may be, best first and each once: the source of its
+/// heartbeats, then the configured ones. These may be other nodes, so the caller must authenticate.
+pub fn peer_hosts<'a>(heard: Option<&'a str>, named: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let mut hosts: Vec<String> = Vec::new();
+    for host in heard.into_iter().chain(named) {
+        if !hosts.iter().any(|known| known == host) {
+            hosts.push(host.to_owned());
+        }
+    }
+    hosts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::os::unix::net::UnixStream;
+
+    /// How a companion ends whose engine gives these replies and then hangs up.
+    fn exit_after(replies: &str) -> CompanionExit {
+        let (ours, mut engine) = UnixStream::pair().expect("a pair");
+        engine.write_all(replies.as_bytes()).expect("written");
+        engine.shutdown(std::net::Shutdown::Write).expect("closed");
+        let work = |mut client: Client, _| repeat(|| client.checks().map(drop));
+        run(Client::inherited(ours), Client::checks, work)
+    }
+
+    #[test]
+    fn only_a_connection_lost_after_the_start_is_no_failure() {
+        let (yes, no) = ("{\"ok\":true,\"checks\":[]}\n", "{\"ok\":false,\"why\":\"x\"}\n");
+        let refused = CompanionExit::Failed("the engine refuses: x".to_owned());
+        assert_eq!(exit_after(""), CompanionExit::Failed(BY_HAND.to_owned()));
+        assert_eq!(exit_after(no), refused);
+        assert_eq!(exit_after(&[yes, yes, no].concat()), refused);
+        assert_eq!(exit_after(yes), CompanionExit::Ended);
+    }
+
+    #[test]
+    fn the_source_of_heartbeats_comes_first_and_no_host_twice() {
+        assert_eq!(peer_hosts(Some("b"), ["a", "b", "a"].into_iter()), ["b", "a"]);
+    }
+}

@@ -1,0 +1,34 @@
+//! A thread that writes a state file for the engine, which must not wait for a disk.
+use crate::control::Defects;
+use latido_api::Level;
+use latido_node::logging::Logger;
+use latido_platform::thread;
+use std::sync::mpsc::{SyncSender, sync_channel};
+
+/// Between two tries to write.
+const AGAIN: std::time::Duration = std::time::Duration::from_secs(2);
+/// Writing a file needs little, and all of it is locked into memory.
+const STACK: usize = 128 << 10;
+
+/// Starts the thread `name`, which calls `write` for each value sent until that succeeds. Meanwhile
+/// its error is the defect `name`, and is logged once at `level`.
+pub(super) fn start<T: Send + 'static>(
+    (name, level): (&'static str, Level),
+    logger: Logger,
+    defects: Defects,
+    mut write: impl FnMut(&T) -> Result<(), String> + Send + 'static,
+) -> std::io::Result<SyncSender<T>> {
+    let (sender, values) = sync_channel(1);
+    thread::start(name, STACK, move || {
+        while let Ok(value) = values.recv() {
+            while let Err(text) = write(&value) {
+                if defects.add(name, text.clone()) {
+                    logger.say(level, text);
+                }
+                std::thread::sleep(AGAIN);
+            }
+            defects.remove(name);
+        }
+    })?;
+    Ok(sender)
+}
