@@ -107,6 +107,7 @@ pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) ->
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::wait_for;
     use std::time::Instant;
 
     fn asked(script: &str, limit: Duration) -> CheckResult {
@@ -146,9 +147,6 @@ mod tests {
             let lines = all.filter_map(|one| std::fs::read(one.path().join("cmdline")).ok());
             lines.filter(|line| line.starts_with(format!("sleep\0{mark}").as_bytes())).count()
         };
-        while runs() > 0 {
-            assert!(asked_at.elapsed() < Duration::from_secs(20), "something still runs");
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        wait_for(Duration::from_secs(20), "all have ended", || (runs() == 0).then_some(()));
     }
 }

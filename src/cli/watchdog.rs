@@ -244,6 +244,7 @@ fn wait(span: Duration, mut marks: Option<ResetTest>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     fn setup_in(root: &Path, write: bool, manager: bool) -> String {
         let device = "/dev/no-such-watchdog".into();
@@ -252,7 +253,7 @@ mod tests {
 
     #[test]
     fn the_drop_in_is_shown_first_and_written_only_when_asked() {
-        let root = std::env::temp_dir().join(format!("latido-watchdog-{}", std::process::id()));
+        let root = TempDir::new();
         fs::create_dir_all(root.join("etc")).expect("a system");
         for ((path, content), manager) in [(HAND_OVER, false), (MANAGER, true)] {
             let target = root.join(path.trim_start_matches('/'));
@@ -262,7 +263,6 @@ mod tests {
             assert!(text.contains("is written"), "{text}");
             assert_eq!(fs::read_to_string(&target).expect("written"), content);
         }
-        fs::remove_dir_all(&root).expect("removed");
     }
 
     #[test]

@@ -137,36 +137,20 @@ fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
     use std::sync::atomic::{AtomicBool, Ordering};
 
     const OLD: &[u8] = b"old old old old";
 
-    struct Scratch(PathBuf);
-
-    impl Scratch {
-        fn new(name: &str) -> Scratch {
-            let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
-            let _ = fs::remove_dir_all(&dir);
-            fs::create_dir(&dir).expect("a directory");
-            Scratch(dir)
-        }
-
-        fn files(&self) -> usize {
-            fs::read_dir(&self.0).expect("readable").count()
-        }
-    }
-
-    impl Drop for Scratch {
-        fn drop(&mut self) {
-            let _ = fs::remove_dir_all(&self.0);
-        }
+    fn files(dir: &Path) -> usize {
+        fs::read_dir(dir).expect("readable").count()
     }
 
     /// `forget` is what a power cut or SIGKILL does: nothing clears up.
     #[test]
     fn after_a_cut_in_the_middle_the_file_is_the_old_one_and_can_still_be_replaced() {
-        let scratch = Scratch::new("cut");
-        let path = scratch.0.join("note");
+        let scratch = TempDir::new();
+        let path = scratch.join("note");
         replace_file(&path, OLD, 0o600, Durability::PowerCut).expect("written");
         // Cut before, in, and after the writing of the content.
         for written in [&b""[..], b"new", b"new new"] {
@@ -175,7 +159,7 @@ mod tests {
             assert_eq!(fs::read(&path).expect("there"), OLD);
             replace_file(&path, OLD, 0o600, Durability::Process)
                 .expect("what is left is no obstacle");
-            assert_eq!(scratch.files(), 1);
+            assert_eq!(files(&scratch), 1);
         }
         replace_file(&path, b"new new", 0o600, Durability::PowerCut).expect("replaced");
         assert_eq!(fs::read(&path).expect("there"), b"new new");
@@ -183,8 +167,8 @@ mod tests {
 
     #[test]
     fn whoever_reads_meanwhile_finds_one_whole_version() {
-        let scratch = Scratch::new("whole");
-        let path = scratch.0.join("note");
+        let scratch = TempDir::new();
+        let path = scratch.join("note");
         let versions = [vec![b'a'; 100_000], vec![b'b'; 70_000]];
         replace_file(&path, &versions[0], 0o600, Durability::Process).expect("written");
         let ends = AtomicBool::new(false);
@@ -206,22 +190,22 @@ mod tests {
 
     #[test]
     fn what_fails_leaves_the_old_file_and_nothing_else() {
-        let scratch = Scratch::new("fails");
-        let path = scratch.0.join("note");
+        let scratch = TempDir::new();
+        let path = scratch.join("note");
         replace_file(&path, OLD, 0o644, Durability::Process).expect("written");
         assert_eq!(fs::metadata(&path).expect("there").permissions().mode() & 0o777, 0o644);
         let taken = NewFile::write(&path, b"new", 0o600).expect("written");
         let error = taken.name_if_free(Durability::PowerCut).expect_err("there is one");
         assert_eq!(error.kind(), io::ErrorKind::AlreadyExists);
         drop(NewFile::write(&path, b"new", 0o600).expect("written"));
-        assert_eq!((fs::read(&path).expect("there"), scratch.files()), (OLD.to_vec(), 1));
+        assert_eq!((fs::read(&path).expect("there"), files(&scratch)), (OLD.to_vec(), 1));
         // A directory cannot be replaced by a file.
-        fs::create_dir(scratch.0.join("directory")).expect("made");
-        replace_file(&scratch.0.join("directory"), b"", 0o600, Durability::PowerCut)
+        fs::create_dir(scratch.join("directory")).expect("made");
+        replace_file(&scratch.join("directory"), b"", 0o600, Durability::PowerCut)
             .expect_err("a directory");
-        assert_eq!(scratch.files(), 2);
-        let free = NewFile::write(&scratch.0.join("free"), b"new", 0o600).expect("written");
+        assert_eq!(files(&scratch), 2);
+        let free = NewFile::write(&scratch.join("free"), b"new", 0o600).expect("written");
         free.name_if_free(Durability::PowerCut).expect("free");
-        assert_eq!(scratch.files(), 3);
+        assert_eq!(files(&scratch), 3);
     }
 }

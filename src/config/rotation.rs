@@ -303,14 +303,13 @@ pub fn source_of(place: &str) -> ConfigSource {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
     use std::os::unix::fs::PermissionsExt;
 
     const A: &str = "5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a";
 
-    fn place(name: &str, file: &str, text: &str) -> (PathBuf, PathBuf) {
-        let dir = std::env::temp_dir().join(format!("latido-rot-{name}-{}", std::process::id()));
-        let _ = fs::remove_dir_all(&dir);
-        fs::create_dir(&dir).expect("directory");
+    fn place(file: &str, text: &str) -> (TempDir, PathBuf) {
+        let dir = TempDir::new();
         let path = dir.join(file);
         fs::write(&path, text).expect("written");
         fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).expect("mode");
@@ -321,7 +320,7 @@ mod tests {
     #[test]
     fn a_key_file_is_changed_line_by_line() {
         let text = format!("# ours\nuse 1  # since May\n1 {A} # old\n");
-        let (dir, path) = place("toml", "keys", &text);
+        let (dir, path) = place("keys", &text);
         let source = ConfigSource::Latido(dir.join("latido.toml"));
         let mut file = KeyFile::of(&source).expect("reads");
         assert_eq!((file.active(), file.free_number()), (1, Some(2)));
@@ -351,14 +350,13 @@ mod tests {
         assert_eq!(left, format!("# ours\nuse 2  # since May\n2 {}\n", "ab".repeat(32)));
         let files: Vec<_> = fs::read_dir(&dir).expect("directory").collect();
         assert_eq!(files.len(), 2, "nothing is left behind: {files:?}");
-        fs::remove_dir_all(&dir).expect("removed");
     }
 
     #[test]
     fn authkeys_too() {
         let text = "# both nodes\nauth 1\n1 sha1 a-secret-of-some-length\n";
-        let (dir, path) = place("ha", "authkeys", text);
-        let source = ConfigSource::Heartbeat(dir.clone());
+        let (dir, path) = place("authkeys", text);
+        let source = ConfigSource::Heartbeat(dir.to_path_buf());
         let mut file = KeyFile::of(&source).expect("reads");
         let line = file.new_line(2, &[1; 32]);
         file.add(&line).expect("added");
@@ -378,6 +376,5 @@ mod tests {
         fs::write(&path, "auth 1\n1 crc\n").expect("written");
         let why = KeyFile::of(&source).err().expect("no secret");
         assert!(why.contains("method crc") && why.contains("sha1 SECRET"), "{why}");
-        fs::remove_dir_all(&dir).expect("removed");
     }
 }

@@ -132,12 +132,12 @@ impl WitnessConfig {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
 
-    fn dir(name: &str) -> PathBuf {
-        let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
-        fs::create_dir(&dir).expect("directory");
+    fn dir() -> TempDir {
+        let dir = TempDir::new();
         for (file, digit) in [("ftp.keys", "1"), ("web.keys", "2")] {
             let path = dir.join(file);
             fs::write(&path, format!("use 1\n1 {}\n", digit.repeat(64))).expect("keys");
@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn a_file_and_a_command_line_say_the_same() {
-        let dir = dir("witness-same");
+        let dir = dir();
         let file = dir.join("witness.toml");
         let text = "name = \"Pico\"\n[[cluster]]\nname = \"ftp\"\nkeys = \"ftp.keys\"\n\
                     [[cluster]]\nname = \"web\"\nkeys = \"web.keys\"\n[[link]]\nudp = \
@@ -176,12 +176,11 @@ mod tests {
         let (faulty, said) = WitnessConfig::load(Some(&file), None, &[], &[]);
         assert!(faulty.is_err());
         assert!(said.iter().any(|one| one.cure.contains("`keys`")), "{said:?}");
-        fs::remove_dir_all(&dir).expect("removed");
     }
 
     #[test]
     fn what_is_missing_is_named_with_its_cure() {
-        let dir = dir("witness-missing");
+        let dir = dir();
         let ftp = [("ftp".to_owned(), dir.join("ftp.keys"))];
         let eth0 = [Medium::Broadcast { interface: "eth0".into(), port: 694 }];
         for (name, clusters, media, cure) in [
@@ -197,6 +196,5 @@ mod tests {
         let (refused, _) =
             WitnessConfig::load(None, Some("pico"), &ftp, &[eth0[0].clone(), eth0[0].clone()]);
         assert!(refused.expect_err("twice").contains("twice"));
-        fs::remove_dir_all(&dir).expect("removed");
     }
 }

@@ -208,6 +208,8 @@ mod snapshot;
 mod startup_wait;
 mod status;
 mod switchover;
+#[cfg(test)]
+mod test_settings;
 pub mod time;
 mod transmit;
 mod voter;

@@ -108,11 +108,11 @@ impl AdminStopWriter {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn what_people_said_is_read_back_and_what_the_machine_said_is_not() {
-        let dir = std::env::temp_dir().join(format!("latido-wishes-{}", std::process::id()));
-        std::fs::create_dir_all(&dir).expect("directory");
+        let dir = TempDir::new();
         let note = AdminStopFile { file: file(dir.join("wishes-c-a")), unfit: dir.join("unfit") };
         let settings = latido_node::logging::LogSettings::new(latido_config::Log::default());
         let (teller, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
@@ -125,6 +125,5 @@ mod tests {
         assert!(note.read(&teller).is_empty(), "it would stay in standby for ever");
         std::fs::write(note.file.path(), "something else").expect("written");
         assert!(note.read(&teller).is_empty());
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 }

@@ -197,10 +197,12 @@ fn decode(bytes: &[u8]) -> Option<NotedLeases> {
 mod tests {
     use super::*;
     use std::fs;
+    use latido_testing::TempDir;
 
     #[test]
     fn what_is_written_is_read() {
-        let dir = std::env::temp_dir().join(format!("latido-leases-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("state");
         let note = |digest| LeaseNote {
             file: file(dir.join("leases-c-a")),
             digest,
@@ -229,6 +231,5 @@ mod tests {
         assert_eq!((next.known.digest, next.known.leases["db"]), (8, 0));
         fs::write(next.file.path(), "configuration 00000007\nlong db\n").expect("written");
         assert!(next.look().expect_err("no number").contains("remove it"));
-        fs::remove_dir_all(&dir).expect("removed");
     }
 }

@@ -203,6 +203,7 @@ fn boot() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     const FILE_TEXT: &str = "[cluster]\nname = \"t\"\nnodes = [\"a\", \"b\"]\n[quorum]\nrule = \
         \"assume-dead\"\n[keys]\nauthenticated = false\n[[link]]\nudp = \"broadcast\"\n\
@@ -221,8 +222,7 @@ mod tests {
 
     #[test]
     fn what_is_left_is_noted_once_and_read_again_without_what_the_file_has() {
-        let dir = std::env::temp_dir().join(format!("latido-leftover-{}", std::process::id()));
-        std::fs::create_dir_all(&dir).expect("directory");
+        let dir = TempDir::new();
         let (one, two) = ("{ script = \"/x/one\" }", "{ script = \"/x/two\", args = [\"d\"] }");
         let both = config(
             &dir,
@@ -244,6 +244,5 @@ mod tests {
         assert_eq!(names, [("web", 1), ("mail", 1)]);
         write(&both, &[], &dir).expect("removed");
         assert_eq!(read(&dir), []);
-        std::fs::remove_dir_all(&dir).expect("remove");
     }
 }

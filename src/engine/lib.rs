@@ -355,11 +355,11 @@ fn group_ids(groups: usize) -> impl Iterator<Item = GroupId> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn a_first_engine_without_its_directory_is_not_started_again() {
-        let dir = std::env::temp_dir().join(format!("latido-engine-{}", std::process::id()));
-        std::fs::create_dir(&dir).expect("directory");
+        let dir = TempDir::new();
         let config = dir.join("latido.toml");
         let keys = dir.join("keys");
         std::fs::write(&keys, format!("use 1\n1 {}\n", "0123456789abcdef".repeat(4)))
@@ -382,23 +382,20 @@ mod tests {
         };
         assert_eq!(run(&options), supervisor::EXIT_BUSY);
         assert_eq!(final_at_first(true, supervisor::EXIT_BUSY), 1);
-        std::fs::remove_dir_all(&dir).expect("remove");
     }
 
     #[test]
     fn what_was_in_force_by_another_file_does_not_stand_in_for_a_missing_one() {
-        let dir = std::env::temp_dir().join(format!("latido-other-file-{}", std::process::id()));
-        std::fs::create_dir(&dir).expect("directory");
+        let dir = TempDir::new();
         std::fs::write(dir.join("last-good.toml"), "").expect("a copy");
         std::fs::write(dir.join("last-good.source"), "latido /elsewhere.toml").expect("its origin");
         let options = EngineOptions {
             source: ConfigSource::Latido(dir.join("missing.toml")),
             node: Some("a".into()),
-            runtime_dir: dir.clone(),
-            state_dir: dir.clone(),
+            runtime_dir: dir.to_path_buf(),
+            state_dir: dir.to_path_buf(),
         };
         assert_eq!(run(&options), supervisor::EXIT_CONFIG);
         assert!(!dir.join("lock").exists(), "the runtime directory was not touched");
-        std::fs::remove_dir_all(&dir).expect("remove");
     }
 }

@@ -261,6 +261,7 @@ mod tests {
     use super::*;
     use latido_core::id::{GroupId, NodeId, Term};
     use latido_core::io::Doubt;
+    use latido_testing::TempDir;
 
     fn clerk(dir: PathBuf) -> DumpWriter {
         let settings = logging::LogSettings::new(latido_config::Log::default());
@@ -279,7 +280,7 @@ mod tests {
 
     #[test]
     fn what_belongs_together_is_one_record_and_sixteen_are_kept() {
-        let dir = std::env::temp_dir().join(format!("latido-flight-{}", std::process::id()));
+        let dir = TempDir::new();
         let mut clerk = clerk(dir.join("flight"));
         let (group, node) = (GroupId::default(), NodeId::default());
         let (term, minute) =
@@ -297,7 +298,6 @@ mod tests {
         assert_eq!(numbers().collect::<Vec<_>>(), (5..=20).collect::<Vec<_>>());
         clerk.dir = "/dev/null/flight".into();
         assert!(clerk.take(minute(25), taken(group)) && clerk.write().is_err());
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 
     #[test]

@@ -103,6 +103,7 @@ fn list(voters: &BTreeSet<String>) -> String {
 mod tests {
     use super::*;
     use std::fs;
+    use latido_testing::TempDir;
 
     fn list_of(path: &Path, voters: &[&str]) -> VoterListFile {
         let voters = voters.iter().map(|name| (*name).to_owned()).collect();
@@ -111,7 +112,8 @@ mod tests {
 
     #[test]
     fn what_cannot_be_noted_is_a_problem_until_it_can() {
-        let dir = std::env::temp_dir().join(format!("latido-defects-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("state");
         fs::write(&dir, "in the way").expect("a file");
         let settings = latido_node::logging::LogSettings::new(latido_config::Log::default());
         let (teller, _) = latido_node::logging::start(settings, Default::default()).expect("a log");
@@ -130,12 +132,12 @@ mod tests {
         fs::remove_file(&dir).expect("removed");
         wait(&|list| list.is_empty());
         assert_eq!(list.look(), Ok(VoterListState::InForce));
-        fs::remove_dir_all(&dir).expect("removed");
     }
 
     #[test]
     fn one_voter_at_a_time() {
-        let dir = std::env::temp_dir().join(format!("latido-voters-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("state");
         let three = list_of(&dir, &["a", "b", "c"]);
         assert_eq!(three.look(), Ok(VoterListState::New));
         three.note().expect("noted");
@@ -146,6 +148,5 @@ mod tests {
         assert!(error.contains("one at a time") && error.contains("remove"), "{error}");
         // A replacement is two changes.
         assert!(list_of(&dir, &["a", "b", "d"]).look().is_err());
-        fs::remove_dir_all(&dir).expect("removed");
     }
 }

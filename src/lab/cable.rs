@@ -328,19 +328,19 @@ fn is_open(master: &OwnedFd) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
     use std::fs::File;
     use std::io::{Read, Write};
 
     /// A cable in a directory of its own, removed with it.
     struct Bench {
-        dir: PathBuf,
+        dir: TempDir,
         cable: NullModem,
     }
 
     impl Bench {
-        fn new(name: &str, baud: Option<u32>) -> Bench {
-            let dir = std::env::temp_dir().join(format!("cable-{name}-{}", std::process::id()));
-            fs::create_dir_all(&dir).unwrap();
+        fn new(baud: Option<u32>) -> Bench {
+            let dir = TempDir::new();
             let cable = NullModem::new([dir.join("one"), dir.join("two")], baud).unwrap();
             Bench { dir, cable }
         }
@@ -359,12 +359,6 @@ mod tests {
         }
     }
 
-    impl Drop for Bench {
-        fn drop(&mut self) {
-            let _ = fs::remove_dir_all(&self.dir);
-        }
-    }
-
     /// Reads until `length` bytes have come.
     fn read(file: &mut File, length: usize) -> Vec<u8> {
         let mut all = Vec::new();
@@ -380,7 +374,7 @@ mod tests {
 
     #[test]
     fn bytes_cross_unchanged_both_ways() {
-        let bench = Bench::new("cross", None);
+        let bench = Bench::new(None);
         let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
         let all: Vec<u8> = (0..=255).collect();
         one.write_all(&all).unwrap();
@@ -391,7 +385,7 @@ mod tests {
 
     #[test]
     fn a_slow_line_takes_its_time() {
-        let bench = Bench::new("slow", Some(9600));
+        let bench = Bench::new(Some(9600));
         let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
         let start = Instant::now();
         one.write_all(&[0x55; 480]).unwrap();
@@ -403,7 +397,7 @@ mod tests {
 
     #[test]
     fn a_broken_wire_loses_one_direction_only() {
-        let bench = Bench::new("broken", None);
+        let bench = Bench::new(None);
         let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
         bench.cable.set(CableEnd::First, false);
         one.write_all(b"lost").unwrap();
@@ -416,7 +410,7 @@ mod tests {
 
     #[test]
     fn an_unplugged_adapter_is_gone_and_comes_back() {
-        let bench = Bench::new("plug", None);
+        let bench = Bench::new(None);
         let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
         bench.cable.unplug(CableEnd::First);
         assert!(!bench.cable.path(CableEnd::First).exists());
@@ -438,7 +432,7 @@ mod tests {
 
     #[test]
     fn a_sender_faster_than_the_line_has_to_wait() {
-        let bench = Bench::new("full", Some(1200));
+        let bench = Bench::new(Some(1200));
         let (mut one, _two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
         let full = super::super::wait::until(Duration::from_secs(5), "a full line", || {
             one.write(&[0; 1024]).err().map(|why| why.kind())
@@ -448,7 +442,7 @@ mod tests {
 
     #[test]
     fn what_is_injected_arrives() {
-        let bench = Bench::new("inject", None);
+        let bench = Bench::new(None);
         let mut two = bench.open(CableEnd::Second);
         let _one = bench.open(CableEnd::First);
         bench.cable.inject(CableEnd::Second, b"\xff\x00noise");

@@ -458,14 +458,16 @@ fn recording(name: &str, record: &Path, run: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     const NODES: &str = "node one\nnode two\n";
 
     /// What comes of files with these texts: one directory for each.
-    fn copy_of(name: &str, texts: &[(&str, &str)]) -> HeartbeatFiles {
-        let dir = std::env::temp_dir().join(format!("latido-copy-{name}-{}", std::process::id()));
+    fn copy_of(texts: &[(&str, &str)]) -> HeartbeatFiles {
+        let dir = TempDir::new();
         for (index, (hacf, haresources)) in texts.iter().enumerate() {
-            let dir = if texts.len() == 1 { dir.clone() } else { dir.join(index.to_string()) };
+            let dir =
+                if texts.len() == 1 { dir.to_path_buf() } else { dir.join(index.to_string()) };
             fs::create_dir_all(&dir).expect("a directory");
             fs::write(dir.join("ha.cf"), format!("{NODES}{hacf}")).expect("written");
             fs::write(dir.join("haresources"), haresources).expect("written");
@@ -473,7 +475,6 @@ mod tests {
             fs::write(dir.join("authkeys"), "auth 1\n1 sha1 0123456789abcdef\n").expect("written");
         }
         let copy = HeartbeatFiles::of(&dir, false);
-        fs::remove_dir_all(&dir).expect("removed");
         copy.expect("a pair")
     }
 
@@ -485,7 +486,7 @@ mod tests {
             ("IPaddr2::192.168.2.10/28/eth3:0", 28, "eth3"),
             ("IPaddr::192.168.2.10/24/192.168.2.255", 24, "eth0"),
         ] {
-            let copy = copy_of("forms", &[("bcast eth1\n", &format!("one {word} service\n"))]);
+            let copy = copy_of(&[("bcast eth1\n", &format!("one {word} service\n"))]);
             assert_eq!(copy.address, (Ipv4Addr::new(192, 168, 2, 10), prefix), "{word}");
             assert_eq!(copy.interfaces, [interface, "eth1"], "{word}");
         }
@@ -493,9 +494,8 @@ mod tests {
 
     #[test]
     fn the_lan_is_the_interface_that_clients_can_use() {
-        let of = |hacf: &str, address: &str| {
-            copy_of("lan", &[(hacf, &format!("one {address}\n"))]).interfaces
-        };
+        let of =
+            |hacf: &str, address: &str| copy_of(&[(hacf, &format!("one {address}\n"))]).interfaces;
         // web-mail-dns: a serial cable and a private Ethernet; the address finds its own way.
         assert_eq!(of("serial /dev/ttyS0\nbcast eth1\n", "10.0.0.100"), ["eth0", "eth1"]);
         // web-two-routers: two devices on one line, the address names one.
@@ -510,11 +510,11 @@ mod tests {
         let to = |peer: &str| format!("ucast ens18 {peer}\n");
         let (one, two) = (to("172.23.19.47"), to("172.23.19.46"));
         let resources = "one 172.23.19.48\n";
-        let copy = copy_of("both", &[(&one, resources), (&two, resources)]);
+        let copy = copy_of(&[(&one, resources), (&two, resources)]);
         let ip = |last| Ipv4Addr::new(172, 23, 19, last);
         assert_eq!((copy.own, copy.client), ([ip(46), ip(47)], ip(1)));
         // One file for both: it names the second node; the first gets a free address.
-        let copy = copy_of("same", &[(&to("192.168.0.21"), "one 192.168.0.20\n")]);
+        let copy = copy_of(&[(&to("192.168.0.21"), "one 192.168.0.20\n")]);
         assert_eq!(copy.own, [Ipv4Addr::new(192, 168, 0, 1), Ipv4Addr::new(192, 168, 0, 21)]);
     }
 
@@ -533,7 +533,7 @@ mod tests {
     fn scripts_are_what_is_neither_node_nor_address() {
         let resources = "one IPaddr2::192.168.2.10/24/eth0:0 apache2 drbddisk::data \
                          Filesystem::/dev/drbd0::/data::ext3\ntwo 192.168.2.11 apache2\n";
-        let copy = copy_of("scripts", &[("bcast eth0\n", resources)]);
+        let copy = copy_of(&[("bcast eth0\n", resources)]);
         assert_eq!(copy.scripts, ["apache2", "drbddisk", "Filesystem"]);
     }
 
@@ -544,7 +544,7 @@ mod tests {
             ("keepalive 100ms\ndeadtime 500ms\n", 500),
             ("", 30_000),
         ] {
-            let copy = copy_of("times", &[(&format!("bcast eth0\n{line}"), "one 10.0.0.1\n")]);
+            let copy = copy_of(&[(&format!("bcast eth0\n{line}"), "one 10.0.0.1\n")]);
             assert_eq!(copy.dead().as_millis(), ms);
         }
     }

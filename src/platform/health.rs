@@ -175,15 +175,13 @@ fn number(path: &Path) -> Option<i64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
-    struct Machine(PathBuf);
+    struct Machine(TempDir);
 
     impl Machine {
-        fn new(name: &str) -> Machine {
-            let name = format!("latido-senses-{name}-{}", std::process::id());
-            let root = std::env::temp_dir().join(name);
-            fs::create_dir_all(&root).expect("a root");
-            Machine(root)
+        fn new() -> Machine {
+            Machine(TempDir::new())
         }
 
         fn write(&self, path: &str, text: &str) {
@@ -197,20 +195,14 @@ mod tests {
         }
     }
 
-    impl Drop for Machine {
-        fn drop(&mut self) {
-            let _ = fs::remove_dir_all(&self.0);
-        }
-    }
-
     #[test]
     fn what_is_not_there_is_not_felt() {
-        assert_eq!(Machine::new("bare").feel(), HealthSample::default());
+        assert_eq!(Machine::new().feel(), HealthSample::default());
     }
 
     #[test]
     fn a_pc_bears_what_its_firmware_says_and_a_raspberry_pi_the_usual() {
-        let machine = Machine::new("bears");
+        let machine = Machine::new();
         let bearable = || HealthSensors::at(&machine.0).bearable(85);
         assert_eq!(bearable(), 85);
         machine.write("sys/class/thermal/thermal_zone0/trip_point_0_type", "passive\n");
@@ -223,7 +215,7 @@ mod tests {
 
     #[test]
     fn a_raspberry_pi_tells_how_it_is() {
-        let pi = Machine::new("pi");
+        let pi = Machine::new();
         pi.write("sys/class/thermal/thermal_zone0/temp", "48312\n");
         pi.write("sys/class/thermal/thermal_zone1/temp", "61000\n");
         pi.write("sys/class/thermal/cooling_device0/temp", "99000\n");

@@ -154,6 +154,7 @@ pub fn kernel_rs485(port: BorrowedFd<'_>) -> bool {
 mod tests {
     use super::*;
     use crate::tty;
+    use latido_testing::TempDir;
 
     #[test]
     fn names_of_lines() {
@@ -166,12 +167,12 @@ mod tests {
 
     #[test]
     fn a_file_stands_for_the_lines() {
-        let path = std::env::temp_dir().join(format!("latido-lines-{}", std::process::id()));
+        let temp = TempDir::new();
+        let path = temp.path("lines");
         let mut lines = FileLines(path.clone());
         assert_eq!(lines.read().expect("none"), Lines::NONE);
         fs::write(&path, "DSR CTS\n").expect("a file");
         assert_eq!(lines.read().expect("two"), Lines::CTS.with(Lines::DSR));
-        fs::remove_file(&path).expect("removed");
     }
 
     #[test]

@@ -132,6 +132,7 @@ fn listener(socket: &OwnedFd) -> io::Result<libc::ucred> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn a_presence_is_seen_while_it_lasts() {
@@ -149,13 +150,11 @@ mod tests {
 
     #[test]
     fn a_control_socket_tells_of_an_engine() {
-        let dir = std::env::temp_dir().join(format!("latido-presence-{}", std::process::id()));
-        std::fs::create_dir(&dir).expect("a directory");
+        let dir = TempDir::new();
         let socket = std::os::unix::net::UnixListener::bind(dir.join("control.sock.new"));
-        assert!(directories().contains(&dir));
+        assert!(directories().contains(&dir.to_path_buf()));
         assert!(is_there(Tag::of_directory(&dir)));
         drop(socket);
-        assert!(!directories().contains(&dir));
-        std::fs::remove_dir_all(&dir).expect("removed");
+        assert!(!directories().contains(&dir.to_path_buf()));
     }
 }

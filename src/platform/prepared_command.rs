@@ -119,17 +119,11 @@ impl RunningCommand {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::time::{Duration, Instant};
+    use latido_testing::wait_for;
+    use std::time::Duration;
 
     fn end_of(running: &RunningCommand) -> ChildExit {
-        let start = Instant::now();
-        loop {
-            if let Some(end) = running.ended() {
-                return end;
-            }
-            assert!(start.elapsed() < Duration::from_secs(10), "it hangs");
-            std::thread::sleep(Duration::from_millis(2));
-        }
+        wait_for(Duration::from_secs(10), "it has ended", || running.ended())
     }
 
     fn shell(script: &str) -> Prepared {

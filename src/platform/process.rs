@@ -455,6 +455,7 @@ pub fn wait_readable(fds: &[Option<BorrowedFd<'_>>], limit: Option<Duration>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
     use std::io::Read;
 
     /// Everything that a shell command prints.
@@ -479,35 +480,6 @@ mod tests {
     }
 
     #[test]
-    #[allow(unsafe_code)]
-    fn children_inherit_neither_priority_nor_blocked_signals() {
-        // Read by the program itself: a shell blocks signals while it starts others.
-        let status = "cut -d' ' -f41 /proc/$$/stat; exec grep -E '^Sig(Blk|Ign)' /proc/self/status";
-        let text = std::thread::spawn(move || {
-            crate::sched::realtime(1).expect("these tests need root: run them as root");
-            // SAFETY: plain data on the stack; only this thread's mask changes, and a signal that
-            // nobody sends here.
-            unsafe {
-                libc::signal(libc::SIGUSR2, libc::SIG_IGN);
-                let mut all: libc::sigset_t = std::mem::zeroed();
-                libc::sigfillset(&mut all);
-                libc::pthread_sigmask(libc::SIG_SETMASK, &all, std::ptr::null_mut());
-            }
-            output_of(status)
-        })
-        .join()
-        .expect("no panic");
-        let lines: Vec<&str> = text.lines().collect();
-        assert_eq!(lines.len(), 3, "{text}");
-        assert_eq!(lines[0], "0", "ordinary scheduling");
-        assert!(lines[1].ends_with("\t0000000000000000"), "blocked: {text}");
-        // Signals from 32 on are the C library's own.
-        let ignored =
-            lines[2].rsplit('\t').next().and_then(|hex| u64::from_str_radix(hex, 16).ok());
-        assert_eq!(ignored.map(|set| set & 0x7fff_ffff), Some(0), "ignored: {text}");
-    }
-
-    #[test]
     fn children_are_not_told_what_only_this_program_is_told() {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", "env"]).env("NOTIFY_SOCKET", "/run/systemd/notify");
@@ -519,7 +491,8 @@ mod tests {
 
     #[test]
     fn children_are_not_spared_when_memory_runs_out() {
-        let path = std::env::temp_dir().join(format!("latido-favour-{}", std::process::id()));
+        let temp = TempDir::new();
+        let path = temp.path("oom_score_adj");
         let name = std::ffi::CString::new(path.display().to_string()).expect("no zero in it");
         for (before, after) in [("-900\n", "0"), ("500\n", "500"), ("0\n", "0")] {
             std::fs::write(&path, before).expect("written");
@@ -527,7 +500,6 @@ mod tests {
             let now = std::fs::read_to_string(&path).expect("still there");
             assert_eq!(now.lines().next(), Some(after), "{before}");
         }
-        std::fs::remove_file(&path).expect("removed");
         assert!(!output_of("cat /proc/self/oom_score_adj").starts_with('-'));
     }
 
@@ -568,5 +540,39 @@ mod tests {
         wake.clear();
         wait_readable(&[Some(wake.as_fd())], Some(Duration::from_millis(30)));
         assert!(start.elapsed() >= Duration::from_millis(30), "cleared");
+    }
+
+    mod as_root {
+        use super::*;
+
+        #[test]
+        #[allow(unsafe_code)]
+        fn children_inherit_neither_priority_nor_blocked_signals() {
+            // Read by the program itself: a shell blocks signals while it starts others.
+            let status =
+                "cut -d' ' -f41 /proc/$$/stat; exec grep -E '^Sig(Blk|Ign)' /proc/self/status";
+            let text = std::thread::spawn(move || {
+                crate::sched::realtime(1).expect("these tests need root: run them as root");
+                // SAFETY: plain data on the stack; only this thread's mask changes, and a signal that
+                // nobody sends here.
+                unsafe {
+                    libc::signal(libc::SIGUSR2, libc::SIG_IGN);
+                    let mut all: libc::sigset_t = std::mem::zeroed();
+                    libc::sigfillset(&mut all);
+                    libc::pthread_sigmask(libc::SIG_SETMASK, &all, std::ptr::null_mut());
+                }
+                output_of(status)
+            })
+            .join()
+            .expect("no panic");
+            let lines: Vec<&str> = text.lines().collect();
+            assert_eq!(lines.len(), 3, "{text}");
+            assert_eq!(lines[0], "0", "ordinary scheduling");
+            assert!(lines[1].ends_with("\t0000000000000000"), "blocked: {text}");
+            // Signals from 32 on are the C library's own.
+            let ignored =
+                lines[2].rsplit('\t').next().and_then(|hex| u64::from_str_radix(hex, 16).ok());
+            assert_eq!(ignored.map(|set| set & 0x7fff_ffff), Some(0), "ignored: {text}");
+        }
     }
 }

@@ -275,16 +275,9 @@ fn state_of(pid: i32) -> Option<(char, i32)> {
 mod tests {
     use super::*;
     use crate::process::{Launch, spawn_as};
+    use latido_testing::wait_until;
     use std::process::Command;
-    use std::time::{Duration, Instant};
-
-    fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
-        let start = Instant::now();
-        while !condition() {
-            assert!(start.elapsed() < Duration::from_secs(5), "it never came true that {what}");
-            std::thread::sleep(Duration::from_millis(2));
-        }
-    }
+    
 
     /// A shell that starts daemons which hide from it, and ends.
     fn scatter(family: &Family) {
@@ -307,17 +300,21 @@ mod tests {
     }
 
     #[test]
-    fn a_control_group_holds_whatever_forks() {
-        let family = Family::new("test", &format!("web.app {}", std::process::id()));
-        assert!(family.place.is_some(), "these tests need root and cgroup v2");
-        found_and_killed(&family);
-        family.leave();
-        assert!(!family.place.as_ref().is_some_and(|place| place.exists()));
-    }
-
-    #[test]
     fn without_one_they_are_known_by_what_they_inherit() {
         let mark = format!("test/bare-{}", std::process::id());
         found_and_killed(&Family { place: None, mark: Some(mark), first: 0 });
+    }
+
+    mod as_root {
+        use super::*;
+
+        #[test]
+        fn a_control_group_holds_whatever_forks() {
+            let family = Family::new("test", &format!("web.app {}", std::process::id()));
+            assert!(family.place.is_some(), "these tests need root and cgroup v2");
+            found_and_killed(&family);
+            family.leave();
+            assert!(!family.place.as_ref().is_some_and(|place| place.exists()));
+        }
     }
 }

@@ -188,7 +188,7 @@ fn text(error: super::netlink::NetlinkError) -> String {
 }
 
 #[cfg(test)]
-mod tests {
+mod as_root {
     use super::*;
     use crate::namespace::new_network;
 

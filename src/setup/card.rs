@@ -234,13 +234,14 @@ fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<CardSteps, String
 mod tests {
     use super::*;
     use crate::setup::{InitialConfig, first_config, named};
-    use std::path::PathBuf;
+    use latido_testing::TempDir;
+    
 
-    struct Card(PathBuf);
+    struct Card(TempDir);
 
     impl Card {
-        fn new(name: &str) -> Card {
-            let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
+        fn new() -> Card {
+            let dir = TempDir::new();
             for sub in ["boot", "root/etc", "root/usr"] {
                 fs::create_dir_all(dir.join(sub)).expect("a directory");
             }
@@ -295,15 +296,9 @@ mod tests {
         }
     }
 
-    impl Drop for Card {
-        fn drop(&mut self) {
-            let _ = fs::remove_dir_all(&self.0);
-        }
-    }
-
     #[test]
     fn a_card_gets_everything_once() {
-        let card = Card::new("card");
+        let card = Card::new();
         card.add(AARCH64).expect("it fits");
         let config = card.read("boot/config.txt");
         assert!(config.ends_with(
@@ -343,7 +338,7 @@ mod tests {
 
     #[test]
     fn what_does_not_fit_is_refused_before_anything_is_written() {
-        let card = Card::new("wrong-card");
+        let card = Card::new();
         let error = card.add(X86_64).expect_err("a PC's program");
         assert!(error.contains("aarch64-unknown-linux-musl"), "{error}");
         let error = card.put(AARCH64, "hello = garbage\n").expect_err("no configuration");

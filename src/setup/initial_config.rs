@@ -85,13 +85,13 @@ mod tests {
     use super::*;
     use crate::setup::all;
     use latido_config::{ConfigSource, load};
+    use latido_testing::TempDir;
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
 
     #[test]
     fn what_is_written_passes_the_check_on_every_board() {
-        let dir = std::env::temp_dir().join(format!("latido-first-{}", std::process::id()));
-        fs::create_dir_all(&dir).expect("a directory");
+        let dir = TempDir::new();
         let keys = dir.join("keys");
         fs::write(&keys, format!("use 1\n1 {}\n", "5a".repeat(32))).expect("written");
         fs::set_permissions(&keys, fs::Permissions::from_mode(0o600)).expect("private");
@@ -113,6 +113,5 @@ mod tests {
                 assert_eq!(config.groups.len(), 1);
             }
         }
-        fs::remove_dir_all(&dir).expect("removed");
     }
 }

@@ -172,6 +172,7 @@ fn read(root: &Path, path: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn every_profile_is_read_and_speaks_of_itself() {
@@ -190,7 +191,7 @@ mod tests {
 
     #[test]
     fn machines_are_known_by_their_device_tree() {
-        let dir = std::env::temp_dir().join(format!("latido-board-{}", std::process::id()));
+        let dir = TempDir::new();
         fs::create_dir_all(dir.join("proc/device-tree")).expect("a directory");
         for (model, board) in [
             ("Raspberry Pi 4 Model B Rev 1.4\0", Some("pi-4")),
@@ -207,6 +208,5 @@ mod tests {
             assert_eq!(said.as_deref(), Some(model.trim_end_matches('\0')));
             assert_eq!(found.map(|profile| profile.name).as_deref(), board, "{model}");
         }
-        fs::remove_dir_all(&dir).expect("removed");
     }
 }

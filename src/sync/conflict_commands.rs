@@ -245,18 +245,18 @@ fn make_parents(batch: &Path, parent: &Path) -> io::Result<()> {
 }
 
 #[cfg(test)]
-mod tests {
+mod as_root {
     use super::super::conflict_store::stamp;
-    use super::super::scratch::Scratch;
     use super::*;
+    use latido_testing::TempDir;
     use std::time::{SystemTime, UNIX_EPOCH};
 
     const DAY: u64 = 86_400;
     /// A batch that is so many days old was never reviewed.
     const UNREVIEWED: u64 = 400;
 
-    fn shelf(scratch: &Scratch, mib: u64) -> ConflictStore {
-        let dir = scratch.0.join("sync-c-n/kept/www");
+    fn shelf(scratch: &TempDir, mib: u64) -> ConflictStore {
+        let dir = scratch.join("sync-c-n/kept/www");
         ConflictStore { dir, lasts: Duration::from_secs(30 * DAY), room: mib << 20 }
     }
 
@@ -272,8 +272,8 @@ mod tests {
 
     #[test]
     fn a_file_that_cannot_be_saved_leaves_no_conflict_copy() {
-        let scratch = Scratch::new("unsaved");
-        let (shelf, mut dir) = (shelf(&scratch, 9), scratch.0.join("www"));
+        let scratch = TempDir::new();
+        let (shelf, mut dir) = (shelf(&scratch, 9), scratch.join("www"));
         // Below the batch's directory, this path is longer than the kernel allows.
         while dir.as_os_str().len() < 4070 {
             dir.push("ten-bytes");
@@ -288,24 +288,24 @@ mod tests {
 
     #[test]
     fn files_come_back_and_nothing_is_lost_for_it() {
-        let scratch = Scratch::new("back");
-        let (shelf, file) = (shelf(&scratch, 9), scratch.0.join("www/a/b"));
+        let scratch = TempDir::new();
+        let (shelf, file) = (shelf(&scratch, 9), scratch.join("www/a/b"));
         lose(&shelf, &file, b"first");
         lose(&shelf, &file, b"second");
-        lose(&shelf, &scratch.0.join("www/c"), b"other");
+        lose(&shelf, &scratch.join("www/c"), b"other");
         assert_eq!(shelf.files(), 3);
-        let kept = all_kept(&scratch.0, Some(&scratch.0.join("www/a")));
+        let kept = all_kept(&scratch, Some(&scratch.join("www/a")));
         assert_eq!(kept.len(), 2);
         assert!(kept[0].group == "www" && kept[0].why == "a test" && kept[0].bytes > 0);
-        fs::remove_dir_all(scratch.0.join("www")).expect("removed");
-        let last = last_kept(&scratch.0, &scratch.0.join("www"));
+        fs::remove_dir_all(scratch.join("www")).expect("removed");
+        let last = last_kept(&scratch, &scratch.join("www"));
         restore_kept(&last).expect("back");
         assert_eq!(fs::read(&file).expect("back"), b"second");
-        assert_eq!(fs::read(scratch.0.join("www/c")).expect("back"), b"other");
+        assert_eq!(fs::read(scratch.join("www/c")).expect("back"), b"other");
         // By its place: an older one.
-        restore_kept(&last_kept(&scratch.0, &kept[0].place)).expect("back");
+        restore_kept(&last_kept(&scratch, &kept[0].place)).expect("back");
         assert_eq!(fs::read(&file).expect("back"), b"first");
-        let left = all_kept(&scratch.0, None);
+        let left = all_kept(&scratch, None);
         assert!(left.len() == 1 && fs::read(&left[0].place).expect("kept") == b"second");
         // Files of the same size and time are two files all the same.
         let time = UNIX_EPOCH + Duration::from_secs(1_700_000_000);
@@ -315,25 +315,25 @@ mod tests {
         };
         fs::write(&file, b"SECOND").expect("written");
         [&file, &left[0].place].into_iter().for_each(|path| set(path));
-        restore_kept(&last_kept(&scratch.0, &file)).expect("back");
+        restore_kept(&last_kept(&scratch, &file)).expect("back");
         assert_eq!(fs::read(&file).expect("back"), b"second");
-        let left = all_kept(&scratch.0, None);
+        let left = all_kept(&scratch, None);
         assert!(left.len() == 1 && fs::read(&left[0].place).expect("kept") == b"SECOND");
         assert_eq!(fs::read_dir(file.parent().expect("it")).expect("read").count(), 1);
-        assert_eq!(remove_kept(&scratch.0, None).expect("removed").0, 1);
+        assert_eq!(remove_kept(&scratch, None).expect("removed").0, 1);
         assert!(shelf.files() == 0 && fs::read_dir(&shelf.dir).expect("read").next().is_none());
     }
 
     #[test]
     fn nothing_comes_back_through_a_link_of_another_user() {
-        let scratch = Scratch::new("link");
-        let (link, outside) = (scratch.0.join("home/ana/notes"), scratch.0.join("outside"));
+        let scratch = TempDir::new();
+        let (link, outside) = (scratch.join("home/ana/notes"), scratch.join("outside"));
         lose(&shelf(&scratch, 9), &link.join("today"), b"hers");
         fs::rename(&link, &outside).expect("moved");
         std::os::unix::fs::symlink(&outside, &link).expect("a link");
         let give = |user| std::os::unix::fs::lchown(&link, Some(user), None);
         give(1000).expect("this test needs root: run it as root");
-        let kept = last_kept(&scratch.0, &link);
+        let kept = last_kept(&scratch, &link);
         let (_, why) = restore_kept(&kept).expect_err("refused");
         assert!(why.to_string().contains("notes is a link now"), "{why}");
         assert!(!outside.join("today").exists() && kept[0].place.exists());
@@ -345,7 +345,7 @@ mod tests {
 
     #[test]
     fn only_those_go_that_were_reviewed_over_a_day_ago_and_the_oldest_first() {
-        let scratch = Scratch::new("room");
+        let scratch = TempDir::new();
         let shelf = shelf(&scratch, 3);
         let text = vec![b'x'; 1 << 20];
         let age = |batch: &Path, days: u64| {
@@ -358,35 +358,35 @@ mod tests {
             fs::write(&file, serde_json::to_vec(&note).expect("written")).expect("written");
         };
         for (number, days) in [(0, 9), (1, 40), (2, 0)] {
-            lose(&shelf, &scratch.0.join(format!("www/{number}")), &text);
+            lose(&shelf, &scratch.join(format!("www/{number}")), &text);
             let all = batches(&shelf.dir);
             let batch = all.iter().find(|(batch, _)| {
                 batch
-                    .join(scratch.0.strip_prefix("/").expect("full"))
+                    .join(scratch.strip_prefix("/").expect("full"))
                     .join(format!("www/{number}"))
                     .exists()
             });
             age(&batch.expect("kept").0, days);
         }
         let names = || -> Vec<String> {
-            let all = all_kept(&scratch.0, None).into_iter();
+            let all = all_kept(&scratch, None).into_iter();
             all.map(|file| file.path.file_name().expect("a name").to_string_lossy().into())
                 .collect()
         };
         assert_eq!(names(), ["1", "0", "2"]);
-        lose(&shelf, &scratch.0.join("www/3"), &text);
+        lose(&shelf, &scratch.join("www/3"), &text);
         assert_eq!(names(), ["0", "2", "3"]);
-        lose(&shelf, &scratch.0.join("www/4"), &text);
+        lose(&shelf, &scratch.join("www/4"), &text);
         assert_eq!(names(), ["2", "3", "4"]);
-        fs::write(scratch.0.join("www/5"), &text).expect("written");
+        fs::write(scratch.join("www/5"), &text).expect("written");
         let mut batch = shelf.batch("a test".into());
-        batch.put(&scratch.0.join("www/5"), &|| false).expect_err("all are young");
+        batch.put(&scratch.join("www/5"), &|| false).expect_err("all are young");
         assert_eq!(batch.settle(&|| false), None);
         assert_eq!(names(), ["2", "3", "4"]);
         let batch = batches(&shelf.dir).remove(0).0;
         age(&batch, UNREVIEWED);
         shelf.tidy();
-        shelf.batch("a test".into()).put(&scratch.0.join("www/5"), &|| false).expect_err("no room");
+        shelf.batch("a test".into()).put(&scratch.join("www/5"), &|| false).expect_err("no room");
         assert_eq!(names().len(), 3);
         age(&batch, 31);
         shelf.tidy();

@@ -114,25 +114,33 @@ fn copy_attributes(from: &Path, to: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::scratch::Scratch;
     use super::*;
+    use latido_testing::TempDir;
 
     /// /dev/shm is another file system than the one of temporary files, on every machine that
     /// has tests run.
     #[test]
     fn on_another_file_system_a_copy_has_everything() {
-        let (here, there) = (Scratch::new("here"), Path::new("/dev/shm"));
-        let to = there.join(here.0.file_name().expect("a name"));
+        let (here, there) = (TempDir::new(), TempDir::new_in("/dev/shm"));
+        let to = there.path("copy");
         let device = |path: &Path| fs::metadata(path).expect("there").dev();
-        assert_ne!(device(&here.0), device(there), "both are one file system: set TMPDIR");
-        let from = here.0.join("file");
+        assert_ne!(device(&here), device(&there), "both are one file system: set TMPDIR");
+        let from = here.join("file");
         fs::write(&from, vec![b'x'; 100_000]).expect("written");
         lsetxattr(&from, "user.note", b"mine", XattrFlags::empty()).expect("attributes");
         fs::set_permissions(&from, std::os::unix::fs::PermissionsExt::from_mode(0o4751))
             .expect("set");
-        let link = here.0.join("link");
+        let has_note = |path: &Path| {
+            let mut value = [0; 4];
+            lgetxattr(path, "user.note", &mut value[..]).is_ok() && value == *b"mine"
+        };
+        let beside = here.join("beside");
+        fs::write(&beside, "").expect("written");
+        copy_attributes(&from, &beside).expect("copied");
+        assert!(has_note(&beside));
+        let link = here.join("link");
         std::os::unix::fs::symlink("nowhere", &link).expect("a link");
-        let pipe = here.0.join("pipe");
+        let pipe = here.join("pipe");
         mknodat(CWD, &pipe, FileType::Fifo, Mode::RUSR, 0).expect("a fifo");
         for from in [&from, &link, &pipe] {
             duplicate(from, &to, &|| false).expect("copied");
@@ -144,10 +152,9 @@ mod tests {
             assert_eq!(facts(&old), facts(&new), "{}", from.display());
             if old.is_file() {
                 assert_eq!(fs::read(from).expect("read"), fs::read(&to).expect("read"));
-                let mut value = [0; 9];
-                let length = lgetxattr(&to, "user.note", &mut value[..]);
-                // tmpfs has them since Linux 6.6.
-                assert!(length.is_err() || value.starts_with(b"mine"));
+                // A copy lacks attributes only where none can be set: on tmpfs before Linux 6.6.
+                let settable = lsetxattr(&to, "user.probe", b"", XattrFlags::empty()).is_ok();
+                assert_eq!(has_note(&to), settable);
             }
             fs::remove_file(&to).expect("removed");
         }
@@ -157,8 +164,8 @@ mod tests {
 
     #[test]
     fn on_the_same_one_it_is_the_same_file() {
-        let here = Scratch::new("same");
-        let (from, to) = (here.0.join("a"), here.0.join("b"));
+        let here = TempDir::new();
+        let (from, to) = (here.join("a"), here.join("b"));
         fs::write(&from, "x").expect("written");
         duplicate(&from, &to, &|| true).expect("linked");
         assert_eq!(fs::metadata(&from).expect("there").ino(), fs::metadata(&to).expect("it").ino());

@@ -169,46 +169,46 @@ impl KnownVersions {
 
 #[cfg(test)]
 mod tests {
-    use super::super::scratch::Scratch;
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn what_was_noted_is_known_also_to_a_successor() {
-        let scratch = Scratch::new("known");
-        let known = KnownVersions::open(&scratch.0);
+        let scratch = TempDir::new();
+        let known = KnownVersions::open(&scratch);
         assert!(!known.has(1));
         known.note(&[1, u64::MAX]);
         assert!(known.has(1) && known.has(u64::MAX) && !known.has(2));
-        let successor = KnownVersions::open(&scratch.0);
+        let successor = KnownVersions::open(&scratch);
         successor.note(&[2]);
         assert!([1, 2, u64::MAX].iter().all(|version| successor.has(*version)));
         successor.replace([5, 3].into_iter()).expect("written");
         assert!(successor.has(3) && successor.has(5) && !successor.has(1));
-        assert!(KnownVersions::open(&scratch.0).has(3) && !KnownVersions::open(&scratch.0).has(2));
+        assert!(KnownVersions::open(&scratch).has(3) && !KnownVersions::open(&scratch).has(2));
         successor.note(&[3, 3, 5]);
-        let length = fs::metadata(scratch.0.join(FILE)).expect("there").len();
+        let length = fs::metadata(scratch.join(FILE)).expect("there").len();
         assert_eq!(length, 16, "none is noted twice");
     }
 
     #[test]
     fn half_a_version_spoils_no_other() {
-        let scratch = Scratch::new("half");
-        let known = KnownVersions::open(&scratch.0);
+        let scratch = TempDir::new();
+        let known = KnownVersions::open(&scratch);
         known.note(&[7]);
-        let mut file = OpenOptions::new().append(true).open(scratch.0.join(FILE)).expect("there");
+        let mut file = OpenOptions::new().append(true).open(scratch.join(FILE)).expect("there");
         file.write_all(b"cut").expect("written");
-        let successor = KnownVersions::open(&scratch.0);
+        let successor = KnownVersions::open(&scratch);
         assert!(successor.has(7));
         successor.note(&[8]);
-        let last = KnownVersions::open(&scratch.0);
+        let last = KnownVersions::open(&scratch);
         assert!(last.has(7) && last.has(8));
     }
 
     /// Nodes of two releases compare them: the first values stay for ever.
     #[test]
     fn versions_are_the_same_everywhere() {
-        let scratch = Scratch::new("version");
-        let file = scratch.0.join("file");
+        let scratch = TempDir::new();
+        let file = scratch.join("file");
         fs::write(&file, "12345").expect("written");
         let time = std::time::UNIX_EPOCH + std::time::Duration::new(1_700_000_000, 123_456_789);
         let set = |time| {
@@ -223,11 +223,10 @@ mod tests {
         assert_ne!(first, of("/srv/b"));
         set(time + std::time::Duration::from_nanos(1)).expect("set");
         assert_ne!(first, of("/srv/a"));
-        let dir = |path: &str| {
-            version(Path::new(path), &fs::symlink_metadata(&scratch.0).expect("there"))
-        };
+        let dir =
+            |path: &str| version(Path::new(path), &fs::symlink_metadata(&scratch).expect("there"));
         let before = dir("/srv/d");
-        fs::write(scratch.0.join("more"), "").expect("written");
+        fs::write(scratch.join("more"), "").expect("written");
         assert_eq!(dir("/srv/d"), before, "whatever is in it");
     }
 }

@@ -28,8 +28,6 @@ mod requests;
 mod restore;
 mod rsync;
 mod scan;
-#[cfg(test)]
-mod scratch;
 mod serve;
 mod setup;
 mod socket;

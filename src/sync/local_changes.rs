@@ -275,7 +275,7 @@ mod tests {
                 let ground = TempDir::new();
                 let (roots, site) = (vec![ground.path("www")], ground.path("www/site"));
                 fs::create_dir_all(&site).expect("made");
-                let changes = FsWatcher::watch(&roots).ok();
+                let changes = Some(FsWatcher::watch(&roots).expect("inotify or fanotify"));
                 let state = Mutex::new(LocalWatchState {
                     changes,
                     mended: Some(0),

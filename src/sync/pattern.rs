@@ -286,6 +286,7 @@ fn named(name: &[u8]) -> Option<fn(&u8) -> bool> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
     use std::collections::BTreeSet;
     use std::process::Command;
 
@@ -428,7 +429,7 @@ mod tests {
 
     #[test]
     fn patterns_mean_what_rsync_means() {
-        let ground = std::env::temp_dir().join(format!("latido-patterns-{}", std::process::id()));
+        let ground = TempDir::new();
         for file in FILES {
             let path = ground.join(file);
             std::fs::create_dir_all(path.parent().expect("has one")).expect("created");
@@ -449,7 +450,6 @@ mod tests {
                 wrong.push(format!("{list:?}: {differ:?}"));
             }
         }
-        std::fs::remove_dir_all(&ground).expect("removed");
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     }
 

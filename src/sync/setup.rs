@@ -324,24 +324,9 @@ mod tests {
     use super::super::known_versions::{KnownVersions, place_of};
     use super::*;
     use latido_config::FileSync;
+    use latido_testing::TempDir;
     use std::net::TcpListener;
-    use std::path::{Path, PathBuf};
-
-    struct Scratch(PathBuf);
-
-    impl Scratch {
-        fn new(name: &str) -> Scratch {
-            let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
-            let _ = std::fs::remove_dir_all(&dir);
-            Scratch(dir)
-        }
-    }
-
-    impl Drop for Scratch {
-        fn drop(&mut self) {
-            let _ = std::fs::remove_dir_all(&self.0);
-        }
-    }
+    use std::path::Path;
 
     /// A node of two, with a key whose last letter is `letter`.
     fn node(dir: &Path, name: &str, letter: char) -> SyncSettings {
@@ -384,8 +369,8 @@ mod tests {
 
     #[test]
     fn a_new_key_is_taken_only_while_somebody_has_said_so() {
-        let dir = Scratch::new("setup");
-        let (pi, laptop) = (node(&dir.0, "pi", 'a'), node(&dir.0, "laptop", 'b'));
+        let dir = TempDir::new();
+        let (pi, laptop) = (node(&dir, "pi", 'a'), node(&dir, "laptop", 'b'));
         let ask = |stream: &TcpStream| exchange(stream, &laptop, "pi", "127.0.0.1");
         let (said, learned) = meet(&pi, ask);
         assert_eq!(said, Err("run `latido sync setup` there, too".to_owned()));
@@ -408,19 +393,19 @@ mod tests {
         assert_eq!(meet(&pi, ask).1, None, "nothing new");
         assert!(identity::key_of(&laptop, "pi").is_some());
         // One that was installed anew has another key.
-        let anew = node(&dir.0, "laptop", 'c');
+        let anew = node(&dir, "laptop", 'c');
         let (said, _) = meet(&pi, |stream| exchange(stream, &anew, "pi", "127.0.0.1"));
         assert!(said.is_err_and(|why| why.contains("this node has a new key")));
     }
 
     #[test]
     fn a_node_that_was_installed_anew_has_had_no_files() {
-        let dir = Scratch::new("anew");
-        let mut pi = node(&dir.0, "pi", 'a');
+        let dir = TempDir::new();
+        let mut pi = node(&dir, "pi", 'a');
         pi.syncs = vec![FileSync { group: "www".to_owned(), ..FileSync::of("/srv/www".into()) }];
         let had = |node| KnownVersions::open(&place_of(&pi.place, &pi.syncs[0], node));
         let learn = |letter| {
-            let key = identity::own_key(&node(&dir.0, "laptop", letter)).expect("a key");
+            let key = identity::own_key(&node(&dir, "laptop", letter)).expect("a key");
             identity::learn(&pi, "laptop", &key).expect("learned")
         };
         assert!(learn('b'));
@@ -431,8 +416,8 @@ mod tests {
 
     #[test]
     fn who_has_not_the_clusters_key_gets_nothing_nor_what_was_recorded() {
-        let dir = Scratch::new("strangers");
-        let (pi, laptop) = (node(&dir.0, "pi", 'a'), node(&dir.0, "laptop", 'b'));
+        let dir = TempDir::new();
+        let (pi, laptop) = (node(&dir, "pi", 'a'), node(&dir, "laptop", 'b'));
         open_for(&pi, 60);
         let stranger = SyncSettings { keys: vec![(1, [8; 32])], ..laptop.clone() };
         let (said, learned) = meet(&pi, |stream| exchange(stream, &stranger, "pi", "127.0.0.1"));
@@ -463,8 +448,8 @@ mod tests {
 
     #[test]
     fn what_cannot_be_set_up_is_said_with_the_cure() {
-        let dir = Scratch::new("begin");
-        let mut settings = node(&dir.0, "pi", 'a');
+        let dir = TempDir::new();
+        let mut settings = node(&dir, "pi", 'a');
         assert!(begin(&settings).is_err_and(|why| why.contains("no [[sync]]")));
         settings.syncs =
             vec![FileSync { group: "web".to_owned(), ..FileSync::of("/srv/www".into()) }];

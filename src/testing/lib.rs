@@ -1,12 +1,19 @@
-//! Support for the tests of all crates: temporary directories, private mounts and the path of the
-//! repository.
+//! Support for the tests of all crates: temporary directories, scripts, waits, private mounts and
+//! the path of the repository.
+//!
+//! A unit test that needs root, or a program that a minimal Debian with rsync lacks, belongs in a
+//! module named `as_root`. `cargo test -- --skip as_root::` runs the others as an ordinary user.
 mod mounts;
+mod script;
 mod temp_dir;
 mod time_zone;
+mod wait;
 
 pub use mounts::{on_own_disk, with_own_mounts};
+pub use script::write_script;
 pub use temp_dir::TempDir;
 pub use time_zone::is_in_central_europe;
+pub use wait::{wait_for, wait_until};
 
 use std::path::{Path, PathBuf};
 

@@ -1,6 +1,6 @@
 //! Private mounts for a test's thread.
 use rustix::mount::{MountFlags, MountPropagationFlags, mount, mount_change};
-use rustix::thread::{UnshareFlags, unshare_unsafe};
+use rustix::thread::{CapabilitySet, UnshareFlags, capabilities, unshare_unsafe};
 use std::io;
 use std::path::Path;
 
@@ -15,19 +15,20 @@ pub fn with_own_mounts(test: impl FnOnce() + Send) {
     }
 }
 
-/// Does something where temporary files are on a disk that nobody else uses. An ordinary user, who
-/// may mount nothing, does it anywhere.
+/// Runs a test that watches temporary files, so that other tests' files do not disturb it.
+///
+/// With `CAP_SYS_ADMIN` files are watched by fanotify, which hears a whole file system: the test
+/// gets one of its own, or fails. Without it they are watched by inotify, which needs none.
 pub fn on_own_disk(test: impl FnOnce() + Send) {
-    let enter = || {
-        if enter_own_mounts().is_ok() {
-            let place = std::env::temp_dir();
-            mount("none", &place, "tmpfs", MountFlags::empty(), None).expect("a disk in memory");
-        }
-        test();
-    };
-    if let Err(panic) = std::thread::scope(|scope| scope.spawn(enter).join()) {
-        std::panic::resume_unwind(panic);
+    let held = capabilities(None).expect("this thread's capabilities").effective;
+    if !held.contains(CapabilitySet::SYS_ADMIN) {
+        return test();
     }
+    with_own_mounts(|| {
+        let place = std::env::temp_dir();
+        mount("none", &place, "tmpfs", MountFlags::empty(), None).expect("a disk in memory");
+        test();
+    });
 }
 
 #[allow(unsafe_code)]

@@ -4,7 +4,7 @@ use super::*;
 #[test]
 fn check_says_what_a_good_one_means() {
     let dir = Dir::fixture("pi-and-laptop");
-    let outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.clone())]);
+    let outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.to_path_buf())]);
     assert!(!outcome.failed());
     let text = outcome.text(false);
     for expected in [
@@ -80,7 +80,7 @@ fn a_short_dead_time_is_named_beside_the_lifetime_in_the_kernel() {
 fn this_machine_is_looked_for_among_the_nodes() {
     let dir = Dir::heartbeat(None, None, None);
     let outcome = |node| {
-        let mut outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.clone())]);
+        let mut outcome = check::check(vec![ConfigSource::Heartbeat(dir.0.to_path_buf())]);
         outcome.find_node(node);
         outcome
     };

@@ -8,7 +8,7 @@ fn heartbeats(one: &str, other: &str) -> (check::ConfigCheck, [Dir; 2]) {
     let dirs = [one, other].map(|lines| {
         Dir::heartbeat(Some(&format!("{lines}\n{NODES}")), Some("alpha 10.1.1.5/24/eth0\n"), None)
     });
-    (check::check(dirs.iter().map(|dir| ConfigSource::Heartbeat(dir.0.clone())).collect()), dirs)
+    (check::check(dirs.iter().map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf())).collect()), dirs)
 }
 
 /// The same of two latido.toml with these links.
@@ -102,7 +102,7 @@ fn what_links_are_called_and_whom_they_name_is_each_nodes_own() {
 #[test]
 fn what_has_to_be_copied_is_what_differs() {
     let pair = |one: Dir, other: Dir| {
-        let sources = [&one, &other].map(|dir| ConfigSource::Heartbeat(dir.0.clone()));
+        let sources = [&one, &other].map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf()));
         told(&check::check(sources.to_vec()))
     };
     let usual = || Dir::heartbeat(None, None, None);

@@ -27,24 +27,19 @@ use latido_config::{
     StopFailure, UNAUTHENTICATED_KEY, derive, differences, key_file, load, migrate as to_toml,
     migrate_with_keys,
 };
+use latido_testing::TempDir;
 use std::fs;
 use std::net::IpAddr;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 /// A directory that goes away at the end of the test.
-struct Dir(PathBuf);
+struct Dir(TempDir);
 
 impl Dir {
     fn new() -> Dir {
-        static NEXT: AtomicU32 = AtomicU32::new(0);
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let path =
-            std::env::temp_dir().join(format!("latido-config-{}-{number}", std::process::id()));
-        fs::create_dir_all(&path).unwrap();
-        Dir(path)
+        Dir(TempDir::new())
     }
 
     /// A private copy of a fixture, whose authkeys have the mode that a checkout cannot keep.
@@ -74,7 +69,7 @@ impl Dir {
     }
 
     fn load(&self) -> Loaded {
-        load(&ConfigSource::Heartbeat(self.0.clone()))
+        load(&ConfigSource::Heartbeat(self.0.to_path_buf()))
     }
 
     /// A latido.toml, with a good key file beside it.
@@ -84,12 +79,6 @@ impl Dir {
         let path = dir.write("latido.toml", text);
         let loaded = load(&ConfigSource::Latido(path));
         (dir, loaded)
-    }
-}
-
-impl Drop for Dir {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
     }
 }
 

@@ -16,7 +16,7 @@ fn what_takes_the_place_of_a_script_is_the_same_resource() {
     for name in ["Raid1", "LVM", "drbddisk", "Filesystem", "IPsrcaddr", "SendArp", "MailTo"] {
         fs::write(scripts.join(name), "#!/bin/sh\n").unwrap();
     }
-    let source = ConfigSource::Heartbeat(dir.0.clone()).with_scripts(true);
+    let source = ConfigSource::Heartbeat(dir.0.to_path_buf()).with_scripts(true);
     let (own, run) = (dir.load(), load(&source));
     let (own, run) = (good(&own), good(&run));
     let others = &run.groups[0].resources[1..];
@@ -47,7 +47,7 @@ fn a_script_that_is_preferred_but_not_there_is_replaced_and_check_says_so() {
     let dir = Dir::heartbeat(None, Some("alpha 10.1.1.5 drbddisk::r0 IPsrcaddr::10.1.1.5\n"), None);
     fs::create_dir(dir.0.join("resource.d")).unwrap();
     fs::write(dir.0.join("resource.d/drbddisk"), "#!/bin/sh\n").unwrap();
-    let source = || ConfigSource::Heartbeat(dir.0.clone());
+    let source = || ConfigSource::Heartbeat(dir.0.to_path_buf());
     let text = check::check(vec![source()]).text(false);
     assert!(text.contains("10.1.1.5 → drbd r0 → source 10.1.1.5\n"), "{text}");
     let text = check::check(vec![source().with_scripts(true)]).text(false);

@@ -1,9 +1,8 @@
 //! `latido demo`, as a newcomer or a program runs it.
+use crate::world::PROGRAM;
 use serde_json::Value;
 use std::path::Path;
 use std::process::{Command, Output};
-
-const PROGRAM: &str = env!("CARGO_BIN_EXE_latido");
 
 fn demo(args: &[&str]) -> Output {
     Command::new(PROGRAM).arg("demo").args(args).output().expect("the program starts")

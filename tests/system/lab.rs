@@ -1,17 +1,14 @@
 //! The laboratory itself: what the tests of the whole program stand on.
+use crate::world::{PORT, PROGRAM, VIRTUAL, announce};
 use latido_lab::client::{ClientPlan, LabClient, Probe};
 use latido_lab::relay::Impairment;
 use latido_lab::{CLIENT, CROSSOVER, Exit, LAN, Lab, LabPlan, Switch, wait};
 use latido_platform::netlink::{IfAddress, NetlinkSocket};
-use latido_platform::tap::{OFFLOAD_HEADER, Tap};
 use rustix::process::Signal;
 use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::OpenOptionsExt;
 use std::time::{Duration, Instant};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_latido");
-const VIRTUAL: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(10, 77, 0, 100));
-const PORT: u16 = 8080;
 const SOON: Duration = Duration::from_secs(10);
 
 fn pair(switch: Switch) -> Lab {
@@ -47,25 +44,6 @@ fn set_virtual(lab: &Lab, node: &str, present: bool) {
             } else {
                 assert!(netlink.delete_address(&address).unwrap());
             }
-        })
-        .unwrap();
-}
-
-/// Announces the virtual address at a node by a gratuitous ARP request (RFC 5227).
-fn announce(lab: &Lab, node: &str) {
-    lab.node(node)
-        .inside(|| {
-            let mac = NetlinkSocket::open().unwrap().link("eth0").unwrap().unwrap().mac.unwrap();
-            let IpAddr::V4(address) = VIRTUAL else { unreachable!() };
-            let mut frame = vec![0; OFFLOAD_HEADER];
-            frame.extend([0xff; 6]);
-            frame.extend(mac);
-            frame.extend([0x08, 0x06, 0, 1, 8, 0, 6, 4, 0, 1]);
-            frame.extend(mac);
-            frame.extend(address.octets());
-            frame.extend([0; 6]);
-            frame.extend(address.octets());
-            Tap::open("eth0").unwrap().send(&frame).unwrap();
         })
         .unwrap();
 }

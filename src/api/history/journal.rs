@@ -316,11 +316,12 @@ impl JournalWriter {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn what_was_noted_is_there_after_a_restart_and_numbers_go_on() {
-        let dir = std::env::temp_dir().join(format!("latido-journal-{}", std::process::id()));
-        let _ = std::fs::remove_dir_all(&dir);
+        let temp = TempDir::new();
+        let dir = temp.path("state");
         let place = super::super::place(&dir, "a/b", "pi");
         let journal = Journal::start(&place, "pi", |why| panic!("{why:?}")).expect("starts");
         assert_eq!(journal.last(), 0);
@@ -354,7 +355,6 @@ mod tests {
         assert_eq!(third.note(Record::new("node-alive", "notice", "text")), 153 + GAP);
         assert_eq!(third.since(152).len(), 1);
         third.finish(Duration::from_secs(20));
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 
     #[test]

@@ -135,25 +135,8 @@ fn ends_whole(file: &mut File) -> io::Result<bool> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
     use proptest::prelude::*;
-
-    struct Scratch(PathBuf);
-
-    impl Scratch {
-        fn new(name: &str) -> Scratch {
-            let name = format!("latido-ring-{name}-{}", std::process::id());
-            let dir = std::env::temp_dir().join(name);
-            let _ = fs::remove_dir_all(&dir);
-            fs::create_dir(&dir).expect("a directory");
-            Scratch(dir)
-        }
-    }
-
-    impl Drop for Scratch {
-        fn drop(&mut self) {
-            let _ = fs::remove_dir_all(&self.0);
-        }
-    }
 
     fn record(number: u64) -> Record {
         Record { number, ..Record::new("takeover", "notice", "a line\nof <two>") }
@@ -165,11 +148,11 @@ mod tests {
 
     #[test]
     fn the_newest_are_kept_and_the_files_stay_small() {
-        let scratch = Scratch::new("bound");
-        let ring = Ring::new(scratch.0.join("groups"), 2000);
+        let scratch = TempDir::new();
+        let ring = Ring::new(scratch.join("groups"), 2000);
         for number in 1..=100 {
             ring.append(&[record(number)]).expect("written");
-            let bytes: u64 = fs::read_dir(&scratch.0)
+            let bytes: u64 = fs::read_dir(&scratch)
                 .expect("readable")
                 .map(|entry| entry.expect("there").metadata().expect("known").len())
                 .sum();
@@ -189,8 +172,8 @@ mod tests {
             cut in 1usize..200,
             garbage in prop::collection::vec(any::<u8>(), 0..20),
         ) {
-            let scratch = Scratch::new("cut");
-            let ring = Ring::new(scratch.0.join("groups"), 1 << 20);
+            let scratch = TempDir::new();
+            let ring = Ring::new(scratch.join("groups"), 1 << 20);
             ring.append(&[record(1), record(2)]).expect("written");
             let whole = fs::metadata(&ring.path).expect("there").len() as usize;
             ring.append(&[record(3)]).expect("written");

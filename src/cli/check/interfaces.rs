@@ -370,6 +370,7 @@ fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<HostFinding> {
 mod tests {
     use super::*;
     use latido_platform::netlink::{Flags, Lifetime, OperState, Scope};
+    use latido_testing::TempDir;
 
     /// A machine with 10.0.0.1/24 on `eth0`.
     fn here() -> LocalNetwork {
@@ -410,11 +411,10 @@ mod tests {
              [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n[[group]]\nname = \"web\"\n\
              resources = [{{ address = \"{address}\", interface = \"eth0\" }}]\n"
         );
-        let name = format!("latido-here-{}-{reference}.toml", std::process::id());
-        let file = std::env::temp_dir().join(name);
+        let temp = TempDir::new();
+        let file = temp.path("latido.toml");
         std::fs::write(&file, text).expect("written");
         let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
-        std::fs::remove_file(file).expect("removed");
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let found = look(&config, &here()).into_iter();
         found.map(|one| format!("{}; {}", one.message, one.cure)).collect()

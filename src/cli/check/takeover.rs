@@ -40,6 +40,7 @@ pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn the_cure_for_a_slow_takeover_is_a_line_for_the_very_resource() {
@@ -51,10 +52,10 @@ mod tests {
                     [[group]]\nname = \"news\"\nresources = [{ script = \"/srv/Filesystem\" }]\n\n\
                     [[group]]\nname = \"quick\"\n\
                     resources = [{ service = \"ftp\" }]\n";
-        let file = std::env::temp_dir().join(format!("latido-slow-{}.toml", std::process::id()));
+        let temp = TempDir::new();
+        let file = temp.path("latido.toml");
         std::fs::write(&file, text).expect("written");
         let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
-        std::fs::remove_file(file).expect("removed");
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let cures: Vec<String> = slow(&config).into_iter().map(|one| one.cure).collect();
         assert_eq!(cures.len(), 2, "{cures:?}");

@@ -327,6 +327,7 @@ fn time(span: Duration) -> String {
 mod tests {
     use super::*;
     use latido_api::report::{LinkReport, PeerLinkReport};
+    use latido_testing::TempDir;
 
     /// `alice` asks; `bob` is its peer. One group, which prefers alice.
     fn report(owner: &str, peer: &str) -> Report {
@@ -428,8 +429,7 @@ mod tests {
 
     #[test]
     fn parameters_are_told_as_they_are_written() {
-        let dir = std::env::temp_dir().join(format!("latido-cl-status-{}", std::process::id()));
-        std::fs::create_dir(&dir).expect("a directory");
+        let dir = TempDir::new();
         let text = "deadtime 2 # of 30\nkeepalive 200ms\ndeadtime 3\nnode alice bob\nbcast eth0\n";
         std::fs::write(dir.join("ha.cf"), text).expect("written");
         let mut asked = report("alice", "alive");
@@ -443,6 +443,5 @@ mod tests {
             (time(Duration::from_secs(30)), time(Duration::from_millis(1500))),
             ("30".into(), "1500ms".into())
         );
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 }

@@ -149,20 +149,15 @@ fn say_deletes(at: At, report: &mut Diagnostics) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::atomic::{AtomicU32, Ordering};
+    use latido_testing::TempDir;
+    
 
     /// The tables, and a line for each thing that is said: `line: message`.
     fn read(copier: Copier, text: &str) -> (String, Vec<String>) {
-        static NEXT: AtomicU32 = AtomicU32::new(0);
-        let name = format!(
-            "latido-copier-{}-{}",
-            std::process::id(),
-            NEXT.fetch_add(1, Ordering::Relaxed)
-        );
-        let path = std::env::temp_dir().join(name);
+        let temp = TempDir::new();
+        let path = temp.path("copier.conf");
         std::fs::write(&path, text).expect("written");
         let copied = read_copier(copier, &path);
-        std::fs::remove_file(&path).expect("removed");
         let said = copied.diagnostics.iter().filter(|one| one.line > 0);
         let said = said.map(|one| format!("{}: {}; {}", one.line, one.message, one.cure));
         (copied.tables(None), said.collect())

@@ -199,14 +199,12 @@ mod tests {
     use super::super::super::Monitoring;
     use super::super::super::diagnostic::At;
     use super::*;
+    use latido_testing::TempDir;
 
     /// What becomes of a word of haresources on a machine with these agents and scripts, and what
     /// is said about it.
     fn become_of(word: &str, agents: &[&str], scripts: &[&str]) -> (RawResource, String) {
-        static NEXT: std::sync::atomic::AtomicU32 = std::sync::atomic::AtomicU32::new(0);
-        let number = NEXT.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        let root =
-            std::env::temp_dir().join(format!("latido-kinds-{}-{number}", std::process::id()));
+        let root = TempDir::new();
         let dirs = [("agents", agents), ("scripts", scripts)].map(|(name, files)| {
             let dir = root.join(name);
             std::fs::create_dir_all(&dir).expect("a directory");
@@ -232,7 +230,6 @@ mod tests {
         };
         let mut report = Diagnostics::default();
         replace(&mut resource, &scripts, &mut report);
-        std::fs::remove_dir_all(&root).expect("removed");
         let said: Vec<String> = report.finish().iter().map(ToString::to_string).collect();
         (resource, said.join("\n"))
     }

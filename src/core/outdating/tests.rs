@@ -1,10 +1,10 @@
 //! Tests of the requests to outdate a peer's disk.
 use super::*;
-use crate::config::{Config, GroupSettings, Identity, Rule, Settings, StopFailure};
-use crate::id::{Incarnation, LinkId, NodeSet};
+use crate::config::{Config, Identity, Settings};
+use crate::id::{Incarnation, LinkId};
 use crate::io::{Command, Input, Outcome, Output};
 use crate::limits::FRAME_MAX;
-use crate::seal::Keys;
+use crate::test_settings;
 use crate::time::{Duration, Instant};
 use proptest::prelude::*;
 
@@ -32,43 +32,10 @@ impl Pair {
 
     /// `knows`: it is told of the disk. Otherwise it treats the section as an earlier release does.
     fn boot(&mut self, me: usize, knows: bool) {
-        let span = Duration::from_millis;
-        let group = GroupSettings {
-            name: NameHash(1),
-            prefer: [node(1), node(0)].into_iter().collect(),
-            failback: false,
-            stop_budget: span(10),
-            ask: false,
-            reset: false,
-        };
-        let settings = Settings {
-            me: node(me),
-            nodes: 2,
-            witnesses: Vec::new(),
-            in_force: true,
-            interval: span(10),
-            warn: span(30),
-            dead: span(100),
-            initial_dead: span(300),
-            failback_delay: span(50),
-            rule: Rule::AssumeDead,
-            blackout: Duration::ZERO,
-            stop_failure: StopFailure::Block,
-            fence_delay: span(0),
-            fence_retry: span(300),
-            switched: NodeSet::EMPTY,
-            off_first: GroupSet::EMPTY,
-            reset_takes: None,
-            watchdog: None,
-            references: 0,
-            settle: None,
-            groups: [group].into_iter().collect(),
-            every: [1].into_iter().collect(),
-            tag: 1,
-            digest: 2,
-            voters_digest: 3,
-            keys: Keys::new(1, &[(1, [7; 32])]).unwrap(),
-        };
+        let group =
+            test_settings::group(NameHash(1), [node(1), node(0)], Duration::from_millis(10));
+        let settings =
+            Settings { groups: [group].into_iter().collect(), ..test_settings::pair(node(me)) };
         let incarnation = Incarnation(self.now.micros() + me as u64);
         let held_until = [Instant::default(); GROUPS_MAX];
         let identity = Identity { incarnation, memory: None, held_until, seed: 5 };

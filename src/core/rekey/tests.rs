@@ -1,9 +1,10 @@
 //! Tests of key rotation.
 use super::*;
-use crate::config::{Config, Identity, Rule, Settings, StopFailure};
-use crate::id::{GroupSet, Incarnation, NodeSet};
+use crate::config::{Config, Identity, Settings};
+use crate::id::Incarnation;
 use crate::io::{Command, Event, Input, NodeState, Output, Refusal, Stranger};
 use crate::limits::{FRAME_MAX, GROUPS_MAX};
+use crate::test_settings;
 use crate::wire::{Body, Header};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
@@ -26,36 +27,9 @@ fn keys(sealing: u8, numbers: &[u8]) -> Keys {
 }
 
 fn born(me: usize, incarnation: u64, keys: Keys, tag: u32, now: u64) -> Cluster {
-    let span = |ms| Duration::from_millis(ms);
-    let config = Config::new(Settings {
-        me: node(me),
-        nodes: 2,
-        witnesses: heapless::Vec::new(),
-        in_force: true,
-        interval: Duration::from_micros(INTERVAL),
-        warn: span(30),
-        dead: span(100),
-        initial_dead: span(300),
-        failback_delay: span(50),
-        rule: Rule::AssumeDead,
-        blackout: Duration::ZERO,
-        stop_failure: StopFailure::Block,
-        fence_delay: span(0),
-        fence_retry: span(300),
-        switched: NodeSet::EMPTY,
-        off_first: GroupSet::EMPTY,
-        reset_takes: None,
-        watchdog: None,
-        references: 0,
-        settle: None,
-        groups: heapless::Vec::new(),
-        every: [1].into_iter().collect(),
-        tag,
-        digest: 2,
-        voters_digest: 3,
-        keys,
-    })
-    .unwrap();
+    let interval = Duration::from_micros(INTERVAL);
+    let config =
+        Config::new(Settings { interval, tag, keys, ..test_settings::pair(node(me)) }).unwrap();
     let identity = Identity {
         incarnation: Incarnation(incarnation),
         memory: None,

@@ -1,11 +1,12 @@
 //! Two real nodes and a witness, wired directly; and a witness alone against anything.
 use super::power::{SwitchAnswer, SwitchRequest};
 use super::{Event, Input, Key, KeyError, Note, Output, Witness};
-use crate::config::{Config, GroupSettings, Identity, Rule, Settings, StopFailure};
-use crate::id::{GroupId, GroupSet, Incarnation, LinkId, LinkSet, NodeId, NodeSet, Term};
+use crate::config::{Config, Identity, Rule, Settings};
+use crate::id::{GroupId, Incarnation, LinkId, LinkSet, NodeId, Term};
 use crate::io::{self, NodeState, Outcome, Phase};
 use crate::limits::FRAME_MAX;
 use crate::seal::Keys;
+use crate::test_settings;
 use crate::time::{Duration, Instant};
 use crate::wire::{
     Body, ClaimPart, FrameBuf, GroupPart, Header, Heard, NameHash, NodeFlags, SEAL_LEN,
@@ -47,41 +48,22 @@ fn witness(incarnation: u64, now: u64) -> Witness<1> {
 }
 
 fn config(me: usize) -> Config {
-    let group = GroupSettings {
-        name: GROUP,
-        prefer: [node(0), node(1)].into_iter().collect(),
-        failback: false,
-        stop_budget: Duration::from_millis(50),
-        ask: false,
-        reset: false,
-    };
+    let group = test_settings::group(GROUP, [node(0), node(1)], Duration::from_millis(50));
     Config::new(Settings {
-        me: node(me),
-        nodes: 2,
         witnesses: [PICO].into_iter().collect(),
-        in_force: true,
         interval: Duration::from_millis(100),
         warn: Duration::from_millis(300),
         dead: Duration::from_millis(1000),
         initial_dead: Duration::from_millis(3000),
         failback_delay: Duration::from_millis(10_000),
         rule: Rule::Majority,
-        blackout: Duration::ZERO,
-        stop_failure: StopFailure::Block,
-        fence_delay: Duration::ZERO,
         fence_retry: Duration::from_millis(10_000),
-        switched: NodeSet::EMPTY,
-        off_first: GroupSet::EMPTY,
-        reset_takes: None,
-        watchdog: None,
-        references: 0,
-        settle: None,
         groups: [group].into_iter().collect(),
-        every: [1].into_iter().collect(),
         tag: TAG,
         digest: 7,
         voters_digest: 9,
         keys: keys(),
+        ..test_settings::pair(node(me))
     })
     .unwrap()
 }

@@ -144,10 +144,12 @@ impl SupervisorHooks for LeaseGuard {
 mod tests {
     use super::*;
     use latido_node::run_dir::RuntimeDir;
+    use latido_testing::TempDir;
 
     #[test]
     fn the_next_lease_is_watched_whatever_came_of_the_last_one() {
-        let dir = std::env::temp_dir().join(format!("latido-guard-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("run");
         let runtime = RuntimeDir::open(&dir).expect("directory");
         let (lease, ahead) = (Duration::from_secs(3), Duration::from_millis(250));
         let whose = ProcessOwner::Family("web.nothing".into());
@@ -167,6 +169,5 @@ mod tests {
             let next = guard.look().expect("another look");
             assert!(next <= longest && next > Duration::ZERO, "{until}: {next:?}");
         }
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 }

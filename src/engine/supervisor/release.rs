@@ -107,12 +107,13 @@ fn remove(wanted: &[NotedAddress]) -> Result<Vec<String>, String> {
 }
 
 #[cfg(test)]
-mod tests {
+mod as_root {
     use super::*;
     use latido_node::run_dir::RuntimeDir;
     use latido_platform::bpf::{self, BpfDirection};
     use latido_platform::namespace::new_network;
     use latido_platform::netlink::{IfAddress, Lifetime, LinkKind};
+    use latido_testing::TempDir;
 
     /// As an engine sets it, but for longer.
     fn ours(address: IfAddress) -> IfAddress {
@@ -154,7 +155,8 @@ mod tests {
 
     #[test]
     fn noted_addresses_go_and_others_stay() {
-        let dir = std::env::temp_dir().join(format!("latido-release-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("run");
         let runtime = RuntimeDir::open(&dir).expect("directory");
         let noted = |address: &str, interface: Option<&str>| NotedAddress {
             address: address.parse().expect("address"),
@@ -202,6 +204,5 @@ mod tests {
         let (removed, left) = done.join().expect("namespace");
         assert_eq!(removed, ["192.0.2.20 (lato0)", "2001:db8::20 (lato0)"]);
         assert_eq!(left, ["192.0.2.1", "192.0.2.21"]);
-        std::fs::remove_dir_all(&dir).expect("remove");
     }
 }

@@ -1,5 +1,6 @@
 //! Tests of the supervisor.
 use super::*;
+use latido_testing::{TempDir, wait_for};
 use std::path::Path;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
@@ -17,7 +18,7 @@ impl SupervisorHooks for Recorder {
 }
 
 struct Scene {
-    dir: PathBuf,
+    dir: TempDir,
     writer: OwnedFd,
     said: Receiver<String>,
     thread: Option<std::thread::JoinHandle<u8>>,
@@ -32,15 +33,13 @@ const PATIENCE: RestartPolicy = RestartPolicy {
 };
 
 /// A supervisor whose engine is a shell script; `$DIR` is a directory of its own.
-fn scene(name: &str, script: &str) -> Scene {
-    let dir = std::env::temp_dir().join(format!("latido-sup-{name}-{}", std::process::id()));
-    let _ = std::fs::remove_dir_all(&dir);
-    std::fs::create_dir(&dir).expect("directory");
+fn scene(script: &str) -> Scene {
+    let dir = TempDir::new();
     let script = format!("DIR={}; echo $$ >>$DIR/pids; {script}", dir.display());
     start(dir, Path::new("/bin/sh"), vec!["-c".into(), script.into()])
 }
 
-fn start(dir: PathBuf, program: &Path, args: Vec<OsString>) -> Scene {
+fn start(dir: TempDir, program: &Path, args: Vec<OsString>) -> Scene {
     let (signals, writer) = Signals::from_pipe().expect("pipe");
     let (sender, said) = channel();
     let plan = SupervisorPlan {
@@ -61,15 +60,11 @@ impl Scene {
 
     /// Waits until so many lines stand in a file of the scene's directory.
     fn lines(&self, file: &str, count: usize) -> Vec<String> {
-        let deadline = Instant::now() + Duration::from_secs(20);
-        loop {
+        wait_for(Duration::from_secs(20), &format!("{count} lines in {file}"), || {
             let text = std::fs::read_to_string(self.dir.join(file)).unwrap_or_default();
-            if text.ends_with('\n') && text.lines().count() >= count {
-                return text.lines().map(str::to_owned).collect();
-            }
-            assert!(Instant::now() < deadline, "{file}: {text:?}");
-            std::thread::sleep(Duration::from_millis(1));
-        }
+            let complete = text.ends_with('\n') && text.lines().count() >= count;
+            complete.then(|| text.lines().map(str::to_owned).collect())
+        })
     }
 
     fn kill(&self, pid: &str) {
@@ -79,7 +74,6 @@ impl Scene {
 
     fn end(mut self) -> (u8, Vec<String>) {
         let code = self.thread.take().expect("thread").join().expect("supervisor");
-        let _ = std::fs::remove_dir_all(&self.dir);
         (code, self.said.try_iter().collect())
     }
 }
@@ -89,13 +83,13 @@ const TRAPS: &str = "trap 'echo term >>$DIR/got; exit 0' TERM; trap 'echo hup >>
 
 #[test]
 fn an_orderly_end_is_not_repeated() {
-    let (code, said) = scene("orderly", "exit 0").end();
+    let (code, said) = scene("exit 0").end();
     assert_eq!((code, said), (0, vec![]));
 }
 
 #[test]
 fn signals_are_passed_on_and_the_engine_ends_in_order() {
-    let scene = scene("signals", TRAPS);
+    let scene = scene(TRAPS);
     scene.lines("ready", 1);
     scene.signal(signal::HANGUP);
     assert_eq!(scene.lines("got", 1), ["hup"]);
@@ -107,7 +101,7 @@ fn signals_are_passed_on_and_the_engine_ends_in_order() {
 
 #[test]
 fn a_killed_engine_is_back_at_once_with_its_guardian() {
-    let scene = scene("killed", &format!("echo $LATIDO_SUPERVISOR >>$DIR/guardian; {TRAPS}"));
+    let scene = scene(&format!("echo $LATIDO_SUPERVISOR >>$DIR/guardian; {TRAPS}"));
     for death in 1..=3 {
         let pid = scene.lines("pids", death)[death - 1].clone();
         scene.lines("ready", death);
@@ -127,7 +121,7 @@ fn a_killed_engine_is_back_at_once_with_its_guardian() {
 
 #[test]
 fn an_engine_that_keeps_dying_is_started_ever_more_rarely_and_its_addresses_removed() {
-    let scene = scene("dying", "exit 101");
+    let scene = scene("exit 101");
     scene.lines("pids", 7);
     scene.signal(signal::TERMINATE);
     let (code, said) = scene.end();
@@ -141,7 +135,7 @@ fn an_engine_that_keeps_dying_is_started_ever_more_rarely_and_its_addresses_remo
 
 #[test]
 fn a_wrong_configuration_is_not_tried_again() {
-    let (code, said) = scene("config", "echo x >>$DIR/tries; exit 78").end();
+    let (code, said) = scene("echo x >>$DIR/tries; exit 78").end();
     assert_eq!((code, said[0].as_str(), said.len()), (1, "RELEASE", 2), "{said:?}");
     assert!(said[1].contains("cannot start"), "{said:?}");
 }
@@ -149,9 +143,9 @@ fn a_wrong_configuration_is_not_tried_again() {
 #[test]
 fn an_engine_that_wants_to_start_anew_is_started_anew_and_nothing_is_said() {
     let script = "if [ -e $DIR/once ]; then exit 0; fi; echo x >$DIR/once; sleep 1.1; exit 76";
-    let (code, said) = scene("again", script).end();
+    let (code, said) = scene(script).end();
     assert_eq!((code, said), (0, vec![]));
-    let scene = scene("circles", "exit 76");
+    let scene = scene("exit 76");
     scene.lines("pids", 5);
     scene.signal(signal::TERMINATE);
     let (code, said) = scene.end();
@@ -160,13 +154,13 @@ fn an_engine_that_wants_to_start_anew_is_started_anew_and_nothing_is_said() {
 
 #[test]
 fn a_second_daemon_ends_and_touches_nothing() {
-    let (code, said) = scene("busy", "exit 75").end();
+    let (code, said) = scene("exit 75").end();
     assert_eq!((code, said), (1, vec![]));
 }
 
 #[test]
 fn a_program_that_cannot_be_started_is_told() {
-    let dir = std::env::temp_dir().join(format!("latido-sup-none-{}", std::process::id()));
+    let dir = TempDir::new();
     let (code, said) = start(dir, Path::new("/nonexistent/latido"), vec![]).end();
     assert_eq!((code, said[0].as_str()), (1, "RELEASE"), "{said:?}");
     assert!(said[1].contains("cannot start /nonexistent/latido"), "{said:?}");
@@ -175,7 +169,6 @@ fn a_program_that_cannot_be_started_is_told() {
 #[test]
 fn an_engine_that_dies_while_ending_is_not_started_again() {
     let scene = scene(
-        "ending",
         "trap 'kill -9 $$' TERM; echo ready >>$DIR/ready; \
                                  while :; do sleep 0.01; done",
     );
@@ -208,7 +201,7 @@ fn signals_are_held_back_in_the_child_alone() {
 fn every_engine_finds_what_the_one_before_it_has_left() {
     let script = "set -- $LATIDO_DRAWER; readlink /proc/$$/fd/$2 /proc/$$/fd/$3 >>$DIR/ends; \
                   [ $(wc -l <$DIR/ends) -lt 4 ]";
-    let scene = scene("drawer", &format!("{script} && kill -9 $$; exit 0"));
+    let scene = scene(&format!("{script} && kill -9 $$; exit 0"));
     let ends = scene.lines("ends", 4);
     assert!(ends[0].starts_with("socket:") && ends[0] != ends[1], "{ends:?}");
     assert_eq!(ends[..2], ends[2..]);

@@ -2,40 +2,28 @@
 use super::program::{FenceAction, FenceProgram};
 use super::*;
 use latido_config::ConfigSource;
+use latido_testing::{TempDir, wait_for, write_script};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, channel};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(30);
 
 /// A directory with devices, and what they have recorded.
 struct Bench {
-    dir: PathBuf,
-}
-
-impl Drop for Bench {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.dir);
-    }
+    dir: TempDir,
 }
 
 impl Bench {
-    fn new(name: &str) -> Bench {
-        let dir = std::env::temp_dir().join(format!("latido-fence-{name}-{}", std::process::id()));
-        fs::create_dir_all(&dir).expect("a directory");
-        // Whatever the umask is: a rejected self_fence command would reset this machine.
-        fs::set_permissions(&dir, fs::Permissions::from_mode(0o755)).expect("mode");
-        Bench { dir }
+    fn new() -> Bench {
+        Bench { dir: TempDir::new() }
     }
 
     fn script(&self, name: &str, text: &str) -> String {
         let path = self.dir.join(name);
         let text = text.replace("{dir}", &self.dir.display().to_string());
-        fs::write(&path, format!("#!/bin/sh\ndir={}\n{text}", self.dir.display()))
-            .expect("written");
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).expect("mode");
+        write_script(&path, &format!("#!/bin/sh\ndir={}\n{text}", self.dir.display()));
         path.display().to_string()
     }
 
@@ -83,19 +71,8 @@ fn b() -> NodeId {
     NodeId::new(1).expect("in range")
 }
 
-fn wait<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let start = Instant::now();
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(start.elapsed() < SOON, "waited in vain for {what}");
-        std::thread::sleep(Duration::from_millis(2));
-    }
-}
-
 fn tested(fences: &Fences, device: usize) -> Test {
-    wait("a self-test", || {
+    wait_for(SOON, "a self-test", || {
         let state = fences.board().of(b());
         let test = state.devices.get(device)?.test.clone();
         (test != Test::Pending).then_some(test)
@@ -135,7 +112,7 @@ exit 0
 
 #[test]
 fn a_command_switches_off_is_believed_and_switches_on_again() {
-    let bench = Bench::new("command");
+    let bench = Bench::new();
     bench.script("plug", PLUG);
     let (fences, reports) = bench.start(
         "[[fence]]\nnodes = [\"a\", \"b\"]\ncommand = [\"{dir}/plug\", \"outlet\", \"3 4\"]\n",
@@ -148,17 +125,17 @@ fn a_command_switches_off_is_believed_and_switches_on_again() {
     // The proof did not wait for the power to return.
     assert!(bench.has("is-off") && !bench.has("was-on"));
     bench.remove("hold-on");
-    wait("the power to return", || (!bench.has("is-off")).then_some(()));
+    wait_for(SOON, "the power to return", || (!bench.has("is-off")).then_some(()));
     let called = |action: &str| format!("4 outlet 3 4 {action} b {action} b a");
     assert_eq!(bench.record(), ["monitor", "off", "on"].map(called));
-    let last = wait("the outcome", || fences.board().of(b()).last);
+    let last = wait_for(SOON, "the outcome", || fences.board().of(b()).last);
     assert_eq!((last.outcome.is_ok(), last.dark), (true, None));
     assert!(!fences.fence(NodeId::new(0).expect("in range"), JobId(1)), "nobody shoots himself");
 }
 
 #[test]
 fn an_agent_is_believed_only_when_the_power_is_off() {
-    let bench = Bench::new("agent");
+    let bench = Bench::new();
     bench.script("agent", AGENT);
     bench.touch("lazy");
     let (fences, reports) = bench.start(
@@ -181,7 +158,7 @@ fn an_agent_is_believed_only_when_the_power_is_off() {
 
 #[test]
 fn an_agent_that_leaves_the_power_on_proves_nothing_and_the_next_device_does() {
-    let bench = Bench::new("next");
+    let bench = Bench::new();
     bench.script("agent", AGENT);
     bench.script("plug", PLUG);
     bench.touch("stuck");
@@ -202,7 +179,7 @@ fn an_agent_that_leaves_the_power_on_proves_nothing_and_the_next_device_does() {
 
 #[test]
 fn a_device_that_switches_nothing_is_not_asked_and_the_next_one_is() {
-    let bench = Bench::new("hollow");
+    let bench = Bench::new();
     bench.script("fence_crosslink", AGENT);
     bench.script("plug", PLUG);
     let (fences, reports) = bench.start(
@@ -219,7 +196,7 @@ fn a_device_that_switches_nothing_is_not_asked_and_the_next_one_is() {
 
 #[test]
 fn a_message_on_a_disk_proves_nothing_before_it_was_obeyed() {
-    let bench = Bench::new("sbd");
+    let bench = Bench::new();
     bench.script("fence_sbd", AGENT);
     let (fences, reports) =
         bench.start("[[fence]]\nnodes = [\"a\", \"b\"]\nagent = \"{dir}/fence_sbd\"\n");
@@ -234,7 +211,7 @@ fn a_message_on_a_disk_proves_nothing_before_it_was_obeyed() {
 
 #[test]
 fn when_every_device_fails_or_hangs_that_is_told_and_nothing_is_left() {
-    let bench = Bench::new("fail");
+    let bench = Bench::new();
     bench.script("plug", PLUG);
     let (fences, reports) = bench.start(
         "[[fence]]\nnodes = [\"a\", \"b\"]\ncommand = [\"{dir}/plug\"]\ntimeout = \"500ms\"\n",
@@ -251,7 +228,7 @@ fn when_every_device_fails_or_hangs_that_is_told_and_nothing_is_left() {
         let stat = fs::read_to_string(format!("/proc/{}/stat", child.trim())).unwrap_or_default();
         (stat.is_empty() || stat.contains(") Z ")).then_some(())
     };
-    wait("its child to be killed with it", gone);
+    wait_for(SOON, "its child to be killed with it", gone);
     bench.remove("hang-off");
     bench.touch("broken-off");
     fences.fence(b(), JobId(4));
@@ -265,21 +242,21 @@ fn when_every_device_fails_or_hangs_that_is_told_and_nothing_is_left() {
 
 #[test]
 fn a_node_that_stays_dark_is_told_and_the_proof_stands() {
-    let bench = Bench::new("dark");
+    let bench = Bench::new();
     bench.script("plug", PLUG);
     bench.touch("broken-on");
     let (fences, reports) =
         bench.start("[[fence]]\nnodes = [\"a\", \"b\"]\ncommand = [\"{dir}/plug\"]\ntries = 1\n");
     fences.fence(b(), JobId(1));
     assert!(reports.recv_timeout(SOON).expect("a report").confirmed);
-    let dark = wait("the failure", || fences.board().of(b()).last?.dark);
+    let dark = wait_for(SOON, "the failure", || fences.board().of(b()).last?.dark);
     assert!(dark.contains("no answer from the plug"), "{dark}");
     assert!(reports.try_recv().is_err(), "it changes nothing");
 }
 
 #[test]
 fn a_self_test_tells_when_a_device_breaks_and_when_it_is_mended() {
-    let bench = Bench::new("test");
+    let bench = Bench::new();
     bench.script("agent", AGENT);
     bench.touch("broken-status");
     let (fences, _reports) = bench.start(
@@ -289,27 +266,27 @@ fn a_self_test_tells_when_a_device_breaks_and_when_it_is_mended() {
     assert!(why.contains("`status` ended with exit code 1: Failed: unable to connect"), "{why}");
     bench.remove("broken-status");
     let good = || (fences.board().of(b()).devices[0].test == Test::Good).then_some(());
-    wait("the mended device", good);
+    wait_for(SOON, "the mended device", good);
     bench.touch("broken-monitor");
     let failed = || matches!(fences.board().of(b()).devices[0].test, Test::Failed(_)).then_some(());
-    wait("the broken device", failed);
+    wait_for(SOON, "the broken device", failed);
 }
 
 #[test]
 fn a_fence_waits_for_no_self_test() {
-    let bench = Bench::new("abort");
+    let bench = Bench::new();
     bench.script("plug", PLUG);
     bench.touch("hang-monitor");
     let (fences, reports) = bench
         .start("[[fence]]\nnodes = [\"a\", \"b\"]\ncommand = [\"{dir}/plug\"]\ntimeout = \"1h\"\n");
-    wait("the test to begin", || bench.has("child").then_some(()));
+    wait_for(SOON, "the test to begin", || bench.has("child").then_some(()));
     fences.fence(b(), JobId(1));
     assert!(reports.recv_timeout(SOON).expect("a report").confirmed);
 }
 
 #[test]
 fn a_missing_program_is_a_failed_test() {
-    let bench = Bench::new("missing");
+    let bench = Bench::new();
     let (fences, reports) =
         bench.start("[[fence]]\nnodes = [\"a\", \"b\"]\nagent = \"fence_no_such_agent\"\n");
     let Test::Failed(why) = tested(&fences, 0) else { panic!("it cannot be used") };
@@ -319,7 +296,7 @@ fn a_missing_program_is_a_failed_test() {
 }
 
 fn program(device: &str) -> FenceProgram {
-    let bench = Bench::new("program");
+    let bench = Bench::new();
     let config = bench.config(&format!("[[fence]]\nnodes = [\"a\", \"b\"]\n{device}\n"));
     let device = config.fencing.devices[0].clone();
     FenceProgram { device, me: "a".into(), node: "b".into(), hand: None }
@@ -353,7 +330,7 @@ fn stonith_is_called_as_its_manual_says_and_shows_no_password() {
 
 #[test]
 fn a_machine_ends_itself_and_tries_again_until_it_has() {
-    let bench = Bench::new("own");
+    let bench = Bench::new();
     let script = bench.script(
         "reset",
         "echo \"$1 $LATIDO_ACTION\" >> $dir/record\n\
@@ -364,13 +341,13 @@ fn a_machine_ends_itself_and_tries_again_until_it_has() {
     std::thread::sleep(Duration::from_millis(50));
     assert!(bench.record().is_empty(), "nobody has asked");
     own.reset();
-    wait("the second try", || bench.has("reset-done").then_some(()));
+    wait_for(SOON, "the second try", || bench.has("reset-done").then_some(()));
     assert_eq!(bench.record()[..2], ["-f reset", "-f reset"]);
 }
 
 #[test]
 fn a_program_that_everybody_can_change_is_not_run() {
-    let bench = Bench::new("writable");
+    let bench = Bench::new();
     let (plug, reset) = (bench.script("plug", PLUG), bench.script("reset", ""));
     let tables = "[[fence]]\nnodes = [\"a\", \"b\"]\ncommand = [\"{dir}/plug\"]\ntries = 1\n\
         [self_fence]\ncommand = [\"{dir}/reset\"]\n";
@@ -395,14 +372,14 @@ fn a_program_that_everybody_can_change_is_not_run() {
 /// The agent's options never show, wherever a configuration is printed for debugging.
 #[test]
 fn passwords_do_not_show() {
-    let bench = Bench::new("secret");
+    let bench = Bench::new();
     let config = bench.config(
         "[[fence]]\nnodes = [\"a\", \"b\"]\nagent = \"fence_ipmilan\"\n\
          options = { ip = \"10.0.0.5\", passwd = \"hunter2\" }\n",
     );
     assert!(!format!("{config:?}").contains("hunter2"));
     assert_eq!(config.fencing.devices[0].name(), "fence_ipmilan 10.0.0.5");
-    let open = Path::new(&bench.dir).join("latido.toml");
+    let open = bench.dir.join("latido.toml");
     fs::set_permissions(&open, fs::Permissions::from_mode(0o644)).expect("mode");
     let loaded = latido_config::load(&ConfigSource::Latido(open));
     assert!(loaded.diagnostics.iter().any(|found| found.message.contains("password is in it")));

@@ -8,6 +8,7 @@ use latido_api::link_stats::{
 use latido_core::id::Incarnation;
 use latido_core::quality::Histogram as Counts;
 use latido_sim::random::Random;
+use latido_testing::TempDir;
 
 const INTERVAL: u64 = 100_000;
 const YEAR: f64 = 365.25 * 86_400.0;
@@ -181,27 +182,19 @@ fn config() -> NodeConfig {
     let text = "[cluster]\nname = \"q\"\nnodes = [\"a\", \"b\"]\n[timing]\ninterval = \"100ms\"\n\
          [quorum]\nrule = \"assume-dead\"\n[keys]\nfile = \"keys\"\n\
          [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n";
-    let dir = scratch("config");
+    let dir = TempDir::new();
     let (file, keys) = (dir.join("latido.toml"), dir.join("keys"));
     std::fs::write(&file, text).expect("written");
     std::fs::write(&keys, format!("use 1\n1 {}\n", "5a".repeat(32))).expect("written");
     let mode = std::os::unix::fs::PermissionsExt::from_mode(0o600);
     std::fs::set_permissions(&keys, mode).expect("mode");
     let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file));
-    std::fs::remove_dir_all(&dir).expect("removed");
     loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
-}
-
-fn scratch(name: &str) -> std::path::PathBuf {
-    let dir = std::env::temp_dir().join(format!("latido-quality-{name}-{}", std::process::id()));
-    let _ = std::fs::remove_dir_all(&dir);
-    std::fs::create_dir_all(&dir).expect("a directory");
-    dir
 }
 
 #[test]
 fn the_next_engine_goes_on_and_another_interval_begins_anew() {
-    let (mut config, dir) = (config(), scratch("runtime"));
+    let (mut config, dir) = (config(), TempDir::new());
     let runtime = RuntimeDir::open(&dir).expect("runtime directory");
     let at = |ms: u64| Instant::from_micros(1_000_000 + ms * 1000);
     let frame = |count: u16, gap| Reception {
@@ -235,5 +228,4 @@ fn the_next_engine_goes_on_and_another_interval_begins_anew() {
     let recorder = StatsRecorder::open(&runtime, &config, 0, at(0)).expect("opened");
     let measured = recorder.board().look(at(0));
     assert_eq!((measured.starts, measured.peers[0].gaps.count), (1, 0));
-    std::fs::remove_dir_all(&dir).expect("removed");
 }

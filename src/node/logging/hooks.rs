@@ -338,6 +338,7 @@ mod tests {
     use super::*;
     use crate::logging::event;
     use latido_core::id::{GroupId, NodeId, Term};
+    use latido_testing::{TempDir, write_script};
 
     fn names() -> Names {
         Names {
@@ -381,13 +382,10 @@ mod tests {
 
     #[test]
     fn the_program_gets_the_event_and_its_failure_is_told() {
-        let dir = std::env::temp_dir().join(format!("latido-hooks-{}", std::process::id()));
-        std::fs::create_dir(&dir).expect("a directory");
+        let dir = TempDir::new();
         let script = dir.join("hook");
         let text = "#!/bin/sh\ncat > $DIR/told\necho \"$LATIDO_EVENT $WORD\"\nexit $1\n";
-        std::fs::write(&script, text).expect("written");
-        std::fs::set_permissions(&script, std::os::unix::fs::PermissionsExt::from_mode(0o755))
-            .expect("a mode");
+        write_script(&script, text);
         let calls = |words: &[&str], timeout| HookSettings {
             program: words.iter().map(|word| (*word).to_owned()).collect(),
             timeout,
@@ -411,7 +409,6 @@ mod tests {
             .expect("a mode");
         let why = call_once(&calls(&[&path], long), &told).expect_err("refused");
         assert!(why.contains("chmod o-w"), "{why}");
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 
     #[test]

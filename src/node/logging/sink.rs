@@ -314,6 +314,7 @@ pub fn ago(age: std::time::Duration) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     fn line(level: Level, text: &str) -> LogLine<'_> {
         let wall = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(5);
@@ -337,8 +338,7 @@ mod tests {
 
     #[test]
     fn files_get_their_levels_and_follow_their_rotation() {
-        let dir = std::env::temp_dir().join(format!("latido-sink-{}", std::process::id()));
-        std::fs::create_dir(&dir).expect("directory");
+        let dir = TempDir::new();
         let log = Log {
             file: Some(dir.join("log")),
             debug_file: Some(dir.join("debug")),
@@ -371,7 +371,6 @@ mod tests {
         let len = socket.recv(&mut buffer).expect("syslog");
         let text = std::str::from_utf8(&buffer[..len]).expect("utf-8");
         assert_eq!(text, format!("<134>latido[{}]: up 5.250 s: first", std::process::id()));
-        std::fs::remove_dir_all(&dir).expect("remove");
     }
 
     #[test]

@@ -94,12 +94,13 @@ fn connect(path: &OsStr) -> Option<(OwnedFd, SocketAddrUnix)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
     use std::os::unix::net::UnixDatagram;
 
     #[test]
     fn messages_arrive_and_nobody_listening_is_no_harm() {
-        let dir = std::env::temp_dir();
-        let path = dir.join(format!("latido-notify-{}", std::process::id()));
+        let dir = TempDir::new();
+        let path = dir.path("notify");
         let manager = UnixDatagram::bind(&path).expect("bind");
         manager.set_read_timeout(Some(Duration::from_secs(5))).expect("timeout");
         let notify = SdNotify::new(Some(path.clone().into_os_string()), Some("2000000"));

@@ -505,33 +505,32 @@ mod tests {
     use latido_config::Log;
     use latido_core::id::NodeId;
     use latido_core::io::Event;
+    use latido_testing::TempDir;
 
     struct Scene {
-        path: std::path::PathBuf,
+        dir: TempDir,
         teller: Logger,
         notices: NoticeSender,
     }
 
-    fn scene(name: &str) -> Scene {
-        let path = std::env::temp_dir().join(format!("latido-tell-{name}-{}", std::process::id()));
-        let log = Log { file: Some(path.clone()), ..Log::default() };
+    fn scene() -> Scene {
+        let dir = TempDir::new();
+        let log = Log { file: Some(dir.path("log")), ..Log::default() };
         let names = Names { nodes: vec!["debian".into(), "pi".into()], ..Names::default() };
         let (teller, notices) = start(LogSettings { log, journal: true }, names).expect("start");
-        Scene { path, teller, notices }
+        Scene { dir, teller, notices }
     }
 
     impl Scene {
         fn end(self) -> String {
             self.teller.finish();
-            let text = std::fs::read_to_string(&self.path).expect("log");
-            std::fs::remove_file(&self.path).expect("remove");
-            text
+            std::fs::read_to_string(self.dir.path("log")).expect("log")
         }
     }
 
     #[test]
     fn events_are_written_in_order_and_kept() {
-        let mut scene = scene("order");
+        let mut scene = scene();
         for index in 0..2 {
             let node = NodeId::new(index).expect("in range");
             scene.notices.tell(Instant::from_micros(7), Notice::Core(Event::NodeAlive(node)));
@@ -549,7 +548,7 @@ mod tests {
 
     #[test]
     fn a_flood_is_bounded_and_confessed_and_never_blocks() {
-        let mut scene = scene("flood");
+        let mut scene = scene();
         let node = NodeId::default();
         let late = Event::NodeLate(node, Duration::from_millis(5));
         for index in 0..20_000u64 {
@@ -573,7 +572,7 @@ mod tests {
     #[test]
     fn the_last_words_of_a_resource_are_kept_and_no_other_record() {
         use log::Log as _;
-        let scene = scene("words");
+        let scene = scene();
         let log = |target: &str, level, text: &str| {
             let args = format_args!("{text}");
             scene

@@ -136,6 +136,7 @@ fn old(path: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn a_label_becomes_a_name_without_a_way_out() {
@@ -147,7 +148,8 @@ mod tests {
 
     #[test]
     fn the_end_is_kept_and_no_more() {
-        let dir = std::env::temp_dir().join(format!("latido-reader-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("output");
         let path = dir.join("web.app");
         let mut kept = OutputTail { path: path.clone(), file: None };
         for number in 0..400 {
@@ -161,6 +163,5 @@ mod tests {
         std::fs::remove_dir_all(&dir).expect("removed");
         kept.write(b"on it goes\n").expect("written");
         assert_eq!(read(&path), "on it goes\n");
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 }

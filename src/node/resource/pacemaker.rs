@@ -375,6 +375,7 @@ impl CrmCall {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     /// Calls of one agent, which has its own directory.
     struct Agent(PathBuf, CrmView);
@@ -405,7 +406,8 @@ mod tests {
     /// Their very lines, with the variables filled in.
     #[test]
     fn agents_find_what_they_look_for() {
-        let dir = std::env::temp_dir().join(format!("latido-pacemaker-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("crm");
         let mut agent = Agent(dir.clone(), CrmView::default());
         let missing = |answer: CrmResult| matches!(answer, Err((NO_SUCH, _)));
         // Stateful, by way of ocf_promotion_score.
@@ -448,6 +450,5 @@ mod tests {
         assert_eq!(agent.says("crm_node -l"), "1 pi member\n2 laptop member\n");
         assert_eq!(agent.says("crm_node -n"), "pi\n");
         assert!(agent.ask("crm_resource --cleanup").is_err());
-        std::fs::remove_dir_all(dir).expect("removed");
     }
 }

@@ -160,10 +160,11 @@ fn no_unit(name: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn a_unit_is_enabled_where_a_target_wants_it() {
-        let units = std::env::temp_dir().join(format!("latido-units-{}", std::process::id()));
+        let units = TempDir::new();
         let wants = units.join("multi-user.target.wants");
         std::fs::create_dir_all(&wants).expect("a directory");
         assert!(!is_enabled(&units, "vsftpd"));
@@ -171,6 +172,5 @@ mod tests {
             .expect("a link");
         assert!(is_enabled(&units, "vsftpd") && is_enabled(&units, "vsftpd.service"));
         assert!(!is_enabled(&units, "ftpd"));
-        std::fs::remove_dir_all(&units).expect("removed");
     }
 }

@@ -300,6 +300,7 @@ fn list(dirs: &[PathBuf]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     fn program(path: &str) -> ScriptKind {
         ScriptKind::script(path.into(), &[])
@@ -379,7 +380,7 @@ mod tests {
 
     #[test]
     fn services_are_looked_for_in_order() {
-        let root = std::env::temp_dir().join(format!("latido-locate-{}", std::process::id()));
+        let root = TempDir::new();
         let (first, second) = (root.join("resource.d"), root.join("init.d"));
         for dir in [&first, &second] {
             std::fs::create_dir_all(dir).expect("a directory");
@@ -407,6 +408,5 @@ mod tests {
             ResourceSpec::Script { script: first.join("web"), args: vec![], script_dirs: vec![] };
         let why = ScriptKind::locate_with(&kind, &none, &none).expect_err("not executable");
         assert!(why.contains("chmod +x"), "{why}");
-        std::fs::remove_dir_all(&root).expect("removed");
     }
 }

@@ -78,37 +78,37 @@ pub(super) fn start_time(pid: u32) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::tests::Scratch;
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn a_recycled_process_number_is_not_the_supervisor() {
-        let scratch = Scratch::new();
-        let runtime = RuntimeDir::open(&scratch.0).expect("runtime");
-        assert!(supervisor(&scratch.0).is_none());
+        let scratch = TempDir::new();
+        let runtime = RuntimeDir::open(&scratch).expect("runtime");
+        assert!(supervisor(&scratch).is_none());
         runtime.note_supervisor(std::process::id()).expect("noted");
-        let (pid, _) = supervisor(&scratch.0).expect("this process");
+        let (pid, _) = supervisor(&scratch).expect("this process");
         assert_eq!(pid, std::process::id());
-        std::fs::write(scratch.0.join(SUPERVISOR), format!("{pid} 1\n")).expect("write");
-        assert!(supervisor(&scratch.0).is_none());
+        std::fs::write(scratch.join(SUPERVISOR), format!("{pid} 1\n")).expect("write");
+        assert!(supervisor(&scratch).is_none());
         assert!(runtime.note_supervisor(u32::MAX).is_err());
     }
 
     #[test]
     fn what_was_not_stopped_is_read_back_and_forgotten() {
-        let scratch = Scratch::new();
-        let runtime = RuntimeDir::open(&scratch.0).expect("runtime");
+        let scratch = TempDir::new();
+        let runtime = RuntimeDir::open(&scratch).expect("runtime");
         runtime.note_not_stopped(&["web: blocked".into()]).expect("noted");
-        assert_eq!(not_stopped(&scratch.0), ["web: blocked"]);
+        assert_eq!(not_stopped(&scratch), ["web: blocked"]);
         runtime.note_not_stopped(&[]).expect("forgotten");
         runtime.note_not_stopped(&[]).expect("nothing to forget");
-        assert!(not_stopped(&scratch.0).is_empty());
+        assert!(not_stopped(&scratch).is_empty());
     }
 
     #[test]
     fn a_removed_directory_is_made_again_and_locked() {
-        let scratch = Scratch::new();
-        let dir = scratch.0.join("run");
+        let scratch = TempDir::new();
+        let dir = scratch.join("run");
         let first = RuntimeDir::open(&dir).expect("runtime");
         let mut second = first.share().expect("shared");
         assert!(!second.restore().expect("nothing to do"));

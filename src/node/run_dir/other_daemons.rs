@@ -110,19 +110,19 @@ fn since(pid: u32) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::super::RuntimeDir;
-    use super::super::tests::Scratch;
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn whoever_runs_is_told_with_process_and_time() {
-        let scratch = Scratch::new();
-        assert_eq!(running(&scratch.0), None);
-        let runtime = RuntimeDir::open(&scratch.0).expect("runtime");
-        assert_eq!(occupied(&scratch.0).map(|it| it.pid), Some(None), "locked");
+        let scratch = TempDir::new();
+        assert_eq!(running(&scratch), None);
+        let runtime = RuntimeDir::open(&scratch).expect("runtime");
+        assert_eq!(occupied(&scratch).map(|it| it.pid), Some(None), "locked");
         runtime.note_supervisor(std::process::id()).expect("noted");
-        let text = running(&scratch.0).expect("this process").to_string();
+        let text = running(&scratch).expect("this process").to_string();
         let began = format!("process {}, since 20", std::process::id());
         assert!(text.starts_with(&began), "{text}");
-        assert!(text.ends_with(&format!("runtime directory {}", scratch.0.display())), "{text}");
+        assert!(text.ends_with(&format!("runtime directory {}", scratch.display())), "{text}");
     }
 }

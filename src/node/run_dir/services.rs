@@ -73,10 +73,12 @@ pub fn noted_services(dir: &Path) -> Vec<NotedService> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn services_are_read_as_they_were_noted() {
-        let dir = std::env::temp_dir().join(format!("latido-services-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("run");
         let runtime = RuntimeDir::open(&dir).expect("directory");
         assert_eq!(noted_services(&dir), []);
         let (lease, ahead) = (Duration::from_secs(3), Duration::from_millis(250));
@@ -89,6 +91,5 @@ mod tests {
         assert_eq!(noted_services(&dir), services);
         runtime.note_services(&[]).expect("noted");
         assert_eq!(noted_services(&dir), []);
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 }

@@ -1,28 +1,11 @@
 //! Tests of the runtime directory.
 use super::*;
+use latido_testing::TempDir;
 use proptest::prelude::*;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 
-/// A directory of its own for each test, removed at its end.
-pub(crate) struct Scratch(pub(crate) PathBuf);
-
-impl Scratch {
-    pub(crate) fn new() -> Scratch {
-        let number = draw_incarnation().expect("random").0;
-        let path = std::env::temp_dir().join(format!("latido-test-{number:016x}"));
-        std::fs::create_dir(&path).expect("scratch directory");
-        Scratch(path)
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
-
-fn reopen(scratch: &Scratch, boot: BootId) -> (MemoryFile, Option<Vec<u8>>) {
-    let file = create(&scratch.0.join("memory")).expect("file");
+fn reopen(scratch: &TempDir, boot: BootId) -> (MemoryFile, Option<Vec<u8>>) {
+    let file = create(&scratch.join("memory")).expect("file");
     MemoryFile::open(file, boot).expect("memory")
 }
 
@@ -30,8 +13,8 @@ const BOOT: BootId = BootId([7; 16]);
 
 #[test]
 fn a_second_daemon_is_refused_and_told_the_cure() {
-    let scratch = Scratch::new();
-    let dir = scratch.0.join("run");
+    let scratch = TempDir::new();
+    let dir = scratch.join("run");
     assert!(!is_locked(&dir));
     let first = RuntimeDir::open(&dir).expect("first");
     assert!(is_locked(&dir));
@@ -47,7 +30,7 @@ fn a_second_daemon_is_refused_and_told_the_cure() {
 
 #[test]
 fn memory_of_this_boot_comes_back_and_that_of_another_does_not() {
-    let scratch = Scratch::new();
+    let scratch = TempDir::new();
     let (mut memory, before) = reopen(&scratch, BOOT);
     assert_eq!(before, None);
     for content in [&b"one"[..], b"", &[9; MEMORY_FILE_MAX], b"last"] {
@@ -71,8 +54,8 @@ proptest! {
         kept in 0usize..700,
         damage in prop::option::of((0usize..700, 1u8..)),
     ) {
-        let scratch = Scratch::new();
-        let path = scratch.0.join("memory");
+        let scratch = TempDir::new();
+        let path = scratch.join("memory");
         let (mut memory, _) = reopen(&scratch, BOOT);
         let (last, earlier) = contents.split_last().expect("two at least");
         for content in earlier {
@@ -109,18 +92,17 @@ proptest! {
     /// Any file at all is read without a panic.
     #[test]
     fn any_file_is_read(bytes in prop::collection::vec(any::<u8>(), 0..9000)) {
-        let scratch = Scratch::new();
-        std::fs::write(scratch.0.join("memory"), &bytes).expect("write");
+        let scratch = TempDir::new();
+        std::fs::write(scratch.join("memory"), &bytes).expect("write");
         let _ = reopen(&scratch, BOOT);
     }
 }
 
 #[test]
 fn vouch_words_outlive_the_mapping_but_not_the_boot() {
-    let scratch = Scratch::new();
-    let open = |boot| {
-        SharedDeadlines::open(&create(&scratch.0.join("vouch")).expect("file"), boot).unwrap()
-    };
+    let scratch = TempDir::new();
+    let open =
+        |boot| SharedDeadlines::open(&create(&scratch.join("vouch")).expect("file"), boot).unwrap();
     let vouch = open(BOOT);
     vouch.set(0, 41);
     vouch.set(31, u64::MAX);
@@ -136,15 +118,15 @@ fn vouch_words_outlive_the_mapping_but_not_the_boot() {
 
 #[test]
 fn noted_addresses_come_back() {
-    let scratch = Scratch::new();
-    let dir = RuntimeDir::open(&scratch.0).expect("directory");
-    assert_eq!(noted_addresses(&scratch.0), []);
+    let scratch = TempDir::new();
+    let dir = RuntimeDir::open(&scratch).expect("directory");
+    assert_eq!(noted_addresses(&scratch), []);
     let addresses = [
         NotedAddress { address: "192.168.0.20".parse().unwrap(), interface: Some("eth0".into()) },
         NotedAddress { address: "fd00::20".parse().unwrap(), interface: None },
     ];
     dir.note_addresses(&addresses).expect("note");
-    assert_eq!(noted_addresses(&scratch.0), addresses);
+    assert_eq!(noted_addresses(&scratch), addresses);
 }
 
 #[test]
@@ -164,8 +146,8 @@ fn incarnations_differ() {
 #[test]
 fn the_space_of_the_vouch_words_is_set_aside() {
     use std::os::unix::fs::MetadataExt;
-    let scratch = Scratch::new();
-    let path = scratch.0.join("vouch");
+    let scratch = TempDir::new();
+    let path = scratch.join("vouch");
     let _vouch = SharedDeadlines::open(&create(&path).expect("file"), BOOT).expect("vouch");
     let known = std::fs::metadata(&path).expect("metadata");
     // A hole in a full file system would be SIGBUS at the first store.
@@ -181,13 +163,13 @@ fn a_full_file_system_has_its_own_cure() {
 
 #[test]
 fn addresses_that_are_noted_already_are_not_written_again() {
-    let scratch = Scratch::new();
-    let runtime = RuntimeDir::open(&scratch.0).expect("runtime");
+    let scratch = TempDir::new();
+    let runtime = RuntimeDir::open(&scratch).expect("runtime");
     let noted = [NotedAddress { address: IpAddr::from([192, 0, 2, 1]), interface: None }];
     runtime.note_addresses(&noted).expect("noted");
     // Where the new list would be written there is no room.
-    std::fs::create_dir(scratch.0.join("addresses.new")).expect("obstacle");
+    std::fs::create_dir(scratch.join("addresses.new")).expect("obstacle");
     runtime.note_addresses(&noted).expect("the same");
     assert!(runtime.note_addresses(&[]).is_err());
-    assert_eq!(noted_addresses(&scratch.0), noted);
+    assert_eq!(noted_addresses(&scratch), noted);
 }

@@ -3,26 +3,44 @@ use super::*;
 use latido_testing::{TempDir, on_own_disk, with_own_mounts};
 use std::fs;
 
-/// Does a test with each of the two ways. fanotify is left out only where the kernel refuses it.
-fn both(test: impl Fn(&TempDir, &dyn Fn() -> FsWatcher) + Sync) {
-    let with = |means: Means| {
+/// Runs a test with a directory `www`, and a function that begins to watch it by `means`.
+fn watching(means: Means, test: impl Fn(&TempDir, &dyn Fn() -> FsWatcher) + Sync) {
+    let run = || {
         let ground = TempDir::new();
         fs::create_dir(ground.path("www")).expect("created");
         let roots = [ground.path("www")];
-        match FsWatcher::by(means, &roots) {
-            Ok(_) => test(&ground, &|| FsWatcher::by(means, &roots).expect("it worked before")),
-            Err(error) if means == Means::Fanotify => {
-                println!("fanotify is left out: the kernel refuses it: {error}");
-                let changes = FsWatcher::watch(&roots).expect("inotify");
-                assert_eq!(changes.coverage().means, Means::Inotify);
+        let needs = "fanotify needs root and a kernel that reports file handles";
+        test(&ground, &|| FsWatcher::by(means, &roots).expect(needs));
+    };
+    if means == Means::Fanotify { on_own_disk(run) } else { run() }
+}
+
+/// Makes two tests of each function: one with inotify, and one with fanotify.
+macro_rules! with_both_means {
+    ($($test:ident),+ $(,)?) => {
+        mod inotify {
+            $(#[test] fn $test() { super::$test(super::Means::Inotify) })+
+        }
+        mod fanotify {
+            mod as_root {
+                use super::super::Means;
+                $(#[test] fn $test() { super::super::$test(Means::Fanotify) })+
             }
-            Err(error) => panic!("inotify: {error}"),
         }
     };
-    with(Means::Inotify);
-    // It hears everything that happens on a disk, and loses count if others are busy there.
-    on_own_disk(|| with(Means::Fanotify));
 }
+
+with_both_means!(
+    every_kind_of_change_is_noticed,
+    names_of_any_bytes_come_through,
+    ten_thousand_files_that_are_renamed_with_their_directory_are_one_change,
+    whatever_happens_to_directories_each_is_watched_in_its_place,
+    what_leaves_is_gone_and_what_comes_is_new,
+    a_directory_that_is_missing_replaced_or_removed_blinds_nobody,
+    a_directory_that_is_a_link_is_followed_and_named_as_it_was,
+    more_changes_than_the_kernel_keeps_are_told_as_lost,
+    a_waker_ends_a_wait,
+);
 
 /// Reads until a change fulfils the condition. Returns all changes up to then.
 fn until(changes: &mut FsWatcher, done: impl Fn(&FsChange) -> bool) -> Vec<FsChange> {
@@ -41,9 +59,8 @@ fn is(path: PathBuf, what: FsChangeKind) -> impl Fn(&FsChange) -> bool {
     move |change| change.path == path && change.what == what
 }
 
-#[test]
-fn every_kind_of_change_is_noticed() {
-    both(|ground, begin| {
+fn every_kind_of_change_is_noticed(means: Means) {
+    watching(means, |ground, begin| {
         let www = ground.path("www");
         fs::create_dir_all(www.join("old/deep")).expect("created");
         fs::write(www.join("old/deep/file"), "1").expect("written");
@@ -72,10 +89,9 @@ fn every_kind_of_change_is_noticed() {
     });
 }
 
-#[test]
-fn names_of_any_bytes_come_through() {
+fn names_of_any_bytes_come_through(means: Means) {
     use std::os::unix::ffi::OsStringExt;
-    both(|ground, begin| {
+    watching(means, |ground, begin| {
         let mut changes = begin();
         let long = vec![b'x'; 255];
         for name in [&b"a\nb"[..], b"\xff\xfe \\", b" (deleted)", b"-rf *", &long] {
@@ -88,9 +104,8 @@ fn names_of_any_bytes_come_through() {
     });
 }
 
-#[test]
-fn ten_thousand_files_that_are_renamed_with_their_directory_are_one_change() {
-    both(|ground, begin| {
+fn ten_thousand_files_that_are_renamed_with_their_directory_are_one_change(means: Means) {
+    watching(means, |ground, begin| {
         let www = ground.path("www");
         fs::create_dir_all(www.join("many/below")).expect("created");
         for number in 0..10_000 {
@@ -120,9 +135,8 @@ fn directories(root: &Path) -> Vec<PathBuf> {
     all
 }
 
-#[test]
-fn whatever_happens_to_directories_each_is_watched_in_its_place() {
-    both(|ground, begin| {
+fn whatever_happens_to_directories_each_is_watched_in_its_place(means: Means) {
+    watching(means, |ground, begin| {
         let www = ground.path("www");
         let mut changes = begin();
         let mut state = 0x9e37_79b9_7f4a_7c15_u64;
@@ -162,9 +176,8 @@ fn whatever_happens_to_directories_each_is_watched_in_its_place() {
     });
 }
 
-#[test]
-fn what_leaves_is_gone_and_what_comes_is_new() {
-    both(|ground, begin| {
+fn what_leaves_is_gone_and_what_comes_is_new(means: Means) {
+    watching(means, |ground, begin| {
         let (www, beside) = (ground.path("www"), ground.path("beside"));
         fs::create_dir_all(www.join("a/b")).expect("created");
         let mut changes = begin();
@@ -179,9 +192,8 @@ fn what_leaves_is_gone_and_what_comes_is_new() {
     });
 }
 
-#[test]
-fn a_directory_that_is_missing_replaced_or_removed_blinds_nobody() {
-    both(|ground, begin| {
+fn a_directory_that_is_missing_replaced_or_removed_blinds_nobody(means: Means) {
+    watching(means, |ground, begin| {
         let www = ground.path("www");
         fs::remove_dir(&www).expect("removed");
         let mut changes = begin();
@@ -204,9 +216,8 @@ fn a_directory_that_is_missing_replaced_or_removed_blinds_nobody() {
     });
 }
 
-#[test]
-fn a_directory_that_is_a_link_is_followed_and_named_as_it_was() {
-    both(|ground, begin| {
+fn a_directory_that_is_a_link_is_followed_and_named_as_it_was(means: Means) {
+    watching(means, |ground, begin| {
         let (www, real) = (ground.path("www"), ground.path("real"));
         fs::remove_dir(&www).expect("removed");
         fs::create_dir_all(real.join("a")).expect("created");
@@ -221,14 +232,13 @@ fn a_directory_that_is_a_link_is_followed_and_named_as_it_was() {
     });
 }
 
-#[test]
-fn a_disk_below_comes_and_goes() {
+fn a_disk_below_comes_and_goes(means: Means) {
     use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
     let mount = |place: &Path| mount("none", place, "tmpfs", MountFlags::empty(), None);
     // Not busy: nothing of it is kept open.
     let unmount = |place: &Path| unmount(place, UnmountFlags::empty()).expect("unmounted");
     with_own_mounts(|| {
-        both(|ground, begin| {
+        watching(means, |ground, begin| {
             let www = ground.path("www");
             let disk = www.join("a disk");
             fs::create_dir(&disk).expect("created");
@@ -253,7 +263,7 @@ fn a_disk_below_comes_and_goes() {
             fs::write(disk.join("below"), "").expect("written");
             until(&mut changes, is(disk.join("below"), FsChangeKind::Entry));
         });
-        both(|ground, begin| {
+        watching(means, |ground, begin| {
             let www = ground.path("www");
             mount(&www).expect("mounted");
             fs::create_dir(www.join("x")).expect("created");
@@ -268,9 +278,8 @@ fn a_disk_below_comes_and_goes() {
     });
 }
 
-#[test]
-fn more_changes_than_the_kernel_keeps_are_told_as_lost() {
-    both(|ground, begin| {
+fn more_changes_than_the_kernel_keeps_are_told_as_lost(means: Means) {
+    watching(means, |ground, begin| {
         let www = ground.path("www");
         let mut changes = begin();
         let queue = |name: &str| -> usize {
@@ -291,9 +300,8 @@ fn more_changes_than_the_kernel_keeps_are_told_as_lost() {
     });
 }
 
-#[test]
-fn a_waker_ends_a_wait() {
-    both(|_, begin| {
+fn a_waker_ends_a_wait(means: Means) {
+    watching(means, |_, begin| {
         let mut changes = begin();
         let waker = changes.waker();
         let start = Instant::now();
@@ -349,5 +357,15 @@ fn directories_without_a_watch_are_looked_at() {
         let directory = file.parent().expect("has one").to_owned();
         let gone = |change: &FsChange| change.path == *file || change.path == directory;
         until(&mut changes, gone);
+    }
+}
+
+mod as_root {
+    use super::Means;
+
+    #[test]
+    fn a_disk_below_comes_and_goes() {
+        super::a_disk_below_comes_and_goes(Means::Inotify);
+        super::a_disk_below_comes_and_goes(Means::Fanotify);
     }
 }

@@ -4,8 +4,7 @@ use super::*;
 use crate::namespace::new_network;
 use rustix::fd::AsFd;
 
-mod frames;
-mod interfaces;
+mod as_root;
 
 const V4: &str = "192.0.2.20";
 const V6: &str = "2001:db8::20";

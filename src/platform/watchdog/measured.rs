@@ -112,44 +112,43 @@ impl ArmedInfo {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_testing::TempDir;
 
     const SAID: Duration = Duration::from_secs(10);
 
     /// What is counted after a test that left these marks, by a driver that may take twice its
     /// time.
-    fn counted(name: &str, boot: &str, marks: &[&str]) -> Duration {
-        let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
-        std::fs::create_dir_all(&dir).expect("a directory");
+    fn counted(boot: &str, marks: &[&str]) -> Duration {
+        let dir = TempDir::new();
         let text = format!("10\n{boot}\n{}\n", marks.join("\n"));
         std::fs::write(file(&dir, "iTCO_wdt"), text).expect("written");
         let mut info = ArmedInfo { timeout: SAID * 2, said: SAID, ..ArmedInfo::default() };
         measured(&dir, "iTCO_wdt").inspect(|found| info.count(found));
         assert_eq!(measured(&dir, "Software Watchdog"), None, "another device");
-        std::fs::remove_dir_all(&dir).expect("removed");
         info.timeout
     }
 
     #[test]
     fn the_last_mark_before_a_reset_tells_how_long_it_took() {
-        assert_eq!(counted("once", "another boot", &["8900", "9150", "9400"]), SAID);
-        let stalled = counted("stalled", "another boot", &["250", "9800"]);
+        assert_eq!(counted("another boot", &["8900", "9150", "9400"]), SAID);
+        let stalled = counted("another boot", &["250", "9800"]);
         assert!(stalled > SAID * 2, "the disk stood still: {stalled:?}");
-        let twice = counted("twice", "another boot", &["18500", "18800", "19100"]);
+        let twice = counted("another boot", &["18500", "18800", "19100"]);
         assert_eq!(twice, Duration::from_millis(19_100 + 600 + 1_250));
-        assert_eq!(counted("cut", "another boot", &["250", "500", "3000"]), SAID * 2, "broken off");
+        assert_eq!(counted("another boot", &["250", "500", "3000"]), SAID * 2, "broken off");
         let now = clock::boot().expect("/proc is mounted");
-        assert_eq!(counted("same", &now, &["250", "9400"]), SAID * 2, "no reset since");
+        assert_eq!(counted(&now, &["250", "9400"]), SAID * 2, "no reset since");
     }
 
     #[test]
     fn a_device_that_did_not_bite_is_remembered_whatever_is_tested_next() {
-        let dir = std::env::temp_dir().join(format!("latido-never-{}", std::process::id()));
+        let temp = TempDir::new();
+        let dir = temp.path("state");
         let mut marks = ResetTest::begin(&dir, "iTCO_wdt", SAID).expect("begun");
         marks.mark().expect("marked");
         assert_eq!(measured(&dir, "iTCO_wdt"), None, "under way");
         marks.never().expect("noted");
         drop(ResetTest::begin(&dir, "Software Watchdog", SAID).expect("begun"));
         assert_eq!(measured(&dir, "iTCO_wdt"), Some(ResetResult::Never(file(&dir, "iTCO_wdt"))));
-        std::fs::remove_dir_all(&dir).expect("removed");
     }
 }

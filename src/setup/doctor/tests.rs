@@ -1,16 +1,14 @@
 //! Tests of `latido doctor`.
 use super::*;
 use crate::setup::named;
-use std::path::PathBuf;
+use latido_testing::TempDir;
 
 /// A machine made of files.
-struct Machine(PathBuf);
+struct Machine(TempDir);
 
 impl Machine {
-    fn new(name: &str) -> Machine {
-        let dir = std::env::temp_dir().join(format!("latido-doctor-{name}-{}", std::process::id()));
-        fs::create_dir_all(&dir).expect("a directory");
-        Machine(dir)
+    fn new() -> Machine {
+        Machine(TempDir::new())
     }
 
     fn file(&self, path: &str, text: &str) {
@@ -31,15 +29,9 @@ impl Machine {
     }
 }
 
-impl Drop for Machine {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
 #[test]
 fn a_pi_as_it_comes_has_a_console_on_its_line_and_init_on_its_watchdog() {
-    let pi = Machine::new("fresh");
+    let pi = Machine::new();
     pi.file("proc/device-tree/model", "Raspberry Pi 4 Model B Rev 1.4\0");
     assert_eq!(pi.said("pi-4", "serial").0, FindingLevel::Note, "no line without enable_uart");
     pi.file("dev/serial0", "");
@@ -65,7 +57,7 @@ fn a_pi_as_it_comes_has_a_console_on_its_line_and_init_on_its_watchdog() {
 
 #[test]
 fn a_prepared_pi_is_good() {
-    let pi = Machine::new("prepared");
+    let pi = Machine::new();
     pi.file("proc/device-tree/model", "Raspberry Pi 4 Model B Rev 1.4\0");
     pi.file("dev/serial0", "");
     pi.file("dev/watchdog0", "");
@@ -82,7 +74,7 @@ fn a_prepared_pi_is_good() {
 
 #[test]
 fn logins_weak_supplies_and_worn_cards_are_found() {
-    let pi = Machine::new("ill");
+    let pi = Machine::new();
     pi.file("dev/serial0", "");
     pi.file("etc/systemd/system/getty.target.wants/serial-getty@ttyAMA0.service", "");
     let (level, said) = pi.said("pi-4", "serial");
@@ -104,7 +96,7 @@ fn logins_weak_supplies_and_worn_cards_are_found() {
 
 #[test]
 fn a_laptop_that_sleeps_when_it_is_closed_is_no_node() {
-    let laptop = Machine::new("laptop");
+    let laptop = Machine::new();
     laptop.file("proc/acpi/button/lid/LID0/state", "state: open\n");
     assert_eq!(laptop.said("x86-laptop", "sleep").0, FindingLevel::Fault);
     laptop.file("etc/systemd/logind.conf", "[Login]\nHandleLidSwitch=ignore\n");
@@ -116,7 +108,7 @@ fn a_laptop_that_sleeps_when_it_is_closed_is_no_node() {
 
 #[test]
 fn a_card_that_is_only_mounted_is_judged_by_its_files() {
-    let card = std::env::temp_dir().join(format!("latido-mounted-{}", std::process::id()));
+    let card = TempDir::new();
     let boot = card.join("boot/firmware");
     std::fs::create_dir_all(&boot).expect("made");
     let wanted = "enable_uart=1\ndtoverlay=disable-bt\n";
@@ -132,5 +124,4 @@ fn a_card_that_is_only_mounted_is_judged_by_its_files() {
         assert_eq!(found.iter().map(|finding| finding.level).max(), Some(level), "{found:?}");
     }
     assert_eq!(detect(&card), (None, None), "it may be for anything");
-    std::fs::remove_dir_all(&card).expect("removed");
 }

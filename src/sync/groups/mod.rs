@@ -460,21 +460,21 @@ impl SyncGroup {
 
 #[cfg(test)]
 mod tests {
-    use super::super::scratch::Scratch;
     use super::*;
+    use latido_testing::TempDir;
 
     #[test]
     fn a_node_that_has_handed_over_looks_out_for_the_next_owner() {
-        let dir = Scratch::new("next-owner");
-        let files = dir.0.join("files");
+        let dir = TempDir::new();
+        let files = dir.join("files");
         std::fs::create_dir(&files).expect("a directory");
         let sync = FileSync { group: "www".to_owned(), kept_mib: 1, ..FileSync::of(files) };
         let groups = Arc::new(SyncGroups::new(SyncSettings {
             node: "pi".to_owned(),
             syncs: vec![sync],
             members: vec![vec!["pi".to_owned(), "laptop".to_owned()]],
-            place: dir.0.join("state"),
-            runtime: dir.0.clone(),
+            place: dir.join("state"),
+            runtime: dir.to_path_buf(),
             ..SyncSettings::default()
         }));
         let status = |owner: Option<&str>| {

@@ -3,7 +3,7 @@ use super::super::known_versions::{self, KnownVersions};
 use super::super::protocol::{ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome};
 use super::super::rsync::OWN;
 use super::*;
-use latido_testing::on_own_disk;
+use latido_testing::{on_own_disk, wait_for};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
@@ -150,12 +150,9 @@ impl Drop for Receiver {
     }
 }
 
+#[track_caller]
 fn until(done: impl Fn() -> bool) {
-    let start = Instant::now();
-    while !done() {
-        assert!(start.elapsed() < SOON, "it does not come");
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    wait_for(SOON, "the condition", || done().then_some(()));
 }
 
 fn version_of(path: &Path) -> u64 {
@@ -383,24 +380,6 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
 }
 
 #[test]
-fn another_directory_in_the_same_place_is_compared_with_care() {
-    latido_testing::with_own_mounts(|| {
-        let ground = Ground::new();
-        fs::create_dir(ground.www("photos")).expect("created");
-        let outbox = ground.open_for(vec!["pi".into()], &[]);
-        let mut pi = Receiver::new(&outbox, "pi");
-        let flags = rustix::mount::MountFlags::empty();
-        for place in [ground.www("photos"), ground.path("www")] {
-            rustix::mount::mount("none", &place, "tmpfs", flags, None).expect("an empty disk");
-            let news = pi.news();
-            assert!(news.whole && news.unseen && news.entries.is_empty(), "{news:?}");
-            pi.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
-            while pi.read::<ChangeBatch>().expect("news").unseen {}
-        }
-    });
-}
-
-#[test]
 fn a_file_changes_under_all_its_names() {
     on_own_disk(|| {
         let ground = Ground::new();
@@ -435,32 +414,6 @@ fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
         outbox.note_twins(&mut twins);
         let news = pi.news();
         assert!(news.whole && news.entries.is_empty(), "{} entries", news.entries.len());
-    });
-}
-
-#[test]
-fn a_disk_that_is_unmounted_further_down_has_no_files_removed() {
-    latido_testing::with_own_mounts(|| {
-        let ground = Ground::new();
-        let disk = ground.www("photos");
-        fs::create_dir(&disk).expect("created");
-        let flags = rustix::mount::MountFlags::empty();
-        rustix::mount::mount("none", &disk, "tmpfs", flags, None).expect("a disk");
-        fs::write(disk.join("file"), "").expect("written");
-        let outbox = ground.open(&[]);
-        let mut pi = Receiver::new(&outbox, "pi");
-        rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::empty()).expect("unmounted");
-        while let Some(news) = pi.read::<ChangeBatch>() {
-            assert_eq!((news.entries.len(), news.whole), (0, false), "{news:?}");
-        }
-        let (_, welcome) = Receiver::connect(&outbox, "pi");
-        let refused = welcome.refused.expect("refused");
-        assert!(refused.contains(&format!("`mount {}`", disk.display())), "{refused}");
-        assert_eq!(outbox.troubles(), [refused]);
-        // Without its directory, and with a person's word, it is gone on purpose.
-        fs::remove_dir(&disk).expect("removed");
-        outbox.accept(|replica| replica.choose(2, 0));
-        Receiver::new(&outbox, "pi");
     });
 }
 
@@ -622,4 +575,52 @@ fn files_count_as_written_if_the_clock_was_set_back_while_nothing_watched_them()
     // Or every later gap would count, too.
     fs::write(ground.www("order"), "18").expect("written");
     until(|| outbox.recorder.with(|it| it.live.watched_until.is_some_and(|until| until < ahead)));
+}
+
+mod as_root {
+    use super::*;
+
+    #[test]
+    fn another_directory_in_the_same_place_is_compared_with_care() {
+        latido_testing::with_own_mounts(|| {
+            let ground = Ground::new();
+            fs::create_dir(ground.www("photos")).expect("created");
+            let outbox = ground.open_for(vec!["pi".into()], &[]);
+            let mut pi = Receiver::new(&outbox, "pi");
+            let flags = rustix::mount::MountFlags::empty();
+            for place in [ground.www("photos"), ground.path("www")] {
+                rustix::mount::mount("none", &place, "tmpfs", flags, None).expect("an empty disk");
+                let news = pi.news();
+                assert!(news.whole && news.unseen && news.entries.is_empty(), "{news:?}");
+                pi.say(&ReceiverReport { compared: true, ..ReceiverReport::default() });
+                while pi.read::<ChangeBatch>().expect("news").unseen {}
+            }
+        });
+    }
+
+    #[test]
+    fn a_disk_that_is_unmounted_further_down_has_no_files_removed() {
+        latido_testing::with_own_mounts(|| {
+            let ground = Ground::new();
+            let disk = ground.www("photos");
+            fs::create_dir(&disk).expect("created");
+            let flags = rustix::mount::MountFlags::empty();
+            rustix::mount::mount("none", &disk, "tmpfs", flags, None).expect("a disk");
+            fs::write(disk.join("file"), "").expect("written");
+            let outbox = ground.open(&[]);
+            let mut pi = Receiver::new(&outbox, "pi");
+            rustix::mount::unmount(&disk, rustix::mount::UnmountFlags::empty()).expect("unmounted");
+            while let Some(news) = pi.read::<ChangeBatch>() {
+                assert_eq!((news.entries.len(), news.whole), (0, false), "{news:?}");
+            }
+            let (_, welcome) = Receiver::connect(&outbox, "pi");
+            let refused = welcome.refused.expect("refused");
+            assert!(refused.contains(&format!("`mount {}`", disk.display())), "{refused}");
+            assert_eq!(outbox.troubles(), [refused]);
+            // Without its directory, and with a person's word, it is gone on purpose.
+            fs::remove_dir(&disk).expect("removed");
+            outbox.accept(|replica| replica.choose(2, 0));
+            Receiver::new(&outbox, "pi");
+        });
+    }
 }

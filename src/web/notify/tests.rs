@@ -10,6 +10,7 @@ use super::{Notifier, NotifierState};
 use latido_api::DeskReport;
 use latido_api::history::{Record, RecordTerm};
 use latido_config::{Notify, NotifyMethod, WebConfig};
+use latido_testing::TempDir;
 use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -363,8 +364,7 @@ fn people_read_it_in_their_language() {
 
 #[test]
 fn a_restart_forgets_nothing() {
-    let place = std::env::temp_dir().join(format!("latido-notices-{}", std::process::id()));
-    std::fs::create_dir_all(&place).expect("made");
+    let place = TempDir::new();
     let mut pair = Pair::new(&notify());
     pair.desks[0].online = false;
     pair.takeover(4);
@@ -372,10 +372,9 @@ fn a_restart_forgets_nothing() {
     let mut book = pair.desks[0].notices.state.lock().expect("free").book.clone();
     book.written = pair.now;
     super::store(&place).write(&book).expect("written");
-    let again = notices("pi", &[notify()], place.clone());
+    let again = notices("pi", &[notify()], place.to_path_buf());
     std::fs::write(super::store(&place).path(), b"{\"incidents\": [{}").expect("written");
-    let broken = notices("pi", &[notify()], place.clone());
-    std::fs::remove_dir_all(&place).expect("removed");
+    let broken = notices("pi", &[notify()], place.to_path_buf());
     let state = Mutex::new(NotifierState {
         scene: Scene { now: pair.now, ..Scene::default() },
         ..NotifierState::default()

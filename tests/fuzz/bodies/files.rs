@@ -2,13 +2,13 @@
 use latido_config::{
     ConfigSource, Copier, Loaded, differences, load, migrate_with_keys, monitor, read_copier,
 };
+use latido_testing::TempDir;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
 
 const HA_CF: &[u8] = include_bytes!("../../fixtures/pi-and-laptop/ha.cf");
 const HARESOURCES: &[u8] = include_bytes!("../../fixtures/pi-and-laptop/haresources");
@@ -124,7 +124,7 @@ fn heartbeat(ha_cf: &[u8], haresources: &[u8], authkeys: &[u8]) -> String {
         dir.write("ha.cf", ha_cf);
         dir.write("haresources", haresources);
         dir.write("authkeys", authkeys);
-        let source = ConfigSource::Heartbeat(dir.path.clone());
+        let source = ConfigSource::Heartbeat(dir.path.to_path_buf());
         look(dir, &load(&source))
     })
 }
@@ -158,18 +158,14 @@ fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
 
 /// A thread's directory, kept from run to run, for most of a run would go into making it.
 struct Scratch {
-    path: PathBuf,
+    path: TempDir,
     /// What stands in the files.
     written: BTreeMap<&'static str, Vec<u8>>,
 }
 
 impl Scratch {
     fn new() -> Scratch {
-        static NEXT: AtomicU32 = AtomicU32::new(0);
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let name = format!("latido-fuzz-{}-{number}", std::process::id());
-        let path = std::env::temp_dir().join(name);
-        fs::create_dir_all(&path).expect("a directory for the files");
+        let path = TempDir::new();
         Scratch { path, written: BTreeMap::new() }
     }
 
@@ -183,12 +179,6 @@ impl Scratch {
             self.written.insert(name, content.to_vec());
         }
         path
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.path);
     }
 }
 

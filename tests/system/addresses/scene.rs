@@ -1,20 +1,18 @@
 //! A pair that serves one address, and a client of it.
-use crate::world::{PROGRAM, Scene};
+use crate::world::{GROUP, PROGRAM, Scene, VIRTUAL};
 use latido_lab::client::{LabClient, Probe};
 use latido_lab::{CLIENT, LabPlan};
 use latido_platform::neighbour::{AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, holder};
 use latido_platform::netlink::{IfAddress, Interface, NetlinkSocket};
 use latido_platform::packet;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv6Addr};
 use std::ops::Deref;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-pub(crate) const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
 pub(crate) const VIRTUAL_V6: IpAddr = IpAddr::V6(Ipv6Addr::new(0xfd00, 0x77, 0, 0, 0, 0, 0, 0x100));
 pub(crate) const CLIENT_V6: Ipv6Addr = Ipv6Addr::new(0xfd00, 0x77, 0, 0, 0, 0, 0, 3);
-const GROUP: &str = "web";
 
 /// What a pair is like. `..Setup::default()` for the rest.
 #[derive(Clone, Copy, Debug, Default)]
@@ -61,9 +59,7 @@ impl Pair {
              [{{ address = \"{address}/{bits}\", interface = \"eth0\"{} }}]\n",
             setup.keys
         ));
-        scene.start_all();
-        scene.met();
-        scene.settled(GROUP, "pi");
+        scene.start_and_settle();
         let client = scene.client(Probe::Udp, address);
         let pair = Pair { client, scene, address };
         pair.answered_by("pi");
@@ -72,11 +68,6 @@ impl Pair {
 
     pub(crate) fn answered_by(&self, node: &str) -> Instant {
         self.scene.answered_by(&self.client, node)
-    }
-
-    /// Where a log ends now.
-    pub(crate) fn end_of_log(&self, node: &str) -> usize {
-        self.log(node).len()
     }
 
     /// Every place of the address on a node now.

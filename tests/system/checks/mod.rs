@@ -81,9 +81,7 @@ fn a_server_that_hangs_is_started_again_and_one_that_fails_again_is_moved() {
 "#;
     let resources = resources.replace("{lab}", &dir.display().to_string());
     scene.toml(&format!("{PAIR}{resources}"));
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     works(&scene, "pi", 0);
 
     let server = |node: &str| {

@@ -4,9 +4,9 @@ mod name_server;
 mod providers;
 
 use crate::world;
-use latido_lab::{Exit, LabPlan};
+use latido_lab::Exit;
 use serde_json::Value;
-use world::{PAIR, PROGRAM, SOON, Scene};
+use world::{PAIR, SOON, Scene};
 
 /// Where the providers are: the machine of the clients.
 const OUTSIDE: &str = "10.77.0.3";
@@ -14,7 +14,7 @@ const OUTSIDE: &str = "10.77.0.3";
 /// The pair with these tables, `{outside}` being where the providers are; its packets leave by the
 /// machine of the clients. No daemon runs yet.
 fn pair(tables: &str) -> Scene {
-    let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
+    let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{}", tables.replace("{outside}", OUTSIDE)));
     for node in ["pi", "laptop"] {
         scene.write(node, "password", "open sesame\n");

@@ -38,9 +38,7 @@ fn the_owner_tells_its_address_once_and_after_a_takeover_the_next_one_does() {
         (200, format!("good {address}\r\n"))
     });
     let page = Web::start(&scene, 8001, line_of(&lines));
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     let told = |count: usize| provider.got().get(count - 1).cloned();
     let first = scene.wait("the provider to be told", || told(1));
     assert_eq!(first.line, "GET /nic/update?hostname=office.example.org&myip=203.0.113.1");
@@ -73,9 +71,7 @@ fn behind_the_same_router_a_takeover_changes_nothing() {
     let lines: Lines = Arc::new(Mutex::new(["203.0.113.1"; 2]));
     let provider = Web::start(&scene, 8000, |_| (200, "good".to_owned()));
     let page = Web::start(&scene, 8001, line_of(&lines));
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene.wait("the provider to be told", || provider.got().first().cloned());
     let heard = || {
         let kept = scene.lab.node("laptop").dir().join("state/desk-home-laptop/names.json");

@@ -1,5 +1,6 @@
 //! Cables pulled, broken and noisy.
-use super::scene::{Pair, Path, SOON, Setup, VIRTUAL, ms};
+use super::scene::{Pair, Path, SOON, Setup};
+use crate::world::{VIRTUAL, long, ms};
 use latido_lab::cable::CableEnd;
 use latido_lab::relay::Impairment;
 use latido_lab::{CROSSOVER, LAN, Switch, wait};
@@ -153,8 +154,7 @@ fn the_only_link_deaf_towards_the_other_ends_with_one_owner() {
 /// Seconds of the test of loss: a minute where time is no matter (`LATIDO_LONG_TESTS=1`), else
 /// less.
 fn loss_period() -> Duration {
-    let long = std::env::var_os("LATIDO_LONG_TESTS").is_some_and(|value| value != "0");
-    Duration::from_secs(if long { 60 } else { 15 })
+    Duration::from_secs(if long() { 60 } else { 15 })
 }
 
 #[test]

@@ -1,17 +1,15 @@
 //! Changes to a running pair, which must be uneventful: a new engine, a second one by mistake, what
 //! was left behind.
-use crate::world::{PROGRAM, Scene};
+use crate::world::{PROGRAM, SOON, Scene, VIRTUAL};
 use latido_lab::client::Probe;
 use latido_lab::{CLIENT, wait};
 use rustix::process::Signal;
 use std::fmt::Write as _;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
-const SOON: Duration = Duration::from_secs(30);
 /// Prints without end, from a process of its own that `stop` ends unless told otherwise.
 const CHATTY: &str = "#!/bin/sh
 case $1 in

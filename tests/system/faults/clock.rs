@@ -1,6 +1,6 @@
 //! Clocks that are wrong, and clocks that are set.
-use super::scene::{Pair, Setup, ms};
-use crate::world::PROGRAM;
+use super::scene::{Pair, Setup};
+use crate::world::{PROGRAM, ms};
 
 /// Days between two machines' starts: the clocks that count have nothing in common.
 #[test]

@@ -1,5 +1,6 @@
 //! The lease gate: an address is silent when its daemon's deadline is over, not a second later.
-use super::scene::{Pair, Setup, ms};
+use super::scene::{Pair, Setup};
+use crate::world::ms;
 use latido_platform::bpf::{BpfDirection, attached};
 use latido_platform::netlink::NetlinkSocket;
 use rustix::process::Signal;
@@ -97,7 +98,7 @@ fn a_new_engine_takes_the_gate_over_and_no_client_notices() {
 fn an_orderly_stop_leaves_nothing_and_a_standby_reaches_the_owner() {
     let pair = Pair::running(Setup::default());
     assert!(programs(&pair, "laptop") >= 4);
-    let address = super::scene::VIRTUAL;
+    let address = crate::world::VIRTUAL;
     let asked = pair.node("laptop").inside(move || {
         let socket = std::net::UdpSocket::bind("0.0.0.0:0").expect("bound");
         socket.set_read_timeout(Some(ms(2000))).expect("set");

@@ -1,10 +1,8 @@
 //! Two owners at once: partitions that heal, and simultaneous starts.
-use super::scene::{Pair, Setup, VIRTUAL, ms};
+use super::scene::{Pair, Setup};
+use crate::world::{VIRTUAL, announce, ms};
 use latido_lab::cable::CableEnd;
 use latido_lab::{CROSSOVER, LAN};
-use latido_platform::netlink::NetlinkSocket;
-use latido_platform::tap::{OFFLOAD_HEADER, Tap};
-use std::net::IpAddr;
 use std::time::Instant;
 
 /// Every path between the nodes, the client's ways left alone.
@@ -65,7 +63,7 @@ fn a_client_misled_during_a_partition_is_led_back_when_it_heals() {
     while begun.elapsed() < ms(5500) {
         std::thread::sleep(ms(10));
     }
-    announce(&pair, "pi");
+    announce(&pair.lab, "pi");
     pair.answered_by("pi");
     let healed = Instant::now();
     split(&pair, false);
@@ -73,25 +71,6 @@ fn a_client_misled_during_a_partition_is_led_back_when_it_heals() {
     // Left alone the client's kernel believes the loser for five seconds and more.
     assert!(healed.elapsed() < ms(3000), "led back after {:?}", healed.elapsed());
     pair.settled("laptop");
-}
-
-/// A gratuitous ARP request (RFC 5227) for the virtual address from a node.
-fn announce(pair: &Pair, node: &str) {
-    pair.node(node)
-        .inside(|| {
-            let link = NetlinkSocket::open().unwrap().link("eth0").unwrap().unwrap();
-            let (mac, IpAddr::V4(address)) = (link.mac.unwrap(), VIRTUAL) else { unreachable!() };
-            let mut frame = vec![0; OFFLOAD_HEADER];
-            frame.extend([0xff; 6]);
-            frame.extend(mac);
-            frame.extend([0x08, 0x06, 0, 1, 8, 0, 6, 4, 0, 1]);
-            frame.extend(mac);
-            frame.extend(address.octets());
-            frame.extend([0; 6]);
-            frame.extend(address.octets());
-            Tap::open("eth0").unwrap().send(&frame).unwrap();
-        })
-        .unwrap();
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Power cuts, killed and frozen daemons.
-use super::scene::{Pair, SOON, Setup, VIRTUAL, ms};
+use super::scene::{Pair, SOON, Setup};
+use crate::world::{VIRTUAL, ms};
 use latido_lab::wait;
 use rustix::process::Signal;
 use std::time::{Duration, Instant};

@@ -1,25 +1,19 @@
 //! A running pair: two nodes with the real daemon, a client that asks, scripts that record.
-use crate::world::{PROGRAM, Scene};
+use crate::world::{GROUP, PROGRAM, Scene, VIRTUAL, ms};
 use latido_lab::client::{LabClient, Probe};
-use latido_lab::{LabPlan, Node, Switch, plan, wait};
+use latido_lab::{LabPlan, Switch, plan, wait};
+use latido_testing::write_script;
 use serde_json::Value;
 use std::fmt::Write as _;
 use std::fs;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 use std::ops::Deref;
-use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-pub(crate) const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
-pub(crate) const GROUP: &str = "web";
 /// A third machine on the LAN, for strangers.
 pub(crate) const STRANGER: &str = "stranger";
 pub(crate) use crate::world::SOON;
-
-pub(crate) const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
 
 /// A path between the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,8 +102,7 @@ impl Pair {
         scene.cables[0].baud = Some(setup.baud);
         scene.clients.push(plan::Machine { name: STRANGER.into(), ports: vec![port] });
         let pair = Pair { client: None, scene: Scene::new(&scene), setup };
-        fs::write(pair.recorder(), RECORDER).unwrap();
-        fs::set_permissions(pair.recorder(), fs::Permissions::from_mode(0o755)).unwrap();
+        write_script(&pair.recorder(), RECORDER);
         pair.serve(VIRTUAL);
         pair.toml(&pair.text());
         pair
@@ -149,10 +142,6 @@ impl Pair {
 
     pub(crate) fn client(&self) -> &LabClient {
         self.client.as_ref().expect("a client was started")
-    }
-
-    pub(crate) fn node(&self, name: &str) -> &Node {
-        self.lab.node(name)
     }
 
     fn recorder(&self) -> PathBuf {

@@ -1,5 +1,6 @@
 //! Scripts that fail or hang.
-use super::scene::{Pair, SOON, Setup, VIRTUAL, ms};
+use super::scene::{Pair, SOON, Setup};
+use crate::world::{VIRTUAL, ms};
 use latido_lab::{process, wait};
 use std::cell::Cell;
 use std::time::{Duration, Instant};

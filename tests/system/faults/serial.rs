@@ -1,17 +1,8 @@
 //! Serial lines that are full, slow, absent, or unplugged.
-use super::scene::{Pair, Path, Setup, ms};
+use super::scene::{Pair, Path, Setup};
+use crate::world::ms;
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
-
-/// Waits until `node` sees its serial link to the peer in this state.
-fn serial_is(pair: &Pair, node: &str, state: &str) {
-    pair.wait_status(node, format!("the serial link is {state}"), |status| {
-        let peer = status["nodes"].as_array()?.iter().find(|one| one["me"] == false)?;
-        let links = peer["links"].as_array()?;
-        let serial = links.iter().find(|link| link["name"].to_string().contains("ttyUSB0"))?;
-        (serial["state"] == state).then_some(())
-    });
-}
 
 #[test]
 fn an_unplugged_adapter_is_told_and_comes_back() {
@@ -20,8 +11,8 @@ fn an_unplugged_adapter_is_told_and_comes_back() {
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     let cable = pair.lab.cable(0).unwrap();
     cable.unplug(CableEnd::First);
-    serial_is(&pair, "pi", "down");
-    serial_is(&pair, "laptop", "down");
+    pair.serial_is("pi", "down");
+    pair.serial_is("laptop", "down");
     ours.wait("ttyUSB0 is lost here");
     still.for_as_long_as(pair.setup.dead);
     cable.plug(CableEnd::First).unwrap();
@@ -42,13 +33,13 @@ fn a_device_missing_at_the_start_may_come_later() {
     // The pair does its work without it, and the owner says what is missing.
     pair.owned("pi");
     ours.wait("ttyUSB0");
-    serial_is(&pair, "pi", "down");
+    pair.serial_is("pi", "down");
     drop(ours);
     pair.ask();
     let still = pair.still();
     pair.lab.cable(0).unwrap().plug(CableEnd::First).unwrap();
-    serial_is(&pair, "pi", "up");
-    serial_is(&pair, "laptop", "up");
+    pair.serial_is("pi", "up");
+    pair.serial_is("laptop", "up");
     still.check();
 }
 
@@ -84,8 +75,8 @@ fn a_line_too_slow_for_every_heartbeat_carries_some_of_them() {
     for mark in &marks {
         mark.never("ttyUSB0");
     }
-    serial_is(&pair, "pi", "up");
-    serial_is(&pair, "laptop", "up");
+    pair.serial_is("pi", "up");
+    pair.serial_is("laptop", "up");
 }
 
 #[test]

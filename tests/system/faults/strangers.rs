@@ -1,5 +1,6 @@
 //! Foreign traffic: what a third machine on the LAN, or noise on the cable, can send.
-use super::scene::{Pair, STRANGER, Setup, VIRTUAL, ms};
+use super::scene::{Pair, STRANGER, Setup};
+use crate::world::{VIRTUAL, ms};
 use latido_core::seal::Keys;
 use latido_core::wire::{Body, HEADER_LEN, Header};
 use latido_lab::cable::CableEnd;

@@ -1,5 +1,6 @@
 //! Fence devices that fail: reported before they are needed, and never a reason to take a group.
-use super::scene::{GROUP, Pair, VIRTUAL};
+use super::scene::Pair;
+use crate::world::{GROUP, VIRTUAL};
 use latido_lab::wait;
 use std::time::Duration;
 

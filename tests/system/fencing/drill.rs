@@ -1,5 +1,6 @@
 //! `latido drill --yes-really power`: the fence device is tried on the other node.
-use super::scene::{GROUP, Pair};
+use super::scene::Pair;
+use crate::world::GROUP;
 
 #[test]
 fn the_drill_cuts_the_other_nodes_power_and_waits_for_its_return() {

@@ -1,18 +1,14 @@
 //! A pair powered through a strip of outlets that both nodes can ask.
-use crate::world::{PROGRAM, Scene, node_of};
+use crate::world::{PROGRAM, Scene, VIRTUAL, node_of};
 use latido_lab::cable::CableEnd;
 use latido_lab::client::{LabClient, Probe};
 use latido_lab::outlet::{OutletAnswer, Outlets};
-use latido_lab::{CROSSOVER, LAN, LabPlan};
+use latido_lab::{CROSSOVER, LAN};
 use serde_json::Value;
-use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Deref;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-
-pub(crate) const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
-pub(crate) const GROUP: &str = "web";
 
 /// Two nodes, three paths, one group that prefers `pi`. A fence takes two seconds at most, so that
 /// the node that shoots second waits for 3.1 s.
@@ -140,7 +136,7 @@ impl Pair {
 
     /// The same with other lines in `[quorum]`.
     pub(crate) fn with(quorum: &str) -> Pair {
-        let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
+        let scene = Scene::pair();
         let socket = scene.lab.dir().join("outlets");
         let text = CONFIG
             .replace("RULE", quorum)
@@ -161,9 +157,7 @@ impl Pair {
         let outlets = Outlets::serve(&socket, move |action, node| shared.switch(action, node));
         let outlets = outlets.unwrap();
         let mut pair = Pair { client: None, _outlets: outlets, stage, begun: Instant::now() };
-        pair.start_all();
-        pair.met();
-        pair.settled(GROUP, "pi");
+        pair.start_and_settle();
         for node in ["pi", "laptop"] {
             pair.wait_status(node, "the device is tested", |status| {
                 let peer = status["nodes"].as_array()?.iter().find(|one| one["me"] == false)?;

@@ -1,5 +1,6 @@
 //! Tests of which node is fenced when, and that nothing runs twice.
-use super::scene::{GROUP, Pair, VIRTUAL};
+use super::scene::Pair;
+use crate::world::{GROUP, VIRTUAL};
 use latido_lab::wait;
 use std::time::Duration;
 

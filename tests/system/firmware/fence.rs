@@ -1,6 +1,6 @@
 //! The board's relays: they cut the power of a hung node, at the request of the lease holder.
+use crate::world::{GROUP, NODES, VIRTUAL};
 use super::scene::Site;
-use super::trio::{GROUP, NODES, VIRTUAL};
 use std::time::{Duration, Instant};
 
 /// What the board waits for after its start, and after a cut, before it cuts the other node.
@@ -29,7 +29,7 @@ fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
     let cut = site.wait("the relay of pi", || (site.relays() == [false, true]).then(Instant::now));
     assert_eq!(site.acted("laptop", "start", from), [""; 0], "its service may still run on pi");
     // What the relay does.
-    site.cut("pi");
+    site.cut_power("pi");
     let taken = site.taken_by("laptop");
     site.wait("the service", || (site.acted("laptop", "start", from) == ["db"]).then_some(()));
     println!("cut {:?} after it hung, taken over {:?} after the cut", cut - hangs, taken - cut);
@@ -44,7 +44,7 @@ fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
     let again = site
         .wait_long("the relay of laptop", || (site.relays() == [true, false]).then(Instant::now));
     assert!(again - cut >= HOLD, "never both within the hold: {:?}", again - cut);
-    site.cut("laptop");
+    site.cut_power("laptop");
     site.taken_by("pi");
     site.never_two();
 }

@@ -7,8 +7,8 @@
 //! ```
 use super::qemu::{self, QEMU};
 use super::stalls::Stalls;
-use super::trio::{self, Caller, GROUP, NODES, VIRTUAL, WITNESS, machine, network, port, udp};
-use crate::world::{PROGRAM, Scene};
+use super::trio::{self, Caller, WITNESS, network, udp};
+use crate::world::{PROGRAM, Scene, GROUP, NODES, VIRTUAL, machine, port};
 use latido_lab::plan::{Cable, LabPlan};
 use latido_lab::{Exit, wait};
 use rustix::process::Signal;
@@ -299,11 +299,6 @@ impl Site {
         board.is_object().then_some(board)
     }
 
-    /// Waits until only `node` has the address; since when.
-    pub(crate) fn taken_by(&self, node: &str) -> Instant {
-        self.held_alone(VIRTUAL, node)
-    }
-
     /// Makes sure that what began at `since` took no longer than the computed bound. What this
     /// machine stood still meanwhile is added, once for each side.
     pub(crate) fn within_bound(&self, what: &str, since: Instant, took: Instant) {
@@ -312,15 +307,6 @@ impl Site {
         let allowed = bound + stalled * 2 + ALLOWANCE;
         println!("{what} after {took:?}; bound {bound:?}, stalled {stalled:?}");
         assert!(took <= allowed, "{what} after {took:?}; bound {bound:?}, stalled {stalled:?}");
-    }
-
-    /// Makes sure that for a while nobody but `owner` has the address.
-    pub(crate) fn stays(&self, owner: Option<&str>, period: Duration) {
-        wait::never(period, "the address has moved", || {
-            let holders = self.holders(VIRTUAL);
-            (holders.iter().map(String::as_str).ne(owner)).then_some(holders)
-        })
-        .unwrap();
     }
 
     /// Makes sure that the address is gone, and stays so until the board may vote again.
@@ -341,10 +327,5 @@ impl Site {
     /// Never did two nodes serve at once.
     pub(crate) fn never_two(&self) {
         self.caller.never_two(&self.scene);
-    }
-
-    /// The plug of a node pulled; when.
-    pub(crate) fn cut(&self, node: &str) -> Instant {
-        self.lab.node(node).power_cut().unwrap()
     }
 }

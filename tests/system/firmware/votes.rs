@@ -1,20 +1,20 @@
 //! The benefit of the board's vote, and the cost of its failures: time, never a second owner.
 use super::scene::{Board, LONG, Site};
-use super::trio::{GROUP, NODES, WITNESS};
-use crate::world::PROGRAM;
+use super::trio::WITNESS;
+use crate::world::{PROGRAM, key_file, GROUP, NODES};
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
 #[test]
 fn the_plug_of_the_owner_pulled() {
     let site = Site::running();
-    let cut = site.cut("pi");
+    let cut = site.cut_power("pi");
     let taken = site.taken_by("laptop");
     site.within_bound("taken over", cut, taken);
     // The other way round: `pi` has no memory of its votes, and waits as a witness does.
     site.boot("pi");
     site.settled(GROUP, "laptop");
-    site.cut("laptop");
+    site.cut_power("laptop");
     site.taken_by("pi");
     site.never_two();
     site.boot("laptop");
@@ -31,7 +31,7 @@ fn the_plug_of_the_owner_pulled() {
 #[test]
 fn the_memory_is_enough() {
     let site = Site::running();
-    let from = site.cut("pi");
+    let from = site.cut_power("pi");
     site.within_bound("taken over", from, site.taken_by("laptop"));
     // `pi` has no daemon now: its line is free for the question.
     site.lab.node("pi").power_on().unwrap();
@@ -75,7 +75,7 @@ fn whichever_cable_is_cut_there_is_one_owner() {
         (status["witnesses"][0]["state"] == "dead").then_some(())
     });
     site.stays(Some("laptop"), site.bound);
-    site.cut("laptop");
+    site.cut_power("laptop");
     site.stays_gone();
     line.set(CableEnd::First, true);
     line.set(CableEnd::Second, true);
@@ -104,7 +104,7 @@ fn a_board_that_is_reset_or_loses_power_moves_nothing() {
     site.power_board();
     starts("power came on", 4);
     // It remembers nothing: while it waits, two nodes without it are no majority for a takeover.
-    site.cut("pi");
+    site.cut_power("pi");
     site.stays_gone();
     site.taken_by("laptop");
     site.never_two();
@@ -125,7 +125,7 @@ fn a_frozen_board_moves_nothing() {
     // … and stands still: it comes back and knows nothing of the time between.
     site.order("stop");
     site.witness_is("dead");
-    let cut = site.cut("pi");
+    let cut = site.cut_power("pi");
     site.stays_gone();
     site.order("cont");
     let taken = site.taken_by("laptop");
@@ -147,7 +147,7 @@ fn garbage_on_its_lines_costs_nothing() {
         site.stays(Some("pi"), site.bound / 2);
     }
     site.witness_is("alive");
-    let cut = site.cut("pi");
+    let cut = site.cut_power("pi");
     site.lab.cable(0).unwrap().inject(CableEnd::Second, &runs[0]);
     site.within_bound("taken over", cut, site.taken_by("laptop"));
     site.never_two();
@@ -157,7 +157,7 @@ fn garbage_on_its_lines_costs_nothing() {
 fn a_second_witness_by_mistake_makes_no_second_owner() {
     let site = Site::running();
     let node = site.lab.node("twin");
-    site.write("twin", "keys", &format!("use 1\n1 {}\n", "5a".repeat(32)));
+    site.write("twin", "keys", &key_file());
     let cluster = format!("test={}", node.dir().join("keys").display());
     let command =
         [PROGRAM, "witness", "--name", WITNESS, "-v", "--cluster", &cluster, "--udp", "eth1"];
@@ -178,7 +178,7 @@ fn a_second_witness_by_mistake_makes_no_second_owner() {
 #[ignore = "needs the emulator rp2040js from npm: ./test --help says how"]
 fn the_pico_votes_too() {
     let site = Site::running_on(Board::Pico);
-    site.cut("pi");
+    site.cut_power("pi");
     // No bound: the emulator is slower than the chip.
     site.taken_by("laptop");
     site.never_two();

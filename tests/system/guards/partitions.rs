@@ -1,5 +1,6 @@
 //! Two owners: for how long, with the guards and without; and how that is reported.
-use super::scene::{Pair, Setup, ms};
+use super::scene::{Pair, Setup};
+use crate::world::ms;
 use latido_lab::wait;
 use std::time::{Duration, Instant};
 

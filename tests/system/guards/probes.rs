@@ -1,5 +1,6 @@
 //! Probing of the LAN before a silent node is presumed dead.
-use super::scene::{Pair, Setup, VIRTUAL, ms};
+use super::scene::{Pair, Setup};
+use crate::world::{VIRTUAL, ms};
 use latido_lab::wait;
 use std::time::{Duration, Instant};
 

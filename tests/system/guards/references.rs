@@ -1,5 +1,6 @@
 //! References: a node that lost its own connection neither keeps nor takes a group.
-use super::scene::{GATEWAY, Pair, Setup, ms};
+use super::scene::{GATEWAY, Pair, Setup};
+use crate::world::ms;
 use latido_lab::{CLIENT, wait};
 use std::time::{Duration, Instant};
 
@@ -13,7 +14,7 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
     }
     pair.owned("laptop");
     pair.answered_by("laptop");
-    let moved = pair.lab.ownership().of(super::scene::VIRTUAL).last().unwrap().from - begin;
+    let moved = pair.lab.ownership().of(crate::world::VIRTUAL).last().unwrap().from - begin;
     assert!(moved >= ms(1_500), "{moved:?}: not before it has settled");
     pair.logged("pi", from, &["web", "it goes to a better connected node"]);
     pair.wait_status("pi", "that it is us", |status| {

@@ -1,5 +1,5 @@
 //! A pair whose LAN has a client and a gateway; the gateway is the reference.
-use crate::world::{PROGRAM, Scene};
+use crate::world::{GROUP, PROGRAM, Scene, VIRTUAL, ms};
 use latido_lab::cable::CableEnd;
 use latido_lab::client::{LabClient, Probe};
 use latido_lab::impostor::Impostor;
@@ -7,17 +7,11 @@ use latido_lab::relay::{Impairment, RelaySwitch};
 use latido_lab::{CLIENT, CROSSOVER, LAN, LabPlan, Switch, plan};
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 use std::ops::Deref;
 use std::time::{Duration, Instant};
 
-pub(crate) const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
 pub(crate) const GATEWAY: &str = "gateway";
-const GROUP: &str = "web";
-
-pub(crate) const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
 
 /// What a pair is like. `..Setup::default()` for the rest.
 #[derive(Clone, Copy, Debug)]
@@ -74,9 +68,7 @@ impl Deref for Pair {
 impl Pair {
     pub(crate) fn running(setup: Setup) -> Pair {
         let pair = Pair::off(setup);
-        pair.start_all();
-        pair.met();
-        pair.settled(GROUP, "pi");
+        pair.start_and_settle();
         pair.answered_by("pi");
         for node in ["pi", "laptop"] {
             pair.reaches(node, setup.settle.map_or(0, |_| setup.references()));
@@ -197,11 +189,6 @@ impl Pair {
     /// How often the address has arrived anywhere since.
     pub(crate) fn arrivals_since(&self, since: Instant) -> usize {
         self.lab.ownership().held(VIRTUAL, since, Instant::now()).arrivals
-    }
-
-    /// Where a log ends now.
-    pub(crate) fn end_of_log(&self, node: &str) -> usize {
-        self.log(node).len()
     }
 
     pub(crate) fn log_since(&self, node: &str, from: usize) -> String {

@@ -1,6 +1,7 @@
 //! Machines that look like the silent node and are not: a router that answers for everybody, a
 //! reference that is that node itself. Also the override of what holds a takeover back.
-use super::scene::{Pair, Setup, ms};
+use super::scene::{Pair, Setup};
+use crate::world::ms;
 use latido_lab::{CLIENT, wait};
 
 /// No heartbeats on the LAN: there only the addresses answer.

@@ -7,9 +7,7 @@ use serde_json::Value;
 fn pair(extra: &str) -> Scene {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{extra}"));
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     for node in ["pi", "laptop"] {
         linked(&scene, node);
     }

@@ -35,9 +35,7 @@ fn a_disk_that_turns_read_only_costs_the_groups_until_it_is_mended() {
     let card = scene.lab.node("pi").dir().join("card").display().to_string();
     on_pi(&scene, &["mkdir", "-p", &card]);
     on_pi(&scene, &["mount", "-t", "tmpfs", "card", &card]);
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     on_pi(&scene, &["mount", "-o", "remount,ro", &card]);
     scene.settled("web", "laptop");
     let told = scene.wait_status("pi", "the reason", |status: &Value| {

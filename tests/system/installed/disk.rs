@@ -1,10 +1,11 @@
 //! A disk that both machines see, and a service of systemd's that needs it: killed, broken and
 //! upgraded, they run on one machine at a time, and the disk is never mounted on two.
-use super::machine::{Machine, output, place};
+use super::machine::{Machine, output};
 use super::{ADDRESS, install, resource};
+use crate::world::key_file;
+use latido_testing::TempDir;
 use serde_json::Value;
 use std::fs::File;
-use std::path::PathBuf;
 use std::process::Command;
 
 const CONFIG: &str = r#"
@@ -55,33 +56,28 @@ WantedBy=multi-user.target
 
 /// A disk with an ext4 on it. It is gone when nobody uses it any more, however this test ends.
 struct Disk {
-    image: PathBuf,
+    _dir: TempDir,
     number: u64,
     _open: File,
 }
 
 impl Disk {
     fn new() -> Disk {
-        let image = place("disk");
+        let dir = TempDir::new();
+        let image = dir.path("disk");
         File::create(&image).and_then(|file| file.set_len(8 << 20)).expect("an image");
         output(Command::new("mkfs.ext4").arg("-q").arg(&image));
         let device = output(Command::new("losetup").args(["--find", "--show"]).arg(&image));
         let open = File::open(device.trim()).expect("a loop device");
         output(Command::new("losetup").args(["--detach", device.trim()]));
         let meta = open.metadata().expect("a device");
-        Disk { image, number: std::os::unix::fs::MetadataExt::rdev(&meta), _open: open }
+        Disk { _dir: dir, number: std::os::unix::fs::MetadataExt::rdev(&meta), _open: open }
     }
 
     /// Plugs it in.
     fn connect(&self, machine: &Machine) {
         let (major, minor) = (rustix::fs::major(self.number), rustix::fs::minor(self.number));
         machine.does(&format!("mknod -m 600 /dev/shared b {major} {minor}"));
-    }
-}
-
-impl Drop for Disk {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.image);
     }
 }
 
@@ -112,7 +108,7 @@ fn serves(node: &Machine, other: &Machine) {
 
 /// Two nodes with the disk; `pi` runs the group.
 fn pair(disk: &Disk) -> [Machine; 2] {
-    let keys = format!("use 1\n1 {}\n", "5a".repeat(32));
+    let keys = key_file();
     let files = [
         ("/etc/latido/latido.toml", CONFIG),
         ("/etc/latido/keys", &keys),

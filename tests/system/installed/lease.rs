@@ -2,6 +2,7 @@
 //! other node starts them, nothing of them is left.
 use super::machine::Machine;
 use super::{ADDRESS, install, resource};
+use crate::world::key_file;
 
 const CONFIG: &str = r#"
 [cluster]
@@ -70,7 +71,7 @@ fn with_all_others(node: &Machine) {
 
 #[test]
 fn what_ignores_every_request_is_killed_before_its_lease_is_over() {
-    let keys = format!("use 1\n1 {}\n", "5a".repeat(32));
+    let keys = key_file();
     let files = [
         ("/etc/latido/latido.toml", CONFIG),
         ("/etc/latido/keys", &keys),

@@ -1,10 +1,10 @@
 //! Machines that run the real systemd: its process 1, journal and control groups, and this
 //! machine's programs, in namespaces of their own.
 use crate::world::SOON;
+use latido_testing::TempDir;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 /// Where the package is, as `./test` makes it.
@@ -32,13 +32,6 @@ pub(super) fn output(command: &mut Command) -> String {
     String::from_utf8_lossy(&done.stdout).into_owned()
 }
 
-/// A path that nobody else uses: several tests may run at once, also in one process.
-pub(super) fn place(name: &str) -> PathBuf {
-    static COUNT: AtomicU32 = AtomicU32::new(0);
-    let (process, count) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-    std::env::temp_dir().join(format!("latido-{name}-{process}-{count}"))
-}
-
 /// What a command came to.
 #[derive(Debug)]
 pub(super) struct Ran {
@@ -50,7 +43,7 @@ pub(super) struct Ran {
 /// A machine; it ends with this value, and leaves nothing.
 pub(super) struct Machine {
     name: String,
-    dir: PathBuf,
+    dir: TempDir,
     boot: Child,
     /// systemd's, as seen from here.
     pid: u32,
@@ -85,7 +78,7 @@ impl Machine {
             rustix::process::geteuid().is_root(),
             "these tests boot machines in namespaces: run them as root"
         );
-        let dir = place(name);
+        let dir = TempDir::new();
         for (path, text) in files {
             let path = dir.join("up").join(path.trim_start_matches('/'));
             fs::create_dir_all(path.parent().expect("a directory")).expect("a directory");
@@ -200,7 +193,6 @@ impl Drop for Machine {
         while group.as_deref().is_some_and(|group| !removed(group)) && begun.elapsed() < SOON {
             std::thread::sleep(Duration::from_millis(10));
         }
-        let _ = fs::remove_dir_all(&self.dir);
     }
 }
 

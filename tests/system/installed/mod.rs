@@ -6,6 +6,7 @@ mod disk;
 mod lease;
 mod machine;
 
+use crate::world::key_file;
 use machine::{Machine, Ran};
 use serde_json::Value;
 
@@ -74,7 +75,7 @@ esac
 ";
 
 fn pair() -> [Machine; 2] {
-    let keys = format!("use 1\n1 {}\n", "5a".repeat(32));
+    let keys = key_file();
     Machine::pair(
         ["pi", "laptop"],
         &[

@@ -41,9 +41,7 @@ fn pair() -> Scene {
     let scene = Scene::pair();
     scene.serve(WEB);
     scene.toml(CONFIG);
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene
 }
 

@@ -1,6 +1,6 @@
 //! A pair with one link only, no IP address between its nodes, and the power of one cut.
-use super::scene::{Bare, DEAD, GROUP, SERVED, forget_ip, link};
-use crate::world::{PROGRAM, SOON};
+use super::scene::{Bare, DEAD, SERVED, forget_ip, link};
+use crate::world::{GROUP, PROGRAM, SOON};
 use latido_lab::Pair;
 use latido_lab::pair::{Expect, PairLink, PairSettings};
 use std::path::Path;

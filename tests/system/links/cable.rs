@@ -1,6 +1,6 @@
 //! `direct = true`: a cable from machine to machine that goes dark.
-use super::scene::{Bare, GROUP, SERVED, link};
-use crate::world::{PROGRAM, SOON};
+use super::scene::{Bare, SERVED, link};
+use crate::world::{GROUP, PROGRAM, SOON};
 use latido_lab::pair::{Expect, PairLink, PairSettings};
 use latido_lab::{CROSSOVER, Pair};
 use std::path::Path;

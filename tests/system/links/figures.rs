@@ -74,9 +74,7 @@ fn figures_of_each_kind_of_link() {
                 bare.ip(node, &format!("addr add fe80::{number}/64 dev eth1 nodad"));
             }
         }
-        bare.start_all();
-        bare.met();
-        bare.settled(super::scene::GROUP, "pi");
+        bare.start_and_settle();
         let sizes = sizes(&bare);
         let (cpu, sent) = cost(&bare);
         println!(

@@ -1,6 +1,6 @@
 //! The effects of a firewall on a link, and their limits.
-use super::scene::{Bare, GROUP, link};
-use crate::world::SOON;
+use super::scene::{Bare, link};
+use crate::world::{GROUP, SOON};
 use latido_lab::Exit;
 
 fn nft(bare: &Bare, node: &str, rules: &str) {
@@ -20,9 +20,7 @@ fn rules_for_ip_stop_udp_and_no_raw_ethernet() {
     for (node, number) in [("pi", 1), ("laptop", 2)] {
         bare.ip(node, &format!("addr add 10.78.0.{number}/24 brd + dev eth1"));
     }
-    bare.start_all();
-    bare.met();
-    bare.settled(GROUP, "pi");
+    bare.start_and_settle();
     let seen = |states: [&str; 4]| {
         for (place, state) in states.into_iter().enumerate() {
             bare.wait_link("laptop", "pi", place, state);

@@ -1,5 +1,6 @@
 //! Two nodes that list the same links in another order.
-use super::scene::{Bare, GROUP, link, toml};
+use super::scene::{Bare, link, toml};
+use crate::world::GROUP;
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 

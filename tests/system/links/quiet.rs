@@ -6,7 +6,7 @@
 //! between the nodes. Beside it, in the same laboratory, what others cost: keepalived with one
 //! link, and the least that any program could do with our two, which is to send and to receive on
 //! them.
-use crate::world::{PROGRAM, SOON};
+use crate::world::{NODES, PROGRAM, SOON};
 use latido_config::{ETHERTYPE, Link as LinkConfig, Medium, PORT};
 use latido_core::limits::FRAME_MAX;
 use latido_lab::pair::{Pair, PairLink, PairSettings};
@@ -21,7 +21,6 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 const PERIOD: Duration = Duration::from_secs(30);
-const NODES: [&str; 2] = ["pi", "laptop"];
 /// Intervals and dead times, in milliseconds.
 const PACES: [(u64, u64); 2] = [(100, 1000), (10, 30)];
 

@@ -1,5 +1,5 @@
 //! Two nodes without any IP address between them.
-use crate::world::{PROGRAM, SOON, Scene, node_of};
+use crate::world::{GROUP, PROGRAM, SOON, Scene, node_of};
 use latido_lab::client::{LabClient, Probe};
 use latido_lab::{LabPlan, Node};
 use std::fs;
@@ -9,7 +9,6 @@ use std::time::Duration;
 
 /// What clients ask, and what moves.
 pub(crate) const SERVED: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
-pub(crate) const GROUP: &str = "web";
 pub(crate) const DEAD: Duration = Duration::from_secs(1);
 
 /// A pair whose nodes have no IP address but the one that moves; `pi` is preferred.
@@ -58,18 +57,12 @@ impl Bare {
     /// The same, with both daemons, once they have met and `pi` serves.
     pub(crate) fn at_work(links: &str) -> Bare {
         let bare = Bare::new(links);
-        bare.start_all();
-        bare.met();
-        bare.settled(GROUP, "pi");
+        bare.start_and_settle();
         bare
     }
 
     pub(crate) fn ask(&self) -> LabClient {
         self.scene.client(Probe::Udp, SERVED)
-    }
-
-    pub(crate) fn node(&self, name: &str) -> &Node {
-        self.lab.node(name)
     }
 
     /// Runs `ip` on a node.

@@ -1,6 +1,6 @@
 //! Raw Ethernet beside another link: tags, addresses, interfaces that go, and other traffic.
-use super::scene::{Bare, DEAD, GROUP, link};
-use crate::world::node_of;
+use super::scene::{Bare, DEAD, link};
+use crate::world::{GROUP, node_of};
 use latido_platform::netlink::{LinkKind, NamespaceRef, NetlinkSocket};
 use latido_platform::packet;
 use std::fs::{self, File};
@@ -53,9 +53,7 @@ fn a_tagged_link_ignores_frames_of_another_vlan() {
     let links = |vlan: u16| ethernet(&format!("\"eth1\"\nvlan = {vlan}")) + &serial();
     let bare = Bare::new(&links(42));
     bare.write("laptop", "latido.toml", &super::scene::toml(&links(43)));
-    bare.start_all();
-    bare.met();
-    bare.settled(GROUP, "pi");
+    bare.start_and_settle();
     for (node, peer) in [("pi", "laptop"), ("laptop", "pi")] {
         bare.wait_link(node, peer, 1, "up");
         // They arrive, and are not ours.
@@ -77,9 +75,7 @@ fn a_pair_that_names_its_machines_sends_to_nobody_else() {
     let macs = ["pi", "laptop"].map(|node| mac_of(&bare, node));
     let peers = macs.map(|mac| format!("\"{}\"", written(mac))).join(", ");
     bare.toml(&super::scene::toml(&ethernet(&format!("\"eth1\"\npeers = [{peers}]"))));
-    bare.start_all();
-    bare.met();
-    bare.settled(GROUP, "pi");
+    bare.start_and_settle();
     for (place, node) in ["pi", "laptop"].into_iter().enumerate() {
         let heard = listen(&bare, node);
         for _ in 0..20 {
@@ -114,9 +110,7 @@ fn plug_in(bare: &Bare) {
 fn an_interface_that_is_deleted_and_made_again_carries_on() {
     let bare = Bare::new(&(ethernet("\"eth2\"") + &serial()));
     plug_in(&bare);
-    bare.start_all();
-    bare.met();
-    bare.settled(GROUP, "pi");
+    bare.start_and_settle();
     let both = |state| {
         bare.wait_link("pi", "laptop", 0, state);
         bare.wait_link("laptop", "pi", 0, state);

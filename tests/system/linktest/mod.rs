@@ -4,8 +4,9 @@ mod network;
 mod serial;
 
 use crate::world;
+use latido_testing::TempDir;
 use serde_json::Value;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The name of the cluster, and the only key.
 const CLUSTER: &str = "Home";
@@ -34,14 +35,12 @@ interface = "eth0"
 
 /// A directory with a configuration and its key, removed at the end.
 struct Place {
-    dir: PathBuf,
+    dir: TempDir,
 }
 
 impl Place {
-    fn new(name: &str, device: &Path) -> Place {
-        let dir = std::env::temp_dir().join(format!("latido-link-{name}-{}", std::process::id()));
-        let _ = std::fs::remove_dir_all(&dir);
-        std::fs::create_dir(&dir).expect("a directory");
+    fn new(device: &Path) -> Place {
+        let dir = TempDir::new();
         let config = CONFIG.replace("SERIAL", &device.display().to_string());
         std::fs::write(dir.join("latido.toml"), config).expect("written");
         let keys = dir.join("keys");
@@ -62,12 +61,6 @@ impl Place {
         let (code, text, errors) = world::run(&all);
         let verdict = serde_json::from_str(text.trim());
         (code, verdict.unwrap_or_else(|_| panic!("{args:?}: {code}: {text}{errors}")))
-    }
-}
-
-impl Drop for Place {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.dir);
     }
 }
 

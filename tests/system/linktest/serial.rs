@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 /// The verdict on a line with this other end.
 fn verdict(name: &str, far: Far, args: &[&str]) -> (i32, serde_json::Value) {
     let line = Line::new(far);
-    let place = Place::new(name, &line.device);
+    let place = Place::new(&line.device);
     place.test(&[&["serial", &line.path(), "--seconds", "2"], args].concat())
 }
 
@@ -17,7 +17,7 @@ fn a_good_line_works_both_ways_without_the_daemon_taking_us_for_its_peer() {
     assert_eq!(found.1["heard_by"][0][0], "laptop");
     // By its name in the configuration too.
     let line = Line::new(DAEMON);
-    let place = Place::new("named", &line.device);
+    let place = Place::new(&line.device);
     said(&place.test(&[&line.path()]), 0, "none", &["laptop hears us"]);
 }
 
@@ -87,7 +87,7 @@ fn without_a_configuration_the_port_can_be_tested_all_the_same() {
 #[test]
 fn who_holds_the_port_is_named() {
     let line = Line::new(DAEMON);
-    let place = Place::new("held", &line.device);
+    let place = Place::new(&line.device);
     let port = std::fs::File::open(&line.device).expect("the device");
     let mut holder =
         Command::new("sleep").arg("60").stdin(Stdio::from(port)).spawn().expect("a process");
@@ -101,14 +101,14 @@ fn who_holds_the_port_is_named() {
 
 #[test]
 fn what_cannot_be_a_line_is_told() {
-    let place = Place::new("none", "/dev/ttyUSB99".as_ref());
+    let place = Place::new("/dev/ttyUSB99".as_ref());
     said(&place.test(&["serial", "/dev/ttyUSB99"]), 1, "not-opened", &["no /dev/ttyUSB99"]);
     said(&place.test(&["serial", "/etc/passwd"]), 1, "not-opened", &["not a serial device"]);
 }
 
 #[test]
 fn what_makes_no_sense_is_usage() {
-    let place = Place::new("usage", "/dev/ttyUSB99".as_ref());
+    let place = Place::new("/dev/ttyUSB99".as_ref());
     let config = place.dir.join("latido.toml").display().to_string();
     let named = ["--node", "pi", "--config", &config];
     for (args, words) in [

@@ -19,8 +19,8 @@ mod votes;
 mod watchdog;
 
 use crate::firmware::qemu;
-use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
+use latido_testing::TempDir;
+use std::path::Path;
 use std::time::Duration;
 
 /// Until a machine has started and played the first part of its script: seconds where nothing else
@@ -28,29 +28,23 @@ use std::time::Duration;
 const START: Duration = Duration::from_secs(300);
 
 /// Where the files of one scene are. They are kept when it fails.
-struct Folder(PathBuf);
+struct Folder(Option<TempDir>);
 
 impl Folder {
     fn new() -> Folder {
-        static NEXT: AtomicU32 = AtomicU32::new(0);
-        let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let name = format!("latido-machines-{}-{number}", std::process::id());
-        let path = std::env::temp_dir().join(name);
-        std::fs::create_dir_all(&path).expect("a directory");
-        Folder(path)
+        Folder(Some(TempDir::new()))
     }
 
     fn path(&self) -> &Path {
-        &self.0
+        self.0.as_ref().expect("it is taken only at the end")
     }
 }
 
 impl Drop for Folder {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            eprintln!("the machines' files are kept: {}", self.0.display());
-        } else {
-            let _ = std::fs::remove_dir_all(&self.0);
+            eprintln!("the machines' files are kept: {}", self.path().display());
+            std::mem::forget(self.0.take());
         }
     }
 }

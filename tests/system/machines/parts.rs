@@ -2,6 +2,7 @@
 //!
 //! apt fetches the packages into `$LATIDO_MACHINES_CACHE`, or `target/machines`, with settings of
 //! its own: nothing is installed, and the machine's own apt knows nothing of it.
+use crate::world::PROGRAM;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write;
@@ -9,7 +10,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_latido");
 const KEYRING: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const RELEASE: &str = "bookworm";
 

@@ -1,7 +1,8 @@
 //! Cables cut in turn, in pairs, and around each voter, while both clients ask every 2 ms.
-use super::scene::{CLIENTS, NODES, Third, Timing, Trio, VIRTUAL, WITNESS, ms, wire, wires};
+use super::scene::{CLIENTS, Third, Timing, Trio, WITNESS, wire, wires};
 use super::strikes::revive;
 use super::{long, signal};
+use crate::world::{NODES, VIRTUAL, ms};
 use latido_lab::trunk::{CableDirection, SwitchCable};
 use rustix::process::Signal;
 use std::time::{Duration, Instant};
@@ -299,14 +300,12 @@ fn clients_behind_a_cut_cable_are_led_to_the_new_owner_when_it_is_mended() {
     let trio = Trio::running(Third::Node, timing, ms(2));
     let trunk = |trio: &Trio, cut| trio.set_cut(&[wire("west", "middle")], cut);
     lead_back(&trio, trunk, "a trunk of the LAN");
-    if long() {
-        // Heard by all the others, all the time.
-        let deaf = |trio: &Trio, cut| {
-            set_isolated(trio, "pi", false, Isolation::Deaf, cut);
-            trio.wait("the end of its lease", || {
-                (!cut || trio.holders(VIRTUAL) == ["laptop"]).then_some(())
-            });
-        };
-        lead_back(&trio, deaf, "all cables, towards the owner");
-    }
+    // Heard by all the others, all the time.
+    let deaf = |trio: &Trio, cut| {
+        set_isolated(trio, "pi", false, Isolation::Deaf, cut);
+        trio.wait("the end of its lease", || {
+            (!cut || trio.holders(VIRTUAL) == ["laptop"]).then_some(())
+        });
+    };
+    lead_back(&trio, deaf, "all cables, towards the owner");
 }

@@ -1,7 +1,8 @@
 //! Figures for docs/performance.md, by hand: `cargo test --test system figures --
 //! --ignored --nocapture --test-threads=1`, with `LATIDO_RUNS=20` for so many of each kind.
-use super::scene::{FAST, Third, Timing, Trio, VIRTUAL, ms};
+use super::scene::{FAST, Third, Timing, Trio};
 use super::strikes::revive;
+use crate::world::{VIRTUAL, ms};
 use rustix::process::Signal;
 use std::fs;
 use std::time::{Duration, Instant};

@@ -10,15 +10,11 @@ mod stream;
 mod strikes;
 pub(crate) mod verdict;
 
+use crate::world::long;
 use rustix::process::Signal;
 
 /// How all of a node's daemons are struck in the run of this number: each of the two nodes in
 /// each way.
 fn signal(run: u64) -> Signal {
     if run % 4 < 2 { Signal::STOP } else { Signal::KILL }
-}
-
-/// Whether time is no matter (`LATIDO_LONG_TESTS=1`).
-fn long() -> bool {
-    std::env::var_os("LATIDO_LONG_TESTS").is_some_and(|value| value != "0")
 }

@@ -12,29 +12,23 @@
 //! configuration, which is the same on all three.
 use super::stalls::Stalls;
 use super::verdict::one_owner;
-use crate::world::{self, PORT, PROGRAM, SOON, Scene, group_of};
+use crate::world::{
+    GROUP, NODES, PORT, PROGRAM, SOON, Scene, VIRTUAL, group_of, ms, takeover_bound,
+};
 use latido_lab::plan::{LabPlan, Machine, MachinePort, Network, Switch, Trunk};
 use latido_lab::trunk::{CableDirection, SwitchCable};
-use latido_lab::{ClientPlan, LabClient, Node, Probe, wait};
+use latido_lab::{ClientPlan, LabClient, Probe, wait};
 use latido_platform::bpf::{BpfDirection, BpfProgram, attached};
 use latido_platform::netlink::NetlinkSocket;
 use rustix::process::{Pid, Signal};
 use serde_json::Value;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::ops::Deref;
 use std::time::{Duration, Instant};
 
-pub(crate) const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
-pub(crate) const GROUP: &str = "web";
-/// Those who may own it.
-pub(crate) const NODES: [&str; 2] = ["pi", "laptop"];
 /// The third vote.
 pub(crate) const WITNESS: &str = "witness";
 pub(crate) const CLIENTS: [&str; 2] = ["west", "east"];
-
-pub(crate) const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
 
 /// Who has the third vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,7 +149,7 @@ impl Trio {
         let scene = Scene::new(&plan());
         scene.serve(VIRTUAL);
         scene.toml(&text(third, timing));
-        let bound = bound(&scene);
+        let bound = takeover_bound(&scene.summary());
         let stalls = Stalls::start();
         let mut trio = Trio { clients: Vec::new(), scene, stalls, third, timing, bound };
         // From now on cables are cut at once.
@@ -178,10 +172,6 @@ impl Trio {
             assert_eq!(gate["active"], true, "{gate}");
         }
         trio
-    }
-
-    pub(crate) fn node(&self, name: &str) -> &Node {
-        self.lab.node(name)
     }
 
     /// The client of this name.
@@ -430,14 +420,4 @@ fn text(third: Third, timing: Timing) -> String {
         timing.stop.as_millis()
     ));
     text
-}
-
-/// The longest takeover that `latido check` computes.
-fn bound(scene: &Scene) -> Duration {
-    let [option, path] = scene.config_args("pi");
-    let (code, out, err) = world::run(&["check", "--json", &option, &path]);
-    let value: Value = serde_json::from_str(&out).unwrap_or_else(|_| panic!("{code} {out} {err}"));
-    let summary = &value["configurations"][0]["summary"];
-    let micros = summary["groups"][0]["takeover_us_max"].as_u64();
-    Duration::from_micros(micros.unwrap_or_else(|| panic!("no bound in {out}")))
 }

@@ -1,10 +1,10 @@
 //! Established TCP connections through the address: when it has moved, nothing more comes out of
 //! those to the old owner, whatever its kernel and its services still want to send.
-use super::scene::{FAST, Third, Trio, VIRTUAL, WITNESS, ms};
+use super::scene::{FAST, Third, Trio, WITNESS};
 use super::strikes::revive;
 use super::verdict::changes_received;
 use super::{long, signal};
-use crate::world::PORT;
+use crate::world::{PORT, VIRTUAL, ms};
 use latido_lab::namespace::Namespace;
 use latido_lab::wait;
 use latido_platform::sched;

@@ -1,7 +1,8 @@
 //! All of the owner's daemons stopped or killed at once; its service, its kernel and its cables
 //! live on.
-use super::scene::{FAST, Third, Trio, ms};
+use super::scene::{FAST, Third, Trio};
 use super::{long, signal};
+use crate::world::ms;
 use rustix::process::Signal;
 use std::time::Instant;
 

@@ -187,7 +187,7 @@ fn both(cases: &[Case], deeds: &[(u64, &str)], start: u64, minutes: u64) -> (Ale
     ["x.monitor", "r.alert", "alerts"].iter().for_each(|name| _ = directory.write(name, ""));
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/mon/virtual-mon.pl");
     let mut mon = Command::new("perl");
-    mon.arg(script).arg(&directory.0).args([start, minutes * 60].map(|it| it.to_string()));
+    mon.arg(script).arg(&*directory.0).args([start, minutes * 60].map(|it| it.to_string()));
     let ended = mon.output().expect("perl runs");
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     let text = std::fs::read_to_string(directory.0.join("alerts")).expect("it was there");

@@ -2,12 +2,11 @@
 //! on each node, and the page as a person sees it.
 use super::desk::{self, add_user, curl};
 use super::scene::{ADDRESS, Site};
-use crate::world::fixture;
+use crate::world::{NODES, fixture};
 use latido_lab::CLIENT;
 use std::path::Path;
 use std::process::Command;
 
-const NODES: [&str; 2] = ["pi", "laptop"];
 const HOSTS: &str = "127.0.0.1 localhost\n10.77.0.1 clusternodo1.cluster.com.ec pi\n\
     10.77.0.2 clusternodo2.cluster.com.ec laptop\n10.77.0.3 cliente.cluster.com.ec\n";
 /// Starts or stops a server; each node has its own files in /usr/srv.

@@ -1,12 +1,12 @@
 //! A pair that watches by a `mon.cf`, with monitors and alerts that a test can steer and read.
-use crate::world::{PAIR, PROGRAM, Scene};
-use latido_lab::{CLIENT, Exit, LabPlan};
+use crate::world::{PAIR, Scene};
+use latido_lab::{CLIENT, Exit};
+use latido_testing::{TempDir, write_script};
 use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 /// Where the group answers, whoever has it.
@@ -23,23 +23,17 @@ const ALERT: &str = "#!/bin/sh\nread summary\nwhile [ $1 != note ]; do shift; do
     echo \"$MON_ALERTTYPE $MON_SERVICE $summary @$(uname -n)\" >> {shared}/alerts\n";
 
 /// A directory of a test's own, which goes with it.
-pub(crate) struct Directory(pub(crate) PathBuf);
+pub(crate) struct Directory(pub(crate) TempDir);
 
 impl Directory {
     pub(crate) fn new() -> Directory {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let name =
-            format!("latido-mon-{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let path = std::env::temp_dir().join(name);
-        fs::create_dir_all(&path).expect("a directory");
-        Directory(path)
+        Directory(TempDir::new())
     }
 
     /// Everybody may run it.
     pub(crate) fn write(&self, name: &str, text: &str) -> PathBuf {
         let path = self.0.join(name);
-        fs::write(&path, text.replace("{shared}", &self.0.to_string_lossy())).expect("written");
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).expect("its mode");
+        write_script(&path, &text.replace("{shared}", &self.0.to_string_lossy()));
         path
     }
 
@@ -52,12 +46,6 @@ impl Directory {
     }
 }
 
-impl Drop for Directory {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
 /// The pair, and a directory that both nodes and the test see.
 pub(crate) struct Site {
     pub(crate) scene: Scene,
@@ -67,8 +55,7 @@ pub(crate) struct Site {
 impl Site {
     /// No daemon runs yet. `tables` follow the line of `[monitor]` that names the `mon.cf`.
     pub(crate) fn new(mon_cf: &str, auth_cf: &str, tables: &str) -> Site {
-        let (scene, shared) =
-            (Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"])), Directory::new());
+        let (scene, shared) = (Scene::pair(), Directory::new());
         // Monitors and alerts of every user write to it.
         fs::set_permissions(&shared.0, fs::Permissions::from_mode(0o1777)).expect("its mode");
         shared.write("file.monitor", MONITOR);
@@ -88,9 +75,7 @@ impl Site {
 
     /// Starts both daemons, and waits until both know that `pi` decides about the first service.
     pub(crate) fn start(&self) {
-        self.scene.start_all();
-        self.scene.met();
-        self.scene.settled("web", "pi");
+        self.scene.start_and_settle();
         for node in ["pi", "laptop"] {
             self.until(node, "pi to watch", |all| all["watches"][0]["services"][0]["node"] == "pi");
         }

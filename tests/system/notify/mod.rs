@@ -4,24 +4,21 @@ mod receivers;
 mod ways;
 
 use crate::world;
-use latido_lab::LabPlan;
-use world::{PAIR, PROGRAM, Scene};
+use world::{PAIR, Scene};
 
 /// Where the receivers are: the machine of the clients.
 const RECEIVER: &str = "10.77.0.3";
 
 /// The pair that tells people by these tables; no daemon runs yet.
 fn pair(tables: &str) -> Scene {
-    let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
+    let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{tables}"));
     scene
 }
 
 /// Starts both daemons; `pi` serves.
 fn start(scene: &Scene) {
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     // Who tells people is settled between the desks.
     scene.wait("the desks to know each other", || {
         let known = |node: &str, other: &str| {

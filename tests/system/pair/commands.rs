@@ -309,9 +309,7 @@ fn a_stop_that_hangs_is_told_as_that() {
                       stop) sleep 60;;\nstatus) [ -e $mark ] || exit 3;;\nesac\n";
         scene.write(node, "init.d/httpd", script);
     }
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     let words = ["web runs on laptop now", "could not be stopped here", "may run twice"];
     refused(&scene, "pi", &["standby", "--group", "web"], &words);
     for (node, place) in [("pi", "here"), ("laptop", "there")] {

@@ -152,9 +152,7 @@ fn a_takeover_that_was_held_back_is_explained() {
     assert!(toml.contains(links) && toml.contains(serial));
     scene.toml(&toml.replace(links, "").replace(serial, ""));
     scene.recorder("init.d", "httpd");
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene.settled("mail", "laptop");
     scene.lab.split(CROSSOVER, true).expect("there is one");
 

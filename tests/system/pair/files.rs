@@ -1,5 +1,5 @@
 //! Two files that differ: whatever value it is, both nodes hear each other and one of them serves.
-use crate::world::{PROGRAM, Scene, node_of};
+use crate::world::{PROGRAM, Scene, key_file, node_of};
 use latido_lab::plan::{Machine, MachinePort};
 use latido_lab::{LAN, LabPlan};
 use std::net::{IpAddr, Ipv4Addr};
@@ -184,7 +184,7 @@ impl Kind {
             let text = if change.is_some() { text.replace(from, to) } else { (*text).to_owned() };
             scene.write(node, file, &text);
         }
-        scene.write(node, "keys", &format!("use 1\n1 {}\n", "5a".repeat(32)));
+        scene.write(node, "keys", &key_file());
         if self.files[0].0.starts_with("ha.d") {
             scene.write(node, "ha.d/authkeys", "auth 1\n1 sha1 0123456789abcdef0123\n");
         }
@@ -306,9 +306,7 @@ fn each_machine_calls_its_card_otherwise() {
         scene.lab.node("laptop").run(["sh", "-c", rename], crate::world::SOON).expect("it runs");
     assert_eq!(exit, latido_lab::Exit::Code(0), "{text}");
     scene.write("laptop", "latido.toml", &BASE.replace("eth0", "enp3s0"));
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene.settled("mail", "laptop");
     assert_eq!(scene.latido("pi", &["standby"]).0, 0);
     scene.settled("web", "laptop");
@@ -385,9 +383,7 @@ fn two_that_never_understood_each_other_have_one_owner_once_they_share_a_network
 fn an_address_that_moves_to_another_group_has_one_owner() {
     let scene = Scene::pair();
     scene.toml(BASE);
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene.settled("mail", "laptop");
     let since = Instant::now();
     let address = |last: u8| format!("{{ address = \"10.77.0.{last}/24\", interface = \"eth0\" }}");

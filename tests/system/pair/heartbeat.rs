@@ -59,9 +59,7 @@ fn what_worked_with_heartbeat_works() {
         scene.write(node, "init.d/hook", HOOK);
     }
     assert_eq!(by_name(&scene, "pi", "cl_status", &["hbstatus"]).0, 1, "nothing runs yet");
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene.settled("mail", "laptop");
 
     // The program runs under its user, and is started again, but never twice.

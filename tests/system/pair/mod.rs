@@ -58,9 +58,7 @@ fn two_groups(dead: &str) -> Scene {
     scene.serve(WEB);
     scene.toml(&config(dead));
     scene.recorder("init.d", "httpd");
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene.settled("mail", "laptop");
     scene
 }

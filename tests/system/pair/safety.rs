@@ -34,9 +34,7 @@ resources = [{ address = "10.77.0.100/24", interface = "eth0" }]
 /// Three nodes on one LAN that run this configuration, `web` on `pi`.
 pub(crate) fn three(config: &str) -> Scene {
     let scene = powered(config);
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene
 }
 

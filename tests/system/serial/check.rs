@@ -1,14 +1,13 @@
 //! The output of `latido check` on serial lines.
 use crate::world;
+use crate::world::key_file;
+use latido_testing::TempDir;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 /// Checks a cluster of these nodes with this `[[link]]`: exit code and all that was said.
 fn check(nodes: &[&str], dead: &str, link: &str) -> (i32, String) {
-    let number = std::process::id();
-    let name: String = link.chars().filter(char::is_ascii_alphanumeric).collect();
-    let dir = std::env::temp_dir().join(format!("latido-check-{number}-{name}-{dead}"));
-    fs::create_dir_all(&dir).unwrap();
+    let dir = TempDir::new();
     let rule = if nodes.len() > 2 { "majority" } else { "assume-dead" };
     let text = format!(
         "[cluster]\nname = \"wired\"\nnodes = {nodes:?}\n\
@@ -20,11 +19,10 @@ fn check(nodes: &[&str], dead: &str, link: &str) -> (i32, String) {
          resources = [{{ address = \"192.168.7.9/24\" }}]\n"
     );
     fs::write(dir.join("latido.toml"), text).unwrap();
-    fs::write(dir.join("keys"), format!("use 1\n1 {}\n", "5a".repeat(32))).unwrap();
+    fs::write(dir.join("keys"), key_file()).unwrap();
     fs::set_permissions(dir.join("keys"), fs::Permissions::from_mode(0o600)).unwrap();
     let file = dir.join("latido.toml").display().to_string();
     let (code, out, err) = world::run(&["check", "--config", &file]);
-    fs::remove_dir_all(&dir).unwrap();
     // Long sentences are broken at the edge of the screen.
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     (code, words(&format!("{out} {err}")))

@@ -1,4 +1,5 @@
 //! An RS-485 bus of pseudo-terminals: one byte at a time, and who speaks together is damaged.
+use latido_testing::TempDir;
 use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::fs::OFlags;
 use rustix::pty::{OpenptFlags, openpt, ptsname, unlockpt};
@@ -136,8 +137,7 @@ fn terminal(path: &Path) -> OwnedFd {
 
 #[test]
 fn whoever_speaks_alone_is_heard_and_two_together_are_not() {
-    let dir = std::env::temp_dir().join(format!("latido-hub-{}", std::process::id()));
-    std::fs::create_dir_all(&dir).expect("a directory");
+    let dir = TempDir::new();
     let paths = ["a", "b", "c"].map(|name| dir.join(name));
     let hub = Hub::new(&paths, 9600, false);
     let open = |path: &PathBuf| {
@@ -168,5 +168,4 @@ fn whoever_speaks_alone_is_heard_and_two_together_are_not() {
     let whole = |byte: u8| heard.windows(90).any(|part| part.iter().all(|one| *one == byte));
     assert!(!whole(7) && !whole(9), "both were heard: {heard:?}");
     assert!(hub.passed.damaged.load(Ordering::Relaxed) > 0);
-    std::fs::remove_dir_all(&dir).expect("removed");
 }

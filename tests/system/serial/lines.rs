@@ -1,5 +1,6 @@
 //! The peer's modem lines, which a pseudo-terminal has not: a file stands for them.
-use super::scene::{Pair, Path, Setup, ms};
+use crate::world::ms;
+use super::scene::{Pair, Path, Setup};
 use latido_lab::cable::CableEnd;
 use std::fs;
 use std::time::Instant;
@@ -38,15 +39,6 @@ fn set(pair: &Pair, node: &str, lines: &str) {
     fs::rename(new, path).unwrap();
 }
 
-fn serial_is(pair: &Pair, node: &str, state: &str) {
-    pair.wait_status(node, format!("the serial link is {state}"), |status| {
-        let peer = status["nodes"].as_array()?.iter().find(|one| one["me"] == false)?;
-        let links = peer["links"].as_array()?;
-        let serial = links.iter().find(|link| link["name"].to_string().contains("ttyUSB0"))?;
-        (serial["state"] == state).then_some(())
-    });
-}
-
 #[test]
 fn each_line_marks_the_link_down_at_once_and_is_no_death() {
     let pair = running(&[Path::Lan, Path::Crossover, Path::Serial]);
@@ -59,7 +51,7 @@ fn each_line_marks_the_link_down_at_once_and_is_no_death() {
         cable.set(CableEnd::Second, false);
         let begin = Instant::now();
         set(&pair, "laptop", &rest);
-        serial_is(&pair, "laptop", "down");
+        pair.serial_is("laptop", "down");
         assert!(begin.elapsed() < ms(DEAD), "only silence told it");
         mark.wait("the peer's modem lines have dropped");
         let (_, screen) = pair.latido("laptop", &["status"]);
@@ -67,7 +59,7 @@ fn each_line_marks_the_link_down_at_once_and_is_no_death() {
         cable.set(CableEnd::First, true);
         cable.set(CableEnd::Second, true);
         set(&pair, "laptop", ALL);
-        serial_is(&pair, "laptop", "up");
+        pair.serial_is("laptop", "up");
         mark.never("node pi is dead");
     }
     still.check();
@@ -80,7 +72,7 @@ fn a_broken_wire_of_a_cable_that_works_costs_nothing() {
     let mark = pair.mark("laptop");
     set(&pair, "laptop", "DSR DCD");
     mark.wait("the peer's modem lines have dropped");
-    serial_is(&pair, "laptop", "up");
+    pair.serial_is("laptop", "up");
     mark.never("is dead");
     still.check();
 }

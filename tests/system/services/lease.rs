@@ -1,7 +1,7 @@
 //! Rule `majority` with a web server and a service that no request ends: whatever befalls the
 //! owner, the other node starts them only when nothing of them is left, and soon.
 use super::scene::{NGINX, configure, etc};
-use crate::world::{self, PROGRAM, Scene, group_of};
+use crate::world::{NODES, PROGRAM, Scene, group_of, takeover_bound};
 use latido_lab::plan::{LabPlan, Machine, MachinePort};
 use latido_lab::{CROSSOVER, LAN};
 use rustix::process::Signal;
@@ -10,7 +10,6 @@ use std::time::{Duration, Instant};
 
 const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 101));
 const WITNESS: &str = "witness";
-const NODES: [&str; 2] = ["pi", "laptop"];
 
 /// It ignores SIGTERM, and its stop waits for its end.
 const STUBBORN: &str = "#!/bin/sh
@@ -76,7 +75,7 @@ impl Trio {
         let command =
             [PROGRAM, "witness", "--name", WITNESS, "--cluster", &cluster, "--udp", "eth0"];
         scene.lab.node(WITNESS).spawn("daemon", command).expect("a witness");
-        let bound = bound(&scene);
+        let bound = takeover_bound(&scene.summary());
         let trio = Trio { scene, bound };
         NODES.iter().for_each(|node| trio.scene.start(node));
         trio
@@ -150,15 +149,6 @@ impl Trio {
         assert_eq!(self.alive(owner), 0, "{blow:?}");
         took
     }
-}
-
-fn bound(scene: &Scene) -> Duration {
-    let [option, path] = scene.config_args("pi");
-    let (code, out, err) = world::run(&["check", "--json", &option, &path]);
-    let value: serde_json::Value =
-        serde_json::from_str(&out).unwrap_or_else(|_| panic!("{code} {out} {err}"));
-    let micros = value["configurations"][0]["summary"]["groups"][0]["takeover_us_max"].as_u64();
-    Duration::from_micros(micros.unwrap_or_else(|| panic!("no bound in {out}")))
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Tests that conflict copies are reported until a person has decided.
-use super::scene::{Files, NODES, other};
+use super::scene::{Files, other};
+use crate::world::NODES;
 use std::fs;
 
 /// Both nodes serve, and do not hear each other.

@@ -4,8 +4,8 @@
 //!
 //! Beside it lsyncd, in the same laboratory and with the same files, over an sshd. Of both only
 //! what copies the files counts: the program itself on each node, with all that it starts.
-use super::scene::{Files, NODES, sync_of};
-use crate::world::Scene;
+use super::scene::{Files, sync_of};
+use crate::world::{NODES, Scene};
 use latido_lab::process::{descendants, usage};
 use latido_lab::wait::until;
 use rustix::fs::inotify::{CreateFlags, Reader, WatchFlags, add_watch, init};

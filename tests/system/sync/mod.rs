@@ -13,17 +13,17 @@ mod upgrade;
 mod ways;
 
 use crate::world;
-use latido_lab::{Exit, LabPlan};
+use latido_lab::Exit;
 use std::fs;
 use std::path::PathBuf;
-use world::{PAIR, PROGRAM, SOON, Scene};
+use world::{PAIR, SOON, Scene};
 
 /// What the tests copy. Each node has a `/srv` of its own.
 const SYNC: &str = "[[sync]]\ngroup = \"web\"\npaths = [\"/srv/www\"]\n";
 
 /// The pair with these tables; no daemon runs yet.
 fn pair(tables: &str) -> Scene {
-    let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
+    let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{tables}"));
     ["pi", "laptop"].iter().for_each(|node| own_disk(&scene, node));
     scene
@@ -44,9 +44,7 @@ fn files(scene: &Scene, node: &str) -> PathBuf {
 
 /// Starts both daemons; `pi` owns the group.
 fn start(scene: &Scene) {
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene.wait_status("pi", "it sends the files", |status| {
         (status["syncs"][0]["role"] == "sends").then_some(())
     });

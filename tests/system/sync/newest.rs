@@ -1,6 +1,6 @@
 //! Tests that a group runs on the newest complete copy of its files, and no last copy is destroyed.
-use super::scene::{Files, NODES, owner};
-use crate::world::{group_of, run};
+use super::scene::{Files, owner};
+use crate::world::{NODES, group_of, run};
 use std::fs;
 
 fn photo(number: usize) -> String {

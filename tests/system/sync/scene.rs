@@ -1,5 +1,5 @@
 //! Two nodes with a disk of their own each, mounted at /srv, and a vsftpd whose uploads go there.
-use crate::world::{SOON, Scene, cluster, group_of};
+use crate::world::{NODES, SOON, Scene, cluster, group_of};
 use latido_lab::{CLIENT, CROSSOVER, Exit, LAN};
 use rustix::mount::{self, MountFlags, MountPropagationFlags, UnmountFlags};
 use serde_json::Value;
@@ -7,8 +7,6 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// The nodes of the pair.
-pub(crate) const NODES: [&str; 2] = ["pi", "laptop"];
 /// Where the group's address is.
 pub(crate) const ADDRESS: &str = "10.77.0.100";
 

@@ -1,5 +1,6 @@
 //! The upgrade of a pair without generation records: nothing is lost or copied again.
-use super::scene::{Files, NODES};
+use super::scene::Files;
+use crate::world::NODES;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 

@@ -5,12 +5,12 @@
 //!      │  └───── eth1 [mobile]  router-b ── [line-b] ──┴─ world: name server, web server
 //!      └──────── eth2 [crossover]
 //! ```
-use crate::world::{SOON, Scene, run};
-use latido_lab::plan::{Machine, MachinePort, Network};
+use crate::world::{SOON, Scene, machine, port, run};
+use latido_lab::plan::Network;
 use latido_lab::{Exit, LabPlan, Switch};
 use serde_json::Value;
 use std::io::{Read, Write};
-use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
 /// What every node's file begins with: times that suit a test.
@@ -57,15 +57,6 @@ table ip line {
 
 pub(crate) struct Office {
     pub(crate) scene: Scene,
-}
-
-fn port(network: &str, interface: &str, address: [u8; 4]) -> MachinePort {
-    let (network, interface) = (network.to_owned(), interface.to_owned());
-    MachinePort { network, interface, addresses: vec![(IpAddr::from(address), 24)] }
-}
-
-fn machine(name: &str, ports: Vec<MachinePort>) -> Machine {
-    Machine { name: name.to_owned(), ports }
 }
 
 /// `mobile`: the network of the second router.

@@ -1,6 +1,6 @@
 //! A pair with a page, and a non-graphical client: `curl` in the client's network.
 use crate::world::{PAIR, PROGRAM, Scene};
-use latido_lab::{CLIENT, LabPlan};
+use latido_lab::CLIENT;
 use std::io::Write;
 use std::process::{Command, Stdio};
 
@@ -9,11 +9,9 @@ pub(crate) const ADDRESS: &str = "http://10.77.0.100:7694";
 
 /// The pair, its group at `pi`, with these tables besides.
 pub(crate) fn pair(tables: &str) -> Scene {
-    let scene = Scene::new(&LabPlan::pair(PROGRAM, ["pi", "laptop"]));
+    let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{tables}"));
-    scene.start_all();
-    scene.met();
-    scene.settled("web", "pi");
+    scene.start_and_settle();
     scene
 }
 

@@ -1,6 +1,6 @@
 //! One witness for two clusters on one LAN.
-use super::scene::{WITNESS, machine, network, port, text, udp};
-use crate::world::{PROGRAM, Scene};
+use super::scene::{WITNESS, network, text, udp};
+use crate::world::{PROGRAM, Scene, machine, port};
 use latido_lab::plan::{LabPlan, Machine};
 use std::net::IpAddr;
 use std::time::Instant;

@@ -7,18 +7,16 @@
 //! ```
 use super::stalls::Stalls;
 use super::verdict::one_owner;
-use crate::world::{self, PORT, PROGRAM, SOON, Scene};
-use latido_lab::plan::{Cable, LabPlan, Machine, MachinePort, Network, Switch};
-use latido_lab::{CLIENT, ClientPlan, LabClient, Probe, wait};
+use crate::world::{
+    GROUP, NODES, PORT, PROGRAM, SOON, Scene, VIRTUAL, machine, port, takeover_bound,
+};
+use latido_lab::plan::{Cable, LabPlan, Machine, Network, Switch};
+use latido_lab::{CLIENT, ClientPlan, LabClient, Probe};
 use rustix::process::Signal;
-use serde_json::Value;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::ops::Deref;
 use std::time::{Duration, Instant};
 
-pub(crate) const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
-pub(crate) const GROUP: &str = "web";
-pub(crate) const NODES: [&str; 2] = ["pi", "laptop"];
 pub(crate) const WITNESS: &str = "pico";
 /// A packet, a wake-up, the address itself, and the looking for it.
 const ALLOWANCE: Duration = Duration::from_millis(100);
@@ -81,18 +79,6 @@ impl Deref for Trio {
 
 pub(crate) fn network(name: &str) -> Network {
     Network { name: name.into(), switch: Switch::Bridge }
-}
-
-pub(crate) fn port(network: &str, interface: &str, address: [u8; 4]) -> MachinePort {
-    MachinePort {
-        network: network.into(),
-        interface: interface.into(),
-        addresses: vec![(IpAddr::from(address), 24)],
-    }
-}
-
-pub(crate) fn machine(name: &str, ports: Vec<MachinePort>) -> Machine {
-    Machine { name: name.into(), ports }
 }
 
 fn plan(way: Way) -> LabPlan {
@@ -224,11 +210,6 @@ impl Trio {
         }
     }
 
-    /// Waits until only `node` has the address; since when.
-    pub(crate) fn taken_by(&self, node: &str) -> Instant {
-        self.held_alone(VIRTUAL, node)
-    }
-
     /// Makes sure that what began at `since` took no longer than `check` says. What this machine
     /// stood still meanwhile is not the daemons' doing: it is added, once for each side.
     pub(crate) fn within_bound(&self, what: &str, since: Instant, took: Instant) {
@@ -238,35 +219,17 @@ impl Trio {
         assert!(took <= allowed, "{what} after {took:?}; bound {bound:?}, stalled {stalled:?}");
     }
 
-    /// Makes sure that for a while nobody but `owner` has the address, and that it never moves.
-    pub(crate) fn stays(&self, owner: Option<&str>, period: Duration) {
-        wait::never(period, "the address has moved", || {
-            let holders = self.holders(VIRTUAL);
-            (holders.iter().map(String::as_str).ne(owner)).then_some(holders)
-        })
-        .unwrap();
-    }
-
     /// Never did two nodes serve at once.
     pub(crate) fn never_two(&self) {
         self.caller.never_two(&self.scene);
-    }
-
-    /// The plug of a node pulled; when.
-    pub(crate) fn cut(&self, node: &str) -> Instant {
-        self.lab.node(node).power_cut().unwrap()
     }
 }
 
 /// The longest takeover that `latido check` computes.
 pub(crate) fn bound(scene: &Scene) -> Duration {
-    let [option, path] = scene.config_args("pi");
-    let (code, out, err) = world::run(&["check", "--json", &option, &path]);
-    let value: Value = serde_json::from_str(&out).unwrap_or_else(|_| panic!("{code} {out} {err}"));
-    let summary = &value["configurations"][0]["summary"];
-    assert_eq!(summary["witnesses"][0], WITNESS, "{out}");
-    let micros = summary["groups"][0]["takeover_us_max"].as_u64();
-    Duration::from_micros(micros.unwrap_or_else(|| panic!("no bound in {out}")))
+    let summary = scene.summary();
+    assert_eq!(summary["witnesses"][0], WITNESS, "{summary}");
+    takeover_bound(&summary)
 }
 
 /// Long enough for everything that could go wrong within leases and blackouts.

@@ -1,11 +1,12 @@
 //! The benefit of the third vote, and the cost of its loss.
-use super::scene::{GROUP, LONG, NODES, Trio, VIRTUAL, WITNESS, Way};
+use super::scene::{LONG, Trio, WITNESS, Way};
+use crate::world::{GROUP, NODES, VIRTUAL};
 
 #[test]
 fn the_plug_of_the_owner_pulled() {
     for way in [Way::Udp, Way::Serial] {
         let trio = Trio::running(way);
-        let cut = trio.cut("pi");
+        let cut = trio.cut_power("pi");
         let taken = trio.taken_by("laptop");
         trio.within_bound(&format!("{way:?}: taken over"), cut, taken);
         trio.never_two();
@@ -31,7 +32,7 @@ fn a_restarted_witness_moves_nothing() {
         trio.votes(from);
     }
     // After its blackout it is worth as much as before.
-    let cut = trio.cut("pi");
+    let cut = trio.cut_power("pi");
     trio.within_bound("taken over", cut, trio.taken_by("laptop"));
     trio.never_two();
 }
@@ -48,7 +49,7 @@ fn without_the_witness_nothing_moves_and_nobody_takes_over() {
         text.into_iter().find(|text| text.contains("witness pico is dead")).map(str::to_owned)
     });
     assert!(problem.contains("another failure stops every group"), "{problem}");
-    trio.cut("pi");
+    trio.cut_power("pi");
     trio.wait("the address to go", || trio.holders(VIRTUAL).is_empty().then_some(()));
     trio.stays(None, trio.bound * 6);
     let from = trio.told();

@@ -5,12 +5,15 @@
 pub mod web;
 
 use latido_lab::client::{ClientPlan, LabClient, Probe};
-use latido_lab::{CLIENT, Exit, Lab, LabPlan, wait};
+use latido_lab::plan::{Machine, MachinePort};
+use latido_lab::{CLIENT, Exit, Lab, LabPlan, Node, wait};
+use latido_platform::netlink::NetlinkSocket;
+use latido_platform::tap::{OFFLOAD_HEADER, Tap};
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fmt::Display;
 use std::fs;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -63,6 +66,13 @@ objective = "99.9%"
 resources = [{ address = "10.77.0.100/24", interface = "eth0" }]
 "#
 );
+/// The nodes of a pair.
+pub const NODES: [&str; 2] = ["pi", "laptop"];
+/// The group of most scenes.
+pub const GROUP: &str = "web";
+/// That group's address.
+pub const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
+
 /// For everything that comes sooner or later, on a busy machine too.
 pub const SOON: Duration = Duration::from_secs(30);
 /// Where the nodes' services answer the client.
@@ -156,7 +166,7 @@ impl Scene {
     pub fn toml(&self, text: &str) {
         for node in self.lab.nodes() {
             self.write(node.name(), "latido.toml", text);
-            self.write(node.name(), "keys", &format!("use 1\n1 {}\n", "5a".repeat(32)));
+            self.write(node.name(), "keys", &key_file());
         }
     }
 
@@ -267,6 +277,13 @@ impl Scene {
         for node in self.lab.nodes() {
             self.start(node.name());
         }
+    }
+
+    /// Starts all daemons, and waits until they have met and [`GROUP`] runs on `pi`.
+    pub fn start_and_settle(&self) {
+        self.start_all();
+        self.met();
+        self.settled(GROUP, "pi");
     }
 
     /// Switches a node on and starts its daemon.
@@ -420,6 +437,56 @@ impl Scene {
         })
     }
 
+    /// Waits until only `node` has [`VIRTUAL`]; since when.
+    pub fn taken_by(&self, node: &str) -> Instant {
+        self.held_alone(VIRTUAL, node)
+    }
+
+    /// Makes sure that for a while nobody but `owner` has [`VIRTUAL`].
+    pub fn stays(&self, owner: Option<&str>, period: Duration) {
+        wait::never(period, "the address has moved", || {
+            let holders = self.holders(VIRTUAL);
+            (holders.iter().map(String::as_str).ne(owner)).then_some(holders)
+        })
+        .unwrap();
+    }
+
+    /// Waits until `node` sees its serial link to the peer in this state.
+    pub fn serial_is(&self, node: &str, state: &str) {
+        self.wait_status(node, format!("the serial link is {state}"), |status| {
+            let peer = status["nodes"].as_array()?.iter().find(|one| one["me"] == false)?;
+            let links = peer["links"].as_array()?;
+            let serial = links.iter().find(|link| link["name"].to_string().contains("ttyUSB0"))?;
+            (serial["state"] == state).then_some(())
+        });
+    }
+
+    /// A node of the laboratory.
+    pub fn node(&self, name: &str) -> &Node {
+        self.lab.node(name)
+    }
+
+    /// Cuts a node's power; when.
+    pub fn cut_power(&self, node: &str) -> Instant {
+        self.node(node).power_cut().unwrap()
+    }
+
+    /// The length of a node's log, for [`Scene::logged`].
+    pub fn end_of_log(&self, node: &str) -> usize {
+        self.log(node).len()
+    }
+
+    /// The summary that `latido check` gives of `pi`'s configuration.
+    pub fn summary(&self) -> Value {
+        let [option, path] = self.config_args("pi");
+        let (code, out, err) = run(&["check", "--json", &option, &path]);
+        let value: Value =
+            serde_json::from_str(&out).unwrap_or_else(|_| panic!("{code} {out} {err}"));
+        let summary = &value["configurations"][0]["summary"];
+        assert!(summary.is_object(), "no summary in {out}");
+        summary.clone()
+    }
+
     fn runtime_dir(&self, node: &str) -> String {
         self.lab.node(node).runtime_dir().display().to_string()
     }
@@ -445,4 +512,56 @@ pub fn run(args: &[&str]) -> (i32, String, String) {
 /// A directory of `tests/fixtures`.
 pub fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(name)
+}
+
+/// The longest takeover of the first group in a [`Scene::summary`].
+pub fn takeover_bound(summary: &Value) -> Duration {
+    let micros = summary["groups"][0]["takeover_us_max"].as_u64();
+    Duration::from_micros(micros.unwrap_or_else(|| panic!("no bound in {summary}")))
+}
+
+/// The text of the usual key file.
+pub fn key_file() -> String {
+    format!("use 1\n1 {}\n", "5a".repeat(32))
+}
+
+/// A time in milliseconds.
+pub const fn ms(millis: u64) -> Duration {
+    Duration::from_millis(millis)
+}
+
+/// Whether tests repeat more often and watch for longer (`LATIDO_LONG_TESTS=1`). They check the
+/// same things either way.
+pub fn long() -> bool {
+    std::env::var_os("LATIDO_LONG_TESTS").is_some_and(|value| value != "0")
+}
+
+/// An interface with an address in a /24 network.
+pub fn port(network: &str, interface: &str, address: [u8; 4]) -> MachinePort {
+    let (network, interface) = (network.to_owned(), interface.to_owned());
+    MachinePort { network, interface, addresses: vec![(IpAddr::from(address), 24)] }
+}
+
+/// A machine for a plan.
+pub fn machine(name: &str, ports: Vec<MachinePort>) -> Machine {
+    Machine { name: name.to_owned(), ports }
+}
+
+/// A gratuitous ARP request (RFC 5227) for the virtual address from a node.
+pub fn announce(lab: &Lab, node: &str) {
+    lab.node(node)
+        .inside(|| {
+            let link = NetlinkSocket::open().unwrap().link("eth0").unwrap().unwrap();
+            let (mac, IpAddr::V4(address)) = (link.mac.unwrap(), VIRTUAL) else { unreachable!() };
+            let mut frame = vec![0; OFFLOAD_HEADER];
+            frame.extend([0xff; 6]);
+            frame.extend(mac);
+            frame.extend([0x08, 0x06, 0, 1, 8, 0, 6, 4, 0, 1]);
+            frame.extend(mac);
+            frame.extend(address.octets());
+            frame.extend([0; 6]);
+            frame.extend(address.octets());
+            Tap::open("eth0").unwrap().send(&frame).unwrap();
+        })
+        .unwrap();
 }

@@ -4,20 +4,19 @@ use latido_api::{Client, ClientError, Names};
 use latido_core::id::{GroupId, NodeId};
 use latido_core::io::{Command, NodeState, Phase, Refusal, Reply, Status};
 use latido_node::logging::LogSettings;
+use latido_testing::{TempDir, wait_for};
 use std::io::{BufRead, BufReader};
 
 /// A server with an engine that answers as `decide` says.
 struct Scene {
-    dir: PathBuf,
+    dir: TempDir,
     server: Option<Server>,
     engine: Option<std::thread::JoinHandle<Vec<Command>>>,
     end: Arc<std::sync::atomic::AtomicBool>,
 }
 
-fn scene(name: &str, decide: impl Fn(Command) -> Option<Reply> + Send + 'static) -> Scene {
-    let dir = std::env::temp_dir().join(format!("latido-ctl-{name}-{}", std::process::id()));
-    let _ = std::fs::remove_dir_all(&dir);
-    std::fs::create_dir(&dir).expect("directory");
+fn scene(decide: impl Fn(Command) -> Option<Reply> + Send + 'static) -> Scene {
+    let dir = TempDir::new();
     let names = Names {
         nodes: vec!["debian".into(), "pi".into()],
         links: vec!["eth0 broadcast".into()],
@@ -27,7 +26,7 @@ fn scene(name: &str, decide: impl Fn(Command) -> Option<Reply> + Send + 'static)
     let settings = LogSettings { journal: true, ..LogSettings::default() };
     let (teller, _notices) = latido_node::logging::start(settings, names.clone()).expect("teller");
     let facts = Facts { names, rule: "assume-dead".into(), ..Facts::default() };
-    let again = dir.clone();
+    let again = dir.to_path_buf();
     let restore: Box<dyn FnMut() -> Result<(), String> + Send> =
         Box::new(move || std::fs::create_dir(&again).map_err(|error| error.to_string()));
     let mut reloads = 0;
@@ -107,7 +106,6 @@ impl Scene {
         assert!(!self.dir.join("control.sock").exists(), "the socket is removed");
         let gone = Client::connect(&self.dir).expect_err("nobody there");
         assert!(matches!(gone, ClientError::NotRunning(_)), "{gone}");
-        std::fs::remove_dir_all(&self.dir).expect("remove");
         taken
     }
 }
@@ -115,7 +113,7 @@ impl Scene {
 #[test]
 fn commands_reach_the_engine_and_its_word_comes_back() {
     let group = GroupId::new(1).expect("in range");
-    let scene = scene("words", move |command| match command {
+    let scene = scene(move |command| match command {
         Command::Standby => Some(Ok(())),
         _ => Some(Err(Refusal::NotAble(group))),
     });
@@ -137,7 +135,7 @@ fn commands_reach_the_engine_and_its_word_comes_back() {
 
 #[test]
 fn status_names_everything() {
-    let scene = scene("status", |_| None);
+    let scene = scene(|_| None);
     let mut client = scene.client();
     for _ in 0..50 {
         let report = client.status().expect("status");
@@ -156,7 +154,7 @@ fn status_names_everything() {
 
 #[test]
 fn reload_runs_beside_the_engine_and_a_bad_file_is_told() {
-    let scene = scene("reload", |_| None);
+    let scene = scene(|_| None);
     let mut client = scene.client();
     let answer = client.order(Order::Reload, &[]).expect("good file");
     assert_eq!(answer.note.as_deref(), Some("2 groups"));
@@ -167,7 +165,7 @@ fn reload_runs_beside_the_engine_and_a_bad_file_is_told() {
 
 #[test]
 fn an_engine_that_hangs_is_reported_within_seconds() {
-    let scene = scene("hang", |_| None);
+    let scene = scene(|_| None);
     let started = Instant::now();
     let error = scene.client().order(Order::Stop, &[]).expect_err("no answer");
     assert!(error.to_string().contains("has not answered for 2 s"), "{error}");
@@ -177,7 +175,7 @@ fn an_engine_that_hangs_is_reported_within_seconds() {
 
 #[test]
 fn strangers_cannot_occupy_the_server() {
-    let scene = scene("strangers", |_| Some(Ok(())));
+    let scene = scene(|_| Some(Ok(())));
     // Two requests at once, in pieces, with rubbish in between.
     let mut raw = scene.raw();
     for piece in ["{\"comm", "and\":\"stop\"}\nrubbish\n", "{\"command\":\"standby\"}\n"] {
@@ -210,27 +208,23 @@ fn strangers_cannot_occupy_the_server() {
     }
     assert!(refused.contains("too many clients"), "{refused}");
     drop(crowd);
-    let deadline = Instant::now() + Duration::from_secs(10);
-    while scene.client().status().is_err() {
-        assert!(Instant::now() < deadline, "served again after the crowd has gone");
-    }
+    wait_for(Duration::from_secs(10), "served again", || scene.client().status().ok());
     scene.finish();
 }
 
 #[test]
 fn a_dead_daemons_socket_is_replaced() {
-    let path = std::env::temp_dir().join(format!("latido-stale-{}", std::process::id()));
+    let temp = TempDir::new();
+    let path = temp.path("control.sock");
     drop(UnixListener::bind(&path).expect("stale"));
     let again = bind_private(&path).expect("replaced");
     UnixStream::connect(&path).expect("alive");
     drop(again);
-    std::fs::remove_file(&path).expect("remove");
 }
 
 #[test]
 fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
-    let dir = std::env::temp_dir().join(format!("latido-ctl-last-{}", std::process::id()));
-    std::fs::create_dir(&dir).expect("directory");
+    let dir = TempDir::new();
     for _ in 0..20 {
         let settings = LogSettings { journal: true, ..LogSettings::default() };
         let (teller, _notices) =
@@ -248,7 +242,7 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
         let (server, mut port) =
             Server::start(&path, Facts::default(), teller.clone(), hooks).expect("server");
         let client = std::thread::spawn({
-            let dir = dir.clone();
+            let dir = dir.to_path_buf();
             move || Client::connect(&dir).and_then(|mut client| client.order(Order::Stop, &[]))
         });
         let id = loop {
@@ -267,12 +261,11 @@ fn the_last_answer_is_delivered_although_the_engine_ends_at_once() {
         assert!(answer.ok);
         teller.finish();
     }
-    std::fs::remove_dir_all(&dir).expect("remove");
 }
 
 #[test]
 fn a_socket_that_was_removed_is_made_again() {
-    let scene = scene("removed", |_| Some(Ok(())));
+    let scene = scene(|_| Some(Ok(())));
     scene.client().status().expect("served");
     std::fs::remove_dir_all(&scene.dir).expect("removed");
     let deadline = Instant::now() + Duration::from_secs(20);
@@ -289,9 +282,9 @@ fn a_socket_that_was_removed_is_made_again() {
 
 #[test]
 fn a_client_waits_for_a_place() {
-    let scene = scene("crowd", |_| Some(Ok(())));
+    let scene = scene(|_| Some(Ok(())));
     let crowd: Vec<_> = (0..CLIENTS).map(|_| scene.raw()).collect();
-    let dir = scene.dir.clone();
+    let dir = scene.dir.to_path_buf();
     let (sender, told) = std::sync::mpsc::channel();
     let asker = std::thread::spawn(move || {
         let mut client = Client::connect(&dir).expect("connect");
@@ -309,7 +302,7 @@ fn a_client_waits_for_a_place() {
 #[test]
 fn whoever_hangs_up_while_waiting_leaves_its_place_at_once() {
     // An engine that does not answer: each of them would be waited for.
-    let scene = scene("hangup", |_| None);
+    let scene = scene(|_| None);
     let begun = Instant::now();
     for _ in 0..3 {
         let mut crowd: Vec<_> = (0..CLIENTS).map(|_| scene.raw()).collect();

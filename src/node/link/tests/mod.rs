@@ -1,8 +1,7 @@
 //! Links on real kernels: network namespaces of our own (root needed) and pseudo-terminals.
-mod ethernet;
+mod as_root;
 mod serial;
 mod turn;
-mod udp;
 
 use super::*;
 use latido_config::{Link, Medium};

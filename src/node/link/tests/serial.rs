@@ -1,6 +1,7 @@
 //! Tests of serial links.
 use super::*;
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
+use latido_testing::TempDir;
 use rustix::fd::OwnedFd;
 use rustix::fs::OFlags;
 use rustix::io::Errno;
@@ -196,8 +197,7 @@ fn a_line_that_is_hung_up_is_lost() {
 
 #[test]
 fn a_device_that_comes_back_is_opened_again() {
-    let folder = std::env::temp_dir().join(format!("latido-serial-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("a directory");
+    let folder = TempDir::new();
     let device = folder.join("ttyUSB0");
     let _ = std::fs::remove_file(&device);
     let usb = link("usb", rs232(&device));
@@ -223,7 +223,6 @@ fn a_device_that_comes_back_is_opened_again() {
         assert_eq!(await_frame(&mut port), Err(LossCause::HangUp));
         opener.reopen(id, port);
     }
-    std::fs::remove_dir_all(&folder).expect("cleans up");
 }
 
 #[test]
@@ -332,7 +331,8 @@ fn on_a_bus_a_port_waits_for_its_turn_and_does_not_hear_itself() {
 
 #[test]
 fn lines_that_drop_and_rise_are_told_once_each() {
-    let path = std::env::temp_dir().join(format!("latido-modem-{}", std::process::id()));
+    let temp = TempDir::new();
+    let path = temp.path("lines");
     std::fs::write(&path, "DSR DCD CTS").expect("a file");
     let line = Line::new();
     let wired = latido_config::SerialLine {
@@ -360,5 +360,4 @@ fn lines_that_drop_and_rise_are_told_once_each() {
         std::fs::write(&path, "DSR DCD CTS").expect("a file");
         assert!(told(&mut port));
     }
-    std::fs::remove_file(&path).expect("removed");
 }

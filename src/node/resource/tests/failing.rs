@@ -41,7 +41,7 @@ fn kill(pid: i32) {
 
 #[test]
 fn two_of_one_name_run_beside_each_other_and_end_one_by_one() {
-    let mut lab = Lab::new("twins");
+    let mut lab = Lab::without_cable();
     let (one, other) = (program(&lab, "one"), program(&lab, "other"));
     lab.run(vec![one, other]);
     assert_eq!(lab.start(), Outcome::Running);
@@ -55,7 +55,7 @@ fn two_of_one_name_run_beside_each_other_and_end_one_by_one() {
 
 #[test]
 fn what_stands_behind_a_failed_one_waits_for_it() {
-    let mut lab = Lab::new("behind");
+    let mut lab = Lab::without_cable();
     let (disk, server) = (program(&lab, "disk"), program(&lab, "server"));
     lab.run(vec![disk, server]);
     assert_eq!(lab.start(), Outcome::Running);
@@ -70,7 +70,7 @@ fn what_stands_behind_a_failed_one_waits_for_it() {
 
 #[test]
 fn what_is_being_mended_is_not_started_in_between() {
-    let mut lab = Lab::new("maintained");
+    let mut lab = Lab::without_cable();
     let server = program(&lab, "server");
     lab.run(vec![server]);
     assert_eq!(lab.start(), Outcome::Running);
@@ -92,7 +92,7 @@ fn what_is_being_mended_is_not_started_in_between() {
 /// Its end is noticed by its processes, but nobody has looked for them yet.
 #[test]
 fn what_ends_right_after_it_has_said_that_it_runs_is_started_again() {
-    let mut lab = Lab::new("moment");
+    let mut lab = Lab::without_cable();
     // Its first status ends it, and says what was true before.
     let body = "case $action in
 start) echo x >>$state.tries; setsid sleep 60 >/dev/null 2>&1 & echo $! >$state;;
@@ -112,7 +112,7 @@ esac";
 /// As systemd's units and virtual machines are: no process of theirs is our child's.
 #[test]
 fn what_others_run_for_a_script_is_stopped_by_it_at_the_end_of_the_lease() {
-    let mut lab = Lab::new("elsewhere");
+    let mut lab = Lab::without_cable();
     let family = Family::new("test", &format!("elsewhere-{}", std::process::id()));
     let mut command = std::process::Command::new("/bin/sleep");
     command.arg("60");
@@ -136,7 +136,7 @@ fn what_others_run_for_a_script_is_stopped_by_it_at_the_end_of_the_lease() {
 /// To give its group away would need the same stop.
 #[test]
 fn what_does_not_stop_for_a_restart_is_left_as_it_is() {
-    let mut lab = Lab::new("stuck");
+    let mut lab = Lab::without_cable();
     let stuck = GOOD.replace("stop) ", "stop) [ ! -e $state.stuck ] || exit 1; ");
     let database = lab.script("database", &stuck, Duration::from_secs(1));
     let server = program(&lab, "server");

@@ -1,18 +1,14 @@
-//! Whole groups against the real kernel, each test in a network namespace of its own.
-mod address;
-mod disks;
+//! Whole groups against the real kernel.
+mod as_root;
 mod failing;
-mod guard;
-mod neighbour_check;
 mod script;
 
 use super::*;
 use latido_config::{AddressConfig, Failback, GroupConfig, Resource, ResourceSpec};
 use latido_platform::namespace::new_network;
 use latido_platform::netlink::{self, LinkKind, NetlinkSocket};
+use latido_testing::{TempDir, wait_until, write_script};
 use std::net::IpAddr;
-use std::os::unix::fs::PermissionsExt;
-use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
@@ -20,12 +16,13 @@ const FOREVER: u64 = u64::MAX;
 
 /// A directory for scripts, a cable `veth0` – `peer0`, and the threads under test.
 struct Lab {
-    dir: PathBuf,
+    // Dropped first: its scripts are in the directory.
+    resources: Option<Resources>,
+    dir: TempDir,
     socket: NetlinkSocket,
     veth: u32,
     peer: u32,
     vouch: Arc<[AtomicU64]>,
-    resources: Option<Resources>,
     reports: Receiver<JobResult>,
     jobs: u32,
 }
@@ -49,11 +46,17 @@ fn resource(name: &str, kind: ResourceSpec, timeout: Duration) -> Resource {
 }
 
 impl Lab {
+    /// For groups without addresses, which need neither root nor a namespace. No interface has the
+    /// index 0.
+    fn without_cable() -> Self {
+        let (dir, socket) = (TempDir::new(), NetlinkSocket::open().expect("netlink"));
+        let vouch = Arc::from([AtomicU64::new(FOREVER), AtomicU64::new(FOREVER)]);
+        Lab { dir, socket, veth: 0, peer: 0, vouch, resources: None, reports: channel().1, jobs: 0 }
+    }
+
     /// An empty namespace with 192.168.7.1/24 and fd00:7::1/64 on `veth0`.
-    fn new(name: &str) -> Self {
+    fn new() -> Self {
         new_network().expect("these tests need root: run them as root");
-        let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
-        std::fs::create_dir_all(&dir).expect("a directory");
         let mut socket = NetlinkSocket::open().expect("netlink");
         let kind = LinkKind::Veth { peer: "peer0", peer_namespace: None };
         let veth = socket.add_link("veth0", kind).expect("a cable");
@@ -66,8 +69,7 @@ impl Lab {
         let mut base = netlink::IfAddress::new(veth, ip("fd00:7::1"), 64);
         base.flags = netlink::Flags::NODAD;
         socket.add_address(&base).expect("added");
-        let vouch = Arc::from([AtomicU64::new(FOREVER), AtomicU64::new(FOREVER)]);
-        Lab { dir, socket, veth, peer, vouch, resources: None, reports: channel().1, jobs: 0 }
+        Lab { socket, veth, peer, ..Lab::without_cable() }
     }
 
     fn run(&mut self, resources: Vec<Resource>) {
@@ -89,7 +91,7 @@ impl Lab {
             // The test may have ended already.
             let _ = sender.send(report);
         };
-        let dir = Some(self.dir.as_path());
+        let dir = Some(&*self.dir);
         let who = NodeContext { node: "pi", ha_dir: dir, rule: latido_config::Rule::Majority };
         let vouch = Arc::clone(&self.vouch);
         self.resources = Some(Resources::new(&groups, who, vouch, report).expect("threads"));
@@ -143,8 +145,7 @@ impl Lab {
             "#!/bin/sh\nfor action; do :; done\necho {name} \"$@\" >>{dir}/calls\n\
              state={dir}/{name}.state\n{body}\n"
         );
-        std::fs::write(&path, text).expect("written");
-        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).expect("executable");
+        write_script(&path, &text);
         let args = vec!["one".into(), "two".into()];
         let kind = ResourceSpec::Script { script: path, args, script_dirs: vec![] };
         resource(name, kind, timeout)
@@ -171,26 +172,11 @@ impl Lab {
     }
 }
 
-impl Drop for Lab {
-    fn drop(&mut self) {
-        drop(self.resources.take());
-        let _ = std::fs::remove_dir_all(&self.dir);
-    }
-}
-
 const GOOD: &str = "case $action in
 start) touch $state;;
 stop) rm -f $state;;
 status) if [ -e $state ]; then echo running; else echo stopped; exit 3; fi;;
 esac";
-
-fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
-    let start = Instant::now();
-    while !condition() {
-        assert!(start.elapsed() < Duration::from_secs(5), "it never came true that {what}");
-        std::thread::sleep(Duration::from_millis(2));
-    }
-}
 
 /// Whether a process runs; a zombie does not.
 fn runs(pid: i32) -> bool {

@@ -3,29 +3,8 @@ use super::*;
 use std::sync::Mutex;
 
 #[test]
-fn scripts_start_left_to_right_and_stop_right_to_left() {
-    let mut lab = Lab::new("order");
-    lab.run(vec![
-        lab.good("first"),
-        address("192.168.7.20"),
-        lab.good("second"),
-        lab.good("third"),
-    ]);
-    assert_eq!(lab.start(), Outcome::Running);
-    assert_eq!(lab.probe(), Outcome::Running);
-    assert_eq!(lab.start(), Outcome::Running, "what runs is not started again");
-    std::fs::remove_file(lab.dir.join("second.state")).expect("it dies");
-    assert_eq!(lab.probe(), Outcome::Partial);
-    assert_eq!(lab.stop(), Outcome::Stopped);
-    assert_eq!(lab.probe(), Outcome::Stopped);
-    let wanted = ["first start", "second start", "third start"];
-    assert_eq!(lab.calls()[..3], wanted);
-    assert_eq!(lab.calls()[3..], ["third stop", "second stop", "first stop"]);
-}
-
-#[test]
 fn a_script_gets_its_arguments_and_a_clean_environment() {
-    let mut lab = Lab::new("environment");
+    let mut lab = Lab::without_cable();
     // Something that a script must not inherit, under a number that no shell uses.
     let null = std::fs::File::open("/dev/null").expect("open");
     let leak = rustix::io::fcntl_dupfd_cloexec(&null, 700).expect("a copy");
@@ -78,7 +57,7 @@ impl log::Log for Collector {
 fn what_a_script_prints_and_why_it_failed_is_in_the_log() {
     log::set_logger(&Collector).expect("no other unit test sets a logger");
     log::set_max_level(log::LevelFilter::Debug);
-    let mut lab = Lab::new("log");
+    let mut lab = Lab::without_cable();
     let body = "case $action in start) echo to stdout; echo to stderr >&2; printf 'unfinished';
         sleep 60;; stop) echo bye;; *) exit 3;; esac";
     lab.run(vec![lab.script("chatty", body, Duration::from_millis(600))]);
@@ -100,7 +79,7 @@ fn what_a_script_prints_and_why_it_failed_is_in_the_log() {
 
 #[test]
 fn a_failed_start_ends_there_and_everything_is_stopped_all_the_same() {
-    let mut lab = Lab::new("failed");
+    let mut lab = Lab::without_cable();
     let bad = "case $action in start) echo no such file; exit 5;; status) echo stopped;; esac";
     let bad = lab.script("bad", bad, Duration::from_secs(5));
     lab.run(vec![lab.good("first"), bad, lab.good("never")]);
@@ -112,7 +91,7 @@ fn a_failed_start_ends_there_and_everything_is_stopped_all_the_same() {
 
 #[test]
 fn a_hanging_start_is_killed_with_its_children_at_its_time() {
-    let mut lab = Lab::new("hang");
+    let mut lab = Lab::without_cable();
     // A grandchild in a process group of its own that ignores every request to end.
     let body = "[ $action = status ] && exit 3; [ $action = stop ] && exit 0
         set -m; (trap '' TERM HUP INT; echo $$ >/dev/null; exec sleep 77) & echo $! >$state.new
@@ -130,7 +109,7 @@ fn a_hanging_start_is_killed_with_its_children_at_its_time() {
 
 #[test]
 fn a_stop_breaks_off_a_start() {
-    let mut lab = Lab::new("abort");
+    let mut lab = Lab::without_cable();
     let body = "case $action in start) echo $$ >$state; sleep 60;; stop) rm -f $state;;
         status) [ -e $state ] && echo running || exit 3;; esac";
     let script = lab.script("slow", body, Duration::from_secs(90));
@@ -149,7 +128,7 @@ fn a_stop_breaks_off_a_start() {
 
 #[test]
 fn a_failing_stop_is_judged_by_its_status() {
-    let mut lab = Lab::new("badstop");
+    let mut lab = Lab::without_cable();
     // Not as LSB wants it: stop fails when there is nothing to stop.
     let picky = "case $action in start) touch $state;; stop) rm $state;;
         status) [ -e $state ] && echo running || echo not running;; esac";
@@ -171,7 +150,7 @@ fn a_failing_stop_is_judged_by_its_status() {
 
 #[test]
 fn a_status_that_cannot_tell_is_stopped_only_for_what_has_not_run() {
-    let mut lab = Lab::new("unknown");
+    let mut lab = Lab::without_cable();
     let body = format!("[ -e $state.tool ] || exit 127\n{GOOD}");
     let script = lab.script("needy", &body, Duration::from_secs(1));
     let tool = lab.dir.join("needy.state.tool");
@@ -200,7 +179,7 @@ fn a_status_that_cannot_tell_is_stopped_only_for_what_has_not_run() {
 
 #[test]
 fn a_hanging_stop_is_killed_and_fails_within_its_time() {
-    let mut lab = Lab::new("hangstop");
+    let mut lab = Lab::without_cable();
     let body = "case $action in stop) echo $$ >$state; sleep 60;; status) echo running;; esac";
     let script = lab.script("hang", body, Duration::from_secs(2));
     lab.run(vec![script]);
@@ -213,7 +192,7 @@ fn a_hanging_stop_is_killed_and_fails_within_its_time() {
 
 #[test]
 fn a_script_without_an_interpreter_line_is_run_by_a_shell() {
-    let mut lab = Lab::new("plain");
+    let mut lab = Lab::without_cable();
     let script = lab.good("plain");
     let path = lab.dir.join("plain");
     let text = std::fs::read_to_string(&path).expect("there").replace("#!/bin/sh\n", "");
@@ -226,11 +205,11 @@ fn a_script_without_an_interpreter_line_is_run_by_a_shell() {
 
 #[test]
 fn a_missing_script_cannot_start_but_counts_as_stopped() {
-    let mut lab = Lab::new("missing");
+    let mut lab = Lab::without_cable();
     let kind = ResourceSpec::Script {
         script: "nowhere".into(),
         args: vec![],
-        script_dirs: vec![lab.dir.clone()],
+        script_dirs: vec![lab.dir.to_path_buf()],
     };
     lab.run(vec![resource("nowhere", kind, Duration::from_secs(5))]);
     assert_eq!(lab.probe(), Outcome::Stopped);
@@ -258,7 +237,7 @@ fn the_newest_start_or_probe_wins_and_a_stop_is_never_lost() {
 
 #[test]
 fn a_hanging_group_holds_up_no_other() {
-    let mut lab = Lab::new("independent");
+    let mut lab = Lab::without_cable();
     let slow = "case $action in start) echo $$ >$state.new; mv $state.new $state; sleep 60;;
         status) exit 3;; esac";
     let slow = lab.script("slow", slow, Duration::from_secs(90));
@@ -276,4 +255,29 @@ fn a_hanging_group_holds_up_no_other() {
     assert!(begin.elapsed() < Duration::from_secs(5), "the end waits for no script");
     let pid = lab.pid("slow.state");
     assert!(!runs(pid));
+}
+
+mod as_root {
+    use super::*;
+
+    #[test]
+    fn scripts_start_left_to_right_and_stop_right_to_left() {
+        let mut lab = Lab::new();
+        lab.run(vec![
+            lab.good("first"),
+            address("192.168.7.20"),
+            lab.good("second"),
+            lab.good("third"),
+        ]);
+        assert_eq!(lab.start(), Outcome::Running);
+        assert_eq!(lab.probe(), Outcome::Running);
+        assert_eq!(lab.start(), Outcome::Running, "what runs is not started again");
+        std::fs::remove_file(lab.dir.join("second.state")).expect("it dies");
+        assert_eq!(lab.probe(), Outcome::Partial);
+        assert_eq!(lab.stop(), Outcome::Stopped);
+        assert_eq!(lab.probe(), Outcome::Stopped);
+        let wanted = ["first start", "second start", "third start"];
+        assert_eq!(lab.calls()[..3], wanted);
+        assert_eq!(lab.calls()[3..], ["third stop", "second stop", "first stop"]);
+    }
 }

@@ -1,5 +1,6 @@
 //! Tests of the firewall checks.
 use super::*;
+use latido_testing::TempDir;
 
 const BROADCAST: &str = "udp = \"broadcast\"\ninterface = \"eth0\"";
 const UNICAST: &str = "udp = \"unicast\"\ninterface = \"eth0\"\npeers = [\"10.0.0.2\"]";
@@ -136,11 +137,10 @@ fn what_the_pages_tell_each_other() {
             "[cluster]\nname = \"c\"\nnodes = [\"a\", \"b\"]\n[quorum]\nrule = \"assume-dead\"\n\
              [keys]\nauthenticated = false\n[[link]]\n{UNICAST}\n{page}"
         );
-        let name = format!("latido-firewall-{}-{}", std::process::id(), page.len());
-        let file = std::env::temp_dir().join(name);
+        let temp = TempDir::new();
+        let file = temp.path("latido.toml");
         std::fs::write(&file, text).expect("written");
         let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
-        std::fs::remove_file(file).expect("removed");
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     };
     let cures = |config: &NodeConfig, tables: &[FirewallTable]| -> Vec<String> {

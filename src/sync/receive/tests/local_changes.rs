@@ -7,10 +7,10 @@ use std::fs;
 use std::os::unix::fs::symlink;
 
 /// Whether they are after this has happened to a receiver that has everything.
-fn is_untouched_after(name: &str, happens: impl FnOnce(&Rig, &Receiver) + Send) -> bool {
+fn is_untouched_after(happens: impl FnOnce(&Rig, &Receiver) + Send) -> bool {
     let mut untouched = None;
     on_own_disk(|| {
-        let rig = Rig::new(name);
+        let rig = Rig::new();
         for name in ["site/deep", "old", "current"] {
             fs::create_dir_all(rig.there.join(name)).expect("made");
             fs::write(rig.there.join(name).join("page"), "text").expect("written");
@@ -26,7 +26,7 @@ fn is_untouched_after(name: &str, happens: impl FnOnce(&Rig, &Receiver) + Send) 
 
 #[test]
 fn what_a_receiver_does_itself_is_no_meddling() {
-    assert!(is_untouched_after("itself", |rig, _| {
+    assert!(is_untouched_after(|rig, _| {
         let there = |name: &str| rig.there.join(name);
         fs::write(there("site/deep/page"), "other text").expect("written");
         fs::create_dir_all(there("new/deep")).expect("made");
@@ -64,7 +64,7 @@ fn whatever_somebody_else_does_is() {
     ];
     for (number, deed) in deeds.into_iter().enumerate() {
         let name = format!("meddled-{number}");
-        assert!(!is_untouched_after(&name, |rig, _| deed(rig).expect("done")), "{name}");
+        assert!(!is_untouched_after(|rig, _| deed(rig).expect("done")), "{name}");
     }
 }
 
@@ -77,8 +77,8 @@ fn news_of_other_files_hide_nothing_and_a_comparison_mends_it() {
         rig.send(vec![ChangeEntry { path, ..ChangeEntry::default() }]);
         until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     };
-    assert!(!is_untouched_after("hidden", |rig, _| meddle(rig)));
-    assert!(is_untouched_after("mended", |rig, receiver| {
+    assert!(!is_untouched_after(|rig, _| meddle(rig)));
+    assert!(is_untouched_after(|rig, receiver| {
         meddle(rig);
         receiver.compare_now();
         until("it is compared", || rig.reports().iter().filter(|it| it.compared).count() == 2);

@@ -126,53 +126,21 @@ fn without_times(root: &Path) -> Vec<(PathBuf, String)> {
         .collect()
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig {
+fn few_cases() -> ProptestConfig {
+ProptestConfig {
         cases: 12,
         max_shrink_iters: 60,
         failure_persistence: None,
         ..ProptestConfig::default()
-    })]
-
-    #[test]
-    fn after_a_partition_nothing_is_lost(
-        before in deeds(12),
-        theirs in deeds(12),
-        mine in deeds(12),
-    ) {
-        let rig = Rig::new("parted");
-        // All texts are equally long.
-        fs::write(rig.there.join("anchor"), "0000").expect("written");
-        for (number, deed) in before.iter().enumerate() {
-            act(&rig.there, deed, &format!("b{number:03}"));
-        }
-        let follow = || {
-            let receiver = rig.receive();
-            until("all is compared", || rig.reports().iter().any(|report| report.compared));
-            receiver.stop();
-        };
-        follow();
-        prop_assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
-        prop_assert_eq!(rig.kept(), vec![]);
-        for (number, deed) in theirs.iter().enumerate() {
-            act(&rig.there, deed, &format!("t{number:03}"));
-        }
-        for (number, deed) in mine.iter().enumerate() {
-            act(&rig.here, deed, &format!("m{number:03}"));
-        }
-        let written: BTreeSet<String> =
-            contents(&rig.here).into_iter().filter(|text| text.starts_with('m')).collect();
-        follow();
-        prop_assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
-        let kept: BTreeSet<String> = rig.kept().into_iter().map(|(_, text)| text).collect();
-        prop_assert!(written.is_subset(&kept), "{:?} of {:?}", kept, written);
-        // Where nobody has written here, the owner has had it all.
-        prop_assert!(!mine.is_empty() || kept.is_empty(), "{:?}", kept);
     }
+}
+
+proptest! {
+    #![proptest_config(few_cases())]
 
     #[test]
     fn news_alone_keep_both_the_same(all in deeds(30), together in 1usize..6) {
-        let rig = Rig::new("followed");
+        let rig = Rig::new();
         fs::write(rig.there.join("anchor"), "0000").expect("written");
         let receiver = rig.receive();
         until("all is compared", || rig.reports().iter().any(|report| report.compared));
@@ -196,5 +164,50 @@ proptest! {
         receiver.stop();
         prop_assert_eq!(without_times(&rig.here), without_times(&rig.there), "{:?}", troubles);
         prop_assert_eq!(rig.kept(), vec![]);
+    }
+}
+
+/// Conflict copies keep the owners of their directories.
+mod as_root {
+    use super::*;
+
+    proptest! {
+        #![proptest_config(few_cases())]
+
+        #[test]
+        fn after_a_partition_nothing_is_lost(
+            before in deeds(12),
+            theirs in deeds(12),
+            mine in deeds(12),
+        ) {
+            let rig = Rig::new();
+            // All texts are equally long.
+            fs::write(rig.there.join("anchor"), "0000").expect("written");
+            for (number, deed) in before.iter().enumerate() {
+                act(&rig.there, deed, &format!("b{number:03}"));
+            }
+            let follow = || {
+                let receiver = rig.receive();
+                until("all is compared", || rig.reports().iter().any(|report| report.compared));
+                receiver.stop();
+            };
+            follow();
+            prop_assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
+            prop_assert_eq!(rig.kept(), vec![]);
+            for (number, deed) in theirs.iter().enumerate() {
+                act(&rig.there, deed, &format!("t{number:03}"));
+            }
+            for (number, deed) in mine.iter().enumerate() {
+                act(&rig.here, deed, &format!("m{number:03}"));
+            }
+            let written: BTreeSet<String> =
+                contents(&rig.here).into_iter().filter(|text| text.starts_with('m')).collect();
+            follow();
+            prop_assert_eq!(snapshot(&rig.here), snapshot(&rig.there));
+            let kept: BTreeSet<String> = rig.kept().into_iter().map(|(_, text)| text).collect();
+            prop_assert!(written.is_subset(&kept), "{:?} of {:?}", kept, written);
+            // Where nobody has written here, the owner has had it all.
+            prop_assert!(!mine.is_empty() || kept.is_empty(), "{:?}", kept);
+        }
     }
 }

@@ -1,16 +1,16 @@
 //! An owner on the same machine. It sends no generation record, like the release before them.
 use super::super::super::protocol::{ChangeBatch, ChangeEntry, Hello, ReceiverReport, Welcome};
 use super::super::super::record::RecordWriter;
-use super::super::super::scratch::Scratch;
 use super::super::{OwnerLink, Receiver};
 use latido_config::FileSync;
+use latido_testing::{TempDir, wait_for, write_script};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// By this term the owner sends.
 pub(super) const TERM: u32 = 7;
@@ -18,11 +18,7 @@ pub(super) const TERM: u32 = 7;
 /// Waits until it is so.
 #[track_caller]
 pub(super) fn until(what: &str, so: impl Fn() -> bool) {
-    let end = Instant::now() + Duration::from_secs(60);
-    while !so() {
-        assert!(Instant::now() < end, "after a minute it is not so that {what}");
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    wait_for(Duration::from_secs(60), what, || so().then_some(()));
 }
 
 /// What ssh does for the receiver: runs the owner's end, which finds its files in `there`.
@@ -53,7 +49,7 @@ exec "$@"
 
 /// Two directories, and what lies between them.
 pub(super) struct Rig {
-    dir: Scratch,
+    dir: TempDir,
     pub(super) here: PathBuf,
     pub(super) there: PathBuf,
     pub(super) sync: FileSync,
@@ -65,17 +61,16 @@ pub(super) struct Rig {
 }
 
 impl Rig {
-    pub(super) fn new(name: &str) -> Rig {
-        let dir = Scratch::new(name);
-        let [here, there] = ["here", "there"].map(|name| dir.0.join(name));
+    pub(super) fn new() -> Rig {
+        let dir = TempDir::new();
+        let [here, there] = ["here", "there"].map(|name| dir.join(name));
         [&here, &there].into_iter().for_each(|dir| fs::create_dir(dir).expect("made"));
-        let script = dir.0.join("ssh");
-        fs::write(&script, SSH.replace("DIR", &dir.0.display().to_string())).expect("written");
-        fs::set_permissions(&script, fs::Permissions::from_mode(0o755)).expect("set");
+        let script = dir.join("ssh");
+        write_script(&script, &SSH.replace("DIR", &dir.display().to_string()));
         for name in ["up", "down"] {
             let mode = rustix::fs::Mode::from_raw_mode(0o600);
             let kind = rustix::fs::FileType::Fifo;
-            rustix::fs::mknodat(rustix::fs::CWD, dir.0.join(name), kind, mode, 0).expect("a fifo");
+            rustix::fs::mknodat(rustix::fs::CWD, dir.join(name), kind, mode, 0).expect("a fifo");
         }
         let sync = FileSync {
             group: "www".into(),
@@ -98,9 +93,9 @@ impl Rig {
 
     /// The owner's companion: it welcomes whoever comes, and collects what is reported.
     fn own(&self, sync: FileSync) {
-        let (up, down) = (self.dir.0.join("up"), self.dir.0.join("down"));
+        let (up, down) = (self.dir.join("up"), self.dir.join("down"));
         let (reports, to) = (Arc::clone(&self.reports), Arc::clone(&self.down));
-        let unseen = self.dir.0.join("unseen");
+        let unseen = self.dir.join("unseen");
         std::thread::spawn(move || {
             // It ends when the directory is gone.
             while let Ok(up) = File::open(&up) {
@@ -137,15 +132,15 @@ impl Rig {
     }
 
     pub(super) fn ssh(&self) -> Vec<String> {
-        vec![self.dir.0.join("ssh").display().to_string()]
+        vec![self.dir.join("ssh").display().to_string()]
     }
 
     pub(super) fn receive_from(&self, from: OwnerLink) -> Receiver {
         self.reports.lock().expect("no panic").clear();
         let told = Arc::clone(&self.told);
         let told = Box::new(move |text: &str| told.lock().expect("no panic").push(text.to_owned()));
-        let place = self.dir.0.join("state");
-        let recorder = Arc::new(RecordWriter::open(&self.sync, &place, &self.dir.0));
+        let place = self.dir.join("state");
+        let recorder = Arc::new(RecordWriter::open(&self.sync, &place, &self.dir));
         Receiver::start(self.sync.clone(), "debian".into(), from, (place, recorder), told)
             .expect("started")
     }
@@ -172,7 +167,7 @@ impl Rig {
 
     /// From now on the owner says that nobody has watched its files for a while.
     pub(super) fn restart(&self) {
-        fs::write(self.dir.0.join("unseen"), "").expect("marked");
+        fs::write(self.dir.join("unseen"), "").expect("marked");
     }
 
     /// A receiver comes, compares everything, and goes.
@@ -185,8 +180,8 @@ impl Rig {
     /// Starts a receiver, and does something after it has looked at the owner's files and before it
     /// acts on that.
     pub(super) fn after_the_look(&self, meanwhile: impl FnOnce(&Receiver)) -> Receiver {
-        fs::write(self.dir.0.join("pause"), "").expect("marked");
-        let (receiver, paused) = (self.receive(), self.dir.0.join("paused"));
+        fs::write(self.dir.join("pause"), "").expect("marked");
+        let (receiver, paused) = (self.receive(), self.dir.join("paused"));
         until("it has looked", || paused.exists());
         meanwhile(&receiver);
         fs::remove_file(paused).expect("removed");
@@ -195,7 +190,7 @@ impl Rig {
 
     /// Whether the connection is a slow one.
     pub(super) fn slow(&self, slow: bool) {
-        let mark = self.dir.0.join("slow");
+        let mark = self.dir.join("slow");
         let done = if slow { fs::write(mark, "") } else { fs::remove_file(mark) };
         done.expect("marked");
     }
@@ -203,7 +198,7 @@ impl Rig {
     /// What was saved: names below the directory, and contents.
     pub(super) fn kept(&self) -> Vec<(String, String)> {
         let mut all = Vec::new();
-        let Ok(batches) = fs::read_dir(self.dir.0.join("state/kept/www")) else { return all };
+        let Ok(batches) = fs::read_dir(self.dir.join("state/kept/www")) else { return all };
         for batch in batches.flatten().filter(|batch| batch.path().is_dir()) {
             let root = batch.path().join(self.here.strip_prefix("/").expect("a full path"));
             for (name, _) in snapshot(&root) {

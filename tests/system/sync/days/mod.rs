@@ -5,8 +5,8 @@
 //! plays so many, `LATIDO_DAYS_AT_ONCE=…` of them at the same time.
 mod ledger;
 
-use super::scene::{Files, NODES, other};
-use crate::world::group_of;
+use super::scene::{Files, other};
+use crate::world::{NODES, group_of};
 use latido_sim::random::Random;
 use ledger::{Disk, Ledger, Side};
 use std::fs;

@@ -1,5 +1,5 @@
 //! The program alone, run by the kernel on frames made by hand (`BPF_PROG_TEST_RUN`).
-use super::super::program::{DROP, PASS};
+use super::super::super::program::{DROP, PASS};
 use super::*;
 use std::net::{Ipv4Addr, Ipv6Addr};
 

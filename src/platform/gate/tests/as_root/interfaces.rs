@@ -2,6 +2,7 @@
 use super::*;
 use crate::netlink::{Flags, Hook, IfAddress, LinkKind, NamespaceRef};
 use crate::packet;
+use latido_testing::{TempDir, wait_until};
 use rustix::thread::{CapabilitySet, CapabilitySets, set_capabilities};
 use std::fs::File;
 use std::net::{SocketAddr, UdpSocket};
@@ -119,7 +120,7 @@ impl Lab {
 
     /// Asks until it answers, each time from the Ethernet address on.
     fn hears(&self, text: &'static str) {
-        until(text, || {
+        wait_until(text, || {
             self.forget();
             self.asks(text)
         });
@@ -174,14 +175,6 @@ fn take(place: &Place, index: u32, text: &str) {
     let address: IpAddr = text.parse().expect("an address");
     let prefix = if address.is_ipv4() { 24 } else { 64 };
     place.socket().delete_address(&IfAddress::new(index, address, prefix)).expect("removed");
-}
-
-fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let start = std::time::Instant::now();
-    while !condition() {
-        assert!(start.elapsed() < Duration::from_secs(5), "never: {what}");
-        sleep(MS);
-    }
 }
 
 #[test]
@@ -322,7 +315,7 @@ fn every_interface_is_gated_and_those_that_come_later() {
             });
             programs == 2
         };
-        until("gated", || there(second));
+        wait_until("gated", || there(second));
         let hears = |index| packet::PacketSocket::receiver(index, 0x0806).expect("a socket");
         let ears = lab.client.run(move || hears(other));
         let request = arp_request();
@@ -346,7 +339,7 @@ fn every_interface_is_gated_and_those_that_come_later() {
         // A port of a bridge is not gated, the bridge is.
         let bridge = lab.node.socket().add_link("bridge0", LinkKind::Bridge).expect("a bridge");
         lab.node.socket().set_master(second, Some(bridge)).expect("a port");
-        until("the bridge instead", || there(bridge) && !there(second));
+        wait_until("the bridge instead", || there(bridge) && !there(second));
     }
 }
 
@@ -394,7 +387,7 @@ fn the_next_one_takes_over_without_a_gap() {
             drop(next);
         }
         assert!(clock::now() < end, "the machine is too slow for this test");
-        until("the old deadline still holds", || !lab.asks(V4));
+        wait_until("the old deadline still holds", || !lab.asks(V4));
         assert!(clock::now() >= Instant::from_micros(end.micros() - 200));
         assert!(!lab.asks(V6), "it stays closed");
         // Other addresses in other places: nothing opens by mistake.
@@ -418,13 +411,13 @@ fn a_gate_of_another_runtime_directory_is_noticed() {
     for way in WAYS {
         let lab = Lab::new();
         let strangers = |tag: &'static [u8]| {
-            lab.node.run(move || super::super::strangers(Tag::of(tag))).expect("looked")
+            lab.node.run(move || super::super::super::strangers(Tag::of(tag))).expect("looked")
         };
         assert_eq!(strangers(b"other"), [""; 0]);
         let gate = lab.gate(way);
         assert_eq!(strangers(b"living"), [""; 0], "{way:?}: ours");
         let places = |tag: &'static [u8]| {
-            lab.node.run(move || super::super::places(Tag::of(tag))).expect("looked")
+            lab.node.run(move || super::super::super::places(Tag::of(tag))).expect("looked")
         };
         assert!(!places(b"living").is_empty() && places(b"other").is_empty(), "{way:?}");
         drop(gate);
@@ -447,11 +440,10 @@ fn without_sys_admin<T: Send + 'static>(job: impl FnOnce() -> T + Send + 'static
 
 #[test]
 fn a_gate_of_before_is_found_whatever_rights_its_successor_has() {
-    let dir = std::env::temp_dir().join(format!("latido-gate-{}", std::process::id()));
-    std::fs::create_dir_all(&dir).expect("a directory");
+    let dir = TempDir::new();
     let lab = Lab::new();
     let open = |hardened: bool| {
-        let dir = dir.clone();
+        let dir = dir.to_path_buf();
         lab.node.run(move || {
             let open = move || Gate::open_in(&dir, &groups()).expect("a gate");
             if hardened { without_sys_admin(open) } else { open() }
@@ -470,10 +462,9 @@ fn a_gate_of_before_is_found_whatever_rights_its_successor_has() {
         gate.close(1);
     }
     drop(open(false));
-    let swept = dir.clone();
+    let swept = dir.to_path_buf();
     lab.node.run(move || without_sys_admin(move || sweep_directory(&swept))).expect("swept");
     lab.hears(V4);
-    std::fs::remove_dir_all(&dir).expect("removed");
 }
 
 #[test]
@@ -521,7 +512,7 @@ fn nothing_is_left_behind_and_others_stay() {
 /// A program that drops what is for an address and goes on with the rest; or accepts everything,
 /// which ends the list of filters.
 fn theirs(dropped: Option<[u8; 4]>) -> BpfProgram {
-    use super::super::assembler::{Assembler, If, Reg, Size};
+    use super::super::super::assembler::{Assembler, If, Reg, Size};
     let mut code = Assembler::new();
     if let Some(address) = dropped {
         let other = code.label();
@@ -543,7 +534,7 @@ fn theirs(dropped: Option<[u8; 4]>) -> BpfProgram {
 
 /// A program that sends everything out through another interface.
 fn diversion(index: u32) -> BpfProgram {
-    use super::super::assembler::{Assembler, Reg};
+    use super::super::super::assembler::{Assembler, Reg};
     const REDIRECT: i32 = 23;
     let mut code = Assembler::new();
     code.set(Reg::R1, index as i32);
@@ -584,7 +575,7 @@ fn a_tag_that_stands_beside_the_frame_is_no_obstacle() {
             heard.send(far, &frame([192, 0, 2, 20], tags)).expect("sent");
             heard.send(far, &frame([192, 0, 2, 99], tags)).expect("sent");
             let mut passed = false;
-            until("the marker", || {
+            wait_until("the marker", || {
                 while let Some(bytes) = heard.receive(&mut buffer).expect("received") {
                     let ends = |to: [u8; 4]| bytes.windows(4).any(|four| four == to);
                     passed |= ends([192, 0, 2, 20]);
@@ -615,7 +606,7 @@ fn a_program_that_somebody_took_off_comes_back() {
     lab.hears(V4);
     // Any news of an interface makes it look; else it looks every ten seconds.
     lab.node.command("ip link set near0 mtu 1400");
-    until("closed again", || !lab.asks(V4));
+    wait_until("closed again", || !lab.asks(V4));
     drop(gate);
 }
 
@@ -669,7 +660,10 @@ fn vouching_process(lab: &Lab) -> Child {
     let program = std::env::current_exe().expect("this program");
     lab.node.run(move || {
         Command::new(program)
-            .args(["--exact", "gate::tests::interfaces::whoever_vouches_is_stopped_or_killed"])
+            .args([
+                "--exact",
+                "gate::tests::as_root::interfaces::whoever_vouches_is_stopped_or_killed",
+            ])
             .env(CHILD, "1")
             .stdout(Stdio::null())
             .stderr(Stdio::null())
@@ -693,7 +687,7 @@ fn whoever_vouches_is_stopped_or_killed() {
         let mut child = vouching_process(&lab);
         let near = lab.near;
         let gated = || lab.node.run(move || bpf_attached(near, BpfDirection::Egress).len() == 1);
-        until("the gate is there", gated);
+        wait_until("the gate is there", gated);
         lab.hears(V4);
         lab.hears(V6);
         let pid = rustix::process::Pid::from_child(&child);

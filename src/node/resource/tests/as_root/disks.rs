@@ -4,6 +4,7 @@ use crate::resource::native::{ActionDeadline, MountContext, NativeState};
 use crate::resource::{mount, route, source};
 use latido_config::{Mount, Route};
 use latido_platform::namespace::new_machine;
+use latido_testing::{TempDir, write_script};
 use rustix::mount::{MountFlags, MountPropagationFlags, mount_change, mount_remount};
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -16,7 +17,7 @@ const ALONE: &MountContext = &MountContext { before: Vec::new(), ran: false };
 
 /// A directory, a disk with a file system on it, and mounts that only this thread sees.
 struct Disk {
-    dir: PathBuf,
+    dir: TempDir,
     device: String,
 }
 
@@ -39,8 +40,7 @@ impl Disk {
         new_machine().expect("these tests need root: run them as root");
         let alone = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
         mount_change("/", alone).expect("mounts that nobody else sees");
-        let dir = std::env::temp_dir().join(format!("latido-{name}-{}", std::process::id()));
-        fs::create_dir_all(&dir).expect("a directory");
+        let dir = TempDir::new();
         let image = dir.join("image");
         fs::File::create(&image).and_then(|file| file.set_len(size)).expect("an image");
         let image = image.display();
@@ -66,7 +66,6 @@ impl Drop for Disk {
         let (data, device) = (self.dir.join("data"), &self.device);
         let script = format!("umount -Rl {}; losetup -d {device}", data.display());
         let _ = Command::new("/bin/sh").args(["-c", &script]).output();
-        let _ = fs::remove_dir_all(&self.dir);
     }
 }
 
@@ -278,8 +277,7 @@ fn a_mount_that_only_reports_success_has_failed() {
     let disk = Disk::new("nofail");
     // As mount.nfs with `bg` when its server does not answer.
     let (helper, told) = (disk.dir.join("mount.away"), disk.dir.join("told"));
-    fs::write(&helper, format!("#!/bin/sh\necho \"$@\" >{}\n", told.display())).expect("written");
-    fs::set_permissions(&helper, PermissionsExt::from_mode(0o755)).expect("executable");
+    write_script(&helper, &format!("#!/bin/sh\necho \"$@\" >{}\n", told.display()));
     run(&format!("mount -t tmpfs none /sbin && cp {} /sbin", helper.display()));
     let (device, options) = ("nas:/export".to_owned(), "bg,hard".to_owned());
     let it = Mount { device, fs: Some("away".into()), options, ..disk.mount() };
@@ -311,7 +309,7 @@ fn to(text: &str) -> Route {
 
 #[test]
 fn a_route_is_there_while_its_group_is() {
-    let mut lab = Lab::new("route");
+    let mut lab = Lab::new();
     for (text, towards, gateway) in [
         ("10.8.0.0/24 via 192.168.7.2", "10.8.0.9", Some("192.168.7.2")),
         (
@@ -363,7 +361,7 @@ fn source_to(towards: &str) -> IpAddr {
 
 #[test]
 fn connections_come_from_the_groups_address_while_the_group_is_here() {
-    let mut lab = Lab::new("source");
+    let mut lab = Lab::new();
     for (own, moves, gateway, towards) in [
         ("192.168.7.1", "192.168.7.20", "192.168.7.254", "9.9.9.9"),
         ("fd00:7::1", "fd00:7::20", "fd00:7::254", "2001:db8::9"),

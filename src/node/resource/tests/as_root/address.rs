@@ -37,7 +37,7 @@ fn heard_arp(socket: &packet::PacketSocket, wanted: &str) -> Vec<ArpOperation> {
 
 #[test]
 fn an_address_is_added_announced_renewed_and_removed() {
-    let mut lab = Lab::new("address");
+    let mut lab = Lab::new();
     let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     let mut wanted = address("192.168.7.20");
     if let ResourceSpec::Address(address) = &mut wanted.kind {
@@ -77,7 +77,7 @@ fn an_address_is_added_announced_renewed_and_removed() {
 
 #[test]
 fn an_ipv6_address_is_usable_at_once_and_overrides_neighbours() {
-    let mut lab = Lab::new("ipv6");
+    let mut lab = Lab::new();
     let ears = packet::PacketSocket::receiver(lab.peer, 0x86dd).expect("a packet socket");
     lab.run(vec![address("fd00:7::20")]);
     assert_eq!(lab.start(), Outcome::Running);
@@ -118,7 +118,7 @@ fn an_ipv6_address_is_usable_at_once_and_overrides_neighbours() {
 
 #[test]
 fn an_address_that_nobody_renews_vanishes_by_itself() {
-    let mut lab = Lab::new("expiry");
+    let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20"), address("fd00:7::20")]);
     assert_eq!(lab.start(), Outcome::Running);
     std::thread::sleep(Duration::from_millis(600));
@@ -134,7 +134,7 @@ fn an_address_that_nobody_renews_vanishes_by_itself() {
 
 #[test]
 fn an_address_is_withdrawn_at_once_when_nobody_vouches_and_returns_with_the_vouching() {
-    let mut lab = Lab::new("vouch");
+    let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     let until = clock::now().micros() + 400_000;
     lab.vouch[0].store(until, Ordering::Relaxed);
@@ -153,7 +153,7 @@ fn an_address_is_withdrawn_at_once_when_nobody_vouches_and_returns_with_the_vouc
 
 #[test]
 fn an_address_that_somebody_takes_away_is_put_back_and_announced() {
-    let mut lab = Lab::new("guard");
+    let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
     let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
@@ -175,7 +175,7 @@ fn an_address_that_somebody_takes_away_is_put_back_and_announced() {
 
 #[test]
 fn the_machines_own_address_stays_although_it_came_after_ours() {
-    let mut lab = Lab::new("own-later");
+    let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
     // A network manager begins anew: now ours is the network's first address.
@@ -189,7 +189,7 @@ fn the_machines_own_address_stays_although_it_came_after_ours() {
 
 #[test]
 fn an_address_left_by_a_crashed_daemon_is_adopted_without_a_gap() {
-    let mut lab = Lab::new("adopt");
+    let mut lab = Lab::new();
     let mut left = netlink::IfAddress::new(lab.veth, ip("192.168.7.20"), 24);
     left.lifetime = netlink::Lifetime { preferred: 1, valid: 1 };
     lab.socket.add_address(&left).expect("added");
@@ -220,7 +220,7 @@ fn an_address_left_by_a_crashed_daemon_is_adopted_without_a_gap() {
 
 #[test]
 fn an_address_without_a_place_fails_with_a_reason() {
-    let mut lab = Lab::new("noplace");
+    let mut lab = Lab::new();
     lab.run(vec![address("10.99.0.1")]);
     assert_eq!(lab.start(), Outcome::Failed);
     assert_eq!(lab.stop(), Outcome::Stopped);

@@ -1,7 +1,7 @@
 //! Tests that neighbours are asked until they have learnt, and not for ever.
-use super::super::address::resolve;
-use super::super::listeners::Listeners;
-use super::super::neighbour_check::{Learnt, NeighbourCheck};
+use super::super::super::address::resolve;
+use super::super::super::listeners::Listeners;
+use super::super::super::neighbour_check::{Learnt, NeighbourCheck};
 use super::*;
 use latido_platform::packet;
 use smoltcp::wire::{
@@ -119,7 +119,7 @@ fn run(
 
 #[test]
 fn without_a_gateway_and_neighbours_nobody_is_asked() {
-    let mut lab = Lab::new("nobody");
+    let mut lab = Lab::new();
     assert!(begin(&mut lab, &[], 0).is_none());
     // Neither is who is not on this network, nor we ourselves.
     assert!(begin(&mut lab, &["10.9.9.9".parse().expect("one"), OURS], 0).is_none());
@@ -127,7 +127,7 @@ fn without_a_gateway_and_neighbours_nobody_is_asked() {
 
 #[test]
 fn the_gateway_and_the_named_are_asked_a_few_times_and_then_given_up() {
-    let mut lab = Lab::new("silent");
+    let mut lab = Lab::new();
     lab.socket.add_default_route(GATEWAY.into(), lab.veth).expect("a route");
     let far = Neighbour::of(&lab);
     let mut check = begin(&mut lab, &[NAMED], 1_000).expect("somebody");
@@ -146,7 +146,7 @@ fn the_gateway_and_the_named_are_asked_a_few_times_and_then_given_up() {
 
 #[test]
 fn who_answers_arp_but_no_ping_is_told_alone_and_remains_unknown() {
-    let mut lab = Lab::new("pingless");
+    let mut lab = Lab::new();
     let far = Neighbour::of(&lab);
     let mut check = begin(&mut lab, &[NAMED], 1_000).expect("somebody");
     let (results, asked) = run(&mut check, &far, &[NAMED]);
@@ -159,7 +159,7 @@ fn who_answers_arp_but_no_ping_is_told_alone_and_remains_unknown() {
 
 #[test]
 fn the_questions_come_to_an_end_within_a_quarter_of_a_minute() {
-    let mut lab = Lab::new("end");
+    let mut lab = Lab::new();
     let packets = packet::PacketSocket::sender().expect("a socket");
     let mut check = begin(&mut lab, &[NAMED], 0).expect("somebody");
     let mut last = 0;

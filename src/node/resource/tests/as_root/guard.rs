@@ -44,7 +44,7 @@ fn stays_away(lab: &mut Lab, text: &str) {
 
 #[test]
 fn what_is_stopped_while_it_is_deleted_and_put_back_stays_away() {
-    let mut lab = Lab::new("race");
+    let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     let mut times = 0;
     for _ in 0..5 {
@@ -60,7 +60,7 @@ fn what_is_stopped_while_it_is_deleted_and_put_back_stays_away() {
 
 #[test]
 fn what_is_taken_away_in_the_middle_of_a_stop_is_not_put_back() {
-    let mut lab = Lab::new("middle");
+    let mut lab = Lab::new();
     let slow = lab.script("slow", "case $action in stop) sleep 1;; esac", Duration::from_secs(9));
     lab.run(vec![address("192.168.7.20"), slow]);
     assert_eq!(lab.start(), Outcome::Running);
@@ -80,7 +80,7 @@ fn what_is_taken_away_in_the_middle_of_a_stop_is_not_put_back() {
 
 #[test]
 fn what_nobody_vouches_for_any_more_is_not_put_back() {
-    let mut lab = Lab::new("over");
+    let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
     assert_eq!(lab.start(), Outcome::Running);
     let mut vandal = Vandal::of("192.168.7.20");
@@ -117,7 +117,7 @@ fn on_veth0(mut wanted: Resource, virtual_mac: Option<[u8; 6]>) -> Resource {
 
 #[test]
 fn an_interface_that_goes_and_returns_gets_its_addresses_back() {
-    let mut lab = Lab::new("return");
+    let mut lab = Lab::new();
     let mac = Some([2, 0, 1, 2, 3, 4]);
     let mut wanted = vec![
         on_veth0(address("192.168.7.20"), None),
@@ -152,7 +152,7 @@ fn an_interface_that_goes_and_returns_gets_its_addresses_back() {
 
 #[test]
 fn a_virtual_mac_that_somebody_switches_off_or_removes_returns() {
-    let mut lab = Lab::new("off");
+    let mut lab = Lab::new();
     let answers_for = |lab: &mut Lab| {
         let setting = netlink::Ipv4Setting::ArpIgnore;
         lab.socket.ipv4_setting(lab.veth, setting).expect("asked")
@@ -188,7 +188,7 @@ fn a_virtual_mac_that_somebody_switches_off_or_removes_returns() {
 
 #[test]
 fn a_virtual_mac_of_a_former_configuration_is_removed() {
-    let mut lab = Lab::new("former");
+    let mut lab = Lab::new();
     let ours = |lab: &mut Lab| {
         let links = lab.socket.links().expect("a list");
         links.iter().filter(|link| latido_platform::virtual_mac::is_ours(link)).count()
@@ -210,7 +210,7 @@ fn a_virtual_mac_of_a_former_configuration_is_removed() {
 #[test]
 fn an_address_that_nobody_vouches_for_is_removed_with_the_gate_and_without() {
     for gated in [false, true] {
-        let mut lab = Lab::new("unvouched");
+        let mut lab = Lab::new();
         lab.run(vec![address("192.168.7.20")]);
         if gated {
             lab.resources.as_ref().expect("running").trust_gate(&Ungated::default());
@@ -234,7 +234,7 @@ fn an_address_that_nobody_vouches_for_is_removed_with_the_gate_and_without() {
 
 #[test]
 fn no_address_appears_on_a_new_interface_before_the_gate_stands_there() {
-    let mut lab = Lab::new("gated");
+    let mut lab = Lab::new();
     let mut wanted = on_veth0(address("192.168.7.20"), None);
     if let ResourceSpec::Address(address) = &mut wanted.kind {
         address.prefix = Some(24);
@@ -256,14 +256,15 @@ fn no_address_appears_on_a_new_interface_before_the_gate_stands_there() {
 
 #[test]
 fn a_claim_is_judged_by_what_ownership_rests_on() {
-    use super::super::claim::{RivalClaim, meaning};
-    let mut lab = Lab::new("meaning");
+    use super::super::super::claim::{RivalClaim, meaning};
+    let mut lab = Lab::new();
     let ResourceSpec::Address(mut wanted) = address("192.168.7.20").kind else {
         panic!("an address")
     };
     let claim = RivalClaim { mac: [2, 0, 0, 0, 0, 9], more: 3 };
     let mut said = |wanted: &AddressConfig, rule, heard| {
-        let plan = super::super::address::resolve(&mut lab.socket, wanted, &[]).expect("a plan");
+        let plan =
+            super::super::super::address::resolve(&mut lab.socket, wanted, &[]).expect("a plan");
         meaning(claim, &plan, rule, heard)
     };
     for rule in [Rule::Majority, Rule::Fencing] {

@@ -1,0 +1,5 @@
+//! Tests of links in network namespaces.
+mod ethernet;
+mod udp;
+
+use super::*;

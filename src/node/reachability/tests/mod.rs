@@ -1,0 +1,4 @@
+//! Tests of reference hosts. All need a network namespace.
+mod as_root;
+
+use super::*;

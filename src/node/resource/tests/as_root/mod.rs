@@ -1,0 +1,7 @@
+//! Tests of addresses and disks, each in namespaces of its own.
+mod address;
+mod disks;
+mod guard;
+mod neighbour_check;
+
+use super::*;

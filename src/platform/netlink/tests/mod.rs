@@ -1,0 +1,4 @@
+//! Tests of netlink. All need a network namespace.
+mod as_root;
+
+use super::*;
