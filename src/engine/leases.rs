@@ -196,8 +196,8 @@ fn decode(bytes: &[u8]) -> Option<NotedLeases> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fs;
     use latido_testing::TempDir;
+    use std::fs;
 
     #[test]
     fn what_is_written_is_read() {

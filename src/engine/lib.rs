@@ -40,8 +40,8 @@ mod web;
 mod wires;
 pub mod witness;
 
-pub use last_good::source as kept_source;
 pub use child_roles::run_child_role;
+pub use last_good::source as kept_source;
 pub use latido_config::core_config;
 pub use watchdog::MANAGER_REBOOTS;
 

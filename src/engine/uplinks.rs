@@ -8,7 +8,6 @@ use latido_platform::netlink::NetlinkSocket;
 use latido_platform::process::{Child, ProcessGroup};
 use latido_platform::uplink_routes;
 use log::{info, warn};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};

@@ -102,8 +102,8 @@ fn list(voters: &BTreeSet<String>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fs;
     use latido_testing::TempDir;
+    use std::fs;
 
     fn list_of(path: &Path, voters: &[&str]) -> VoterListFile {
         let voters = voters.iter().map(|name| (*name).to_owned()).collect();

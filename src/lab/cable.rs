@@ -334,15 +334,15 @@ mod tests {
 
     /// A cable in a directory of its own, removed with it.
     struct Bench {
-        dir: TempDir,
         cable: NullModem,
+        _dir: TempDir,
     }
 
     impl Bench {
         fn new(baud: Option<u32>) -> Bench {
             let dir = TempDir::new();
             let cable = NullModem::new([dir.join("one"), dir.join("two")], baud).unwrap();
-            Bench { dir, cable }
+            Bench { cable, _dir: dir }
         }
 
         fn open(&self, end: CableEnd) -> File {

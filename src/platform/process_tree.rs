@@ -277,7 +277,6 @@ mod tests {
     use crate::process::{Launch, spawn_as};
     use latido_testing::wait_until;
     use std::process::Command;
-    
 
     /// A shell that starts daemons which hide from it, and ends.
     fn scatter(family: &Family) {

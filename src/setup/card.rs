@@ -235,7 +235,6 @@ mod tests {
     use super::*;
     use crate::setup::{InitialConfig, first_config, named};
     use latido_testing::TempDir;
-    
 
     struct Card(TempDir);
 

@@ -8,7 +8,10 @@ fn heartbeats(one: &str, other: &str) -> (check::ConfigCheck, [Dir; 2]) {
     let dirs = [one, other].map(|lines| {
         Dir::heartbeat(Some(&format!("{lines}\n{NODES}")), Some("alpha 10.1.1.5/24/eth0\n"), None)
     });
-    (check::check(dirs.iter().map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf())).collect()), dirs)
+    (
+        check::check(dirs.iter().map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf())).collect()),
+        dirs,
+    )
 }
 
 /// The same of two latido.toml with these links.

@@ -161,7 +161,8 @@ fn web_two_vms_differ() {
     assert!(lines[0].starts_with("preferred nodes of group 172.23.19.48: "), "{lines:?}");
     assert!(lines[0].contains("`master-cluster, then slave-cluster`"), "{lines:?}");
 
-    let sources = [&master, &slave].map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf())).to_vec();
+    let sources =
+        [&master, &slave].map(|dir| ConfigSource::Heartbeat(dir.0.to_path_buf())).to_vec();
     let outcome = check::check(sources);
     assert!(outcome.failed());
     let text = outcome.text(false);

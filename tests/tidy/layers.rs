@@ -73,7 +73,7 @@ fn no_crate_of_the_engine_is_left_unlocked() {
     let script = fs::read_to_string(repository("packaging/unlocked.ld")).expect("the script");
     assert!(script.contains("_5tokio*"));
     for name in needed {
-        assert!(!script.contains(&format!("_{}{name}*", name.len())), "the engine needs {name}");
+        assert!(!script.contains(&format!("*_{}{name}*", name.len())), "the engine needs {name}");
     }
 }
 

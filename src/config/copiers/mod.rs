@@ -150,7 +150,6 @@ fn say_deletes(at: At, report: &mut Diagnostics) {
 mod tests {
     use super::*;
     use latido_testing::TempDir;
-    
 
     /// The tables, and a line for each thing that is said: `line: message`.
     fn read(copier: Copier, text: &str) -> (String, Vec<String>) {

@@ -183,8 +183,7 @@ mod tests {
     #[test]
     fn internationalised_domains_are_accepted() {
         // The second ends in a combining mark, for which `idna` needs its Unicode tables.
-        for address in ["ana@españa.example", "ana@บ้านใหม่.example"]
-        {
+        for address in ["ana@españa.example", "ana@บ้านใหม่.example"] {
             let mail = Mail {
                 to: vec![address.into()],
                 from: Some(address.into()),

@@ -1,11 +1,11 @@
 //! Availability of the groups: a bar of 90 days for each, and every interruption in words.
 use super::Language;
 use super::html::daemon;
-use maud::{Markup, html};
 use super::labels::Label;
 use super::times;
 use crate::view::{GroupUptime, View};
 use latido_api::history::{Day, Outage};
+use maud::{Markup, html};
 
 /// Interruptions in words.
 const OUTAGES: usize = 10;

@@ -1,11 +1,11 @@
 //! The conditions that groups need, as they are on each node.
 use super::Language;
 use super::html::daemon;
-use maud::{Markup, html};
 use super::labels::{Label, list};
 use super::serving::reports;
 use crate::view::View;
 use latido_api::{ConditionReport, Quality};
+use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language) -> Markup {
     let said = || {

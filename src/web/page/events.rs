@@ -1,11 +1,11 @@
 //! The event list, newest first: one line for each event, whichever node has recorded it.
 use super::Language;
 use super::html::daemon;
-use maud::{Markup, html};
 use super::labels::Label;
 use super::times;
 use crate::view::View;
 use latido_api::history::Record;
+use maud::{Markup, html};
 
 /// Events that stand on the page at once; as many again can be unfolded three times.
 const SHOWN: usize = 7;

@@ -1,12 +1,12 @@
 //! Forms for logged-in users, and the confirmation before each action.
 use super::Language;
 use super::html::{daemon, hidden};
-use maud::{Markup, html};
 use super::labels::{Label, list};
 use super::serving::{self, GroupView};
 use super::times;
 use crate::view::View;
 use latido_api::report::Report;
+use maud::{Markup, html};
 
 /// Lengths of a maintenance, in minutes.
 const MINUTES: [u32; 4] = [30, 60, 240, 1440];
@@ -51,7 +51,13 @@ fn action(view: &View, what: &str, group: &str, node: &str) -> FormAction {
 }
 
 /// A form that asks for this, with `controls` in it.
-fn form(view: &View, language: Language, to: &str, action: &FormAction, controls: Markup) -> Markup {
+fn form(
+    view: &View,
+    language: Language,
+    to: &str,
+    action: &FormAction,
+    controls: Markup,
+) -> Markup {
     html! { form method="post" action={ (to) "?lang=" (language.code()) } {
         (hidden("token", &view.token))
         @for (name, value) in action.fields() { (hidden(name, value)) }

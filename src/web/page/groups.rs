@@ -1,6 +1,5 @@
 //! The groups: who serves each, since when, and what it consists of.
 use super::html::{daemon, stress};
-use maud::{Markup, html};
 use super::labels::{Label, list};
 use super::serving::GroupView;
 use super::{Language, forms, times};
@@ -8,6 +7,7 @@ use crate::view::View;
 use latido_api::report::ResourceReport;
 use latido_api::states::ResourceState;
 use latido_core::io::Phase;
+use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language, groups: &[GroupView]) -> Markup {
     html! { section.services {

@@ -29,7 +29,11 @@ pub(super) fn daemon(english: &str, language: Language) -> Markup {
         }
     };
     let foreign = language != Language::English && translated == english;
-    if foreign { html! { span lang="en" { (sentence) } } } else { sentence }
+    if foreign {
+        html! { span lang="en" { (sentence) } }
+    } else {
+        sentence
+    }
 }
 
 /// A hidden field of a form.

@@ -6,15 +6,15 @@
 //!  │  └─ /dev/ttyUSB0
 //!  └──── eth0 broadcast
 //! ```
+use super::Language;
 use super::forms;
 use super::groups::since;
-use super::Language;
-use maud::{Markup, html};
 use super::labels::{Label, list};
 use super::serving::{GroupView, is_cut_off, reports};
 use crate::view::View;
 use latido_api::report::{NodeReport, Report};
 use latido_core::io::{LinkState, NodeState};
+use maud::{Markup, html};
 
 /// Where a node stands on a link.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,7 +26,12 @@ enum LinkContact {
     Unknown,
 }
 
-pub(super) fn section(view: &View, language: Language, groups: &[GroupView], status: &Report) -> Markup {
+pub(super) fn section(
+    view: &View,
+    language: Language,
+    groups: &[GroupView],
+    status: &Report,
+) -> Markup {
     let nodes = status.nodes.iter().map(|node| (node, false));
     let voters = nodes.chain(status.witnesses.iter().map(|node| (node, true)));
     html! { section.network {
@@ -85,7 +90,13 @@ fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bo
     }
 }
 
-fn state(view: &View, language: Language, groups: &[GroupView], node: &NodeReport, witness: bool) -> Markup {
+fn state(
+    view: &View,
+    language: Language,
+    groups: &[GroupView],
+    node: &NodeReport,
+    witness: bool,
+) -> Markup {
     if node.standby && (node.me || node.is_heard()) {
         return html! { (Label::Standby.of(language)) };
     }

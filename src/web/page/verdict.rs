@@ -1,6 +1,5 @@
 //! The page's headline: all is well, or what is wrong; and then what to do.
 use super::html::{daemon, stress};
-use maud::{Markup, html};
 use super::labels::{Label, list};
 use super::serving::{self, GroupView};
 use super::{Language, times};
@@ -8,6 +7,7 @@ use crate::view::View;
 use latido_api::problems;
 use latido_api::report::Report;
 use latido_core::io::{NodeState, Phase};
+use maud::{Markup, html};
 
 /// Problems that stand on the page at once; the rest can be unfolded.
 const SHOWN: usize = 3;
@@ -207,7 +207,12 @@ fn is_same(known: &Problem, node: &str, text: &str) -> bool {
 }
 
 /// The first sentence and what belongs to it.
-pub(super) fn section(view: &View, language: Language, groups: &[GroupView], verdict: &Headline) -> Markup {
+pub(super) fn section(
+    view: &View,
+    language: Language,
+    groups: &[GroupView],
+    verdict: &Headline,
+) -> Markup {
     let silent = verdict.label == Label::Silent;
     let mut found = if silent { Vec::new() } else { found(view) };
     let nodes = view.status.iter().flat_map(|status| &status.nodes);
@@ -260,8 +265,9 @@ pub(super) fn section(view: &View, language: Language, groups: &[GroupView], ver
 /// Who would go on if the serving node failed.
 fn ready(groups: &[GroupView], language: Language) -> Option<String> {
     let running = groups.iter().filter(|group| group.is_up());
-    let pairs: Vec<[&str; 2]> =
-        running.map(|group| Some([group.node()?, group.others().next()?])).collect::<Option<_>>()?;
+    let pairs: Vec<[&str; 2]> = running
+        .map(|group| Some([group.node()?, group.others().next()?]))
+        .collect::<Option<_>>()?;
     let first = pairs.first()?;
     let same = pairs.iter().all(|pair| pair == first);
     Some(if same { Label::SecondReady } else { Label::AnyReady }.with(language, first))

@@ -1,12 +1,12 @@
 //! The page of the watched services: Minotaur's three tables, in its order, and by its rule that
 //! nothing is coloured while all is well.
 use super::html::{daemon, finish, hidden};
-use maud::{Markup, html};
 use super::labels::Label;
 use super::verdict::OverallHealth;
 use super::{Language, times};
 use crate::view::View;
 use latido_api::watched::{Overview, PastAlert, ServiceHealth, WatchReport, WatchedService};
+use maud::{Markup, html};
 
 /// So many lines of the history are shown, unless more are asked for.
 const HISTORY: usize = 20;
@@ -206,7 +206,12 @@ impl WatchesPage<'_> {
         }
     }
 
-    fn service(&self, language: Language, (watch, service): (&WatchReport, &WatchedService), now: u64) -> Markup {
+    fn service(
+        &self,
+        language: Language,
+        (watch, service): (&WatchReport, &WatchedService),
+        now: u64,
+    ) -> Markup {
         // Green is for what is well beside something that is not.
         let (class, label) = match service.state.known() {
             _ if service.disabled.is_some() || watch.disabled.is_some() => ("off", Label::Disabled),

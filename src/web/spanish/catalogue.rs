@@ -3,7 +3,8 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 /// Two lines each, English and Spanish.
-const TEXT: &str = include_str!("es.txt");
+// A static has a symbol, by which packaging/unlocked.ld keeps it out of locked memory.
+static TEXT: [u8; include_bytes!("es.txt").len()] = *include_bytes!("es.txt");
 
 /// A pattern with fewer letters would fit too much,
 const SHORT: usize = 12;
@@ -11,7 +12,8 @@ const SHORT: usize = 12;
 const WORDS: usize = 2;
 
 /// All of it, read when it is needed for the first time.
-pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::read(TEXT));
+pub(super) static CATALOGUE: LazyLock<Catalogue> =
+    LazyLock::new(|| Catalogue::read(str::from_utf8(&TEXT).unwrap_or_default()));
 
 /// Patterns, each with its Spanish.
 pub(super) struct Catalogue {

@@ -1,6 +1,6 @@
 //! The board's relays: they cut the power of a hung node, at the request of the lease holder.
-use crate::world::{GROUP, NODES, VIRTUAL};
 use super::scene::Site;
+use crate::world::{GROUP, NODES, VIRTUAL};
 use std::time::{Duration, Instant};
 
 /// What the board waits for after its start, and after a cut, before it cuts the other node.

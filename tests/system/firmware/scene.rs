@@ -8,7 +8,7 @@
 use super::qemu::{self, QEMU};
 use super::stalls::Stalls;
 use super::trio::{self, Caller, WITNESS, network, udp};
-use crate::world::{PROGRAM, Scene, GROUP, NODES, VIRTUAL, machine, port};
+use crate::world::{GROUP, NODES, PROGRAM, Scene, VIRTUAL, machine, port};
 use latido_lab::plan::{Cable, LabPlan};
 use latido_lab::{Exit, wait};
 use rustix::process::Signal;

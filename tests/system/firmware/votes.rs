@@ -1,7 +1,7 @@
 //! The benefit of the board's vote, and the cost of its failures: time, never a second owner.
 use super::scene::{Board, LONG, Site};
 use super::trio::WITNESS;
-use crate::world::{PROGRAM, key_file, GROUP, NODES};
+use crate::world::{GROUP, NODES, PROGRAM, key_file};
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 

@@ -4,7 +4,7 @@ use super::{Place, said, world};
 use std::process::{Command, Stdio};
 
 /// The verdict on a line with this other end.
-fn verdict(name: &str, far: Far, args: &[&str]) -> (i32, serde_json::Value) {
+fn verdict(far: Far, args: &[&str]) -> (i32, serde_json::Value) {
     let line = Line::new(far);
     let place = Place::new(&line.device);
     place.test(&[&["serial", &line.path(), "--seconds", "2"], args].concat())
@@ -12,7 +12,7 @@ fn verdict(name: &str, far: Far, args: &[&str]) -> (i32, serde_json::Value) {
 
 #[test]
 fn a_good_line_works_both_ways_without_the_daemon_taking_us_for_its_peer() {
-    let found = verdict("good", DAEMON, &[]);
+    let found = verdict(DAEMON, &[]);
     said(&found, 0, "none", &["works both ways", "laptop hears us", "round trip"]);
     assert_eq!(found.1["heard_by"][0][0], "laptop");
     // By its name in the configuration too.
@@ -23,45 +23,45 @@ fn a_good_line_works_both_ways_without_the_daemon_taking_us_for_its_peer() {
 
 #[test]
 fn silence_is_told_with_where_to_look() {
-    let found = verdict("silence", NOBODY, &[]);
+    let found = verdict(NOBODY, &[]);
     said(&found, 1, "silence", &["nothing received", "null-modem", "pins 2 and 3"]);
 }
 
 #[test]
 fn an_echo_is_a_loopback_plug_or_a_bus_that_hears_itself() {
-    let found = verdict("echo", Far { echo: true, ..NOBODY }, &[]);
+    let found = verdict(Far { echo: true, ..NOBODY }, &[]);
     said(&found, 0, "loopback", &["own echo", "loopback plug", "RS-485"]);
-    let found = verdict("bus", Far { echo: true, ..DAEMON }, &[]);
+    let found = verdict(Far { echo: true, ..DAEMON }, &[]);
     said(&found, 0, "none", &["laptop hears us", "hears itself"]);
 }
 
 #[test]
 fn the_wrong_speed_is_named_with_the_right_one() {
-    let found = verdict("speed", Far { baud: 38_400, ..DAEMON }, &["--baud", "9600"]);
+    let found = verdict(Far { baud: 38_400, ..DAEMON }, &["--baud", "9600"]);
     said(&found, 1, "wrong-speed", &["at 9600 baud only noise", "at 38400 baud frames do"]);
     assert_eq!(found.1["works_at"], 38_400);
 }
 
 #[test]
 fn noise_at_every_speed_is_noise() {
-    let found = verdict("noise", Far { noise: true, ..NOBODY }, &[]);
+    let found = verdict(Far { noise: true, ..NOBODY }, &[]);
     said(&found, 1, "noise", &["no whole frame", "other speeds", "ground wire"]);
 }
 
 #[test]
 fn one_direction_is_named() {
-    let found = verdict("deaf", Far { hears: false, ..DAEMON }, &[]);
+    let found = verdict(Far { hears: false, ..DAEMON }, &[]);
     let expected = ["one direction only", "laptop is heard", "does not hear us", "our TX"];
     said(&found, 1, "not-heard", &expected);
 }
 
 #[test]
 fn wrong_keys_and_other_clusters_are_told_apart() {
-    let found = verdict("key", Far { key: 0x77, ..DAEMON }, &[]);
+    let found = verdict(Far { key: 0x77, ..DAEMON }, &[]);
     said(&found, 1, "wrong-key", &["sealed with a key 1 that is not ours", "latido key list"]);
-    let found = verdict("name", Far { cluster: "home", ..DAEMON }, &[]);
+    let found = verdict(Far { cluster: "home", ..DAEMON }, &[]);
     said(&found, 1, "other-cluster", &["right key", "\"home\", not \"Home\""]);
-    let found = verdict("both", Far { cluster: "office", key: 0x77, ..DAEMON }, &[]);
+    let found = verdict(Far { cluster: "office", key: 0x77, ..DAEMON }, &[]);
     said(&found, 1, "other-cluster", &["only frames of another cluster", "right machine?"]);
 }
 

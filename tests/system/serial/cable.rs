@@ -1,7 +1,7 @@
 //! A pair with nothing but a null-modem cable: slow, under load, in noise.
-use crate::world::{VIRTUAL, ms};
 use super::scene::{Pair, Path, Setup};
 use super::stalls::Stalls;
+use crate::world::{VIRTUAL, ms};
 use latido_lab::cable::CableEnd;
 use latido_lab::wait;
 use std::fs;

@@ -1,6 +1,6 @@
 //! The peer's modem lines, which a pseudo-terminal has not: a file stands for them.
-use crate::world::ms;
 use super::scene::{Pair, Path, Setup};
+use crate::world::ms;
 use latido_lab::cable::CableEnd;
 use std::fs;
 use std::time::Instant;

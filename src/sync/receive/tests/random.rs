@@ -127,7 +127,7 @@ fn without_times(root: &Path) -> Vec<(PathBuf, String)> {
 }
 
 fn few_cases() -> ProptestConfig {
-ProptestConfig {
+    ProptestConfig {
         cases: 12,
         max_shrink_iters: 60,
         failure_persistence: None,
