@@ -186,8 +186,6 @@ pub fn definition() -> clap::Command {
 
 /// Runs the program and returns its exit code: 0 done, 1 refused or failed, 2 usage, 3 not
 /// running, 4 unknown.
-// Inlined: the code of this module is not locked in memory, and a takeover comes through here.
-#[inline(always)]
 pub fn main() -> ExitCode {
     match latido_engine::run_child_role() {
         Some(code) => ExitCode::from(code),
@@ -195,6 +193,7 @@ pub fn main() -> ExitCode {
     }
 }
 
+// Not inlined: packaging/link looks for it by its name.
 #[inline(never)]
 fn run_command() -> ExitCode {
     if let Some(code) = heartbeat::command() {

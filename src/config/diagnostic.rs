@@ -73,6 +73,8 @@ impl Diagnostic {
     }
 
     /// The diagnostic with its line, a caret and the cure; with colours if `styled`.
+    // Not inlined: packaging/link looks for it by its name.
+    #[inline(never)]
     pub fn render(&self, styled: bool) -> String {
         let level = match self.severity {
             Severity::Warning => Level::WARNING,

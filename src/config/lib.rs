@@ -577,6 +577,8 @@ pub fn load(source: &ConfigSource) -> Loaded {
     load_with(source, KeyRing::Named)
 }
 
+// Not inlined: packaging/link looks for it by its name.
+#[inline(never)]
 fn load_with(source: &ConfigSource, ring: KeyRing<'_>) -> Loaded {
     let mut report = diagnostic::Diagnostics::default();
     let raw = match source {

@@ -325,7 +325,7 @@ pub enum Output {
         /// The request's number.
         number: u32,
         /// The witness's latest answer.
-        outcome: power::Outcome,
+        outcome: power::SwitchOutcome,
     },
     /// For the watchdog, before anything else.
     Watchdog(Watchdog),

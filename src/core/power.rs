@@ -4,7 +4,7 @@ use super::cluster::Cluster;
 use super::io::Output;
 use super::wire::Header;
 use super::witness::health::HealthAndRest;
-use super::witness::power::{Outcome, SwitchAnswer, SwitchRequest};
+use super::witness::power::{SwitchAnswer, SwitchOutcome, SwitchRequest};
 
 /// What is asked of a witness.
 #[derive(Clone, Copy, Debug, Default, Hash)]
@@ -12,7 +12,7 @@ use super::witness::power::{Outcome, SwitchAnswer, SwitchRequest};
 pub(super) struct PowerRequest {
     /// In every frame as long as it stands.
     pub(super) request: Option<SwitchRequest>,
-    outcome: Option<Outcome>,
+    outcome: Option<SwitchOutcome>,
     untold: bool,
 }
 

@@ -24,14 +24,14 @@ pub enum BoardRequest {
     /// Who are you? The number comes back in the answer.
     Identify(u32),
     /// Be this witness, from now on.
-    Provision(Settings),
+    Provision(BoardSettings),
     /// Forget everything.
     Erase,
 }
 
 /// What a witness has to know; the board keeps it in its flash.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Settings {
+pub struct BoardSettings {
     /// Hash of its name.
     pub name: NameHash,
     /// Hash of the cluster's name.
@@ -41,10 +41,10 @@ pub struct Settings {
     pub keys: Vec<(u8, [u8; 32]), KEYS_MAX>,
 }
 
-impl core::fmt::Debug for Settings {
+impl core::fmt::Debug for BoardSettings {
     /// Without the keys.
     fn fmt(&self, out: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        let mut out = out.debug_struct("Settings");
+        let mut out = out.debug_struct("BoardSettings");
         out.field("name", &self.name).field("tag", &self.tag).finish_non_exhaustive()
     }
 }
@@ -53,7 +53,7 @@ impl core::fmt::Debug for Settings {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BoardAnswer {
     /// To [`BoardRequest::Identify`].
-    Identity(Identity),
+    Identity(BoardIdentity),
     /// It is done, and checked by reading it back; the board starts anew.
     Done,
     /// It has a key already: erase it first.
@@ -66,7 +66,7 @@ pub enum BoardAnswer {
 
 /// Who a board is and how it does. No key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Identity {
+pub struct BoardIdentity {
     /// The number of the question.
     pub question: u32,
     /// What board its firmware is for: text, filled up with zeros.
@@ -93,7 +93,7 @@ pub struct Identity {
     pub settings: Option<Known>,
 }
 
-/// What may be read of [`Settings`].
+/// What may be read of [`BoardSettings`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Known {
     /// Hash of its name.
@@ -129,7 +129,7 @@ mod tests {
     #[test]
     fn messages_come_back_and_are_no_sealed_frames() {
         let keys = (0..8).map(|number| (number, [number; 32])).collect();
-        let settings = Settings { name: NameHash(1), tag: 2, keys };
+        let settings = BoardSettings { name: NameHash(1), tag: 2, keys };
         assert!(!std::format!("{settings:?}").contains('['), "a key in a debug output");
         for request in
             [BoardRequest::Identify(7), BoardRequest::Provision(settings), BoardRequest::Erase]
@@ -140,7 +140,7 @@ mod tests {
             assert_ne!(out[0], VERSION);
         }
         let identity =
-            Identity { question: 9, settings: Some(Known::default()), ..Default::default() };
+            BoardIdentity { question: 9, settings: Some(Known::default()), ..Default::default() };
         let mut out = [0; 128];
         let len = encode(&BoardAnswer::Identity(identity.clone()), &mut out).unwrap();
         assert_eq!(decode(&out[..len]), Some(Ok(BoardAnswer::Identity(identity))));

@@ -1,14 +1,13 @@
 //! The roles in which a takeover starts this program again, as `/proc/self/exe`.
 //!
 //! They are recognised before the command line's parser runs, because that parser is not locked in
-//! memory (packaging/unlocked.ld).
+//! memory (packaging/link).
 use latido_node::{logging, resource};
 use std::ffi::OsString;
 use std::path::Path;
 
 /// Acts in the role that the arguments of this process name, and returns the exit code. `None`:
 /// they name none.
-#[inline(never)]
 pub fn run_child_role() -> Option<u8> {
     let mut args = std::env::args_os();
     let called = args.next().unwrap_or_default();

@@ -85,7 +85,7 @@ pub struct EngineOptions {
 }
 
 /// Runs the engine until it ends; the exit code is for the supervisor.
-// Not inlined: the code of its caller is not locked in memory.
+// Not inlined: packaging/link looks for it by its name.
 #[inline(never)]
 pub fn run(options: &EngineOptions) -> u8 {
     let started = clock::now();

@@ -77,6 +77,8 @@ impl Startup<'_> {
 
     /// Everything that the loop works with. Other threads start here, before the priority is
     /// raised: only the engine's own is.
+    // Not inlined: packaging/link looks for it by its name.
+    #[inline(never)]
     fn parts(
         &self,
         in_force: bool,

@@ -51,7 +51,7 @@ pub fn lock_memory() -> Result<(), SchedError> {
 }
 
 /// The addresses of the section `latido_unlocked`. In the shipped program the linker gathers there
-/// what only commands and companions need (packaging/unlocked.ld). In other builds it is as good as
+/// what only commands and companions need (packaging/link). In other builds it is as good as
 /// empty.
 #[allow(unsafe_code)]
 fn unlocked_code() -> Range<usize> {

@@ -553,8 +553,8 @@ mod tests {
                 "cut -d' ' -f41 /proc/$$/stat; exec grep -E '^Sig(Blk|Ign)' /proc/self/status";
             let text = std::thread::spawn(move || {
                 crate::sched::realtime(1).expect("these tests need root: run them as root");
-                // SAFETY: plain data on the stack; only this thread's mask changes, and a signal that
-                // nobody sends here.
+                // SAFETY: plain data on the stack; only this thread's mask changes, and a signal
+                // that nobody sends here.
                 unsafe {
                     libc::signal(libc::SIGUSR2, libc::SIG_IGN);
                     let mut all: libc::sigset_t = std::mem::zeroed();

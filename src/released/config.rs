@@ -42,7 +42,7 @@ pub mod lease {
     pub use latido_config::lease::{Account, KERNEL_LIFETIME, Silencer, TimePart, whole_ms};
 
     renamed! {
-            Part = latido_config::lease::TimePart;
+        Part = latido_config::lease::TimePart;
     }
 }
 
@@ -53,8 +53,8 @@ pub mod line {
     };
 
     renamed! {
-            Line = latido_config::line::SerialLine;
-            Pace = latido_config::line::BusTiming;
+        Line = latido_config::line::SerialLine;
+        Pace = latido_config::line::BusTiming;
     }
 }
 
@@ -70,7 +70,7 @@ pub mod monitor {
     pub use latido_config::monitor::MonitorKind as Monitor;
 
     renamed! {
-            Plan = latido_config::monitor::MonPlan;
-            Settings = latido_config::monitor::MonSettings;
+        Plan = latido_config::monitor::MonPlan;
+        Settings = latido_config::monitor::MonSettings;
     }
 }

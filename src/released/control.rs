@@ -36,7 +36,7 @@ pub mod checks {
     pub use latido_api::checks::CheckId as Place;
 
     renamed! {
-            Finding = latido_api::checks::CheckFinding;
+        Finding = latido_api::checks::CheckFinding;
     }
 }
 
@@ -71,7 +71,7 @@ pub mod safety {
     pub use latido_engine::control::safety::GateCoverage as Gate;
 
     renamed! {
-            Voter = latido_engine::control::safety::VoterFacts;
+        Voter = latido_engine::control::safety::VoterFacts;
     }
 }
 

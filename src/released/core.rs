@@ -54,11 +54,17 @@ pub mod outline {
 /// The released items of [`latido_core::provision`].
 pub mod provision {
     pub use latido_core::provision::{
-        BOARD_MAX, BoardAnswer, BoardRequest, Identity, Known, MARK, Settings, decode, encode,
+        BOARD_MAX, BoardAnswer, BoardIdentity, BoardRequest, BoardSettings, Known, MARK, decode,
+        encode,
     };
 
     #[doc(hidden)]
     pub use latido_core::provision::{BoardAnswer as Answer, BoardRequest as Request};
+
+    renamed! {
+        Identity = latido_core::provision::BoardIdentity;
+        Settings = latido_core::provision::BoardSettings;
+    }
 }
 
 /// The released items of [`latido_core::quality`].
@@ -89,27 +95,40 @@ pub mod wire {
 /// The released items of [`latido_core::witness`].
 pub mod witness {
     pub use latido_core::witness::{
-        Counters, Event, Input, KEYS_MAX, Key, KeyError, Note, Output, Witness,
+        KEYS_MAX, Key, KeyError, Note, Witness, WitnessCounters, WitnessEvent, WitnessInput,
+        WitnessOutput,
     };
+
+    #[doc(hidden)]
+    pub use latido_core::witness::{
+        WitnessEvent as Event, WitnessInput as Input, WitnessOutput as Output,
+    };
+
+    renamed! {
+        Counters = latido_core::witness::WitnessCounters;
+    }
 
     /// The released items of [`latido_core::witness::health`].
     pub mod health {
         pub use latido_core::witness::health::{Cause, Health, HealthAndRest, Version};
 
         renamed! {
-                    Board<'a> = latido_core::witness::health::HealthAndRest<'a>;
+            Board<'a> = latido_core::witness::health::HealthAndRest<'a>;
         }
     }
 
     /// The released items of [`latido_core::witness::power`].
     pub mod power {
         pub use latido_core::witness::power::{
-            DARK, HOLD, Outcome, RELAYS, SETTLE, SwitchAnswer, SwitchRequest,
+            DARK, HOLD, RELAYS, SETTLE, SwitchAnswer, SwitchOutcome, SwitchRequest,
         };
 
+        #[doc(hidden)]
+        pub use latido_core::witness::power::SwitchOutcome as Outcome;
+
         renamed! {
-                    Answer = latido_core::witness::power::SwitchAnswer;
-                    Request = latido_core::witness::power::SwitchRequest;
+            Answer = latido_core::witness::power::SwitchAnswer;
+            Request = latido_core::witness::power::SwitchRequest;
         }
     }
 }

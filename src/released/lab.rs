@@ -19,8 +19,8 @@ pub mod client {
     pub use latido_lab::client::Probe;
 
     renamed! {
-            Client = latido_lab::client::LabClient;
-            Question = latido_lab::client::ClientPlan;
+        Client = latido_lab::client::LabClient;
+        Question = latido_lab::client::ClientPlan;
     }
 }
 
@@ -29,8 +29,8 @@ pub mod control {}
 pub mod error {
 
     renamed! {
-            Error = latido_lab::error::LabError;
-            Result<T> = latido_lab::error::LabResult<T>;
+        Error = latido_lab::error::LabError;
+        Result<T> = latido_lab::error::LabResult<T>;
     }
 }
 
@@ -38,7 +38,7 @@ pub mod heartbeat {
     pub use latido_lab::heartbeat::directories;
 
     renamed! {
-            Copy = latido_lab::heartbeat::HeartbeatFiles;
+        Copy = latido_lab::heartbeat::HeartbeatFiles;
     }
 }
 
@@ -62,7 +62,7 @@ pub mod outlet {
     pub use latido_lab::outlet::{OutletAnswer, Outlets, main};
 
     renamed! {
-            Answer = latido_lab::outlet::OutletAnswer;
+        Answer = latido_lab::outlet::OutletAnswer;
     }
 }
 
@@ -70,7 +70,7 @@ pub mod ownership {
     pub use latido_lab::ownership::{Holding, Ownership};
 
     renamed! {
-            Held = latido_lab::ownership::HoldingStats;
+        Held = latido_lab::ownership::HoldingStats;
     }
 }
 
@@ -80,8 +80,8 @@ pub mod pair {
     pub use latido_lab::pair::PairLink as Link;
 
     renamed! {
-            Settings = latido_lab::pair::PairSettings;
-            Step = latido_lab::pair::StepResult;
+        Settings = latido_lab::pair::PairSettings;
+        Step = latido_lab::pair::StepResult;
     }
 }
 
@@ -93,8 +93,8 @@ pub mod plan {
     pub use latido_lab::plan::{CLIENT, CROSSOVER, Cable, LAN, Machine, Network, Switch, Trunk};
 
     renamed! {
-            Plan = latido_lab::plan::LabPlan;
-            Port = latido_lab::plan::MachinePort;
+        Plan = latido_lab::plan::LabPlan;
+        Port = latido_lab::plan::MachinePort;
     }
 }
 
@@ -102,7 +102,7 @@ pub mod process {
     pub use latido_lab::process::{Usage, descendants, usage};
 
     renamed! {
-            Process = latido_lab::process::NodeProcess;
+        Process = latido_lab::process::NodeProcess;
     }
 }
 
@@ -110,17 +110,17 @@ pub mod record {
     pub use latido_lab::record::{AnsweredRequest, Missed};
 
     renamed! {
-            Answer = latido_lab::record::AnsweredRequest;
-            Record = latido_lab::record::ClientLog;
+        Answer = latido_lab::record::AnsweredRequest;
+        Record = latido_lab::record::ClientLog;
     }
 }
 
 pub mod relay {
 
     renamed! {
-            Fate = latido_lab::relay::Impairment;
-            Recorded = latido_lab::relay::CapturedFrame;
-            Relay = latido_lab::relay::RelaySwitch;
+        Fate = latido_lab::relay::Impairment;
+        Recorded = latido_lab::relay::CapturedFrame;
+        Relay = latido_lab::relay::RelaySwitch;
     }
 }
 

@@ -22,8 +22,8 @@ pub mod board {
 
     pub use crate::setup::InitialConfig as Wish;
     renamed! {
-            Trap = crate::setup::KnownIssue;
-            Watchdog = crate::setup::BoardWatchdog;
+        Trap = crate::setup::KnownIssue;
+        Watchdog = crate::setup::BoardWatchdog;
     }
 
     pub mod card {
@@ -31,7 +31,7 @@ pub mod board {
 
         pub use crate::setup::card::CardSteps as Done;
         renamed! {
-                    Cargo<'a> = crate::setup::card::CardContents<'a>;
+            Cargo<'a> = crate::setup::card::CardContents<'a>;
         }
     }
 
@@ -56,7 +56,7 @@ pub mod desk {
     pub use latido_web::{ASKED_AGAIN, NameReport, names_told, open_notices, run, way_labels};
 
     renamed! {
-            Open = latido_web::OpenIncident;
+        Open = latido_web::OpenIncident;
     }
 }
 
@@ -66,7 +66,7 @@ pub mod engine {
     pub use latido_engine::{EXIT_AGAIN, run};
 
     renamed! {
-            Options = latido_engine::EngineOptions;
+        Options = latido_engine::EngineOptions;
     }
 }
 
@@ -78,11 +78,11 @@ pub mod fence {
     };
 
     renamed! {
-            Report = latido_node::fence::FenceResult;
-            Board = latido_node::fence::FenceStatus;
-            NodeState = latido_node::fence::NodeFencing;
-            Own = latido_node::fence::SelfFencer;
-            Post = latido_node::fence::PowerMailbox;
+        Report = latido_node::fence::FenceResult;
+        Board = latido_node::fence::FenceStatus;
+        NodeState = latido_node::fence::NodeFencing;
+        Own = latido_node::fence::SelfFencer;
+        Post = latido_node::fence::PowerMailbox;
     }
 }
 
@@ -94,12 +94,12 @@ pub mod flight {
     pub use latido_recorder::{ReplayMismatch as Difference, StepKind as What};
 
     renamed! {
-            Head = latido_recorder::DumpHeader;
-            Part = latido_recorder::TapeSegment;
-            Reason = latido_recorder::DumpReason;
-            Record = latido_recorder::Dump;
-            Recorded = latido_recorder::RecordedCluster;
-            Step<'a> = latido_recorder::ReplayStep<'a>;
+        Head = latido_recorder::DumpHeader;
+        Part = latido_recorder::TapeSegment;
+        Reason = latido_recorder::DumpReason;
+        Record = latido_recorder::Dump;
+        Recorded = latido_recorder::RecordedCluster;
+        Step<'a> = latido_recorder::ReplayStep<'a>;
     }
 
     pub mod records {
@@ -116,7 +116,7 @@ pub mod history {
     };
 
     renamed! {
-            Term = latido_api::history::RecordTerm;
+        Term = latido_api::history::RecordTerm;
     }
 }
 
@@ -132,8 +132,8 @@ pub mod link {
     pub use latido_node::link::LossCause as Loss;
 
     renamed! {
-            Cable = latido_node::link::BoardCable;
-            Tally = latido_node::link::PortCounters;
+        Cable = latido_node::link::BoardCable;
+        Tally = latido_node::link::PortCounters;
     }
 }
 
@@ -157,9 +157,9 @@ pub mod probe {
     pub use latido_checks::CheckError as Trouble;
 
     renamed! {
-            Answer = latido_checks::CheckResult;
-            Limit = latido_checks::CheckLimit;
-            Way = latido_checks::Egress;
+        Answer = latido_checks::CheckResult;
+        Limit = latido_checks::CheckLimit;
+        Way = latido_checks::Egress;
     }
 }
 
@@ -172,12 +172,12 @@ pub mod quality {
     pub use latido_api::link_stats::Confidence as Verdict;
 
     renamed! {
-            Link = latido_api::link_stats::LinkStats;
-            MeasuredGaps = latido_api::link_stats::SpanHistogram;
-            Now = latido_api::link_stats::CurrentTiming;
-            Peer = latido_api::link_stats::PeerStats;
-            Board = latido_node::link_stats::QualityReader;
-            Recorder = latido_node::link_stats::StatsRecorder;
+        Link = latido_api::link_stats::LinkStats;
+        MeasuredGaps = latido_api::link_stats::SpanHistogram;
+        Now = latido_api::link_stats::CurrentTiming;
+        Peer = latido_api::link_stats::PeerStats;
+        Board = latido_node::link_stats::QualityReader;
+        Recorder = latido_node::link_stats::StatsRecorder;
     }
 }
 
@@ -191,13 +191,13 @@ pub mod reference {
     pub use latido_node::reachability::GuardFinding as Finding;
 
     renamed! {
-            Asking = latido_node::reachability::ProbeId;
-            Case = latido_node::reachability::SilentPeer;
-            Found = latido_node::reachability::PeerDiagnosis;
-            Inquest = latido_node::reachability::Diagnoser;
-            Inquests = latido_node::reachability::Diagnoses;
-            Board = latido_node::reachability::ReferenceStatus;
-            Seen = latido_node::reachability::ReferenceState;
+        Asking = latido_node::reachability::ProbeId;
+        Case = latido_node::reachability::SilentPeer;
+        Found = latido_node::reachability::PeerDiagnosis;
+        Inquest = latido_node::reachability::Diagnoser;
+        Inquests = latido_node::reachability::Diagnoses;
+        Board = latido_node::reachability::ReferenceStatus;
+        Seen = latido_node::reachability::ReferenceState;
     }
 }
 
@@ -212,15 +212,15 @@ pub mod resource {
     pub use latido_node::resource::{DataPhase as Moment, ResourceHealth as Health};
 
     renamed! {
-            Board = latido_node::resource::ResourceTable;
-            Contest = latido_node::resource::AddressConflict;
-            Report = latido_node::resource::JobResult;
-            Known = latido_node::resource::ResourceStatus;
-            Parts = latido_node::resource::GroupChanger;
-            Seen = latido_node::resource::CrmView;
-            Step = latido_node::resource::GroupChange;
-            Trouble = latido_node::resource::RepeatedFailure;
-            Who<'a> = latido_node::resource::NodeContext<'a>;
+        Board = latido_node::resource::ResourceTable;
+        Contest = latido_node::resource::AddressConflict;
+        Report = latido_node::resource::JobResult;
+        Known = latido_node::resource::ResourceStatus;
+        Parts = latido_node::resource::GroupChanger;
+        Seen = latido_node::resource::CrmView;
+        Step = latido_node::resource::GroupChange;
+        Trouble = latido_node::resource::RepeatedFailure;
+        Who<'a> = latido_node::resource::NodeContext<'a>;
     }
 }
 
@@ -237,10 +237,10 @@ pub mod runtime {
     pub use latido_node::run_dir::{MEMORY_FILE_MAX as MEMORY_MAX, ProcessOwner as Whose};
 
     renamed! {
-            Error = latido_node::run_dir::RunDirError;
-            Memory = latido_node::run_dir::MemoryFile;
-            Running = latido_node::run_dir::RunningDaemon;
-            Vouch = latido_node::run_dir::SharedDeadlines;
+        Error = latido_node::run_dir::RunDirError;
+        Memory = latido_node::run_dir::MemoryFile;
+        Running = latido_node::run_dir::RunningDaemon;
+        Vouch = latido_node::run_dir::SharedDeadlines;
     }
 }
 
@@ -255,9 +255,9 @@ pub mod supervisor {
     pub use latido_engine::supervisor::SupervisorHooks as Hands;
 
     renamed! {
-            Guard = latido_engine::supervisor::LeaseGuard;
-            Patience = latido_engine::supervisor::RestartPolicy;
-            Plan = latido_engine::supervisor::SupervisorPlan;
+        Guard = latido_engine::supervisor::LeaseGuard;
+        Patience = latido_engine::supervisor::RestartPolicy;
+        Plan = latido_engine::supervisor::SupervisorPlan;
     }
 }
 
@@ -274,18 +274,18 @@ pub mod tell {
     pub use latido_node::logging::{History, Notice, NoticeSender, call, event, start, stderr};
 
     renamed! {
-            Calls = latido_node::logging::HookSettings;
-            Tongue = latido_node::logging::NoticeSender;
-            Past = latido_node::logging::PastEvent;
-            Sentence = latido_node::logging::LogMessage;
-            Settings = latido_node::logging::LogSettings;
-            Teller = latido_node::logging::Logger;
+        Calls = latido_node::logging::HookSettings;
+        Tongue = latido_node::logging::NoticeSender;
+        Past = latido_node::logging::PastEvent;
+        Sentence = latido_node::logging::LogMessage;
+        Settings = latido_node::logging::LogSettings;
+        Teller = latido_node::logging::Logger;
     }
 
     pub mod notify {
 
         renamed! {
-                    Notify = latido_node::logging::systemd::SdNotify;
+            Notify = latido_node::logging::systemd::SdNotify;
         }
     }
 }
@@ -304,7 +304,7 @@ pub mod watch {
     pub use latido_checks::companion::CheckError as Trouble;
 
     renamed! {
-            Answer = latido_checks::companion::CheckResult;
+        Answer = latido_checks::companion::CheckResult;
     }
 }
 

@@ -6,7 +6,7 @@ pub mod bpf {
     pub use latido_platform::bpf::BpfDirection as Direction;
 
     renamed! {
-            Program = latido_platform::bpf::BpfProgram;
+        Program = latido_platform::bpf::BpfProgram;
     }
 }
 
@@ -20,9 +20,9 @@ pub mod changes {
     pub use latido_platform::changes::FsChangeKind as What;
 
     renamed! {
-            Change = latido_platform::changes::FsChange;
-            Changes = latido_platform::changes::FsWatcher;
-            Seen = latido_platform::changes::FsChanges;
+        Change = latido_platform::changes::FsChange;
+        Changes = latido_platform::changes::FsWatcher;
+        Seen = latido_platform::changes::FsChanges;
     }
 }
 
@@ -40,7 +40,7 @@ pub mod estate {
     pub use latido_platform::closer::{connect as find_heir, prepare as settle};
 
     renamed! {
-            Settled = latido_platform::closer::Closer;
+        Settled = latido_platform::closer::Closer;
     }
 }
 
@@ -48,7 +48,7 @@ pub mod family {
     pub use latido_platform::process_tree::{Family, MARK};
 
     renamed! {
-            Head = latido_platform::process_tree::WatchedProcess;
+        Head = latido_platform::process_tree::WatchedProcess;
     }
 }
 
@@ -81,15 +81,15 @@ pub mod health {
     pub use latido_platform::health::Unfit;
 
     renamed! {
-            Feeling = latido_platform::health::HealthSample;
-            Senses = latido_platform::health::HealthSensors;
+        Feeling = latido_platform::health::HealthSample;
+        Senses = latido_platform::health::HealthSensors;
     }
 }
 
 pub mod icmp {
 
     renamed! {
-            Echo = latido_platform::icmp::IcmpSocket;
+        Echo = latido_platform::icmp::IcmpSocket;
     }
 }
 
@@ -120,7 +120,7 @@ pub mod neighbour {
     };
 
     renamed! {
-            Holder = latido_platform::neighbour::AddressHolder;
+        Holder = latido_platform::neighbour::AddressHolder;
     }
 }
 
@@ -132,23 +132,23 @@ pub mod netlink {
     pub use latido_platform::netlink::{NamespaceRef as Namespace, NetChange as Change};
 
     renamed! {
-            Address = latido_platform::netlink::IfAddress;
-            Error = latido_platform::netlink::NetlinkError;
-            Filter = latido_platform::netlink::TcFilter;
-            Link = latido_platform::netlink::Interface;
-            Monitor = latido_platform::netlink::NetlinkMonitor;
-            Name = latido_platform::netlink::IfName;
-            Result<T> = latido_platform::netlink::NetlinkResult<T>;
-            Route = latido_platform::netlink::KernelRoute;
-            Rule = latido_platform::netlink::RoutingRule;
-            Socket = latido_platform::netlink::NetlinkSocket;
+        Address = latido_platform::netlink::IfAddress;
+        Error = latido_platform::netlink::NetlinkError;
+        Filter = latido_platform::netlink::TcFilter;
+        Link = latido_platform::netlink::Interface;
+        Monitor = latido_platform::netlink::NetlinkMonitor;
+        Name = latido_platform::netlink::IfName;
+        Result<T> = latido_platform::netlink::NetlinkResult<T>;
+        Route = latido_platform::netlink::KernelRoute;
+        Rule = latido_platform::netlink::RoutingRule;
+        Socket = latido_platform::netlink::NetlinkSocket;
     }
 }
 
 pub mod output {
 
     renamed! {
-            Output = latido_platform::output::ScriptOutput;
+        Output = latido_platform::output::ScriptOutput;
     }
 }
 
@@ -156,7 +156,7 @@ pub mod packet {
     pub use latido_platform::packet::Hardware;
 
     renamed! {
-            Socket = latido_platform::packet::PacketSocket;
+        Socket = latido_platform::packet::PacketSocket;
     }
 }
 
@@ -164,7 +164,7 @@ pub mod prepared {
     pub use latido_platform::prepared_command::Prepared;
 
     renamed! {
-            Running = latido_platform::prepared_command::RunningCommand;
+        Running = latido_platform::prepared_command::RunningCommand;
     }
 }
 
@@ -174,7 +174,7 @@ pub mod presence {
     pub use latido_platform::other_daemons::ProcessRole as Part;
 
     renamed! {
-            Process = latido_platform::other_daemons::DaemonProcess;
+        Process = latido_platform::other_daemons::DaemonProcess;
     }
 }
 
@@ -187,7 +187,7 @@ pub mod process {
     pub use latido_platform::process::ChildExit as End;
 
     renamed! {
-            Group = latido_platform::process::ProcessGroup;
+        Group = latido_platform::process::ProcessGroup;
     }
 }
 
@@ -202,7 +202,7 @@ pub mod sched {
     };
 
     renamed! {
-            Refused = latido_platform::sched::SchedError;
+        Refused = latido_platform::sched::SchedError;
     }
 }
 
@@ -249,14 +249,14 @@ pub mod watchdog {
     pub use latido_platform::watchdog::ResetResult as Measured;
 
     renamed! {
-            Drawer = latido_platform::watchdog::FdStore;
-            Holder = latido_platform::watchdog::WatchdogHolder;
-            Info = latido_platform::watchdog::ArmedInfo;
-            Known = latido_platform::watchdog::SysfsInfo;
-            Marks = latido_platform::watchdog::ResetTest;
-            Refused = latido_platform::watchdog::WatchdogError;
-            Wanted = latido_platform::watchdog::WatchdogRequest;
-            Board = latido_platform::watchdog::WatchdogStatus;
+        Drawer = latido_platform::watchdog::FdStore;
+        Holder = latido_platform::watchdog::WatchdogHolder;
+        Info = latido_platform::watchdog::ArmedInfo;
+        Known = latido_platform::watchdog::SysfsInfo;
+        Marks = latido_platform::watchdog::ResetTest;
+        Refused = latido_platform::watchdog::WatchdogError;
+        Wanted = latido_platform::watchdog::WatchdogRequest;
+        Board = latido_platform::watchdog::WatchdogStatus;
     }
 }
 
@@ -266,13 +266,13 @@ pub mod ways {
     };
 
     renamed! {
-            Way = latido_platform::uplink_routes::UplinkRules;
+        Way = latido_platform::uplink_routes::UplinkRules;
     }
 }
 
 pub mod words {
 
     renamed! {
-            Words = latido_platform::mapped_words::MappedWords;
+        Words = latido_platform::mapped_words::MappedWords;
     }
 }

@@ -22,7 +22,7 @@ pub(super) enum TraceLine {
     Reply(Reply),
     Ordered(&'static str, usize),
     Told(Event),
-    Noted(latido_core::witness::Event),
+    Noted(latido_core::witness::WitnessEvent),
     Files(&'static str, u128),
     Note(&'static str),
 }

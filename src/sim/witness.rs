@@ -6,7 +6,7 @@ use latido_core::id::{Incarnation, LinkId};
 use latido_core::limits::FRAME_MAX;
 use latido_core::time::Instant;
 use latido_core::wire::NameHash;
-use latido_core::witness::{Input, Key, Output, Witness};
+use latido_core::witness::{Key, Witness, WitnessInput, WitnessOutput};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -42,7 +42,7 @@ impl World {
         let mut witness = Witness::new(name, &[key], incarnation, now).expect("one key");
         for (index, up) in machine.carrier.iter().enumerate() {
             let link = LinkId::new(index).expect("few links");
-            witness.handle(now, Input::Link { link, up: *up });
+            witness.handle(now, WitnessInput::Link { link, up: *up });
         }
         machine.voter = Some(SimWitness { witness, mail: VecDeque::new(), wakes_at: None });
         self.listen_at(node, self.now + 1);
@@ -80,13 +80,13 @@ impl World {
         let mail = std::mem::take(&mut voter.mail);
         for (link, bytes) in mail {
             self.handled += 1;
-            self.tell_witness(node, now, Input::Frame { link, bytes: &bytes });
+            self.tell_witness(node, now, WitnessInput::Frame { link, bytes: &bytes });
         }
         let due = |machine: &super::machine::SimMachine| {
             machine.voter.as_ref().map(|voter| voter.witness.deadline())
         };
         if due(&self.machines[node]).is_some_and(|due| due <= now) {
-            self.tell_witness(node, now, Input::Tick);
+            self.tell_witness(node, now, WitnessInput::Tick);
         }
         if let Some(due) = due(&self.machines[node]).filter(|due| *due < Instant::NEVER) {
             let at = self.machines[node].clock.when(due).max(self.now + 1);
@@ -94,7 +94,7 @@ impl World {
         }
     }
 
-    fn tell_witness(&mut self, node: usize, now: Instant, input: Input<'_>) {
+    fn tell_witness(&mut self, node: usize, now: Instant, input: WitnessInput<'_>) {
         let mut frame = [0; FRAME_MAX];
         if let Some(voter) = &mut self.machines[node].voter {
             voter.witness.handle(now, input);
@@ -103,13 +103,13 @@ impl World {
             && let Some(output) = voter.witness.poll(&mut frame)
         {
             match output {
-                Output::Transmit { links, len } => {
+                WitnessOutput::Transmit { links, len } => {
                     self.send(node, links, &frame[..usize::from(len)]);
                 }
-                Output::Event(note) => {
+                WitnessOutput::Event(note) => {
                     self.trace.push(self.now, node, TraceLine::Noted(note.event))
                 }
-                Output::Restart => {
+                WitnessOutput::Restart => {
                     self.machines[node].voter = None;
                     self.revive_witness(node);
                 }

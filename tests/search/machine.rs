@@ -375,13 +375,13 @@ impl SimMachine {
                     None => return,
                 },
                 Some(SimEngine::Witness(witness)) => match witness.poll(&mut frame) {
-                    Some(witness::Output::Transmit { len, .. }) => {
+                    Some(witness::WitnessOutput::Transmit { len, .. }) => {
                         turn.sent.push(frame_of(setup, &frame[..usize::from(len)], turn.tell));
                     }
-                    Some(witness::Output::Event(note)) => {
+                    Some(witness::WitnessOutput::Event(note)) => {
                         turn.tell(|| format!("{:?}", note.event));
                     }
-                    Some(witness::Output::Restart) => {
+                    Some(witness::WitnessOutput::Restart) => {
                         self.kill();
                         self.revive(now, setup, turn);
                     }
@@ -526,11 +526,11 @@ impl SimMachine {
 }
 
 /// What a witness takes of what a node takes.
-fn for_witness(input: Input<'_>) -> witness::Input<'_> {
+fn for_witness(input: Input<'_>) -> witness::WitnessInput<'_> {
     match input {
-        Input::Frame { link, bytes } => witness::Input::Frame { link, bytes },
-        Input::Link { link, up } => witness::Input::Link { link, up },
-        _ => witness::Input::Tick,
+        Input::Frame { link, bytes } => witness::WitnessInput::Frame { link, bytes },
+        Input::Link { link, up } => witness::WitnessInput::Link { link, up },
+        _ => witness::WitnessInput::Tick,
     }
 }
 

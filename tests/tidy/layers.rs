@@ -46,37 +46,6 @@ fn companions_see_the_engine_only_through_the_api() {
     }
 }
 
-/// The packages that one needs according to Cargo.lock, directly or not, its tests' included.
-fn locked(lock: &str, name: &str, found: &mut BTreeSet<String>) {
-    let packages = lock.split("[[package]]\n");
-    for package in packages.filter(|it| it.starts_with(&format!("name = \"{name}\"\n"))) {
-        for line in package.lines().filter_map(|line| line.strip_prefix(" \"")) {
-            let needed = line.split([' ', '"']).next().unwrap_or_default();
-            if found.insert(needed.replace('-', "_")) {
-                locked(lock, needed, found);
-            }
-        }
-    }
-}
-
-#[test]
-fn no_crate_of_the_engine_is_left_unlocked() {
-    let mut needed = BTreeSet::new();
-    let lock = fs::read_to_string(repository("Cargo.lock")).expect("the lock file");
-    for name in dependencies("latido-engine") {
-        if !name.starts_with("latido") {
-            locked(&lock, &name, &mut needed);
-        }
-        needed.insert(name.replace('-', "_"));
-    }
-    assert!(needed.contains("latido_node") && needed.contains("cipher"), "{needed:?}");
-    let script = fs::read_to_string(repository("packaging/unlocked.ld")).expect("the script");
-    assert!(script.contains("_5tokio*"));
-    for name in needed {
-        assert!(!script.contains(&format!("*_{}{name}*", name.len())), "the engine needs {name}");
-    }
-}
-
 #[test]
 fn the_map_names_every_crate_and_only_paths_that_exist() {
     let map = fs::read_to_string(repository("ARCHITECTURE.md")).expect("the map");

@@ -4,6 +4,7 @@
 //! samples, good and bad.
 mod layers;
 mod links;
+mod names;
 mod protocol;
 mod samples;
 mod source;

@@ -8,7 +8,7 @@ use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, XNonce};
 use latido_core::framing::{Deframer, ENCODED_MAX};
 use latido_core::id::Incarnation;
-use latido_core::provision::{self, Settings};
+use latido_core::provision::{self, BoardSettings};
 use latido_core::time::Duration;
 
 /// Bytes that are erased together.
@@ -92,7 +92,7 @@ pub(crate) fn save(flash: &mut impl Flash, frame: &[u8]) -> bool {
 }
 
 /// The settings, if there are any; `deframer` has seen nothing yet.
-pub(crate) fn load(flash: &mut impl Flash, deframer: &mut Deframer) -> Option<Settings> {
+pub(crate) fn load(flash: &mut impl Flash, deframer: &mut Deframer) -> Option<BoardSettings> {
     let mut piece = [0; 1];
     flash.read(SETTINGS, 0, &mut piece);
     if piece == [ERASED] {
@@ -111,7 +111,7 @@ pub(crate) fn load(flash: &mut impl Flash, deframer: &mut Deframer) -> Option<Se
 
 /// The incarnation of a start: noise may be poor, but its start's number is new and the key secret.
 pub(crate) fn incarnation(
-    settings: &Settings,
+    settings: &BoardSettings,
     starts: u32,
     noise: &[u8; NOISE_LEN],
 ) -> Incarnation {

@@ -1,7 +1,7 @@
 //! The one lamp, and what its codes mean: docs/witness-board.md has the table.
 use latido_core::id::NodeSet;
 use latido_core::time::Instant;
-use latido_core::witness::Event;
+use latido_core::witness::WitnessEvent;
 
 /// A lamp that blinks a number in every period.
 pub(crate) struct Lamp {
@@ -20,10 +20,10 @@ impl Lamp {
         self.provisioned = provisioned;
     }
 
-    pub(crate) fn event(&mut self, event: Event) {
+    pub(crate) fn event(&mut self, event: WitnessEvent) {
         match event {
-            Event::Alive(node) => self.alive.set(node, true),
-            Event::Silent(node) | Event::Left(node) => self.alive.set(node, false),
+            WitnessEvent::Alive(node) => self.alive.set(node, true),
+            WitnessEvent::Silent(node) | WitnessEvent::Left(node) => self.alive.set(node, false),
             _ => {}
         }
     }

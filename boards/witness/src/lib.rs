@@ -17,12 +17,12 @@ use heapless::Vec;
 use lamp::Lamp;
 use latido_core::framing::Deframer;
 use latido_core::id::{Incarnation, LinkId};
-use latido_core::provision::{self, BOARD_MAX, BoardAnswer, Identity, Known};
+use latido_core::provision::{self, BOARD_MAX, BoardAnswer, BoardIdentity, Known};
 use latido_core::time::{Duration, Instant};
 use latido_core::wire::NameHash;
 use latido_core::witness::health::{Cause, Health, Version};
 use latido_core::witness::power::RELAYS;
-use latido_core::witness::{Input, Key, Output, Witness};
+use latido_core::witness::{Key, Witness, WitnessInput, WitnessOutput};
 use local::Question;
 use output::Outgoing;
 
@@ -113,7 +113,7 @@ impl Loop {
             }
             let now = board.now();
             self.health(board, now);
-            self.witness.handle(now, Input::Tick);
+            self.witness.handle(now, WitnessInput::Tick);
             let lit = board.lit();
             board.cut(self.witness.switch(lit));
             self.send(board, now);
@@ -156,7 +156,7 @@ impl Loop {
             self.provisioned = true;
         }
         for link in LinkId::all().take(LINES) {
-            self.witness.handle(now, Input::Link { link, up: true });
+            self.witness.handle(now, WitnessInput::Link { link, up: true });
         }
         self.lamp.provisioned(self.provisioned);
         let cause = board.cause();
@@ -196,17 +196,17 @@ impl Loop {
         while !self.outgoing.busy() {
             let Some(frame) = self.outgoing.frame() else { return };
             match self.witness.poll(frame) {
-                Some(Output::Transmit { links, len }) => {
+                Some(WitnessOutput::Transmit { links, len }) => {
                     self.outgoing.start(usize::from(len), now, |line| {
                         LinkId::new(line).is_some_and(|link| links.contains(link))
                     });
                     self.outgoing.advance(board, now);
                 }
-                Some(Output::Event(note)) => {
+                Some(WitnessOutput::Event(note)) => {
                     info!("{}", note.event);
                     self.lamp.event(note.event);
                 }
-                Some(Output::Restart) => {
+                Some(WitnessOutput::Restart) => {
                     warn!("somebody else has our incarnation: starting anew");
                     self.reset_at = Some(now);
                     return;
@@ -262,10 +262,10 @@ impl Loop {
         BoardAnswer::Done
     }
 
-    fn identity<B: Board + Flash>(&mut self, board: &mut B, question: u32) -> Identity {
+    fn identity<B: Board + Flash>(&mut self, board: &mut B, question: u32) -> BoardIdentity {
         let (stack, memory) = board.memory();
         let damaged = self.lines.iter().map(|line| line.tally().damaged).sum::<u64>();
-        Identity {
+        BoardIdentity {
             question,
             board: board_name(B::NAME),
             serial: board.serial(),

@@ -1,6 +1,6 @@
 //! `latido witness provision` and `identify`: a witness board on a cable.
 use latido_config::{Medium, WitnessConfig, name_hash, tag_of};
-use latido_core::provision::{BoardAnswer, BoardRequest, Identity, Known, Settings};
+use latido_core::provision::{BoardAnswer, BoardIdentity, BoardRequest, BoardSettings, Known};
 use latido_core::wire::NameHash;
 use latido_node::link::BoardCable;
 use std::fmt::Write;
@@ -114,7 +114,7 @@ fn provision(config: &WitnessConfig, device: &Medium, erase: bool) -> Result<Str
     Ok(format!("{}it votes in ten seconds, as witness {}\n", text(&who), config.name))
 }
 
-fn settings(config: &WitnessConfig) -> Result<Settings, String> {
+fn settings(config: &WitnessConfig) -> Result<BoardSettings, String> {
     let [ward] = config.clusters.as_slice() else {
         return Err("a board serves one cluster".into());
     };
@@ -122,11 +122,11 @@ fn settings(config: &WitnessConfig) -> Result<Settings, String> {
         return Err("this cluster has no keys: `latido keygen` makes them".into());
     }
     let keys = ward.keys.keys.iter().copied().collect();
-    Ok(Settings { name: NameHash(name_hash(&config.name)), tag: tag_of(&ward.cluster), keys })
+    Ok(BoardSettings { name: NameHash(name_hash(&config.name)), tag: tag_of(&ward.cluster), keys })
 }
 
 /// What a board says of itself.
-fn text(who: &Identity) -> String {
+fn text(who: &BoardIdentity) -> String {
     let name = who.board.iter().take_while(|byte| **byte != 0);
     let name: String =
         name.map(|byte| char::from(*byte)).filter(|c| c.is_ascii_graphic() || *c == ' ').collect();

@@ -83,7 +83,7 @@ pub struct Witness<const CLUSTERS: usize> {
     links_up: LinkSet,
     tables: Vec<Table, CLUSTERS>,
     notes: Notes,
-    counters: Counters,
+    counters: WitnessCounters,
     cloned: bool,
     /// Told with every frame, if there is any. (No `Option`: a witness that has not begun is all
     /// zeros, so that a microcontroller need not keep a picture of it in its flash.)
@@ -116,7 +116,7 @@ pub enum KeyError {
 
 /// Something that happened.
 #[derive(Clone, Copy, Debug)]
-pub enum Input<'a> {
+pub enum WitnessInput<'a> {
     /// Time has passed. Due at the latest at [`Witness::deadline`].
     Tick,
     /// Bytes arrived on a link; anything at all, from anybody.
@@ -137,7 +137,7 @@ pub enum Input<'a> {
 
 /// Something to do. Poll until `None` after every input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Output {
+pub enum WitnessOutput {
     /// Send the first `len` bytes of the frame buffer on every one of these links.
     Transmit {
         /// Links to send on.
@@ -157,13 +157,13 @@ pub struct Note {
     /// The cluster's tag.
     pub tag: u32,
     /// What happened.
-    pub event: Event,
+    pub event: WitnessEvent,
 }
 
 /// Something worth telling.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
-pub enum Event {
+pub enum WitnessEvent {
     /// A node is there: both directions are proven.
     Alive(NodeId),
     /// A node has fallen silent.
@@ -191,7 +191,7 @@ pub enum Event {
 /// What was counted since the start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
-pub struct Counters {
+pub struct WitnessCounters {
     /// Frames sent.
     pub sent: u64,
     /// Frames that counted.
@@ -218,8 +218,8 @@ pub struct Counters {
     pub namesakes: u64,
 }
 
-impl Counters {
-    const NONE: Counters = Counters {
+impl WitnessCounters {
+    const NONE: WitnessCounters = WitnessCounters {
         sent: 0,
         fresh: 0,
         doubled: 0,
@@ -243,7 +243,7 @@ struct Notes {
 }
 
 impl Note {
-    fn new(tag: u32, event: Event) -> Note {
+    fn new(tag: u32, event: WitnessEvent) -> Note {
         Note { tag, event }
     }
 }
@@ -258,7 +258,7 @@ impl Notes {
     fn pop(&mut self) -> Option<Note> {
         self.ring.pop_front().or_else(|| {
             let lost = core::mem::take(&mut self.lost);
-            (lost > 0).then_some(Note { tag: 0, event: Event::Lost(lost) })
+            (lost > 0).then_some(Note { tag: 0, event: WitnessEvent::Lost(lost) })
         })
     }
 }
@@ -292,7 +292,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         links_up: LinkSet::EMPTY,
         tables: Vec::new(),
         notes: Notes { ring: Deque::new(), lost: 0 },
-        counters: Counters::NONE,
+        counters: WitnessCounters::NONE,
         cloned: false,
         health: Health::NONE,
         healthy: false,
@@ -327,14 +327,14 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
     }
 
     /// Takes one input. Never fails, does bounded work; drain [`poll`](Self::poll) afterwards.
-    pub fn handle(&mut self, now: Instant, input: Input<'_>) {
+    pub fn handle(&mut self, now: Instant, input: WitnessInput<'_>) {
         self.now = self.now.max(now);
         // What has ended, has ended before the frame came.
         self.turn();
         match input {
-            Input::Tick => {}
-            Input::Link { link, up } => self.links_up.set(link, up),
-            Input::Frame { link, bytes } => {
+            WitnessInput::Tick => {}
+            WitnessInput::Link { link, up } => self.links_up.set(link, up),
+            WitnessInput::Frame { link, bytes } => {
                 self.copied(link, bytes);
                 self.turn();
             }
@@ -372,9 +372,9 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
 
     /// The next thing to do, or `None`: wait for the next input.
     #[must_use]
-    pub fn poll(&mut self, frame: &mut FrameBuf) -> Option<Output> {
+    pub fn poll(&mut self, frame: &mut FrameBuf) -> Option<WitnessOutput> {
         if core::mem::take(&mut self.cloned) {
-            return Some(Output::Restart);
+            return Some(WitnessOutput::Restart);
         }
         for place in 0..self.tables.len() {
             // Each answer, sent or not, ends what it is due to: the loop does too.
@@ -384,7 +384,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
                 }
             }
         }
-        self.notes.pop().map(Output::Event)
+        self.notes.pop().map(WitnessOutput::Event)
     }
 
     /// What the frames from now on say of the board: nothing on Linux, whose machine has better
@@ -403,14 +403,14 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         self.relays.dark(self.now)
     }
 
-    /// When [`Input::Tick`] is due.
+    /// When [`WitnessInput::Tick`] is due.
     pub fn deadline(&self) -> Instant {
         let due = self.tables.iter().map(|table| table.deadline(self.started));
         due.min().unwrap_or(Instant::NEVER).min(self.relays.deadline(self.now))
     }
 
     /// What was counted since the start.
-    pub fn counters(&self) -> &Counters {
+    pub fn counters(&self) -> &WitnessCounters {
         &self.counters
     }
 
@@ -427,7 +427,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         let Some(table) = self.tables.iter_mut().find(|table| table.tag == header.tag) else {
             self.counters.foreign += 1;
             if self.counters.foreign.is_power_of_two() {
-                self.notes.push(Note::new(header.tag, Event::UnknownCluster(link)));
+                self.notes.push(Note::new(header.tag, WitnessEvent::UnknownCluster(link)));
             }
             return;
         };
@@ -436,7 +436,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         let Some(text) = text else {
             self.counters.unsealed += 1;
             if self.counters.unsealed.is_power_of_two() {
-                self.notes.push(Note::new(header.tag, Event::Unsealed(header.node, link)));
+                self.notes.push(Note::new(header.tag, WitnessEvent::Unsealed(header.node, link)));
             }
             return;
         };
@@ -447,14 +447,14 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         if body.flags.witness() && table.is_namesake(&header, &body, self.now, self.started) {
             self.counters.namesakes += 1;
             if self.counters.namesakes.is_power_of_two() {
-                self.notes.push(Note::new(header.tag, Event::Namesake(header.node)));
+                self.notes.push(Note::new(header.tag, WitnessEvent::Namesake(header.node)));
             }
         }
         let me = table::number(self.name, &body).filter(|_| !body.flags.witness());
         let Some(me) = me.filter(|me| *me != header.node) else {
             self.counters.unlisted += 1;
             if !body.flags.witness() && self.counters.unlisted.is_power_of_two() {
-                self.notes.push(Note::new(header.tag, Event::NotListed(header.node)));
+                self.notes.push(Note::new(header.tag, WitnessEvent::NotListed(header.node)));
             }
             return;
         };
@@ -489,7 +489,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
     }
 
     /// The next frame that is due to nodes of one cluster; `Some(None)`: it cannot be sent.
-    fn answer(&mut self, place: usize, frame: &mut FrameBuf) -> Option<Option<Output>> {
+    fn answer(&mut self, place: usize, frame: &mut FrameBuf) -> Option<Option<WitnessOutput>> {
         let table = self.tables.get_mut(place)?;
         let (to, unproven) = table.next(self.now)?;
         if unproven {
@@ -517,7 +517,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         let links = self.links_up;
         let sent = sealed.filter(|_| !links.is_empty());
         self.counters.sent += u64::from(sent.is_some());
-        Some(sent.map(|len| Output::Transmit { links, len }))
+        Some(sent.map(|len| WitnessOutput::Transmit { links, len }))
     }
 }
 

@@ -56,7 +56,7 @@ pub struct SwitchAnswer {
     /// To which request.
     pub number: u32,
     /// What came of it.
-    pub outcome: Outcome,
+    pub outcome: SwitchOutcome,
 }
 
 impl SwitchAnswer {
@@ -78,7 +78,7 @@ impl SwitchAnswer {
 /// every frame that repeats it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
-pub enum Outcome {
+pub enum SwitchOutcome {
     /// To a test: there is a relay for this node.
     Ready,
     /// The relay is switched; the node may still run.
@@ -101,32 +101,32 @@ pub enum Outcome {
     Young,
 }
 
-impl Outcome {
+impl SwitchOutcome {
     /// All of them; the place of each is its number.
-    pub const ALL: [Outcome; 10] = [
-        Outcome::Ready,
-        Outcome::Cutting,
-        Outcome::Off,
-        Outcome::On,
-        Outcome::StillOn,
-        Outcome::NoRelay,
-        Outcome::Yourself,
-        Outcome::NotHolder,
-        Outcome::Lately,
-        Outcome::Young,
+    pub const ALL: [SwitchOutcome; 10] = [
+        SwitchOutcome::Ready,
+        SwitchOutcome::Cutting,
+        SwitchOutcome::Off,
+        SwitchOutcome::On,
+        SwitchOutcome::StillOn,
+        SwitchOutcome::NoRelay,
+        SwitchOutcome::Yourself,
+        SwitchOutcome::NotHolder,
+        SwitchOutcome::Lately,
+        SwitchOutcome::Young,
     ];
 
     /// Whether the same request is never judged again.
     const fn is_final(self) -> bool {
         match self {
-            Outcome::Ready
-            | Outcome::Cutting
-            | Outcome::Off
-            | Outcome::On
-            | Outcome::StillOn
-            | Outcome::NoRelay
-            | Outcome::Yourself => true,
-            Outcome::NotHolder | Outcome::Lately | Outcome::Young => false,
+            SwitchOutcome::Ready
+            | SwitchOutcome::Cutting
+            | SwitchOutcome::Off
+            | SwitchOutcome::On
+            | SwitchOutcome::StillOn
+            | SwitchOutcome::NoRelay
+            | SwitchOutcome::Yourself => true,
+            SwitchOutcome::NotHolder | SwitchOutcome::Lately | SwitchOutcome::Young => false,
         }
     }
 }
@@ -156,12 +156,16 @@ struct Asked {
     stands: bool,
     incarnation: Incarnation,
     number: u32,
-    outcome: Outcome,
+    outcome: SwitchOutcome,
 }
 
 impl Asked {
-    const NOTHING: Asked =
-        Asked { stands: false, incarnation: Incarnation(0), number: 0, outcome: Outcome::Ready };
+    const NOTHING: Asked = Asked {
+        stands: false,
+        incarnation: Incarnation(0),
+        number: 0,
+        outcome: SwitchOutcome::Ready,
+    };
 }
 
 impl Relays {
@@ -215,7 +219,7 @@ impl Relays {
             return;
         }
         let outcome = self.judge(now, started, header.node, request, holds);
-        if outcome == Outcome::Cutting {
+        if outcome == SwitchOutcome::Cutting {
             (self.since, self.cut) = (Some(now), request.node.index());
             self.seen = self.sees(self.cut);
         }
@@ -235,25 +239,25 @@ impl Relays {
         asker: NodeId,
         request: SwitchRequest,
         holds: bool,
-    ) -> Outcome {
+    ) -> SwitchOutcome {
         if !self.fitted || request.node.index() >= RELAYS {
-            return Outcome::NoRelay;
+            return SwitchOutcome::NoRelay;
         }
         if request.node == asker {
-            return Outcome::Yourself;
+            return SwitchOutcome::Yourself;
         }
         if request.test {
-            return Outcome::Ready;
+            return SwitchOutcome::Ready;
         }
         if !holds {
-            return Outcome::NotHolder;
+            return SwitchOutcome::NotHolder;
         }
         if now < started + HOLD {
-            return Outcome::Young;
+            return SwitchOutcome::Young;
         }
         let hold = if self.cut == request.node.index() { Duration::ZERO } else { HOLD };
         let held = self.since.is_some_and(|since| now < since + DARK + hold);
-        if held { Outcome::Lately } else { Outcome::Cutting }
+        if held { SwitchOutcome::Lately } else { SwitchOutcome::Cutting }
     }
 
     /// What has become of the latest cut by `now`.
@@ -263,11 +267,13 @@ impl Relays {
         let gone = now.since(since);
         for asked in &mut self.asked {
             asked.outcome = match asked.outcome {
-                Outcome::Cutting if gone >= PROOF && lit => Outcome::StillOn,
-                Outcome::Cutting if gone >= SETTLE && gone < DARK && !lit => Outcome::Off,
+                SwitchOutcome::Cutting if gone >= PROOF && lit => SwitchOutcome::StillOn,
+                SwitchOutcome::Cutting if gone >= SETTLE && gone < DARK && !lit => {
+                    SwitchOutcome::Off
+                }
                 // Nobody has looked in time: nothing is proven.
-                Outcome::Cutting if gone >= DARK => Outcome::StillOn,
-                Outcome::Off if gone >= DARK => Outcome::On,
+                SwitchOutcome::Cutting if gone >= DARK => SwitchOutcome::StillOn,
+                SwitchOutcome::Off if gone >= DARK => SwitchOutcome::On,
                 outcome => outcome,
             };
         }

@@ -1,6 +1,6 @@
 //! A witness's state for one cluster, and the rules by which it gives its vote.
 use super::body::Reader;
-use super::{Ciphers, Event, Note, Notes};
+use super::{Ciphers, Note, Notes, WitnessEvent};
 use crate::config::Config;
 use crate::id::{Incarnation, NodeId, Term};
 use crate::io::Phase;
@@ -285,7 +285,7 @@ impl Table {
         if let Err(voter) = self.voters.push(voter) {
             let silent = self.voters.iter_mut().min_by_key(|voter| voter.heard_at);
             let Some(silent) = silent.filter(|old| judge.now.since(old.heard_at) > kept) else {
-                notes.push(Note::new(self.tag, Event::Full(header.node)));
+                notes.push(Note::new(self.tag, WitnessEvent::Full(header.node)));
                 return FrameVerdict::Full;
             };
             *silent = voter;
@@ -353,7 +353,7 @@ impl Table {
                 grant.incarnation = header.incarnation;
             }
         }
-        notes.push(Note::new(self.tag, Event::Restarted(header.node)));
+        notes.push(Note::new(self.tag, WitnessEvent::Restarted(header.node)));
     }
 
     /// Grants, renews or frees the vote by the newest frame of a node.
@@ -372,7 +372,7 @@ impl Table {
         }
         for part in body.groups.iter() {
             let Some(place) = self.place(judge.now, part.name) else {
-                notes.push(Note::new(self.tag, Event::Full(header.node)));
+                notes.push(Note::new(self.tag, WitnessEvent::Full(header.node)));
                 continue;
             };
             let blind = judge.now < self.blind_until(judge.started);
@@ -414,7 +414,7 @@ impl Table {
         if let Some(voter) = self.voters.iter_mut().find(holder) {
             voter.due = Due::Now;
         }
-        notes.push(Note::new(self.tag, Event::Granted(grant.node, group, grant.until)));
+        notes.push(Note::new(self.tag, WitnessEvent::Granted(grant.node, group, grant.until)));
     }
 
     /// Whether our vote for any group is bound to the sender of a frame.
@@ -462,9 +462,9 @@ impl Table {
             let there = !voter.left && now.since(voter.heard_at) <= kept;
             if core::mem::replace(&mut voter.told, there) != there {
                 let event = match (there, voter.left) {
-                    (true, _) => Event::Alive(voter.node),
-                    (false, true) => Event::Left(voter.node),
-                    (false, false) => Event::Silent(voter.node),
+                    (true, _) => WitnessEvent::Alive(voter.node),
+                    (false, true) => WitnessEvent::Left(voter.node),
+                    (false, false) => WitnessEvent::Silent(voter.node),
                 };
                 notes.push(Note::new(self.tag, event));
             }

@@ -1,17 +1,16 @@
 //! Two real nodes and a witness, wired directly; and a witness alone against anything.
 use super::power::{SwitchAnswer, SwitchRequest};
-use super::{Event, Input, Key, KeyError, Note, Output, Witness};
+use super::{Key, KeyError, Note, Witness, WitnessEvent, WitnessInput, WitnessOutput};
 use crate::config::{Config, Identity, Rule, Settings};
 use crate::id::{GroupId, Incarnation, LinkId, LinkSet, NodeId, Term};
 use crate::io::{self, NodeState, Outcome, Phase};
 use crate::limits::FRAME_MAX;
 use crate::seal::Keys;
-use crate::test_settings;
 use crate::time::{Duration, Instant};
 use crate::wire::{
     Body, ClaimPart, FrameBuf, GroupPart, Header, Heard, NameHash, NodeFlags, SEAL_LEN,
 };
-use crate::{Cluster, MEMORY_MAX};
+use crate::{Cluster, MEMORY_MAX, test_settings};
 use proptest::prelude::*;
 use std::vec::Vec;
 
@@ -43,7 +42,7 @@ fn at(micros: u64) -> Instant {
 fn witness(incarnation: u64, now: u64) -> Witness<1> {
     let key = Key { tag: TAG, number: 1, key: [9; 32] };
     let mut witness = Witness::new(PICO, &[key], Incarnation(incarnation), at(now)).unwrap();
-    witness.handle(at(now), Input::Link { link: link(), up: true });
+    witness.handle(at(now), WitnessInput::Link { link: link(), up: true });
     witness
 }
 
@@ -88,7 +87,7 @@ struct Scene {
     from_nodes: Vec<(u64, usize, Vec<u8>)>,
     born: u64,
     /// What the witness has answered about the nodes' power.
-    outcomes: Vec<super::power::Outcome>,
+    outcomes: Vec<super::power::SwitchOutcome>,
 }
 
 impl Scene {
@@ -178,7 +177,7 @@ impl Scene {
         if let Some(witness) = &mut self.witness
             && witness.deadline() <= at(now)
         {
-            witness.handle(at(now), Input::Tick);
+            witness.handle(at(now), WitnessInput::Tick);
             self.drain_witness();
         }
     }
@@ -187,7 +186,7 @@ impl Scene {
         let now = at(self.now);
         if to == W {
             let Some(witness) = &mut self.witness else { return };
-            witness.handle(now, Input::Frame { link: link(), bytes });
+            witness.handle(now, WitnessInput::Frame { link: link(), bytes });
             self.drain_witness();
         } else if let Some(cluster) = &mut self.nodes[to] {
             cluster.handle(now, io::Input::Frame { link: link(), bytes });
@@ -205,13 +204,13 @@ impl Scene {
         let mut frame = [0; FRAME_MAX];
         while let Some(output) = self.witness.as_mut().and_then(|known| known.poll(&mut frame)) {
             match output {
-                Output::Transmit { len, .. } => {
+                WitnessOutput::Transmit { len, .. } => {
                     let bytes = frame[..usize::from(len)].to_vec();
                     self.from_witness.push((self.now, bytes.clone()));
                     self.send(W, &bytes);
                 }
-                Output::Event(note) => self.notes.push((self.now, note)),
-                Output::Restart => panic!("no clone is about"),
+                WitnessOutput::Event(note) => self.notes.push((self.now, note)),
+                WitnessOutput::Restart => panic!("no clone is about"),
             }
         }
         let deadline = self.witness.as_ref().unwrap().deadline();
@@ -382,7 +381,7 @@ fn a_goodbye_frees_the_vote() {
     scene.drain(0);
     scene.run(SECOND);
     assert_eq!(scene.runs, [false, true]);
-    assert!(scene.notes.iter().any(|(_, note)| note.event == Event::Left(node(0))));
+    assert!(scene.notes.iter().any(|(_, note)| note.event == WitnessEvent::Left(node(0))));
 }
 
 #[test]
@@ -413,7 +412,7 @@ fn a_replay_changes_nothing_and_is_not_answered_for_ever() {
     let before = *witness.counters();
     let now = scene.now + MS;
     for bytes in &recorded {
-        witness.handle(at(now), Input::Frame { link: link(), bytes });
+        witness.handle(at(now), WitnessInput::Frame { link: link(), bytes });
     }
     let mut frame = [0; FRAME_MAX];
     assert_eq!(witness.poll(&mut frame), None);
@@ -452,7 +451,10 @@ fn its_frames_are_small_and_it_speaks_only_when_spoken_to() {
     scene.run(60 * SECOND);
     assert_eq!(scene.from_witness.len(), before);
     let silent: Vec<_> = scene.notes.iter().rev().take(2).map(|(_, note)| note.event).collect();
-    assert!(silent.contains(&Event::Silent(node(0))) && silent.contains(&Event::Silent(node(1))));
+    assert!(
+        silent.contains(&WitnessEvent::Silent(node(0)))
+            && silent.contains(&WitnessEvent::Silent(node(1)))
+    );
 }
 
 /// A hand-made node, with any list of voters.
@@ -514,7 +516,7 @@ impl Fake {
 
     /// Sends to the witness and reads its answers; the grants shown with our list of voters.
     fn tell(&mut self, witness: &mut Witness<1>, now: u64, bytes: &[u8]) -> Vec<(Header, Body)> {
-        witness.handle(at(now), Input::Frame { link: link(), bytes });
+        witness.handle(at(now), WitnessInput::Frame { link: link(), bytes });
         let texts = texts(witness);
         self.answer = texts.iter().find_map(|(_, text)| {
             let (body, board) = Body::with_board(text).unwrap();
@@ -571,7 +573,7 @@ fn texts(witness: &mut Witness<1>) -> Vec<(Header, Vec<u8>)> {
     let (mut frame, mut clear): (FrameBuf, FrameBuf) = ([0; FRAME_MAX], [0; FRAME_MAX]);
     let mut answers = Vec::new();
     while let Some(output) = witness.poll(&mut frame) {
-        if let Output::Transmit { len, .. } = output {
+        if let WitnessOutput::Transmit { len, .. } = output {
             let bytes = &frame[..usize::from(len)];
             let header = Header::decode(bytes).unwrap();
             let text = keys().open(&header, bytes, &mut clear).unwrap();
@@ -607,7 +609,7 @@ fn one_vote_whatever_the_list_of_voters() {
     // The vote passes the moment it is free, without another frame.
     let end = start + SECOND;
     assert_eq!(witness.deadline(), at(end));
-    witness.handle(at(end), Input::Tick);
+    witness.handle(at(end), WitnessInput::Tick);
     let answers = answers(&mut witness);
     assert_eq!(answers.len(), 1);
     let (header, body) = &answers[0];
@@ -642,16 +644,18 @@ fn another_witness_of_its_name_is_told_of() {
     met_by_both.meet(&mut theirs, 21 * SECOND);
     let now = 22 * SECOND;
     let bytes = met_by_both.frame(now, Phase::Stopped, None);
-    theirs.handle(at(now), Input::Frame { link: link(), bytes: &bytes });
+    theirs.handle(at(now), WitnessInput::Frame { link: link(), bytes: &bytes });
     let mut frame: FrameBuf = [0; FRAME_MAX];
-    let Some(Output::Transmit { len, .. }) = theirs.poll(&mut frame) else { panic!("no answer") };
+    let Some(WitnessOutput::Transmit { len, .. }) = theirs.poll(&mut frame) else {
+        panic!("no answer")
+    };
     let answer = frame[..usize::from(len)].to_vec();
     let told = |witness: &mut Witness<1>, frame: &mut FrameBuf| {
         std::iter::from_fn(|| witness.poll(frame)).collect::<Vec<_>>()
     };
     told(&mut ours, &mut frame);
-    ours.handle(at(now), Input::Frame { link: link(), bytes: &answer });
-    let namesake = Output::Event(Note { tag: TAG, event: Event::Namesake(node(7)) });
+    ours.handle(at(now), WitnessInput::Frame { link: link(), bytes: &answer });
+    let namesake = WitnessOutput::Event(Note { tag: TAG, event: WitnessEvent::Namesake(node(7)) });
     assert!(told(&mut ours, &mut frame).contains(&namesake));
 
     // Taken for the other one as long as that one is heard, and for good: it begins anew then.
@@ -660,8 +664,8 @@ fn another_witness_of_its_name_is_told_of() {
         one.heard = Some(Heard { incarnation: Incarnation(2), age, ..mine });
         let now = 30 * SECOND + age;
         let bytes = one.frame(now, Phase::Stopped, None);
-        ours.handle(at(now), Input::Frame { link: link(), bytes: &bytes });
-        assert_eq!(told(&mut ours, &mut frame).contains(&Output::Restart), restarts);
+        ours.handle(at(now), WitnessInput::Frame { link: link(), bytes: &bytes });
+        assert_eq!(told(&mut ours, &mut frame).contains(&WitnessOutput::Restart), restarts);
     }
 }
 
@@ -804,7 +808,7 @@ proptest! {
     #[test]
     fn any_bytes_are_survived(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
         let mut witness = witness(1, SECOND);
-        witness.handle(at(2 * SECOND), Input::Frame { link: link(), bytes: &bytes });
+        witness.handle(at(2 * SECOND), WitnessInput::Frame { link: link(), bytes: &bytes });
         prop_assert!(answers(&mut witness).is_empty());
     }
 
@@ -815,7 +819,7 @@ proptest! {
         let place = place % bytes.len();
         prop_assume!(bytes.len() > SEAL_LEN);
         bytes[place] ^= 1 << bit;
-        witness.handle(at(2 * SECOND), Input::Frame { link: link(), bytes: &bytes });
+        witness.handle(at(2 * SECOND), WitnessInput::Frame { link: link(), bytes: &bytes });
         prop_assert!(answers(&mut witness).is_empty());
     }
 
@@ -833,7 +837,7 @@ proptest! {
             now += pause;
             let fake = Fake::new(index.min(7), 10 + incarnation, 9);
             let bytes = fake.seal(&body, now);
-            witness.handle(at(now), Input::Frame { link: link(), bytes: &bytes });
+            witness.handle(at(now), WitnessInput::Frame { link: link(), bytes: &bytes });
             for (header, _) in answers(&mut witness) {
                 prop_assert!(header.sequence >= now);
             }

@@ -148,7 +148,7 @@ pub fn is_started_again() -> bool {
 
 /// Waits until the engine has ended for good. Returns the exit code: that of an orderly engine
 /// (0), [`SupervisorPlan::refused`], else 1.
-// Not inlined: the code of its caller is not locked in memory.
+// Not inlined: packaging/link looks for it by its name.
 #[inline(never)]
 pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorHooks) -> u8 {
     let drawer = FdStore::new().ok();

@@ -3,7 +3,7 @@ use latido_api::{Level, span};
 use latido_config::{WitnessConfig, tag_of};
 use latido_core::id::{LinkId, NodeId};
 use latido_core::time::Instant;
-use latido_core::witness::{Event, Note};
+use latido_core::witness::{Note, WitnessEvent};
 use latido_node::link::LossCause;
 use latido_node::logging::Logger;
 
@@ -49,45 +49,47 @@ impl EventFormatter {
         self.teller.say(level, text);
     }
 
-    fn sentence(&self, now: Instant, cluster: &str, event: Event) -> (Level, String) {
+    fn sentence(&self, now: Instant, cluster: &str, event: WitnessEvent) -> (Level, String) {
         let node = |node: NodeId| format!("cluster {cluster}: node {}", node.index() + 1);
         match event {
-            Event::Alive(who) => (Level::Notice, format!("{} is alive", node(who))),
-            Event::Silent(who) => (Level::Warning, format!("{} has fallen silent", node(who))),
-            Event::Left(who) => (Level::Notice, format!("{} said goodbye", node(who))),
-            Event::Restarted(who) => {
+            WitnessEvent::Alive(who) => (Level::Notice, format!("{} is alive", node(who))),
+            WitnessEvent::Silent(who) => {
+                (Level::Warning, format!("{} has fallen silent", node(who)))
+            }
+            WitnessEvent::Left(who) => (Level::Notice, format!("{} said goodbye", node(who))),
+            WitnessEvent::Restarted(who) => {
                 (Level::Notice, format!("{}: its daemon was restarted", node(who)))
             }
-            Event::Granted(who, group, until) => {
+            WitnessEvent::Granted(who, group, until) => {
                 let left = span(until.since(now));
                 let what = format!("has the vote for group {:08x} for {left}", group.0);
                 (Level::Debug, format!("{} {what}, unless it renews it", node(who)))
             }
-            Event::UnknownCluster(link) => {
+            WitnessEvent::UnknownCluster(link) => {
                 let what = "frames of a cluster come that this witness has no keys of";
                 let cure = "add --cluster NAME=KEYFILE if it is to serve it, and compare the names";
                 (Level::Warning, format!("link {}: {what}; {cure}", self.link(link)))
             }
-            Event::Unsealed(who, link) => {
+            WitnessEvent::Unsealed(who, link) => {
                 let what = format!("frames come on link {}", self.link(link));
                 let cure = "copy the key file of the nodes";
                 (Level::Error, format!("{}: {what} that no key here opens; {cure}", node(who)))
             }
-            Event::Namesake(who) => {
+            WitnessEvent::Namesake(who) => {
                 let what = format!("another witness {} answers the nodes too", self.name);
                 let cure = "stop one of the two: together they can give two nodes the same group";
                 (Level::Error, format!("{what}, as {}; {cure}", node(who)))
             }
-            Event::NotListed(who) => {
+            WitnessEvent::NotListed(who) => {
                 let what = format!("its configuration has no witness {}", self.name);
                 let cure = "add `[[witness]]` there, or correct --name here";
                 (Level::Error, format!("{}: {what}; {cure}", node(who)))
             }
-            Event::Full(who) => {
+            WitnessEvent::Full(who) => {
                 let what = "there is no room for it or for one of its groups";
                 (Level::Error, format!("{}: {what}; has its list changed too often?", node(who)))
             }
-            Event::Lost(count) => {
+            WitnessEvent::Lost(count) => {
                 (Level::Warning, format!("{count} events were lost: too many at once"))
             }
         }
@@ -120,11 +122,11 @@ mod tests {
         let now = Instant::from_micros(1_000_000);
         let until = Instant::from_micros(3_500_000);
         for (event, said) in [
-            (Event::Alive(node), "cluster ftp: node 2 is alive"),
-            (Event::Granted(node, NameHash(0x12ab), until), "group 000012ab for 2.50 s"),
-            (Event::UnknownCluster(link), "link eth0 broadcast: frames of a cluster"),
-            (Event::Unsealed(node, link), "copy the key file"),
-            (Event::NotListed(node), "no witness pico; add `[[witness]]`"),
+            (WitnessEvent::Alive(node), "cluster ftp: node 2 is alive"),
+            (WitnessEvent::Granted(node, NameHash(0x12ab), until), "group 000012ab for 2.50 s"),
+            (WitnessEvent::UnknownCluster(link), "link eth0 broadcast: frames of a cluster"),
+            (WitnessEvent::Unsealed(node, link), "copy the key file"),
+            (WitnessEvent::NotListed(node), "no witness pico; add `[[witness]]`"),
         ] {
             let (_, text) = words.sentence(now, "ftp", event);
             assert!(text.contains(said), "{text}");

@@ -12,7 +12,7 @@ use latido_core::id::{LinkId, LinkSet};
 use latido_core::limits::{FRAME_MAX, LINKS_MAX};
 use latido_core::time::{Duration, Instant};
 use latido_core::wire::{FrameBuf, NameHash, VERSION};
-use latido_core::witness::{Input, Key, Output, Witness};
+use latido_core::witness::{Key, Witness, WitnessInput, WitnessOutput};
 use latido_node::link::{Opener, Ports, Received};
 use latido_node::logging::systemd::SdNotify;
 use latido_node::logging::{self, Logger};
@@ -49,7 +49,7 @@ const TIMER: u64 = 102;
 ///
 /// # Errors
 /// Why it cannot begin.
-// Not inlined: the code of its caller is not locked in memory.
+// Not inlined: packaging/link looks for it by its name.
 #[inline(never)]
 pub fn run(config: &WitnessConfig, debug: u8) -> Result<u8, String> {
     let say = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
@@ -196,7 +196,7 @@ impl WitnessLoop {
         // After a restart of the witness its links are there already.
         for link in LinkId::all() {
             let up = self.ports.get(link).is_some();
-            self.feed(Input::Link { link, up });
+            self.feed(WitnessInput::Link { link, up });
         }
         self.take_opened();
         self.notify.ready();
@@ -225,7 +225,7 @@ impl WitnessLoop {
                     _ => {}
                 }
             }
-            self.feed(Input::Tick);
+            self.feed(WitnessInput::Tick);
             // What follows may have been sent after this turn began, and counts from its receipt.
             self.now = clock::now();
             for link in self.ports.with_copies(read).iter() {
@@ -248,7 +248,7 @@ impl WitnessLoop {
             match self.ports.receive(link, &mut self.received) {
                 Received::Frame(len) => {
                     let Some(bytes) = self.received.get(..len) else { continue };
-                    self.witness.handle(self.now, Input::Frame { link, bytes });
+                    self.witness.handle(self.now, WitnessInput::Frame { link, bytes });
                     self.drain();
                 }
                 // A vote is given to whoever is heard: lines tell a witness nothing.
@@ -264,7 +264,7 @@ impl WitnessLoop {
             // Why not, the opener has told.
             if opened.is_ok() {
                 self.words.opened(link);
-                self.feed(Input::Link { link, up: true });
+                self.feed(WitnessInput::Link { link, up: true });
             }
         }
     }
@@ -275,12 +275,12 @@ impl WitnessLoop {
             if let Some(loss) = loss {
                 self.words.lost(link, loss);
             }
-            self.witness.handle(self.now, Input::Link { link, up: false });
+            self.witness.handle(self.now, WitnessInput::Link { link, up: false });
             self.drain();
         }
     }
 
-    fn feed(&mut self, input: Input<'_>) {
+    fn feed(&mut self, input: WitnessInput<'_>) {
         self.witness.handle(self.now, input);
         self.drain();
         if self.ports.has_lost() {
@@ -291,13 +291,13 @@ impl WitnessLoop {
     fn drain(&mut self) {
         while let Some(output) = self.witness.poll(&mut self.frame) {
             match output {
-                Output::Transmit { links, len } => {
+                WitnessOutput::Transmit { links, len } => {
                     if let Some(frame) = self.frame.get(..usize::from(len)) {
                         self.ports.send(links, frame);
                     }
                 }
-                Output::Event(note) => self.words.tell(self.now, note),
-                Output::Restart => {
+                WitnessOutput::Event(note) => self.words.tell(self.now, note),
+                WitnessOutput::Restart => {
                     self.words.not_alone();
                     self.ended.get_or_insert(ExitReason::NotAlone);
                 }

@@ -3,7 +3,7 @@
 use super::program::FenceAction;
 use super::relay::ActionResult;
 use latido_core::id::NodeId;
-use latido_core::witness::power::{Outcome, SwitchRequest};
+use latido_core::witness::power::{SwitchOutcome, SwitchRequest};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -43,8 +43,9 @@ impl PowerMailbox {
     }
 
     /// The witness has answered. For the engine.
-    pub fn answered(&self, number: u32, outcome: Outcome) {
-        let place = Outcome::ALL.iter().position(|known| *known == outcome).unwrap_or_default();
+    pub fn answered(&self, number: u32, outcome: SwitchOutcome) {
+        let place =
+            SwitchOutcome::ALL.iter().position(|known| *known == outcome).unwrap_or_default();
         let place = u64::try_from(place + 1).unwrap_or_default();
         self.answer.store(u64::from(number) << 8 | place, Ordering::Release);
     }
@@ -58,11 +59,11 @@ impl PowerMailbox {
         number
     }
 
-    fn answer(&self, number: u32) -> Option<Outcome> {
+    fn answer(&self, number: u32) -> Option<SwitchOutcome> {
         let word = self.answer.load(Ordering::Acquire);
         let [place, ..] = word.to_le_bytes();
         let ours = word >> 8 == u64::from(number);
-        Outcome::ALL.get(usize::from(place).checked_sub(1)?).copied().filter(|_| ours)
+        SwitchOutcome::ALL.get(usize::from(place).checked_sub(1)?).copied().filter(|_| ours)
     }
 }
 
@@ -89,10 +90,10 @@ impl WitnessRelay {
         let deed = loop {
             latest = self.post.answer(number).or(latest);
             match latest {
-                Some(Outcome::Ready | Outcome::Off | Outcome::On) => {
+                Some(SwitchOutcome::Ready | SwitchOutcome::Off | SwitchOutcome::On) => {
                     break ActionResult::Done(None);
                 }
-                Some(Outcome::StillOn | Outcome::NoRelay | Outcome::Yourself) => {
+                Some(SwitchOutcome::StillOn | SwitchOutcome::NoRelay | SwitchOutcome::Yourself) => {
                     break ActionResult::Failed(why(latest).into());
                 }
                 // The others may end by themselves.
@@ -108,19 +109,23 @@ impl WitnessRelay {
 }
 
 /// What people read behind the witness's name.
-fn why(outcome: Option<Outcome>) -> &'static str {
+fn why(outcome: Option<SwitchOutcome>) -> &'static str {
     match outcome {
         None => "it has not answered: it is not heard, or it has no relays (only a board has)",
-        Some(Outcome::StillOn) => {
+        Some(SwitchOutcome::StillOn) => {
             "the relay was switched, but its sense input still says power: is it wired to \
                  this node?"
         }
-        Some(Outcome::NoRelay) => "it has no relay for this node",
-        Some(Outcome::NotHolder) => "it obeys only who holds a lease by its vote",
-        Some(Outcome::Lately) => "it has cut a node's power just now",
-        Some(Outcome::Young) => "it has started just now, and may have cut a node before",
+        Some(SwitchOutcome::NoRelay) => "it has no relay for this node",
+        Some(SwitchOutcome::NotHolder) => "it obeys only who holds a lease by its vote",
+        Some(SwitchOutcome::Lately) => "it has cut a node's power just now",
+        Some(SwitchOutcome::Young) => "it has started just now, and may have cut a node before",
         Some(
-            Outcome::Yourself | Outcome::Cutting | Outcome::Ready | Outcome::Off | Outcome::On,
+            SwitchOutcome::Yourself
+            | SwitchOutcome::Cutting
+            | SwitchOutcome::Ready
+            | SwitchOutcome::Off
+            | SwitchOutcome::On,
         ) => "it was not done in time",
     }
 }
@@ -141,7 +146,7 @@ mod tests {
     fn played(
         action: FenceAction,
         limit: u64,
-        answers: &'static [Outcome],
+        answers: &'static [SwitchOutcome],
     ) -> (ActionResult, Option<SwitchRequest>) {
         let remote = remote();
         let post = remote.post.clone();
@@ -153,7 +158,7 @@ mod tests {
                 }
             };
             // Of another request: it counts for nothing.
-            post.answered(request.number.wrapping_sub(1), Outcome::Off);
+            post.answered(request.number.wrapping_sub(1), SwitchOutcome::Off);
             for outcome in answers {
                 std::thread::sleep(LOOK * 3);
                 post.answered(request.number, *outcome);
@@ -169,12 +174,12 @@ mod tests {
 
     #[test]
     fn it_waits_until_the_witness_says_off() {
-        let answers = &[Outcome::NotHolder, Outcome::Cutting, Outcome::Off];
+        let answers = &[SwitchOutcome::NotHolder, SwitchOutcome::Cutting, SwitchOutcome::Off];
         let (deed, request) = played(FenceAction::Reset, 20_000, answers);
         assert!(matches!(deed, ActionResult::Done(None)));
         let asked = request.map(|request| (request.witness, request.node, request.test));
         assert_eq!(asked, Some((node(7), node(1), false)));
-        let (deed, request) = played(FenceAction::Monitor, 20_000, &[Outcome::Ready]);
+        let (deed, request) = played(FenceAction::Monitor, 20_000, &[SwitchOutcome::Ready]);
         assert!(matches!(deed, ActionResult::Done(None)));
         assert_eq!(request.map(|request| request.test), Some(true));
     }
@@ -183,9 +188,9 @@ mod tests {
     fn what_is_refused_to_the_end_says_why() {
         for (answers, why) in [
             (&[][..], "has not answered"),
-            (&[Outcome::NotHolder], "obeys only who holds a lease"),
-            (&[Outcome::Cutting, Outcome::StillOn], "still says power"),
-            (&[Outcome::NoRelay], "no relay for this node"),
+            (&[SwitchOutcome::NotHolder], "obeys only who holds a lease"),
+            (&[SwitchOutcome::Cutting, SwitchOutcome::StillOn], "still says power"),
+            (&[SwitchOutcome::NoRelay], "no relay for this node"),
         ] {
             let (deed, _) = played(FenceAction::Reset, 300, answers);
             let ActionResult::Failed(told) = deed else { panic!("{why}: not failed") };

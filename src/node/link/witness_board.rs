@@ -4,7 +4,7 @@ use super::serial::{check_device, explain, open_tty};
 use latido_config::Flow;
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use latido_core::limits::FRAME_MAX;
-use latido_core::provision::{self, BoardAnswer, BoardRequest, Identity};
+use latido_core::provision::{self, BoardAnswer, BoardIdentity, BoardRequest};
 use serialport::TTYPort;
 use std::io::{ErrorKind, Read, Write};
 use std::path::Path;
@@ -41,7 +41,10 @@ impl BoardCable {
     ///
     /// # Errors
     /// Nobody has answered.
-    pub fn identity(&mut self, known: impl Fn(&Identity) -> bool) -> Result<Identity, String> {
+    pub fn identity(
+        &mut self,
+        known: impl Fn(&BoardIdentity) -> bool,
+    ) -> Result<BoardIdentity, String> {
         let end = Instant::now() + PATIENCE;
         let mut other = None;
         while Instant::now() < end {

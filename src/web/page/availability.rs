@@ -1,8 +1,7 @@
 //! Availability of the groups: a bar of 90 days for each, and every interruption in words.
-use super::Language;
 use super::html::daemon;
 use super::labels::Label;
-use super::times;
+use super::{Language, times};
 use crate::view::{GroupUptime, View};
 use latido_api::history::{Day, Outage};
 use maud::{Markup, html};

@@ -1,8 +1,7 @@
 //! The event list, newest first: one line for each event, whichever node has recorded it.
-use super::Language;
 use super::html::daemon;
 use super::labels::Label;
-use super::times;
+use super::{Language, times};
 use crate::view::View;
 use latido_api::history::Record;
 use maud::{Markup, html};

@@ -1,9 +1,8 @@
 //! Forms for logged-in users, and the confirmation before each action.
-use super::Language;
 use super::html::{daemon, hidden};
 use super::labels::{Label, list};
 use super::serving::{self, GroupView};
-use super::times;
+use super::{Language, times};
 use crate::view::View;
 use latido_api::report::Report;
 use maud::{Markup, html};

@@ -6,11 +6,10 @@
 //!  │  └─ /dev/ttyUSB0
 //!  └──── eth0 broadcast
 //! ```
-use super::Language;
-use super::forms;
 use super::groups::since;
 use super::labels::{Label, list};
 use super::serving::{GroupView, is_cut_off, reports};
+use super::{Language, forms};
 use crate::view::View;
 use latido_api::report::{NodeReport, Report};
 use latido_core::io::{LinkState, NodeState};

@@ -3,8 +3,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 /// Two lines each, English and Spanish.
-// A static has a symbol, by which packaging/unlocked.ld keeps it out of locked memory.
-static TEXT: [u8; include_bytes!("es.txt").len()] = *include_bytes!("es.txt");
+const TEXT: &str = include_str!("es.txt");
 
 /// A pattern with fewer letters would fit too much,
 const SHORT: usize = 12;
@@ -12,8 +11,7 @@ const SHORT: usize = 12;
 const WORDS: usize = 2;
 
 /// All of it, read when it is needed for the first time.
-pub(super) static CATALOGUE: LazyLock<Catalogue> =
-    LazyLock::new(|| Catalogue::read(str::from_utf8(&TEXT).unwrap_or_default()));
+pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::read(TEXT));
 
 /// Patterns, each with its Spanish.
 pub(super) struct Catalogue {

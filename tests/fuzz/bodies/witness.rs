@@ -8,7 +8,7 @@ use latido_core::time::Instant;
 use latido_core::wire::{
     Body, ClaimPart, GrantPart, GroupPart, Header, Heard, NameHash, NodeFlags,
 };
-use latido_core::witness::{Input, Key, Output, Witness};
+use latido_core::witness::{Key, Witness, WitnessInput, WitnessOutput};
 
 const STEPS_MAX: usize = 2_000;
 /// Every list of voters of both clusters answered, unproven ones too, and a full ring of events.
@@ -87,12 +87,12 @@ impl Play {
         };
         self.now = self.now.saturating_add(step).min(FAR);
         match bytes.below(16) {
-            0 | 1 => self.handle(Input::Tick),
+            0 | 1 => self.handle(WitnessInput::Tick),
             2 => {
                 let link = LinkId::new(bytes.below(LINKS_MAX)).expect("within the table");
                 let up = !bytes.rarely(64);
                 self.links_up.set(link, up);
-                self.handle(Input::Link { link, up });
+                self.handle(WitnessInput::Link { link, up });
             }
             3 => self.strange(bytes),
             4 => self.hear(bytes),
@@ -111,7 +111,7 @@ impl Play {
         self.links_up = LinkSet::EMPTY;
     }
 
-    fn handle(&mut self, input: Input<'_>) {
+    fn handle(&mut self, input: WitnessInput<'_>) {
         self.witness.handle(Instant::from_micros(self.now), input);
         let mut buffer = [0; FRAME_MAX];
         let mut count = 0;
@@ -120,12 +120,12 @@ impl Play {
             assert!(count <= OUTPUTS_MAX, "poll does not end: {output:?}");
             self.note(format!("{output:?}").as_bytes());
             match output {
-                Output::Transmit { links, len } => {
+                WitnessOutput::Transmit { links, len } => {
                     self.sent_frame(links, &buffer[..usize::from(len)]);
                 }
                 // The frames that it has not sent may be of anybody who knows the key.
-                Output::Restart => self.restart(),
-                Output::Event(_) => {}
+                WitnessOutput::Restart => self.restart(),
+                WitnessOutput::Event(_) => {}
             }
         }
         let due = self.witness.deadline().micros();
@@ -163,7 +163,7 @@ impl Play {
     fn hear(&mut self, bytes: &mut Bytes<'_>) {
         let link = LinkId::new(bytes.below(LINKS_MAX)).expect("within the table");
         let frame = std::mem::take(&mut self.heard);
-        self.handle(Input::Frame { link, bytes: &frame });
+        self.handle(WitnessInput::Frame { link, bytes: &frame });
         self.heard = frame;
     }
 
@@ -182,7 +182,7 @@ impl Play {
             frame[at] ^= 1 << bytes.below(8);
         }
         let link = LinkId::new(bytes.below(LINKS_MAX)).expect("within the table");
-        self.handle(Input::Frame { link, bytes: &frame });
+        self.handle(WitnessInput::Frame { link, bytes: &frame });
     }
 
     /// A frame of a node, sealed; its body is anything, plausible often enough to get far.

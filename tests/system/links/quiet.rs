@@ -1,6 +1,4 @@
-//! The cost of a pair while nothing happens and nobody asks it anything, for docs/performance.md,
-//! by hand, on a machine that does nothing else: `LATIDO_PROGRAM=$PWD/target/release/latido cargo
-//! test --features _sim --test links quiet -- --ignored --nocapture`.
+//! The cost of a pair while nothing happens and nobody asks it anything: `benches/figures idle`.
 //!
 //! The links are those that docs/links.md recommends: UDP on the LAN, raw Ethernet on a cable
 //! between the nodes. Beside it, in the same laboratory, what others cost: keepalived with one

@@ -166,10 +166,13 @@ fn figures_of_takeovers_with_services() {
     let trio = Trio::running();
     println!("computed: at most {:.2?}", trio.bound);
     // In turn: an engine that dies again and again is started after a pause, which is another case.
-    let rounds: Vec<[Duration; 4]> = (0..50).map(|_| BLOWS.map(|blow| trio.strike(blow))).collect();
+    let runs = std::env::var("LATIDO_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(50);
+    let rounds: Vec<[Duration; 4]> =
+        (0..runs).map(|_| BLOWS.map(|blow| trio.strike(blow))).collect();
     for (place, blow) in BLOWS.into_iter().enumerate() {
         let mut all: Vec<Duration> = rounds.iter().map(|round| round[place]).collect();
         all.sort();
-        println!("{blow:?}: median {:.2?}, {:.2?} to {:.2?}", all[25], all[0], all[49]);
+        let (median, least, most) = (all[runs / 2], all[0], all[runs - 1]);
+        println!("{blow:?}, {runs} runs: median {median:.2?}, {least:.2?} to {most:.2?}");
     }
 }

@@ -1,6 +1,4 @@
-//! The cost of keeping the same files on two nodes, for docs/performance.md, by hand, on a machine
-//! that does nothing else: `LATIDO_PROGRAM=$PWD/target/release/latido cargo test --features _sim
-//! --test sync figures_of -- --ignored --nocapture --test-threads=1`.
+//! The cost of keeping the same files on two nodes. docs/performance.md says how to run it.
 //!
 //! Beside it lsyncd, in the same laboratory and with the same files, over an sshd. Of both only
 //! what copies the files counts: the program itself on each node, with all that it starts.

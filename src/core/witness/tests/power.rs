@@ -1,6 +1,6 @@
 //! Tests of whose requests the relays obey.
 use super::*;
-use crate::witness::power::{DARK, HOLD, Outcome, SETTLE, SwitchAnswer, SwitchRequest};
+use crate::witness::power::{DARK, HOLD, SETTLE, SwitchAnswer, SwitchOutcome, SwitchRequest};
 
 /// Two nodes that know a witness with relays, long after its start.
 struct Site {
@@ -56,7 +56,7 @@ impl Site {
     }
 
     /// A heartbeat, and what the witness answers its sender.
-    fn speak(&mut self, who: usize) -> Option<(u32, Outcome)> {
+    fn speak(&mut self, who: usize) -> Option<(u32, SwitchOutcome)> {
         self.now += 1;
         let (claims, asks) = self.says[who];
         let node = &mut self.nodes[who];
@@ -77,7 +77,7 @@ impl Site {
         who: usize,
         claims: bool,
         asks: Option<SwitchRequest>,
-    ) -> Option<(u32, Outcome)> {
+    ) -> Option<(u32, SwitchOutcome)> {
         self.says[who] = (claims, asks);
         self.speak(who)
     }
@@ -88,38 +88,38 @@ fn it_obeys_the_holder_of_its_vote_and_gives_the_power_back() {
     let mut site = Site::new();
     assert_eq!(site.say(0, true, None), None);
     // Whoever holds nothing is refused, and so is whoever asks about himself.
-    assert_eq!(site.say(1, false, request(0, 1)), Some((1, Outcome::NotHolder)));
-    assert_eq!(site.say(0, true, request(0, 1)), Some((1, Outcome::Yourself)));
+    assert_eq!(site.say(1, false, request(0, 1)), Some((1, SwitchOutcome::NotHolder)));
+    assert_eq!(site.say(0, true, request(0, 1)), Some((1, SwitchOutcome::Yourself)));
     assert_eq!(site.dark, [false, false]);
-    assert_eq!(site.say(0, true, request(1, 2)), Some((2, Outcome::Cutting)));
+    assert_eq!(site.say(0, true, request(1, 2)), Some((2, SwitchOutcome::Cutting)));
     assert_eq!(site.dark, [false, true]);
     site.wait(SETTLE.micros());
-    assert_eq!(site.speak(0), Some((2, Outcome::Off)));
+    assert_eq!(site.speak(0), Some((2, SwitchOutcome::Off)));
     site.wait((DARK - SETTLE).micros());
-    assert_eq!(site.speak(0), Some((2, Outcome::On)));
+    assert_eq!(site.speak(0), Some((2, SwitchOutcome::On)));
     assert_eq!(site.dark, [false, false]);
     // The same request moves nothing twice; nobody asks, and nothing more is said of it.
     site.wait(SECOND);
-    assert_eq!(site.speak(0), Some((2, Outcome::On)));
+    assert_eq!(site.speak(0), Some((2, SwitchOutcome::On)));
     assert_eq!((site.dark, site.say(0, true, None)), ([false, false], None));
     // Another one does.
-    assert_eq!(site.say(0, true, request(1, 3)), Some((3, Outcome::Cutting)));
+    assert_eq!(site.say(0, true, request(1, 3)), Some((3, SwitchOutcome::Cutting)));
 }
 
 #[test]
 fn never_both_within_the_hold() {
     let mut site = Site::new();
     site.say(0, true, None);
-    assert_eq!(site.say(0, true, request(1, 1)), Some((1, Outcome::Cutting)));
+    assert_eq!(site.say(0, true, request(1, 1)), Some((1, SwitchOutcome::Cutting)));
     let first = site.now;
     // The vote passes on, while the one is still dark …
     site.say(0, false, None);
     site.say(1, true, None);
-    assert_eq!(site.say(1, true, request(0, 1)), Some((1, Outcome::Lately)));
+    assert_eq!(site.say(1, true, request(0, 1)), Some((1, SwitchOutcome::Lately)));
     assert_eq!(site.dark, [false, true]);
     // … and until the hold is over.
     site.wait(HOLD.micros());
-    assert_eq!(site.speak(1), Some((1, Outcome::Lately)));
+    assert_eq!(site.speak(1), Some((1, SwitchOutcome::Lately)));
     // It was asked all the time: the same request is obeyed now.
     site.wait(DARK.micros());
     let [_, (cut, by, at)] = site.cuts[..] else { panic!("{:?}", site.cuts) };
@@ -140,12 +140,12 @@ fn after_a_start_nobody_is_cut_for_a_while() {
     };
     say(&mut witness, now, None);
     // Without relays there is nothing to wait for.
-    assert_eq!(say(&mut witness, now + 1, request(1, 1)), Some(Outcome::NoRelay));
+    assert_eq!(say(&mut witness, now + 1, request(1, 1)), Some(SwitchOutcome::NoRelay));
     witness.switch(UNWIRED);
-    assert_eq!(say(&mut witness, now + 2, request(1, 2)), Some(Outcome::Young));
+    assert_eq!(say(&mut witness, now + 2, request(1, 2)), Some(SwitchOutcome::Young));
     now = SECOND + HOLD.micros();
-    assert_eq!(say(&mut witness, now - 1, request(1, 2)), Some(Outcome::Young));
-    assert_eq!(say(&mut witness, now, request(1, 2)), Some(Outcome::Cutting));
+    assert_eq!(say(&mut witness, now - 1, request(1, 2)), Some(SwitchOutcome::Young));
+    assert_eq!(say(&mut witness, now, request(1, 2)), Some(SwitchOutcome::Cutting));
 }
 
 #[test]
@@ -155,18 +155,18 @@ fn what_was_recorded_or_long_under_way_moves_no_relay() {
     site.now += MS;
     site.nodes[0].asks = request(1, 1);
     let recorded = site.nodes[0].frame(site.now, Phase::Stopped, Some(5 * SECOND));
-    site.witness.handle(at(site.now), Input::Frame { link: link(), bytes: &recorded });
+    site.witness.handle(at(site.now), WitnessInput::Frame { link: link(), bytes: &recorded });
     assert_eq!(site.witness.switch(UNWIRED), [false, true]);
     site.wait(2 * DARK.micros());
     for _ in 0..3 {
         site.now += MS;
-        site.witness.handle(at(site.now), Input::Frame { link: link(), bytes: &recorded });
+        site.witness.handle(at(site.now), WitnessInput::Frame { link: link(), bytes: &recorded });
         assert_eq!(site.witness.switch(UNWIRED), [false, false]);
     }
     // A frame that comes when the vote is free binds it, and moves nothing.
     site.say(0, false, None);
-    assert_eq!(site.say(0, true, request(1, 2)), Some((2, Outcome::NotHolder)));
-    assert_eq!(site.speak(0), Some((2, Outcome::Cutting)));
+    assert_eq!(site.say(0, true, request(1, 2)), Some((2, SwitchOutcome::NotHolder)));
+    assert_eq!(site.speak(0), Some((2, SwitchOutcome::Cutting)));
 }
 
 #[test]
@@ -174,19 +174,19 @@ fn power_that_is_seen_must_be_seen_to_go() {
     let mut site = Site::new();
     site.lit = [true, true];
     site.say(0, true, None);
-    assert_eq!(site.say(0, true, request(1, 1)), Some((1, Outcome::Cutting)));
+    assert_eq!(site.say(0, true, request(1, 1)), Some((1, SwitchOutcome::Cutting)));
     site.wait(2 * SECOND);
-    assert_eq!(site.speak(0), Some((1, Outcome::Cutting)));
+    assert_eq!(site.speak(0), Some((1, SwitchOutcome::Cutting)));
     site.lit = [true, false];
     site.speak(0);
-    assert_eq!(site.speak(0), Some((1, Outcome::Off)));
+    assert_eq!(site.speak(0), Some((1, SwitchOutcome::Off)));
     site.wait(DARK.micros());
     // The relay of another machine.
     site.lit = [true, true];
     site.speak(0);
-    assert_eq!(site.say(0, true, request(1, 2)), Some((2, Outcome::Cutting)));
+    assert_eq!(site.say(0, true, request(1, 2)), Some((2, SwitchOutcome::Cutting)));
     site.wait(DARK.micros());
-    assert_eq!(site.speak(0), Some((2, Outcome::StillOn)));
+    assert_eq!(site.speak(0), Some((2, SwitchOutcome::StillOn)));
 }
 
 #[test]
@@ -210,7 +210,7 @@ fn a_node_asks_by_its_heartbeats_which_are_no_longer_without() {
     assert!(longest(&scene, 0) > before + 2);
     scene.power_off(1);
     scene.run(6 * SECOND);
-    assert_eq!(scene.outcomes, [Outcome::Cutting, Outcome::Off, Outcome::On]);
+    assert_eq!(scene.outcomes, [SwitchOutcome::Cutting, SwitchOutcome::Off, SwitchOutcome::On]);
     assert_eq!(scene.witness.as_mut().unwrap().switch(UNWIRED), [false, false]);
     let (asking, now) = (longest(&scene, 0), at(scene.now));
     scene.nodes[0].as_mut().unwrap().handle(now, io::Input::Power { request: None });
@@ -254,7 +254,7 @@ proptest! {
 
 #[test]
 fn answers_are_told_apart() {
-    let answer = |to, number| SwitchAnswer { to: node(to), number, outcome: Outcome::Off };
+    let answer = |to, number| SwitchAnswer { to: node(to), number, outcome: SwitchOutcome::Off };
     let mut out = [0; 32];
     let one = postcard::to_slice(&answer(0, 7), &mut out).unwrap().len();
     let more = postcard::to_slice(&answer(1, 300), &mut out[one..]).unwrap().len();
