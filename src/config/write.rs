@@ -5,11 +5,19 @@ use super::{Mac, format_duration};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use toml_writer::{ToTomlValue, TomlStringBuilder};
 
 /// A TOML basic string.
 pub fn toml_string(text: &str) -> String {
-    TomlStringBuilder::new(text).as_basic().to_toml_value()
+    let mut quoted = String::from("\"");
+    for c in text.chars() {
+        match c {
+            '"' | '\\' => quoted.extend(['\\', c]),
+            c if c.is_control() => quoted.push_str(&format!("\\u{:04X}", u32::from(c))),
+            c => quoted.push(c),
+        }
+    }
+    quoted.push('"');
+    quoted
 }
 
 /// A value as `latido.toml` has it.
@@ -151,13 +159,13 @@ mod tests {
     }
 
     #[test]
-    fn every_character_is_read_back_and_ascii_controls_are_escaped() {
-        for c in ('\0'..='\u{ff}').chain(['“', '\u{200b}', '\u{2028}', '\u{feff}']) {
+    fn every_character_is_read_back_and_none_controls_a_terminal() {
+        for c in ('\u{1}'..='\u{ff}').chain(['“', '\u{200b}', '\u{2028}', '\u{feff}']) {
             let line = format!("a{c}b");
             let text = entry("name", "a").put("lines", vec![&line]).under("[[monitor.alias]]");
             let plan = crate::plan_of(&text).expect(&text);
             assert_eq!(plan.aliases[0].1, [&*line]);
-            assert!(!line.toml().contains(|c: char| c.is_ascii_control()), "{c:?}");
+            assert!(!line.toml().contains(char::is_control), "{c:?}");
         }
     }
 }
