@@ -32,8 +32,13 @@ const PLAUSIBLE_S: u64 = 1_704_067_200;
 
 /// The zone of `TZ` or `/etc/localtime`, or else UTC. Read once, as localtime_r(3) does.
 static ZONE: LazyLock<TimeZone> = LazyLock::new(|| {
-    let name = std::env::var("TZ").unwrap_or_else(|_| "/etc/localtime".into());
-    read_zone(name.trim_start_matches(':')).unwrap_or(TimeZone::UTC)
+    let read = || {
+        let name = std::env::var("TZ").unwrap_or_else(|_| "/etc/localtime".into());
+        read_zone(name.trim_start_matches(':'))
+    };
+    // Unoptimised, jiff's parser needs more stack than the logger's thread has.
+    let reader = std::thread::Builder::new().stack_size(1 << 20).spawn(read);
+    reader.map_or_else(|_| read(), |reader| reader.join().ok()?).unwrap_or(TimeZone::UTC)
 });
 
 /// A zone by its name, path or POSIX rule. jiff's own look-up would list all files of zones first.

@@ -80,13 +80,13 @@ pub(super) fn read_lines(
     drop(end);
     let (output, errors) = (Pipe::new(output), Pipe::new(errors));
     let (heard, last) = (Instant::now(), PipeRead::Nothing);
-    let mut lines = LineReader { output, errors, halt, on_line, heard, last };
+    let mut lines = OutputLines { output, errors, halt, on_line, heard, last };
     let end = child.supervise(&mut lines, Some(halt.wake.as_fd()), |lines, now| {
         let stop = halt.is_said() || lines.last >= PipeRead::Endless;
         // `silence` may be `Duration::MAX`.
         if stop { Err(()) } else { Ok(lines.heard.checked_add(silence).unwrap_or(now + RECHECK)) }
     });
-    let LineReader { mut output, mut errors, last, .. } = lines;
+    let OutputLines { mut output, mut errors, last, .. } = lines;
     let ended = match end {
         _ if halt.is_said() || last == PipeRead::Enough => OutputEnd::Halted,
         Ok(Some(ChildExit::Exited(code))) => OutputEnd::Exited(code),
@@ -107,7 +107,7 @@ pub(super) fn read_lines(
 }
 
 /// Both pipes of a program, and the receiver of their lines.
-struct LineReader<'a> {
+struct OutputLines<'a> {
     output: Pipe,
     errors: Pipe,
     halt: &'a Halt,
@@ -116,7 +116,7 @@ struct LineReader<'a> {
     last: PipeRead,
 }
 
-impl ChildOutput for LineReader<'_> {
+impl ChildOutput for OutputLines<'_> {
     fn read(&mut self) {
         let Self { output, errors, halt, on_line, .. } = self;
         let said = output.read(halt, &mut |line| on_line(OutputLine::Said(line)));

@@ -3,7 +3,7 @@ use super::super::exchange::SILENT;
 use super::super::state::{PeerState, WebState};
 use super::channels::NotifyChannel;
 use super::sender_election::NotifyPeer;
-use super::snapshot::Facts;
+use super::snapshot::StatusView;
 use super::{Notifier, NotifierState, note, start, store};
 use latido_api::Quality;
 use latido_api::history::Record;
@@ -182,7 +182,7 @@ impl Notifier {
                 .filter(|one| !one.needed_by.is_empty() || FEELINGS.contains(&one.name.as_str()));
             let bad: Vec<(String, String)> =
                 bad.map(|one| (one.name.clone(), one.why.clone())).collect();
-            changed |= state.book.compare(&Facts(&report), state.scene.now);
+            changed |= state.book.compare(&StatusView(&report), state.scene.now);
             changed |= state.book.feel(&self.node, &bad, state.scene.now);
         }
         state.changed |= changed;

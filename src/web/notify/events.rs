@@ -73,9 +73,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
             let key = format!("{cause}:{}", record.node);
             vec![Open(subject(), of_group(key, Group, weight))]
         }
-        "group-nowhere" => {
-            vec![Open(subject(), of_group("nowhere".into(), Group, Light))]
-        }
+        "group-nowhere" => vec![Open(subject(), of_group("nowhere".into(), Group, Light))],
         "group-by-hand" => {
             let key = format!("{cause}:{}", own());
             vec![End(subject()), Moment(subject(), of_group(key, Group, Asked))]
@@ -85,13 +83,9 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
             vec![Moment(subject(), of_group(key, Group, Serious))]
         }
         "data" => data(record).map(|point| Moment(subject(), point)).into_iter().collect(),
-        "link-down" => {
-            vec![Open(link(record), event("down", Link, Light))]
-        }
+        "link-down" => vec![Open(link(record), event("down", Link, Light))],
         "link-up" => vec![End(link(record))],
-        "started" | "stalled" => {
-            vec![Moment(here(), event(&own(), Node, Asked))]
-        }
+        "started" | "stalled" => vec![Moment(here(), event(&own(), Node, Asked))],
         "resource" => vec![line(record)],
         // Its period has decided that it is worth telling, and says when it is again.
         "watch" => {

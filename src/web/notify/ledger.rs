@@ -2,7 +2,7 @@
 //! passes the time, in seconds.
 use super::events::{Effect, effects};
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified};
-use super::snapshot::Facts;
+use super::snapshot::StatusView;
 use super::{ChannelReport, NotifiedReport};
 use latido_api::history::Record;
 use serde::{Deserialize, Serialize};
@@ -215,7 +215,7 @@ impl IncidentLog {
 
     /// Ends what the engine knows to be over, and forgets what the configuration no longer has: an
     /// event can be lost, and a node can be removed while it is dead.
-    pub(super) fn compare(&mut self, facts: &Facts, now: f64) -> bool {
+    pub(super) fn compare(&mut self, facts: &StatusView, now: f64) -> bool {
         let before = self.incidents.len();
         self.incidents.retain(|one| one.ended.is_some() || facts.knows(one));
         let mut changed = self.incidents.len() != before;

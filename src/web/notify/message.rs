@@ -3,7 +3,7 @@ use super::channels::NotifyChannel;
 use super::incident::{Incident, IncidentLine, Notified};
 use super::ledger::IncidentLog;
 use super::pending::{IncidentUpdate, is_explained};
-use super::snapshot::Scene;
+use super::snapshot::ServingSnapshot;
 use super::texts::NotifyLanguage;
 use latido_config::format_duration;
 use latido_platform::calendar::Calendar;
@@ -66,7 +66,7 @@ pub(super) struct MessageOrigin<'a> {
 pub(super) fn write(
     parts: &[IncidentUpdate],
     way: &NotifyChannel,
-    scene: &Scene,
+    scene: &ServingSnapshot,
     from: MessageOrigin<'_>,
 ) -> Notification {
     let language = NotifyLanguage::of(&way.notify.language);
@@ -97,7 +97,7 @@ pub(super) fn write(
 
 /// Both nodes give the same news the same name: where both tell them after all, a mail server may
 /// see it.
-fn identity(parts: &[IncidentUpdate], way: &NotifyChannel, scene: &Scene) -> String {
+fn identity(parts: &[IncidentUpdate], way: &NotifyChannel, scene: &ServingSnapshot) -> String {
     let mut text = way.id.clone();
     let repeat = way.notify.repeat.map_or(f64::INFINITY, |every| every.as_secs_f64());
     for part in parts {
@@ -135,7 +135,7 @@ pub(super) fn test(way: &NotifyChannel, from: MessageOrigin<'_>) -> Notification
 /// The first line about one incident, and how much it matters.
 fn headline(
     part: &IncidentUpdate,
-    scene: &Scene,
+    scene: &ServingSnapshot,
     language: NotifyLanguage,
 ) -> (Importance, String) {
     let incident = &part.incident;
@@ -166,7 +166,12 @@ fn headline(
     (importance, if part.again { language.still(&text) } else { text })
 }
 
-fn node(part: &IncidentUpdate, name: &str, scene: &Scene, language: NotifyLanguage) -> String {
+fn node(
+    part: &IncidentUpdate,
+    name: &str,
+    scene: &ServingSnapshot,
+    language: NotifyLanguage,
+) -> String {
     let incident = &part.incident;
     let has = |key: &str| incident.points.iter().any(|point| point.key == key);
     let why = match incident.ended {
@@ -200,7 +205,12 @@ fn node(part: &IncidentUpdate, name: &str, scene: &Scene, language: NotifyLangua
     if runs.is_empty() { why } else { format!("{}: {why}", runs.join("; ")) }
 }
 
-fn group(incident: &Incident, name: &str, scene: &Scene, language: NotifyLanguage) -> String {
+fn group(
+    incident: &Incident,
+    name: &str,
+    scene: &ServingSnapshot,
+    language: NotifyLanguage,
+) -> String {
     let keys = || incident.points.iter().map(|point| point.key.as_str());
     let failed = |key: &str| {
         let (why, node) = key.split_once(':')?;
@@ -235,7 +245,7 @@ fn group(incident: &Incident, name: &str, scene: &Scene, language: NotifyLanguag
 fn paragraphs(
     part: &IncidentUpdate,
     way: &NotifyChannel,
-    scene: &Scene,
+    scene: &ServingSnapshot,
     language: NotifyLanguage,
 ) -> Vec<String> {
     let incident = &part.incident;
@@ -263,7 +273,7 @@ fn paragraphs(
     text
 }
 
-impl Scene {
+impl ServingSnapshot {
     /// The time of day at this moment, with its date if it was on another day.
     pub(super) fn clock(&self, at: f64, language: NotifyLanguage) -> String {
         let local = |at: f64| {
@@ -291,7 +301,10 @@ pub(super) fn learnt(part: &IncidentUpdate, at: f64) -> Notified {
 
 /// What needs somebody and is not over, each in words. A link that another incident explains is not
 /// among it.
-pub(super) fn summaries<'a>(book: &'a IncidentLog, scene: &Scene) -> Vec<(&'a Incident, String)> {
+pub(super) fn summaries<'a>(
+    book: &'a IncidentLog,
+    scene: &ServingSnapshot,
+) -> Vec<(&'a Incident, String)> {
     let open = |one: &&Incident| one.ended.is_none() && one.matters() && !is_explained(book, one);
     let say = |incident: &'a Incident| {
         let part = IncidentUpdate { incident: incident.clone(), known: false, again: false };

@@ -38,7 +38,7 @@ use ledger::IncidentLog;
 use message::{MessageOrigin, Notification};
 use sender_election::NotifyPeer;
 use serde::{Deserialize, Serialize};
-use snapshot::Scene;
+use snapshot::ServingSnapshot;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime};
@@ -101,7 +101,7 @@ fn store(place: &Path) -> StateFile<IncidentLog> {
 #[derive(Default)]
 struct NotifierState {
     book: IncidentLog,
-    scene: Scene,
+    scene: ServingSnapshot,
     peers: Vec<NotifyPeer>,
     /// Somebody has asked for a test of all ways.
     test: bool,
@@ -152,7 +152,7 @@ impl Notifier {
     }
 
     /// The present moment, as far as clocks tell.
-    fn moment(&self, scene: &mut Scene) {
+    fn moment(&self, scene: &mut ServingSnapshot) {
         let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         scene.now = self.now();
         scene.wall = calendar::is_set(wall).then_some(wall.as_secs_f64() - scene.now);
@@ -298,7 +298,8 @@ pub struct OpenIncident {
 /// What needs somebody, by what a desk has kept in `place` and by how everything is.
 pub fn open_notices(place: &Path, report: &Report) -> Vec<OpenIncident> {
     let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    let mut scene = Scene { now: wall.as_secs_f64(), wall: Some(0.0), ..Scene::default() };
+    let mut scene =
+        ServingSnapshot { now: wall.as_secs_f64(), wall: Some(0.0), ..ServingSnapshot::default() };
     scene.look(report);
     let book = store(place).load().unwrap_or_default();
     let all = message::summaries(&book, &scene).into_iter();

@@ -2,7 +2,7 @@
 use super::channels::NotifyChannel;
 use super::incident::{EventWeight, Incident, IncidentEvent, Notified};
 use super::ledger::IncidentLog;
-use super::snapshot::Scene;
+use super::snapshot::ServingSnapshot;
 
 /// A link, or a condition, is told of only if it stays bad for so long, in seconds.
 const LASTING: f64 = 60.0;
@@ -43,7 +43,7 @@ fn wants(way: &NotifyChannel, point: &IncidentEvent) -> bool {
 }
 
 /// What this way has to tell now, or soon.
-pub(super) fn news(book: &IncidentLog, way: &NotifyChannel, scene: &Scene) -> DueUpdates {
+pub(super) fn news(book: &IncidentLog, way: &NotifyChannel, scene: &ServingSnapshot) -> DueUpdates {
     let all = book.incidents.iter().filter(|incident| !is_explained(book, incident));
     let parts = all.filter_map(|one| of(one, way, scene.now, book.patience(one, &way.id)));
     let mut parts: Vec<(f64, IncidentUpdate)> = parts.collect();

@@ -5,7 +5,7 @@ use latido_core::io::{LinkState, Phase};
 
 /// The present moment.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Scene {
+pub(super) struct ServingSnapshot {
     /// In seconds, by the desk's clock.
     pub(super) now: f64,
     /// The time on the wall minus that; `None`: nobody has set the clock.
@@ -13,12 +13,12 @@ pub(super) struct Scene {
     /// The local time in minutes after midnight.
     pub(super) minute: Option<u16>,
     /// Groups that are meant to be served.
-    pub(super) groups: Vec<Service>,
+    pub(super) groups: Vec<GroupService>,
 }
 
 /// A group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Service {
+pub(super) struct GroupService {
     pub(super) name: String,
     /// Who owns it, or did when he was heard last.
     pub(super) owner: Option<String>,
@@ -28,9 +28,9 @@ pub(super) struct Service {
 
 /// What the engine knows of the subjects of incidents.
 #[derive(Clone, Copy)]
-pub(super) struct Facts<'a>(pub(super) &'a Report);
+pub(super) struct StatusView<'a>(pub(super) &'a Report);
 
-impl Facts<'_> {
+impl StatusView<'_> {
     fn node(&self, name: &str) -> Option<&NodeReport> {
         self.0.nodes.iter().chain(&self.0.witnesses).find(|node| node.name == name)
     }
@@ -71,7 +71,7 @@ impl Facts<'_> {
     }
 }
 
-impl Scene {
+impl ServingSnapshot {
     /// Takes over what the engine says.
     pub(super) fn look(&mut self, report: &Report) {
         let meant = report.groups.iter().filter(|group| !group.stopped_by_hand);
@@ -79,18 +79,18 @@ impl Scene {
     }
 
     /// The group of this name.
-    pub(super) fn group(&self, name: &str) -> Option<&Service> {
+    pub(super) fn group(&self, name: &str) -> Option<&GroupService> {
         self.groups.iter().find(|group| group.name == name)
     }
 
     /// The groups that an incident is about: those that it names, and those of a dead node.
-    pub(super) fn concerned(&self, incident: &Incident) -> Vec<&Service> {
+    pub(super) fn concerned(&self, incident: &Incident) -> Vec<&GroupService> {
         let (kind, name) = incident.kind();
-        let named = |group: &Service| match kind {
+        let named = |group: &GroupService| match kind {
             "group" => group.name == name,
             _ => incident.points.iter().any(|point| point.group.as_ref() == Some(&group.name)),
         };
-        let lost = |group: &Service| {
+        let lost = |group: &GroupService| {
             let owned = group.owner.as_deref() == Some(name);
             kind == "node" && incident.ended.is_none() && owned
         };
@@ -100,7 +100,7 @@ impl Scene {
 
     /// Whether it is known who serves from now on, or that nobody does.
     pub(super) fn is_settled(&self, incident: &Incident) -> bool {
-        let given_up = |group: &Service| {
+        let given_up = |group: &GroupService| {
             let held = format!("held:{}", group.name);
             incident.points.iter().any(|point| point.key == "nowhere" || point.key == held)
         };
@@ -124,12 +124,12 @@ impl Scene {
     }
 }
 
-fn service(group: &GroupReport, report: &Report) -> Service {
+fn service(group: &GroupReport, report: &Report) -> GroupService {
     let owner = group.owner.clone();
     let heard = |name: &String| {
         let node = report.nodes.iter().find(|node| node.name == *name);
         node.is_some_and(|node| node.me || node.is_heard())
     };
     let runs = group.state == Phase::Running && owner.as_ref().is_some_and(heard);
-    Service { name: group.name.clone(), owner, runs }
+    GroupService { name: group.name.clone(), owner, runs }
 }

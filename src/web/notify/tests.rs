@@ -5,7 +5,7 @@ use super::ledger::IncidentLog;
 use super::message::{self, Importance, MessageOrigin, Notification, write};
 use super::pending::news;
 use super::sender_election::{self, NotifyPeer};
-use super::snapshot::{Scene, Service};
+use super::snapshot::{GroupService, ServingSnapshot};
 use super::{Notifier, NotifierState};
 use latido_api::DeskReport;
 use latido_api::history::{Record, RecordTerm};
@@ -36,7 +36,7 @@ struct Pair {
     now: f64,
     desks: [Desk; 2],
     number: u64,
-    groups: Vec<Service>,
+    groups: Vec<GroupService>,
 }
 
 struct Desk {
@@ -76,7 +76,7 @@ impl Pair {
             told: Vec::new(),
             under_way: None,
         };
-        let web = Service { name: "web".into(), owner: Some("laptop".into()), runs: true };
+        let web = GroupService { name: "web".into(), owner: Some("laptop".into()), runs: true };
         Pair { now: 1e9, desks: NAMES.map(desk), number: 0, groups: vec![web] }
     }
 
@@ -106,7 +106,7 @@ impl Pair {
         self.note(0, of("node-dead"));
         self.note(0, of("takeover"));
         self.pass(1.0);
-        self.groups[0] = Service { name: "web".into(), owner: Some("pi".into()), runs: true };
+        self.groups[0] = GroupService { name: "web".into(), owner: Some("pi".into()), runs: true };
         let lost = Some(2300.0);
         let record =
             Record { event: "group-running".into(), peer: None, lost_ms: lost, ..of("takeover") };
@@ -147,7 +147,7 @@ impl Pair {
         } else {
             state.peers.iter_mut().for_each(|peer| peer.there = false);
         }
-        state.scene = Scene { now, groups, ..Scene::default() };
+        state.scene = ServingSnapshot { now, groups, ..ServingSnapshot::default() };
         drop(state);
         if let Some((end, parts, message)) = desk.under_way.take_if(|(end, ..)| *end <= now) {
             let outcome = match desk.online {
@@ -337,9 +337,14 @@ fn in_quiet_hours_only_what_is_urgent_is_told() {
     let peer = Some("laptop".to_owned());
     let dead = Record { node: "pi".into(), peer, ..Record::new("node-dead", "error", "silent") };
     book.take(&dead, (1000.0, 1000.0), "pi", &[]);
-    let service = |runs| Service { name: "web".into(), owner: Some("laptop".into()), runs };
+    let service = |runs| GroupService { name: "web".into(), owner: Some("laptop".into()), runs };
     let due = |minute, groups| {
-        let scene = Scene { now: 1100.0, minute: Some(minute), groups, ..Scene::default() };
+        let scene = ServingSnapshot {
+            now: 1100.0,
+            minute: Some(minute),
+            groups,
+            ..ServingSnapshot::default()
+        };
         news(&book, &way, &scene).due.expect("something to tell")
     };
     assert_eq!(due(600, vec![]), 1005.0);
@@ -376,7 +381,7 @@ fn a_restart_forgets_nothing() {
     std::fs::write(super::store(&place).path(), b"{\"incidents\": [{}").expect("written");
     let broken = notices("pi", &[notify()], place.to_path_buf());
     let state = Mutex::new(NotifierState {
-        scene: Scene { now: pair.now, ..Scene::default() },
+        scene: ServingSnapshot { now: pair.now, ..ServingSnapshot::default() },
         ..NotifierState::default()
     });
     let mut state = state.into_inner().expect("free");
@@ -410,7 +415,7 @@ fn a_node_that_comes_back_does_not_tell_what_the_other_has_told() {
     {
         book.take(&of("laptop", number, event), (at, 1000.0), "pi", &[]);
     }
-    let scene = Scene { now: 1010.0, ..Scene::default() };
+    let scene = ServingSnapshot { now: 1010.0, ..ServingSnapshot::default() };
     assert!(news(&book, &way, &scene).due.is_some(), "as long as it has heard nothing");
     book.hear(&[told.told(&way.id, 1000.0)], 10.0, 1010.0);
     assert_eq!(news(&book, &way, &scene).due, None);
@@ -489,7 +494,7 @@ fn what_the_engine_knows_to_be_over_does_not_stay_open() {
     let nodes = [node("pi", "alive"), node("laptop", "alive"), node("mini", "dead")];
     let report = serde_json::from_value(serde_json::json!({ "node": "pi", "nodes": nodes }));
     let report = report.expect("a report");
-    let facts = super::snapshot::Facts(&report);
+    let facts = super::snapshot::StatusView(&report);
     let open = |book: &IncidentLog| {
         let open = book.incidents.iter().filter(|one| one.ended.is_none());
         open.map(|one| one.subject.clone()).collect::<Vec<_>>()
@@ -503,8 +508,10 @@ fn what_the_engine_knows_to_be_over_does_not_stay_open() {
 #[test]
 fn what_happened_long_before_anybody_wanted_to_be_told_is_no_news() {
     let desk = notices("pi", &[notify()], "/nonexistent".into());
-    let mut state =
-        NotifierState { scene: Scene { now: 1e9, ..Scene::default() }, ..NotifierState::default() };
+    let mut state = NotifierState {
+        scene: ServingSnapshot { now: 1e9, ..ServingSnapshot::default() },
+        ..NotifierState::default()
+    };
     let wall = std::time::SystemTime::now().duration_since(std::time::SystemTime::UNIX_EPOCH);
     let wall = wall.expect("after 1970").as_secs_f64();
     let old = |number: u64, ago: f64| Record {
@@ -543,7 +550,7 @@ fn a_new_way_tells_of_what_lasts_and_not_of_the_past() {
     book.incidents[0].ended = Some(1001.0);
     let way = NotifyChannel::all(&[notify()]).remove(0);
     book.welcome(std::slice::from_ref(&way.id));
-    let told = news(&book, &way, &Scene { now: 1100.0, ..Scene::default() });
+    let told = news(&book, &way, &ServingSnapshot { now: 1100.0, ..ServingSnapshot::default() });
     let told: Vec<&str> = told.parts.iter().map(|part| part.incident.subject.as_str()).collect();
     assert_eq!(told, ["node:mini"]);
 }
