@@ -141,9 +141,8 @@
 //!
 //! # Features
 //!
-//! Without the default feature `std` this module is all there is, and builds for a machine without
-//! an operating system. `small` makes the tables and frames smaller, `defmt` lets firmware log the
-//! public types.
+//! The crate builds for a machine without an operating system. `small` makes the tables and frames
+//! smaller, `defmt` lets firmware log the public types.
 //!
 //! # Deliberate mistakes
 //!

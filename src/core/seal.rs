@@ -6,7 +6,7 @@
 //! * **Two nodes**: the node's number is in it. (Two machines that run under one name differ by
 //!   their incarnations.)
 //! * **Two starts**, be it of the machine, of the daemon, or of the engine for a reload: each start
-//!   draws 64 random bits from the kernel (`runtime::draw_incarnation`); nothing of it is read from
+//!   draws 64 random bits from the kernel (`run_dir::draw_incarnation`); nothing of it is read from
 //!   a disk. Even two equal draws, one start in 2^64, would do harm only if the clock, which is the
 //!   sequence number, also showed the same microsecond in both: within one boot it does not.
 //! * **Within one start**: the sequence number is the clock in µs, and a frame is sent only if its

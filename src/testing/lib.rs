@@ -2,7 +2,7 @@
 //! the path of the repository.
 //!
 //! A unit test that needs root, or a program that a minimal Debian with rsync lacks, belongs in a
-//! module named `as_root`. `cargo test -- --skip as_root::` runs the others as an ordinary user.
+//! module named `as_root`. `cargo test -p CRATE -- --skip as_root::` runs the others without root.
 mod mounts;
 mod script;
 mod temp_dir;

@@ -1,8 +1,8 @@
 //! Addresses that are guarded, in network namespaces: whatever is done to one, it is back; whoever
 //! claims it is answered; and neighbours find it.
 //!
-//! Root is needed. `cargo test --test system figures -- --ignored --nocapture` prints what
-//! docs/addresses.md says of neighbours that ignore announcements.
+//! Root is needed. `cargo test --test system figures_of_a_client -- --ignored --nocapture` prints
+//! what docs/addresses.md says of neighbours that ignore announcements.
 
 mod check;
 mod guard;

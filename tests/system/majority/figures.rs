@@ -1,4 +1,4 @@
-//! Figures for docs/performance.md, by hand: `cargo test --test system figures --
+//! Figures for docs/performance.md, by hand: `cargo test --test system majority::figures --
 //! --ignored --nocapture --test-threads=1`, with `LATIDO_RUNS=20` for so many of each kind.
 use super::scene::{FAST, Third, Timing, Trio};
 use super::strikes::revive;

@@ -1,5 +1,5 @@
-//! The cost of watching as many resources as fit, for docs/performance.md, by hand: `cargo test
-//! --features _sim --test services figures_of_many -- --ignored --nocapture`.
+//! The cost of watching as many resources as fit, for docs/performance.md, by hand:
+//! `cargo test --test system figures_of_many -- --ignored --nocapture`.
 use super::scene::etc;
 use crate::world::{Scene, group_of};
 use std::time::Duration;

@@ -250,7 +250,7 @@ fn what_is_cut_short_passes() {
     }
 }
 
-/// Not a test of anything: `cargo test --lib figures_of_the_gate -- --ignored --nocapture`.
+/// A measurement: `cargo test -p latido-platform figures_of_the_gate -- --ignored --nocapture`.
 #[test]
 #[ignore = "prints figures for docs/gate.md"]
 fn figures_of_the_gate() {
