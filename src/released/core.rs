@@ -1,9 +1,11 @@
 //! The state machine that decides who owns what: no I/O, no clock, no allocator.
 //!
 //! [`latido_core`] explains how to drive it, with an example.
+#[cfg(feature = "config")]
+pub use latido_core::seal_for_replay;
 pub use latido_core::{
     Cluster, Config, ConfigError, GroupSettings, Identity, MEMORY_MAX, Outline, Rule, Settings,
-    StopFailure, Wishes, Witness, rename_groups, seal_for_replay,
+    StopFailure, Wishes, Witness, rename_groups,
 };
 
 /// The released items of [`latido_core::config`].

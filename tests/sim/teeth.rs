@@ -7,7 +7,7 @@
 //! many seeds for each mistake without stopping, and counts; `LATIDO_SIM_MUTATION=…` plays one.
 use latido_core::Rule;
 use latido_core::mutation::{Mutation, choose};
-use latido_sim::machine::Fate;
+use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, swarm};
 use std::process::Command;
 use std::sync::Mutex;
@@ -105,7 +105,7 @@ fn heard_to_be_there(seed: u64) -> Result<swarm::Summary, Violation> {
         world.apply(Fault::PowerOn(node));
     }
     world.run_until(10_000_000)?;
-    world.apply(Fault::Stops(0, 0, Fate::Fails));
+    world.apply(Fault::Stops(0, 0, ScriptBehaviour::Fails));
     world.apply(Fault::Able(0, 0, false));
     for cut in [true, false] {
         for link in 0..world.setup.links {

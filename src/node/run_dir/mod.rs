@@ -133,7 +133,7 @@ impl RuntimeDir {
     /// Makes the directory (mode 0755) if need be, and locks it.
     ///
     /// # Errors
-    /// It cannot be made or written, or another daemon holds it ([`Error::busy`]).
+    /// It cannot be made or written, or another daemon holds it ([`RunDirError::busy`]).
     pub fn open(path: &Path) -> Result<RuntimeDir, RunDirError> {
         let cure = "run as root, or choose a directory you may write with --runtime-dir";
         std::fs::DirBuilder::new()
@@ -162,7 +162,7 @@ impl RuntimeDir {
     /// Makes directory and lock again where somebody has removed them; true: it had to be done.
     ///
     /// # Errors
-    /// Those of [`RuntimeDir::open`]; [`Error::busy`]: another daemon was quicker.
+    /// Those of [`RuntimeDir::open`]; [`RunDirError::busy`]: another daemon was quicker.
     pub fn restore(&mut self) -> Result<bool, RunDirError> {
         let mine = rustix::fs::fstat(&self._lock);
         let there = rustix::fs::stat(self.path.join("lock"));

@@ -23,7 +23,7 @@ pub struct NotedService {
 /// Whose processes a service has.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProcessOwner {
-    /// Ours: the family with this name ([`latido_platform::family`]).
+    /// Ours: the family with this name ([`latido_platform::process_tree`]).
     Family(String),
     /// The service manager's: the unit with this name.
     Unit(String),

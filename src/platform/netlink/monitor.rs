@@ -25,7 +25,7 @@ pub enum NetChange {
         index: u32,
         /// Its name.
         name: IfName,
-        /// Has a carrier; see [`Link::carrier`](super::Link::carrier).
+        /// Has a carrier; see [`Link::carrier`](super::Interface::carrier).
         carrier: bool,
         /// Switched on.
         up: bool,
@@ -47,7 +47,7 @@ pub enum NetChange {
         by: u32,
     },
     /// Changes were lost: there were more than the socket's buffer holds. Ask a
-    /// [`Socket`](super::Socket) for the present state.
+    /// [`NetlinkSocket`](super::NetlinkSocket) for the present state.
     Overrun,
 }
 
