@@ -6,7 +6,7 @@ use latido_core::io::{Command, Input, Outcome, Output};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
 use latido_core::time::Instant;
 use latido_core::{Cluster, Identity, Rule};
-use latido_recorder::{Head, Record, Recorded};
+use latido_recorder::{Dump, DumpHeader, RecordedCluster};
 use latido_sim::Setup;
 use std::path::{Path, PathBuf};
 
@@ -38,7 +38,7 @@ fn alone() -> Vec<u8> {
         seed: 5,
     };
     let setup = Setup { groups: 2, ..Setup::default() };
-    let mut node = Recorded::new(Cluster::new(setup.config(0), &identity, now));
+    let mut node = RecordedCluster::new(Cluster::new(setup.config(0), &identity, now));
     node.handle(now, Input::Link { link: LinkId::default(), up: true });
     let mut frame = [0; FRAME_MAX];
     for _ in 0..200 {
@@ -56,7 +56,7 @@ fn alone() -> Vec<u8> {
         node.handle(now, Input::Tick);
     }
     node.keep();
-    Record::new(Head::default(), node.text_len(), node.tape().copy()).encode()
+    Dump::new(DumpHeader::default(), node.text_len(), node.tape().copy()).encode()
 }
 
 fn place(target: &str, name: &str) -> std::io::Result<PathBuf> {
