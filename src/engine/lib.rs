@@ -268,6 +268,7 @@ fn serve(
     }
     programs.start(config).map_err(say("cannot start a thread"))?;
     sched::give_back_stack(sched::STACK_BYTES);
+    sched::give_back_unlocked_code();
     let code = engine.run(&mut memory);
     if code == EXIT_AGAIN {
         engine.cut_off();

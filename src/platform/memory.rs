@@ -9,13 +9,12 @@ use std::ops::Range;
 /// everything is allocated.
 ///
 /// The program's text is read in as well: when the disk is what failed, the code that takes over
-/// must not come from it. Not read in are the code of the commands and the companions, the tables
-/// for unwinding stacks, for a release ends where it panics (on 32-bit ARM they are), and the
-/// depths of the stacks that no thread has used yet. A page of these is kept as soon as it is used.
+/// must not come from it. The code of the commands and the companions is not locked. Locked, but
+/// only once a page is used, are the tables for unwinding stacks, for a release ends where it
+/// panics (on 32-bit ARM they are read in), and the depths of the stacks.
 /// Memory mapped later is not locked (no `MCL_FUTURE`): under a limit, every later allocation could
 /// fail, and the engine allocates nothing anyway.
 pub fn lock_memory() -> Result<(), SchedError> {
-    give_back_unlocked_code();
     // The soft limit is often below the hard one; where neither may be raised, mlockall decides.
     let limit = getrlimit(Resource::Memlock);
     let unlimited = Rlimit { current: None, maximum: None };
@@ -36,6 +35,7 @@ pub fn lock_memory() -> Result<(), SchedError> {
         Err(Errno::INVAL) => rustix::mm::mlockall(MlockAllFlags::CURRENT),
         Err(why) => Err(why),
     };
+    give_back_unlocked_code();
     locked.map_err(|why| SchedError {
         what: "memory lock".into(),
         why,
@@ -67,8 +67,8 @@ fn unlocked_code() -> Range<usize> {
     (&raw const __start_latido_unlocked).addr()..(&raw const __stop_latido_unlocked).addr()
 }
 
-/// Unmaps the pages of the commands' and the companions' code that this process has used so far,
-/// such as the parser of its command line. The kernel maps a page again if it is needed.
+/// Unlocks the code that no takeover needs, and unmaps the pages of it that this process has used
+/// so far, such as the parser of its command line. The kernel maps a page again if it is needed.
 #[allow(unsafe_code)]
 pub fn give_back_unlocked_code() {
     let (code, page) = (unlocked_code(), page_size());
@@ -80,6 +80,7 @@ pub fn give_back_unlocked_code() {
     unsafe {
         // A mapping of its own: the kernel maps the neighbours of a page only within a mapping.
         let _ = rustix::mm::madvise(at, len, Advice::LinuxDontDump);
+        let _ = rustix::mm::munlock(at, len);
         let _ = rustix::mm::madvise(at, len, Advice::LinuxDontNeed);
     }
 }
