@@ -161,11 +161,17 @@ impl Node {
     /// # Errors
     /// When it is off already.
     pub fn power_cut(&self) -> LabResult<Instant> {
+        let engine = self.engine().and_then(|engine| Pid::from_raw(engine.pid));
         let mut slot = self.lock();
         let Some(mut boot) = slot.take() else {
             return Err(LabError::new(format!("{} is off already", self.name)));
         };
         let at = Instant::now();
+        // The cables go dark one by one. An engine that answered in between would make its peer
+        // believe in a broken cable, and wait for `dead`. One that has ended answers nobody.
+        if let Some(engine) = engine {
+            let _ = rustix::process::kill_process(engine, Signal::STOP);
+        }
         // The LAN last: a node that saw only its LAN go dark would hand over by another path.
         for (cable, end) in &self.cables {
             cable.set(*end, false);
