@@ -4,6 +4,7 @@ use super::connect;
 use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use latido_platform::user::User;
+use latido_platform::user_program;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;
 use std::io::{self, BufRead, Read};
@@ -73,7 +74,7 @@ pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) ->
     if is_root && let Err(why) = reject_world_writable(Path::new(program)) {
         return not_asked(format!("{program} {why}"));
     }
-    let mut asked = Command::new(program);
+    let mut asked = user_program::command(program);
     asked.args(arguments);
     let running = match CheckProcess::start(asked, user, limit) {
         Ok(running) => running,

@@ -12,15 +12,14 @@ use latido_platform::gate::Tag;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, Wake, spawn_as, wait_readable};
 use latido_platform::process_tree::Family;
-use latido_platform::thread;
 use latido_platform::user::User;
+use latido_platform::{thread, user_program};
 use log::{Level, error, info, warn};
 use rustix::fd::AsFd;
 use std::ffi::OsString;
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
@@ -235,7 +234,7 @@ impl ProgramJob {
         if user.as_ref().is_none_or(|user| user.uid == 0) {
             latido_platform::permissions::reject_world_writable(Path::new(path))?;
         }
-        let mut command = Command::new(path);
+        let mut command = user_program::command(path);
         command.args(&self.program.command[1..]).envs(environment.iter().cloned());
         if let Some(user) = &user {
             command.env("USER", &user.name).env("LOGNAME", &user.name).env("HOME", &user.home);

@@ -44,9 +44,13 @@ static ZONE: LazyLock<TimeZone> = LazyLock::new(|| {
 /// A zone by its name, path or POSIX rule. jiff's own look-up would list all files of zones first.
 fn read_zone(name: &str) -> Option<TimeZone> {
     let dir = std::env::var_os("TZDIR").unwrap_or_else(|| "/usr/share/zoneinfo".into());
+    let offsets = name.split(',').next()?.trim();
     match std::fs::read(Path::new(&dir).join(name)) {
         Ok(data) => TimeZone::tzif(name, &data).ok(),
-        Err(_) => TimeZone::posix(name).ok(),
+        // Where daylight saving time has no dates, as in `CET-1CEST`, glibc takes those of the USA.
+        Err(_) => TimeZone::posix(name.trim())
+            .or_else(|_| TimeZone::posix(&format!("{},M3.2.0,M11.1.0", offsets)))
+            .ok(),
     }
 }
 
@@ -119,6 +123,7 @@ mod tests {
         let offset = |name| read_zone(name).map(|it| it.to_offset(Timestamp::UNIX_EPOCH).seconds());
         let names = ["Asia/Tokyo", "/usr/share/zoneinfo/Asia/Tokyo", "JST-9"];
         assert_eq!(names.map(offset), [Some(9 * 3600); 3], "the package tzdata is needed");
+        assert_eq!(["CET-1CEST", "CET-1CEST,M3.5.0", "CET-1 "].map(offset), [Some(3600); 3]);
         assert_eq!(["", "No/Where"].map(offset), [None; 2]);
     }
 

@@ -46,5 +46,6 @@ pub mod thread;
 pub mod tty;
 pub mod uplink_routes;
 pub mod user;
+pub mod user_program;
 pub mod virtual_mac;
 pub mod watchdog;

@@ -27,13 +27,16 @@ impl Prepared {
     /// An empty command, or a zero byte in a word.
     pub fn new(command: &[String], added: &[(&str, &str)]) -> io::Result<Prepared> {
         let zero = |_| io::Error::from(io::ErrorKind::InvalidInput);
-        if command.is_empty() {
-            return Err(io::ErrorKind::InvalidInput.into());
-        }
+        let (program, args) = command.split_first().ok_or(io::ErrorKind::InvalidInput)?;
+        // A `Command` would replace a name with a zero byte, not refuse it.
+        CString::new(program.as_str()).map_err(zero)?;
+        let start = super::user_program::command(program);
+        let start = std::iter::once(start.get_program()).chain(start.get_args());
         let mut words = Vec::new();
-        for word in command {
-            words.push(CString::new(word.as_bytes()).map_err(zero)?);
+        for word in start.chain(args.iter().map(AsRef::as_ref)) {
+            words.push(CString::new(word.as_encoded_bytes()).map_err(zero)?);
         }
+        let count = words.len();
         for (name, value) in std::env::vars_os() {
             let private = private_env::VARIABLES.iter().any(|known| name == *known);
             if private || added.iter().any(|(added, _)| name == *added) {
@@ -48,7 +51,7 @@ impl Prepared {
         let pointers = |words: &[CString]| -> Vec<*const c_char> {
             words.iter().map(|word| word.as_ptr()).chain([ptr::null()]).collect()
         };
-        let (arguments, environment) = words.split_at(command.len());
+        let (arguments, environment) = words.split_at(count);
         let (arguments, environment) = (pointers(arguments), pointers(environment));
         Ok(Prepared { _words: words, arguments, environment })
     }

@@ -105,8 +105,7 @@ pub struct Child {
 /// itself lives on.
 ///
 /// # Errors
-/// The kernel's: `NOENT` without the program, `ACCESS` if it is not executable, `NOEXEC` for a
-/// script without a `#!` line.
+/// The kernel's: `NOENT` without the program, `ACCESS` if it is not executable.
 pub fn spawn(command: Command) -> io::Result<(Child, OwnedFd)> {
     spawn_with(command, Stdio::null(), None, &Launch::default())
 }

@@ -36,7 +36,9 @@ const PATIENCE: RestartPolicy = RestartPolicy {
 fn scene(script: &str) -> Scene {
     let dir = TempDir::new();
     let script = format!("DIR={}; echo $$ >>$DIR/pids; {script}", dir.display());
-    start(dir, Path::new("/bin/sh"), vec!["-c".into(), script.into()])
+    // Under nohup(1) a shell would inherit that SIGHUP is ignored, and could not trap it.
+    let args = ["--default-signal=HUP", "/bin/sh", "-c", &script];
+    start(dir, Path::new("/usr/bin/env"), args.map(OsString::from).into())
 }
 
 fn start(dir: TempDir, program: &Path, args: Vec<OsString>) -> Scene {

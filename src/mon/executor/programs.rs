@@ -9,6 +9,7 @@ use latido_platform::process::{ChildExit, Launch, file_of, spawn_connected};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
+use latido_platform::user_program;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
@@ -54,7 +55,7 @@ impl<'a> ServiceCall<'a> {
 
     /// A program with the variables that mon gives it.
     pub(super) fn command(&self, program: &Path) -> Command {
-        let mut command = Command::new(program);
+        let mut command = user_program::command(program);
         command.envs(self.service.environment.iter().filter_map(|line| line.split_once('=')));
         for (name, value) in self.job.variables.iter().filter(|(name, _)| is_mons(name)) {
             command.env(name, value.replace('\0', " "));
@@ -75,7 +76,7 @@ impl<'a> ServiceCall<'a> {
         role: ProgramRole,
     ) -> Result<RunResult, String> {
         let user = user(self.plan, role)?;
-        let program = command.get_program().to_string_lossy().into_owned();
+        let program = user_program::program_of(&command).to_string_lossy().into_owned();
         if user.as_ref().is_some_and(|user| user.uid == 0) {
             reject_world_writable(Path::new(&program)).map_err(|why| format!("{program} {why}"))?;
         }

@@ -4,6 +4,7 @@ use super::witness::WitnessRelay;
 use latido_config::{DeviceKind, DeviceOptions, FenceDevice, Method, Parameters};
 use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::ChildExit;
+use latido_platform::user_program;
 use std::cell::RefCell;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -35,9 +36,14 @@ pub(super) fn locate(name: &str) -> Option<PathBuf> {
     if runs(&first) { Some(first) } else { files.find(runs).or(Some(first)) }
 }
 
-/// Why a program must not be run as root, if everybody can change it.
+/// Why a program must not be run: everybody can change it, or it is empty. A shell would run an
+/// empty one with success, and a node would count as fenced.
 pub(super) fn rejection(name: &str) -> Option<String> {
-    let why = reject_world_writable(&locate(name)?).err()?;
+    let path = locate(name)?;
+    if path.metadata().is_ok_and(|file| file.len() == 0) {
+        return Some(format!("{name} is an empty file and cannot fence: restore it"));
+    }
+    let why = reject_world_writable(&path).err()?;
     Some(format!("{name} {why}"))
 }
 
@@ -127,7 +133,7 @@ impl FenceProgram {
     pub(super) fn command(&self, action: FenceAction, limit: Duration) -> (Command, Vec<u8>) {
         let (mut command, told) = match &self.device.kind {
             DeviceKind::Command(words) => {
-                let mut command = Command::new(words.first().map_or("", String::as_str));
+                let mut command = user_program::command(words.first().map_or("", String::as_str));
                 command.args(words.iter().skip(1)).args([action.word(), &self.node]);
                 (command, Vec::new())
             }
@@ -138,7 +144,7 @@ impl FenceProgram {
                 for (name, value) in &options.0 {
                     told.push_str(&format!("{name}={}\n", value.replace("{node}", &self.node)));
                 }
-                (Command::new(agent), told.into_bytes())
+                (user_program::command(agent), told.into_bytes())
             }
             DeviceKind::Stonith { plugin, parameters } => self.stonith(plugin, parameters, action),
             // Nothing to be run: relays are worked from here.

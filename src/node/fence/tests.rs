@@ -369,6 +369,18 @@ fn a_program_that_everybody_can_change_is_not_run() {
     assert!(program::locate("sh").is_some_and(|path| path.is_absolute()), "found by its name");
 }
 
+#[test]
+fn an_empty_program_fences_nobody() {
+    let bench = Bench::new();
+    fs::write(bench.script("plug", PLUG), "").expect("emptied");
+    let tables = "[[fence]]\nnodes = [\"a\", \"b\"]\ncommand = [\"{dir}/plug\"]\ntries = 1\n";
+    let (fences, reports) = bench.start(tables);
+    let test = tested(&fences, 0);
+    assert!(matches!(&test, Test::Failed(why) if why.contains("empty file")), "{test:?}");
+    assert!(fences.fence(b(), JobId(1)));
+    assert!(!reports.recv_timeout(SOON).expect("a report").confirmed);
+}
+
 /// The agent's options never show, wherever a configuration is printed for debugging.
 #[test]
 fn passwords_do_not_show() {

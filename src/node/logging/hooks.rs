@@ -11,6 +11,7 @@ use latido_api::Names;
 use latido_core::io::{Event, LinkState, Proof, Reason, StopReason};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, spawn_to_stay, spawn_told, wait_readable};
+use latido_platform::user_program;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{FlockOperation, OFlags, flock};
 use rustix::io::Errno;
@@ -314,7 +315,7 @@ pub fn call() {
 fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
     let program = &calls.program[0];
     latido_platform::permissions::reject_world_writable(Path::new(program))?;
-    let mut command = Command::new(program);
+    let mut command = user_program::command(program);
     command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
     command.envs(told.variables());
     let (mut child, pipe) =

@@ -9,7 +9,6 @@ use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use log::{Level, debug, info, warn};
 use rustix::fd::{AsFd, OwnedFd};
-use rustix::io::Errno;
 use std::io;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -335,18 +334,10 @@ impl<R: Fn(JobResult)> Worker<R> {
         let family = watched.map(|watched| &watched.family);
         family.iter().for_each(|family| family.enter());
         let launch = Launch { family, ..Launch::default() };
-        let spawn = |command| {
-            let command = self.prepare(command, action, limit);
-            // Of a resource that runs: a status is asked again and again.
-            let watched = index.filter(|_| action == "status");
-            spawn_as(self.tell_agent(command, program, watched, limit), &launch)
-        };
-        spawn(program.command(action)).or_else(|error| match program.shell_command(action) {
-            Some(shell) if error.raw_os_error() == Some(Errno::NOEXEC.raw_os_error()) => {
-                spawn(shell)
-            }
-            _ => Err(error),
-        })
+        let command = self.prepare(program.command(action), action, limit);
+        // Of a resource that runs: a status is asked again and again.
+        let watched = index.filter(|_| action == "status");
+        spawn_as(self.tell_agent(command, program, watched, limit), &launch)
     }
 
     /// Starts a process that goes on reading `pipe` when we stop: a service whose output is closed

@@ -7,6 +7,7 @@ use super::script::{ScriptKind, ScriptStatus};
 use super::worker::Worker;
 use latido_config::{Ocf, name_hash, suggest};
 use latido_platform::process::{ChildExit, printed_by};
+use latido_platform::user_program;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -65,7 +66,7 @@ impl Agent {
 
     pub(super) fn command(&self, action: &str) -> Command {
         let action = if action == "status" { "monitor" } else { action };
-        let mut command = Command::new(&self.path);
+        let mut command = user_program::command(&self.path);
         command
             .arg(action)
             .env("OCF_ROOT", ROOT)

@@ -6,8 +6,8 @@ use latido_config::{Resource, RunSpec};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as, wait_readable};
 use latido_platform::user::User;
+use latido_platform::user_program;
 use log::{Level, info, warn};
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// What ends so soon after its start has not started.
@@ -84,7 +84,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         };
         let program = run.command.first().map_or("", String::as_str);
         latido_platform::permissions::reject_world_writable(std::path::Path::new(program))?;
-        let mut command = Command::new(program);
+        let mut command = user_program::command(program);
         command.args(run.command.iter().skip(1));
         let mut command = self.prepare(command, "start", Duration::ZERO);
         if let Some(user) = &user {

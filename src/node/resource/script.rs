@@ -4,6 +4,7 @@ use super::ocf::Agent;
 use latido_config::ResourceSpec;
 use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{ChildExit, printed_by};
+use latido_platform::user_program;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -130,7 +131,7 @@ impl ScriptKind {
     pub(super) fn command(&self, action: &str) -> Command {
         match self {
             ScriptKind::Script { path, args, .. } => {
-                let mut command = Command::new(path);
+                let mut command = user_program::command(path);
                 command.args(args).arg(action);
                 command
             }
@@ -142,18 +143,6 @@ impl ScriptKind {
             }
             ScriptKind::Agent(agent) => agent.command(action),
             ScriptKind::Native(native) => native.command(action),
-        }
-    }
-
-    /// The command of a script without a `#!` line: a shell runs it.
-    pub(super) fn shell_command(&self, action: &str) -> Option<Command> {
-        match self {
-            ScriptKind::Script { path, args, .. } => {
-                let mut command = Command::new("/bin/sh");
-                command.arg(path).args(args).arg(action);
-                Some(command)
-            }
-            ScriptKind::Unit(_) | ScriptKind::Agent(_) | ScriptKind::Native(_) => None,
         }
     }
 

@@ -4,6 +4,7 @@ use super::super::http::HttpError;
 use super::message::Notification;
 use latido_platform::process::{self, ChildExit, Launch};
 use latido_platform::runner::CapturedOutput;
+use latido_platform::user_program;
 use serde_json::{Value, json};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -31,7 +32,7 @@ pub(super) async fn run(command: &[String], message: &Notification) -> Result<()
     let Some((program, arguments)) = command.split_first() else {
         return Err(HttpError::Refused("no program is named".to_owned()));
     };
-    let mut call = Command::new(program);
+    let mut call = user_program::command(program);
     call.args(arguments);
     let values = [
         ("LATIDO_TITLE", &message.title),
@@ -56,7 +57,7 @@ pub(super) async fn feed(command: Command, input: Vec<u8>) -> Result<(), HttpErr
 }
 
 fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
-    let name = command.get_program().to_string_lossy().into_owned();
+    let name = user_program::program_of(&command).to_string_lossy().into_owned();
     let refused = |error: std::io::Error| {
         let cure = "is it there, and may everybody run it?";
         HttpError::Refused(format!("{name} cannot be run: {error}; {cure}"))

@@ -1,0 +1,77 @@
+//! Commands for the programs that a configuration names: scripts, checks, hooks, fence agents.
+use std::ffi::OsStr;
+use std::fs::File;
+use std::io::Read;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const SHELL: &str = "/bin/sh";
+
+/// The command that runs a program. A script without a `#!` line goes to `/bin/sh`, as in a shell
+/// and with glibc's execvp(3); musl's would refuse it.
+pub fn command(program: impl AsRef<OsStr>) -> Command {
+    let program = program.as_ref();
+    match find(program).filter(|path| is_bare_script(path)) {
+        Some(script) => {
+            let mut shell = Command::new(SHELL);
+            shell.arg("--").arg(script);
+            shell
+        }
+        None => Command::new(program),
+    }
+}
+
+/// The program of a [`command`]: the script, not the shell that runs it.
+pub fn program_of(command: &Command) -> &OsStr {
+    let mut args = command.get_args();
+    let is_script =
+        command.get_program() == SHELL && args.next().is_some_and(|first| first == "--");
+    args.next().filter(|_| is_script).unwrap_or(command.get_program())
+}
+
+/// The executable file of this name. A relative path is not looked at: it depends on the directory
+/// in which the child starts.
+fn find(program: &OsStr) -> Option<PathBuf> {
+    let is_executable = |path: &PathBuf| {
+        let file = path.metadata().ok().filter(|_| path.is_absolute());
+        file.is_some_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+    };
+    if program.as_encoded_bytes().contains(&b'/') {
+        return Some(PathBuf::from(program)).filter(is_executable);
+    }
+    let dirs = std::env::var_os("PATH")?;
+    std::env::split_paths(&dirs).map(|dir| dir.join(program)).find(is_executable)
+}
+
+/// Whether a file is text that names no interpreter. Like a shell, this looks at its beginning.
+fn is_bare_script(path: &Path) -> bool {
+    let mut head = Vec::new();
+    let read = File::open(path).and_then(|file| file.take(80).read_to_end(&mut head));
+    read.is_ok() && !head.starts_with(b"#!") && !head.contains(&0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_testing::TempDir;
+
+    #[test]
+    fn only_executable_text_without_an_interpreter_goes_to_the_shell() {
+        let dir = TempDir::new();
+        let made = |text: &str, mode| {
+            let path = dir.join("script");
+            std::fs::write(&path, text).expect("written");
+            std::fs::set_permissions(&path, PermissionsExt::from_mode(mode)).expect("its mode");
+            command(path)
+        };
+        let mut bare = made("echo \"$1\"\n", 0o755);
+        assert_eq!(bare.get_program(), "/bin/sh");
+        assert_eq!(program_of(&bare), dir.join("script"));
+        assert_eq!(bare.arg("start").output().expect("it runs").stdout, b"start\n");
+        for (text, mode) in [("#!/bin/sh\n", 0o755), ("\0", 0o755), ("true", 0o644)] {
+            assert_eq!(made(text, mode).get_program(), dir.join("script"), "{text:?}");
+        }
+        assert_eq!(command("true").get_program(), "true");
+    }
+}
