@@ -114,7 +114,7 @@ pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<St
         found.push(HostFinding::warning(name, message, "install it: without it nobody is fenced"));
     }
     for (name, why) in fence::rejected(config) {
-        found.push(HostFinding::warning(name, why, "run that chmod: until then it fences nobody"));
+        found.push(HostFinding::warning(name, why, "until then it fences nobody"));
     }
     (found.into_iter().map(|one| one.say(config)).collect(), notes)
 }
