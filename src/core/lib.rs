@@ -38,13 +38,13 @@
 //! Two nodes with one link between them. They find each other, and the first one takes the group.
 //!
 //! ```
-//! use crate::id::{GroupSet, Incarnation, LinkId, NodeId, NodeSet};
-//! use crate::io::{Input, Outcome, Output, Phase};
-//! use crate::limits::{FRAME_MAX, GROUPS_MAX};
-//! use crate::seal::Keys;
-//! use crate::time::{Duration, Instant};
-//! use crate::wire::NameHash;
-//! use crate::{Cluster, Config, GroupSettings, Identity, Rule, Settings, StopFailure};
+//! use latido_core::id::{GroupSet, Incarnation, LinkId, NodeId, NodeSet};
+//! use latido_core::io::{Input, Outcome, Output, Phase};
+//! use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
+//! use latido_core::seal::Keys;
+//! use latido_core::time::{Duration, Instant};
+//! use latido_core::wire::NameHash;
+//! use latido_core::{Cluster, Config, GroupSettings, Identity, Rule, Settings, StopFailure};
 //!
 //! fn settings(me: NodeId) -> Settings {
 //!     let group = GroupSettings {
