@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MeasuredReport {
-    /// True; false stands in an [`Answer`](super::ControlReply) instead.
+    /// True; false stands in an [`ControlReply`](super::ControlReply) instead.
     pub ok: bool,
     /// The version of this format.
     pub schema: u32,

@@ -21,7 +21,7 @@ pub const SCHEMA: u32 = 1;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Report {
-    /// True; false stands in an [`Answer`](super::ControlReply) instead.
+    /// True; false stands in an [`ControlReply`](super::ControlReply) instead.
     pub ok: bool,
     /// [`SCHEMA`].
     pub schema: u32,

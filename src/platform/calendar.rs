@@ -49,7 +49,7 @@ fn read_zone(name: &str) -> Option<TimeZone> {
         Ok(data) => TimeZone::tzif(name, &data).ok(),
         // Where daylight saving time has no dates, as in `CET-1CEST`, glibc takes those of the USA.
         Err(_) => TimeZone::posix(name.trim())
-            .or_else(|_| TimeZone::posix(&format!("{},M3.2.0,M11.1.0", offsets)))
+            .or_else(|_| TimeZone::posix(&format!("{offsets},M3.2.0,M11.1.0")))
             .ok(),
     }
 }

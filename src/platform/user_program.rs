@@ -12,7 +12,7 @@ const SHELL: &str = "/bin/sh";
 /// and with glibc's execvp(3); musl's would refuse it.
 pub fn command(program: impl AsRef<OsStr>) -> Command {
     let program = program.as_ref();
-    match find(program).filter(|path| is_bare_script(path)) {
+    match find(program, &[]).filter(|path| is_bare_script(path)) {
         Some(script) => {
             let mut shell = Command::new(SHELL);
             shell.arg("--").arg(script);
@@ -30,9 +30,9 @@ pub fn program_of(command: &Command) -> &OsStr {
     args.next().filter(|_| is_script).unwrap_or(command.get_program())
 }
 
-/// The executable file of this name. A relative path is not looked at: it depends on the directory
-/// in which the child starts.
-fn find(program: &OsStr) -> Option<PathBuf> {
+/// The executable file of this name, in `PATH` or else in the directories `also`. A relative path
+/// is not looked at: it depends on the directory in which the child starts.
+pub fn find(program: &OsStr, also: &[&str]) -> Option<PathBuf> {
     let is_executable = |path: &PathBuf| {
         let file = path.metadata().ok().filter(|_| path.is_absolute());
         file.is_some_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
@@ -40,15 +40,17 @@ fn find(program: &OsStr) -> Option<PathBuf> {
     if program.as_encoded_bytes().contains(&b'/') {
         return Some(PathBuf::from(program)).filter(is_executable);
     }
-    let dirs = std::env::var_os("PATH")?;
-    std::env::split_paths(&dirs).map(|dir| dir.join(program)).find(is_executable)
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let dirs = std::env::split_paths(&path).chain(also.iter().map(PathBuf::from));
+    dirs.map(|dir| dir.join(program)).find(is_executable)
 }
 
 /// Whether a file is text that names no interpreter. Like a shell, this looks at its beginning.
 fn is_bare_script(path: &Path) -> bool {
     let mut head = Vec::new();
     let read = File::open(path).and_then(|file| file.take(80).read_to_end(&mut head));
-    read.is_ok() && !head.starts_with(b"#!") && !head.contains(&0)
+    // Not an empty file, as a full disk leaves it: as a check it would always pass.
+    read.is_ok_and(|len| len > 0) && !head.starts_with(b"#!") && !head.contains(&0)
 }
 
 #[cfg(test)]
@@ -69,7 +71,7 @@ mod tests {
         assert_eq!(bare.get_program(), "/bin/sh");
         assert_eq!(program_of(&bare), dir.join("script"));
         assert_eq!(bare.arg("start").output().expect("it runs").stdout, b"start\n");
-        for (text, mode) in [("#!/bin/sh\n", 0o755), ("\0", 0o755), ("true", 0o644)] {
+        for (text, mode) in [("#!/bin/sh\n", 0o755), ("\0", 0o755), ("", 0o755), ("true", 0o644)] {
             assert_eq!(made(text, mode).get_program(), dir.join("script"), "{text:?}");
         }
         assert_eq!(command("true").get_program(), "true");

@@ -1,5 +1,4 @@
 //! The programs by which files are copied: rsync and OpenSSH, as the system has them.
-use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
@@ -32,14 +31,7 @@ const MANAGERS: [(&str, &str, usize); 6] = [
 
 /// The full path of a program; `None`: it is not here. sshd wants to be started by it.
 pub(super) fn find(name: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let listed = std::env::split_paths(&path).filter(|dir| dir.is_absolute());
-    let dirs = listed.chain(PLACES.map(PathBuf::from));
-    dirs.map(|dir| dir.join(name)).find(|file| {
-        let is_program =
-            |about: std::fs::Metadata| about.is_file() && about.permissions().mode() & 0o111 != 0;
-        file.metadata().is_ok_and(is_program)
-    })
+    latido_platform::user_program::find(name.as_ref(), &PLACES)
 }
 
 /// Which of them are missing here, each with the cure.

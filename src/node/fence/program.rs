@@ -47,6 +47,11 @@ pub(super) fn rejection(name: &str) -> Option<String> {
     Some(format!("{name} {why}"))
 }
 
+/// The command for the file that [`rejection`] has judged.
+fn located(name: &str) -> Command {
+    user_program::command(locate(name).unwrap_or_else(|| name.into()))
+}
+
 fn search_path() -> String {
     std::env::var("PATH").map_or(DIRS.to_owned(), |path| format!("{path}:{DIRS}"))
 }
@@ -133,7 +138,7 @@ impl FenceProgram {
     pub(super) fn command(&self, action: FenceAction, limit: Duration) -> (Command, Vec<u8>) {
         let (mut command, told) = match &self.device.kind {
             DeviceKind::Command(words) => {
-                let mut command = user_program::command(words.first().map_or("", String::as_str));
+                let mut command = located(words.first().map_or("", String::as_str));
                 command.args(words.iter().skip(1)).args([action.word(), &self.node]);
                 (command, Vec::new())
             }
@@ -144,7 +149,7 @@ impl FenceProgram {
                 for (name, value) in &options.0 {
                     told.push_str(&format!("{name}={}\n", value.replace("{node}", &self.node)));
                 }
-                (user_program::command(agent), told.into_bytes())
+                (located(agent), told.into_bytes())
             }
             DeviceKind::Stonith { plugin, parameters } => self.stonith(plugin, parameters, action),
             // Nothing to be run: relays are worked from here.

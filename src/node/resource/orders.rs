@@ -61,7 +61,7 @@ impl Orders {
     }
 
     /// A check of a resource has failed so often that it counts, for this reason; or is well again.
-    /// `run`: when it was asked ([`Known::run`](super::ResourceStatus::run)).
+    /// `run`: when it was asked ([`ResourceStatus::run`](super::ResourceStatus::run)).
     pub fn checked(
         &self,
         group: GroupId,

@@ -130,6 +130,10 @@ impl ScriptKind {
     /// The command for an action (`start`, `stop`, `status`).
     pub(super) fn command(&self, action: &str) -> Command {
         match self {
+            // A placeholder, made with touch(1): each action succeeds.
+            ScriptKind::Script { path, .. } if path.metadata().is_ok_and(|it| it.len() == 0) => {
+                Command::new("true")
+            }
             ScriptKind::Script { path, args, .. } => {
                 let mut command = user_program::command(path);
                 command.args(args).arg(action);
@@ -293,6 +297,14 @@ mod tests {
 
     fn program(path: &str) -> ScriptKind {
         ScriptKind::script(path.into(), &[])
+    }
+
+    #[test]
+    fn an_empty_script_succeeds_without_being_executed() {
+        let dir = TempDir::new();
+        std::fs::write(dir.join("empty"), "").expect("written");
+        let mut start = ScriptKind::script(dir.join("empty"), &[]).command("start");
+        assert!(start.status().expect("it runs").success());
     }
 
     #[test]

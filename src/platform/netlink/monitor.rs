@@ -25,7 +25,7 @@ pub enum NetChange {
         index: u32,
         /// Its name.
         name: IfName,
-        /// Has a carrier; see [`Link::carrier`](super::Interface::carrier).
+        /// Has a carrier; see [`Interface::carrier`](super::Interface::carrier).
         carrier: bool,
         /// Switched on.
         up: bool,

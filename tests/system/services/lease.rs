@@ -169,7 +169,8 @@ fn figures_of_takeovers_with_services() {
     let runs = std::env::var("LATIDO_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(50);
     let rounds: Vec<[Duration; 4]> =
         (0..runs).map(|_| BLOWS.map(|blow| trio.strike(blow))).collect();
-    for (place, blow) in BLOWS.into_iter().enumerate() {
+    // A killed engine moves nothing, so there is no time to measure.
+    for (place, blow) in BLOWS.into_iter().enumerate().filter(|(_, blow)| *blow != Blow::Killed) {
         let mut all: Vec<Duration> = rounds.iter().map(|round| round[place]).collect();
         all.sort();
         let (median, least, most) = (all[runs / 2], all[0], all[runs - 1]);
