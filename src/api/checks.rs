@@ -45,6 +45,15 @@ pub struct CheckFinding {
     pub well: bool,
     /// It has been bad so often that it counts as failed.
     pub failed: bool,
+    /// While the answers are bad: so many milliseconds ago the first of them was asked for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bad_for_ms: Option<u64>,
+    /// The response times since the last finding, in microseconds; none for a bad answer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub times_us: Vec<Option<u32>>,
+    /// When the server's certificate expires, in seconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub certificate_expires: Option<i64>,
 }
 
 /// The checks that the companion `watch` has to ask.

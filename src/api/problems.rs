@@ -7,10 +7,30 @@ use crate::{SilenceCause, span};
 use latido_core::Rule;
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_core::time::Duration;
+use latido_messages::Message;
 
-/// What needs somebody, most urgent first, each with what to do.
+/// A list that takes texts and messages alike.
+#[derive(Default)]
+struct ProblemList(Vec<Message>);
+
+impl ProblemList {
+    fn extend(&mut self, more: impl IntoIterator<Item: Into<Message>>) {
+        self.0.extend(more.into_iter().map(Into::into));
+    }
+
+    fn push(&mut self, one: impl Into<Message>) {
+        self.0.push(one.into());
+    }
+}
+
+/// [`problem_messages`] in English.
 pub fn problems(report: &Report) -> Vec<String> {
-    let mut problems = Vec::new();
+    problem_messages(report).into_iter().map(String::from).collect()
+}
+
+/// What needs attention, most urgent first, each with what to do.
+pub fn problem_messages(report: &Report) -> Vec<Message> {
+    let mut problems = ProblemList::default();
     problems.extend(report.blocking.iter().map(|why| format!("{why}.")));
     problems.extend(own_links::problem(report));
     problems.extend(daemon_problems(report));
@@ -69,7 +89,7 @@ pub fn problems(report: &Report) -> Vec<String> {
     for warning in &report.realtime.warnings {
         problems.push(warning.clone());
     }
-    problems
+    problems.0
 }
 
 /// Conditions that are bad, and those that nobody tells although a group needs them.

@@ -6,6 +6,7 @@ use crate::Names;
 use crate::history::Record;
 use latido_core::id::{GroupId, GroupSet};
 use latido_core::io::{Command, Refusal};
+use latido_messages::{Message, MessageTable};
 use serde::{Deserialize, Serialize};
 
 /// Longest request, in bytes.
@@ -73,6 +74,9 @@ pub struct ControlRequest {
     /// For `told`: how the watched services are.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watches: Option<WatchesReport>,
+    /// The ids and arguments of its texts.
+    #[serde(default, skip_serializing_if = "MessageTable::is_empty")]
+    pub messages: MessageTable,
 }
 
 impl ControlRequest {
@@ -96,6 +100,7 @@ impl ControlRequest {
             sync: None,
             uplinks: None,
             watches: None,
+            messages: MessageTable::default(),
         }
     }
 }
@@ -232,6 +237,9 @@ pub struct ControlReply {
     /// It comes into force with a new engine, which is being started.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restarts: bool,
+    /// The ids and arguments of its texts.
+    #[serde(default, skip_serializing_if = "MessageTable::is_empty")]
+    pub messages: MessageTable,
 }
 
 impl ControlReply {
@@ -240,7 +248,27 @@ impl ControlReply {
         ControlReply { ok: true, note, ..ControlReply::default() }
     }
 
-    /// Not done: why, and what to do about it.
+    /// Done, or begun, with a note for people.
+    pub fn noted(note: &Message) -> ControlReply {
+        let mut reply = ControlReply::done(None);
+        reply.note = Some(reply.messages.add(note));
+        reply
+    }
+
+    /// Not done: why, and how to fix it.
+    pub fn refused(why: Message, fix: Message) -> ControlReply {
+        let mut messages = MessageTable::default();
+        let reply = ControlReply::no(messages.add(&why), messages.add(&fix));
+        ControlReply { messages, ..reply }
+    }
+
+    /// Why it was refused and how to fix that, as one message.
+    pub fn refusal(&self) -> Message {
+        let parts = [&self.why, &self.cure].into_iter().flatten().filter(|it| !it.is_empty());
+        Message::join(parts.map(|text| self.messages.get(text)), "; ")
+    }
+
+    /// The same as [`refused`](Self::refused), in English only: for programs.
     pub fn no(why: impl Into<String>, cure: impl Into<String>) -> ControlReply {
         ControlReply {
             ok: false,

@@ -3,6 +3,7 @@
 //! Within one `schema` number fields are only added; a reader ignores those it does not know.
 use super::fence::FenceReport;
 use super::guards::{HeldBack, ReferenceReport};
+use super::health::HealthReport;
 pub use super::quorum::Quorum;
 use super::states::{Mismatch, ResourceKind, ResourceState, StateWord};
 pub use super::watchdog::WatchdogReport;
@@ -12,6 +13,7 @@ use super::{
 };
 use crate::{Level, SilenceCause};
 use latido_core::io::{LinkState, NodeState, Phase};
+use latido_messages::MessageTable;
 use serde::{Deserialize, Serialize};
 
 /// The version of this format.
@@ -43,6 +45,9 @@ pub struct Report {
     pub problems: Vec<String>,
     /// Claims may be made: `initial dead` is over or all nodes were seen.
     pub ready: bool,
+    /// This node is cut off: it hears no other node, and the fault is on its own side.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub cut_off: bool,
     /// This node is handing over and ending.
     pub shutting_down: bool,
     /// Seconds since the engine's start.
@@ -106,6 +111,9 @@ pub struct Report {
     pub realtime: Realtime,
     /// The last events, oldest first.
     pub events: Vec<EventReport>,
+    /// The ids and arguments of its texts.
+    #[serde(skip_serializing_if = "MessageTable::is_empty")]
+    pub messages: MessageTable,
 }
 
 /// People are at work on this machine.
@@ -140,6 +148,9 @@ pub struct NodeReport {
     pub me: bool,
     /// It takes nothing.
     pub standby: bool,
+    /// It is in maintenance.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub maintenance: bool,
     /// Milliseconds since its last fresh frame; none for ourselves, or if never heard.
     pub silence_ms: Option<u64>,
     /// Its configuration differs from ours.
@@ -265,6 +276,9 @@ pub struct GroupReport {
     pub owner: Option<String>,
     /// stopped, starting, running, stopping, blocked or unknown: what its owner does with it.
     pub state: StateWord<Phase>,
+    /// Whether its clients are served.
+    #[serde(skip_serializing_if = "HealthReport::is_unsaid")]
+    pub health: HealthReport,
     /// The present or latest ownership.
     pub term: TermReport,
     /// What this node does with it.
@@ -365,6 +379,15 @@ pub struct CheckReport {
     pub text: String,
     /// Whether it was well.
     pub ok: bool,
+    /// What is asked: `smtp 192.168.0.20:25`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub question: String,
+    /// The last response times in microseconds, oldest first; none for a bad answer.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub times_us: Vec<Option<u32>>,
+    /// When the server's certificate expires, in seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificate_expires: Option<i64>,
 }
 
 fn no_run(run: &u64) -> bool {

@@ -1,5 +1,14 @@
 //! Time spans as text.
 use latido_core::time::Duration;
+use latido_messages::{Message, msg};
+
+/// The same as [`span`], as an argument of a message.
+pub fn span_message(duration: Duration) -> Message {
+    match duration.micros() / 86_400_000_000 {
+        0..2 => span(duration).into(),
+        days => msg!(span_days, days),
+    }
+}
 
 /// A time span as people say it: `380 µs`, `1.25 s`, `3 h 12 min`.
 pub fn span(duration: Duration) -> String {

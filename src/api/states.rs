@@ -9,6 +9,7 @@ use crate::{Level, SilenceCause};
 use latido_config::Cost;
 use latido_core::Rule;
 use latido_core::generation::Relation;
+use latido_core::health::HealthState;
 use latido_core::io::{LinkState, NodeState, Phase, Proof};
 use latido_core::replica::Integrity;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -267,6 +268,14 @@ words!(Phase {
     Running => "running",
     Stopping => "stopping",
     Blocked => "blocked",
+});
+words!(HealthState {
+    Serving => "serving",
+    Starting => "starting",
+    Failing => "failing",
+    Down => "down",
+    Stopped => "stopped",
+    Unknown => "unknown",
 });
 words!(Rule {
     AssumeDead => "assume-dead",

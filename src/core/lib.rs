@@ -169,6 +169,7 @@ pub mod generation;
 mod group;
 mod guard;
 mod hangup;
+pub mod health;
 pub mod id;
 mod inspect;
 mod invariants;

@@ -12,8 +12,6 @@ use tokio::sync::{Mutex, mpsc};
 
 /// The engine answers within two seconds, even if it hangs.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The engine hangs up on whoever sends a longer line, in bytes.
-const LONGEST: usize = 4096;
 /// Longest line of an answer, in bytes.
 const LINE_MAX: u64 = 1 << 20;
 
@@ -106,7 +104,7 @@ impl EngineClient {
 async fn write(writer: &mut OwnedWriteHalf, request: &ControlRequest) -> Result<(), String> {
     let mut line = serde_json::to_vec(request).map_err(|error| error.to_string())?;
     line.push(b'\n');
-    if line.len() > LONGEST {
+    if line.len() > latido_api::protocol::REQUEST_MAX {
         return Err("that is too long; use shorter names".to_owned());
     }
     let written = writer.write_all(&line).await;

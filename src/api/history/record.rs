@@ -1,4 +1,5 @@
 //! One event, as it is kept and as programs get it.
+use latido_messages::{Message, MessageSource};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -80,6 +81,12 @@ pub struct Record {
     pub by: Option<String>,
     /// The line of the log.
     pub text: String,
+    /// Its id and arguments.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<MessageSource>,
+    /// Of the event `resource`: `web/nginx`, or a fence device.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
 }
 
 /// Names one ownership of a group.
@@ -104,6 +111,16 @@ impl Record {
     pub fn new(event: &str, level: &str, text: impl Into<String>) -> Record {
         let (event, level) = (event.to_owned(), level.to_owned());
         Record { event, level, text: text.into(), ..Record::default() }
+    }
+
+    /// The same with a message.
+    pub fn saying(event: &str, level: &str, message: &Message) -> Record {
+        Record { message: message.source().cloned(), ..Record::new(event, level, message.as_str()) }
+    }
+
+    /// What it says, in any language.
+    pub fn says(&self) -> Message {
+        Message::from_parts(&self.text, self.message.as_ref())
     }
 
     /// Whether the availability of a group is counted from it, or people want to know for long who

@@ -139,7 +139,14 @@ impl CheckLoop {
             None => {}
         }
         let failed = one.verdict.failed;
-        let finding = CheckFinding { place, run, text, well: counts == Some(true), failed };
+        let finding = CheckFinding {
+            place,
+            run,
+            text,
+            well: counts == Some(true),
+            failed,
+            ..CheckFinding::default()
+        };
         let known =
             |(told, at): &(CheckFinding, Instant)| *told == finding && at.elapsed() < REMIND;
         let tells = match failed {

@@ -1,6 +1,7 @@
 //! The list of local defects that an administrator can fix.
 use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
+use latido_messages::Message;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -10,20 +11,20 @@ pub struct Defects(Arc<Mutex<BTreeMap<&'static str, Defect>>>);
 
 #[derive(Debug, PartialEq, Eq)]
 struct Defect {
-    why: String,
+    why: Message,
     /// Clients are without service for it, whatever else is said to run.
     blocks: bool,
 }
 
 impl Defects {
     /// `what` does not work, for this reason. Whether that is news.
-    pub fn add(&self, what: &'static str, why: String) -> bool {
-        self.put(what, Defect { why, blocks: false })
+    pub fn add(&self, what: &'static str, why: impl Into<Message>) -> bool {
+        self.put(what, Defect { why: why.into(), blocks: false })
     }
 
     /// The same, but clients are without service for it: it is told first.
-    pub fn block(&self, what: &'static str, why: String) -> bool {
-        self.put(what, Defect { why, blocks: true })
+    pub fn block(&self, what: &'static str, why: impl Into<Message>) -> bool {
+        self.put(what, Defect { why: why.into(), blocks: true })
     }
 
     /// `what` works.
@@ -43,7 +44,7 @@ impl Defects {
 
     fn all(&self, blocks: bool) -> Vec<String> {
         let defects = self.lock();
-        defects.values().filter(|it| it.blocks == blocks).map(|it| it.why.clone()).collect()
+        defects.values().filter(|it| it.blocks == blocks).map(|it| it.why.to_string()).collect()
     }
 
     fn put(&self, what: &'static str, defect: Defect) -> bool {

@@ -150,7 +150,7 @@ fn resource(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Con
 
 fn checked(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
     let finding = request.finding.clone().unwrap_or_default();
-    let CheckFinding { place, run, text, well, failed } = finding;
+    let CheckFinding { place, run, text, well, failed, .. } = finding;
     let known = facts.checks.iter().find(|check| check.place == place);
     let (Some(known), Some(group), Some(orders)) = (known, checks::group_of(place), &facts.orders)
     else {

@@ -37,13 +37,14 @@ pub(super) fn note(
     let clean = |text: &String| {
         text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT_MAX).collect()
     };
-    let Record { group, peer, cause, by, text, .. } = event;
+    let Record { group, peer, cause, by, .. } = event;
+    let message = event.says().one_line(TEXT_MAX);
     match (event.event.as_str(), cause.as_deref()) {
-        ("notified", Some("failing")) => _ = facts.defects.add(UNTOLD, clean(text)),
+        ("notified", Some("failing")) => _ = facts.defects.add(UNTOLD, message.clone()),
         ("notified", Some("working")) => facts.defects.remove(UNTOLD),
-        ("notified", Some("unserved")) => _ = facts.defects.add(UNSERVED, clean(text)),
+        ("notified", Some("unserved")) => _ = facts.defects.add(UNSERVED, message.clone()),
         ("notified", Some("served")) => facts.defects.remove(UNSERVED),
-        ("name", Some("failing")) => _ = facts.defects.add(UNNAMED, clean(text)),
+        ("name", Some("failing")) => _ = facts.defects.add(UNNAMED, message.clone()),
         ("name", Some("working")) => facts.defects.remove(UNNAMED),
         _ => {}
     }
@@ -53,7 +54,7 @@ pub(super) fn note(
             peer: peer.as_ref().map(clean),
             cause: cause.as_ref().map(clean),
             by: by.as_ref().map(clean),
-            ..Record::new(&event.event, "info", clean(text))
+            ..Record::saying(&event.event, "info", &message)
         });
     }
     ControlReply::done(None)

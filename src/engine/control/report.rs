@@ -16,6 +16,7 @@ use latido_core::id::{GroupId, LinkId, NodeId};
 use latido_core::io::{Counters, GroupStatus, LinkState, NodeState, PeerLink};
 use latido_core::quality::LinkQuality;
 use latido_core::time::Duration;
+use latido_messages::{Message, MessageTable};
 use latido_node::link::LinesSeen;
 use latido_node::logging::PastEvent;
 use std::net::{IpAddr, SocketAddr};
@@ -37,6 +38,7 @@ pub fn report(
     let links = (0..facts.names.links.len()).filter_map(LinkId::new);
     let groups = (0..facts.names.groups.len()).filter_map(GroupId::new);
     let older = events.len().saturating_sub(EVENTS);
+    let mut messages = MessageTable::default();
     let node = |node| node_report(node, me, snapshot, facts);
     let (nodes, witnesses): (Vec<_>, Vec<_>) =
         (nodes.map(node).collect(), witnesses.map(node).collect());
@@ -55,6 +57,7 @@ pub fn report(
         log_trouble,
         problems: Vec::new(),
         ready: status.ready,
+        cut_off: false,
         shutting_down: status.shutting_down,
         uptime_s: snapshot.at.since(facts.started).micros() / 1_000_000,
         config: ConfigReport {
@@ -96,20 +99,22 @@ pub fn report(
         defects: [facts.defects.list(), facts.references.warnings()].concat(),
         rivals,
         realtime: facts.realtime.clone(),
-        events: events.into_iter().skip(older).map(event_report).collect(),
+        events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
+        messages,
     };
     latido_api::own_links::explain(&mut report);
     latido_api::copies::correct(&mut report);
-    report.problems = latido_api::problems(&report);
+    let problems = latido_api::problem_messages(&report);
+    report.problems = report.messages.add_all(&problems);
     report
 }
 
-fn event_report(past: PastEvent) -> EventReport {
+fn event_report(past: PastEvent, messages: &mut MessageTable) -> EventReport {
     EventReport {
         time: past.stamp(),
         boottime_s: past.at.micros() as f64 / 1e6,
         level: past.level.into(),
-        text: past.text,
+        text: messages.add(&Message::from_parts(&past.text, past.message.as_ref())),
         cause: past.cause.map(StateWord::from),
     }
 }
@@ -156,6 +161,7 @@ fn node_report(node: NodeId, me: NodeId, snapshot: &Snapshot, facts: &Facts) -> 
         }
         .into(),
         me: is_me,
+        maintenance: false,
         standby: if is_me { snapshot.status.standby } else { known.standby },
         silence_ms: heard.then(|| known.silence.millis()),
         config_differs: known.differs,
@@ -216,6 +222,7 @@ fn group_report(group: GroupId, known: &GroupStatus, facts: &Facts) -> GroupRepo
         name: names.group(group).to_owned(),
         owner: known.owner.map(|node| names.node(node).to_owned()),
         state: known.phase.into(),
+        health: Default::default(),
         term: TermReport { count: known.term.count, node: names.node(known.term.node).to_owned() },
         local: known.local.into(),
         lease_left_ms: known.lease_left.map(|left| left.millis()),

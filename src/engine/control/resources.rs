@@ -35,5 +35,6 @@ fn complete(report: &mut ResourceReport, known: ResourceStatus) {
         (report.last_failure, report.last_failure_time) = (Some(why), Some(stamp_at(at, now)));
     }
     let said = known.checks.into_iter().filter(|(text, _)| !text.is_empty());
-    report.checks = said.map(|(text, ok)| CheckReport { text, ok }).collect();
+    report.checks =
+        said.map(|(text, ok)| CheckReport { text, ok, ..CheckReport::default() }).collect();
 }

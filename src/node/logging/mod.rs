@@ -3,6 +3,7 @@
 //! The engine hands over [`Notice`]s, small `Copy` values, through a bounded queue; one thread
 //! makes sentences of them and writes them wherever the configuration says. Nobody who has
 //! something to say ever waits: what does not fit is counted, and the count is told.
+mod event_log;
 mod groups;
 mod heartbeat;
 mod hooks;
@@ -16,6 +17,7 @@ pub mod systemd;
 mod text;
 mod thread;
 
+pub(crate) use event_log::{log_event, log_node_event};
 pub use heartbeat::{daemon as heartbeat_line, link_word};
 pub use hooks::{HookSettings, call};
 pub use keys::{origin, other_cluster};

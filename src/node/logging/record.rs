@@ -7,6 +7,7 @@ use latido_core::id::{GroupId, NodeId, Term};
 use latido_core::io::{Doubt, Event, LinkState, Proof, Reason, StopReason, Subject};
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::time::Instant;
+use latido_messages::Message;
 
 /// The names of what an event is about.
 pub(super) struct EventNames {
@@ -221,18 +222,19 @@ fn doubt_word(doubt: Doubt) -> &'static str {
 /// node is silent.
 pub(super) fn of_line(
     level: Level,
-    text: &str,
-    cause: Option<&'static str>,
+    message: &Message,
+    (cause, subject): (Option<&'static str>, Option<String>),
     names: &Names,
 ) -> Record {
-    let kind = if cause.is_some() { "node-why" } else { "resource" };
-    // `web/nginx: …`
-    let group = text.split_once('/').map(|(group, _)| group.to_owned());
-    Record {
-        group: group.filter(|group| names.groups.contains(group)),
-        cause: cause.map(str::to_owned),
-        ..Record::new(kind, word(level), text)
+    if let Some(cause) = cause {
+        let (cause, peer) = (Some(cause.to_owned()), subject);
+        return Record { cause, peer, ..Record::saying("node-why", word(level), message) };
     }
+    // `web/nginx`
+    let label = subject.as_deref().unwrap_or(message);
+    let group = label.split_once('/').map(|(group, _)| group.to_owned());
+    let group = group.filter(|group| names.groups.contains(group));
+    Record { group, resource: subject, ..Record::saying("resource", word(level), message) }
 }
 
 /// How a level is written.
@@ -301,8 +303,13 @@ mod tests {
                 assert!(EVENTS.iter().any(|(name, _)| *name == record.event), "{}", record.event);
             }
         }
-        let line = of_line(Level::Error, "ftp/vsftpd: ended: no such file", None, &names());
+        let line =
+            of_line(Level::Error, &"ended".into(), (None, Some("ftp/vsftpd".into())), &names());
         assert_eq!((line.event.as_str(), line.group.as_deref()), ("resource", Some("ftp")));
-        assert_eq!(of_line(Level::Error, "/x/y: z", Some("hung"), &names()).group, None);
+        assert_eq!(
+            of_line(Level::Error, &"z".into(), (Some("hung"), Some("ftp/x".into())), &names())
+                .group,
+            None
+        );
     }
 }

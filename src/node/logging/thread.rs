@@ -10,6 +10,7 @@ use heapless::spsc::{Consumer, Producer, Queue};
 use latido_api::history::Journal;
 use latido_api::{Level, Names};
 use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, MessageSource};
 use latido_platform::thread;
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, OwnedFd};
@@ -30,7 +31,7 @@ const KEPT: usize = 64;
 const TELL_APART: std::time::Duration = std::time::Duration::from_secs(3600);
 /// At an orderly end hooks are waited for so long: nothing depends on this daemon any more.
 const LAST_CALLS: std::time::Duration = std::time::Duration::from_secs(5);
-/// Longest text of one record, in bytes: a script may print anything.
+/// Longest text of one record, in characters: a script may print anything.
 const TEXT_MAX: usize = 512;
 
 /// An event of the past, or a resource's last words.
@@ -46,6 +47,8 @@ pub struct PastEvent {
     pub text: String,
     /// Of the news why a node is silent: the cause in one word.
     pub cause: Option<&'static str>,
+    /// The id and the arguments of the text.
+    pub message: Option<MessageSource>,
 }
 
 impl PastEvent {
@@ -105,18 +108,29 @@ pub struct Logger {
 impl Logger {
     /// Writes a line. What does not fit is counted.
     pub fn say(&self, level: Level, text: impl Into<String>) {
-        self.record(level, text.into(), false, None);
+        self.send(LogRecord::new(level, text.into().into()));
     }
 
     /// Writes a line and keeps it among the events, with its cause in one word.
     pub fn explain(&self, level: Level, text: impl Into<String>, cause: &'static str) {
-        self.record(level, text.into(), true, Some(cause));
+        self.explain_silence(level, text.into().into(), None, cause);
     }
 
-    fn record(&self, level: Level, mut text: String, keep: bool, cause: Option<&'static str>) {
-        let source = kin(&text);
-        shorten(&mut text);
-        self.send(LogRecord { level, source, text, keep, cause });
+    /// The same with a message, about this node if it is known.
+    pub fn explain_silence(
+        &self,
+        level: Level,
+        message: Message,
+        node: Option<String>,
+        cause: &'static str,
+    ) {
+        let (keep, cause) = (true, Some(cause));
+        self.send(LogRecord { keep, cause, subject: node, ..LogRecord::new(level, message) });
+    }
+
+    pub(super) fn event(&self, level: Level, label: Option<&str>, message: Message) {
+        let subject = label.map(str::to_owned);
+        self.send(LogRecord { keep: true, subject, ..LogRecord::new(level, message) });
     }
 
     /// Opens the log files anew at once, also those that could not be opened before.
@@ -165,6 +179,7 @@ impl Logger {
     /// Makes this the receiver of the [`log`] macros. Once for each process; later calls are void.
     pub fn receive_log(&self, debug: u8) {
         if log::set_boxed_logger(Box::new(self.clone())).is_ok() {
+            let _ = super::event_log::LOGGER.set(self.clone());
             log::set_max_level(match debug {
                 0 => log::LevelFilter::Info,
                 1 => log::LevelFilter::Debug,
@@ -223,7 +238,7 @@ impl log::Log for Logger {
         // Which resource failed, and its last words; and what its sender calls an event.
         let failed = record.target() == "resource" && level <= Level::Warning;
         let keep = failed || record.target() == "event";
-        self.record(level, record.args().to_string(), keep, None);
+        self.send(LogRecord { keep, ..LogRecord::new(level, record.args().to_string().into()) });
     }
 
     fn flush(&self) {}
@@ -232,10 +247,19 @@ impl log::Log for Logger {
 struct LogRecord {
     level: Level,
     source: u64,
-    text: String,
+    message: Message,
     /// Among the events, too.
     keep: bool,
     cause: Option<&'static str>,
+    /// With a cause, the silent node; else the resource or the device.
+    subject: Option<String>,
+}
+
+impl LogRecord {
+    fn new(level: Level, message: Message) -> LogRecord {
+        let (source, message) = (kin(&message), message.one_line(TEXT_MAX));
+        LogRecord { level, source, message, keep: false, cause: None, subject: None }
+    }
 }
 
 struct LoggerShared {
@@ -363,7 +387,8 @@ impl LogWriter {
         while let Some((at, notice)) = self.notices.dequeue() {
             let names = self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
             let LogMessage { level, text } = text::notice(notice, &names);
-            let past = PastEvent { wall: SystemTime::now(), at, level, text, cause: None };
+            let past =
+                PastEvent { wall: SystemTime::now(), at, level, text, cause: None, message: None };
             let uptime = at.since(Instant::default());
             let written = self.put(level, text::source(notice), &past.text, uptime);
             if written {
@@ -383,13 +408,14 @@ impl LogWriter {
         self.repeat(|chronicle| chronicle.quiet(now).into_iter().collect());
         self.call_hooks(HookSender::begin);
         self.call_hooks(HookSender::hear);
-        while let Ok(LogRecord { level, source, text, keep, cause }) = self.records.try_recv() {
+        while let Ok(record) = self.records.try_recv() {
+            let LogRecord { level, source, message: text, keep, cause, subject } = record;
             let written = level <= self.sinks.wanted() && self.put(level, source, &text, uptime());
             // What was too much for the log would drive the events out of their places.
             if keep && written {
                 let names =
                     self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
-                self.note(Some(super::record::of_line(level, &text, cause, &names)));
+                self.note(Some(super::record::of_line(level, &text, (cause, subject), &names)));
                 self.keep(level, text, cause);
             }
         }
@@ -429,9 +455,10 @@ impl LogWriter {
         }
     }
 
-    fn keep(&mut self, level: Level, text: String, cause: Option<&'static str>) {
+    fn keep(&mut self, level: Level, text: Message, cause: Option<&'static str>) {
         let at = latido_platform::clock::now();
-        self.shared.history.push(PastEvent { wall: SystemTime::now(), at, level, text, cause });
+        let (wall, message, text) = (SystemTime::now(), text.source().cloned(), text.into());
+        self.shared.history.push(PastEvent { wall, at, level, text, cause, message });
     }
 
     /// A log file that cannot be written is told on the other ways, once an hour.
@@ -450,7 +477,7 @@ impl LogWriter {
         }
         self.told = Some(now);
         self.put(Level::Warning, kin(&text), &text, uptime());
-        self.keep(Level::Warning, text, None);
+        self.keep(Level::Warning, text.into(), None);
     }
 
     /// Whether the line was written.
@@ -481,18 +508,6 @@ fn kin(text: &str) -> u64 {
     head.for_each(|c| c.hash(&mut hasher));
     // Apart from the sources of notices, which lack this bit.
     hasher.finish() | 1 << 63
-}
-
-/// One line of bounded length, whatever a script has printed.
-fn shorten(text: &mut String) {
-    if text.len() > TEXT_MAX {
-        let end = (0..=TEXT_MAX).rev().find(|at| text.is_char_boundary(*at)).unwrap_or(0);
-        text.truncate(end);
-        text.push('…');
-    }
-    if text.contains(|c: char| c.is_control()) {
-        *text = text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
-    }
 }
 
 fn uptime() -> Duration {
@@ -560,13 +575,6 @@ mod tests {
         assert!(text.len() < 8_000, "{} bytes", text.len());
         assert!(text.contains("were lost") || text.contains("not written"), "{text}");
         assert!(teller.history().last(1000).len() <= KEPT);
-    }
-
-    #[test]
-    fn what_a_script_prints_becomes_one_bounded_line() {
-        let mut text = format!("a\nb\x1b[31m{}", "ü".repeat(600));
-        shorten(&mut text);
-        assert!(text.len() <= TEXT_MAX + 4 && !text.contains(['\n', '\x1b']), "{text}");
     }
 
     #[test]

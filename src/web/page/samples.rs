@@ -160,7 +160,8 @@ fn report(me: &str) -> Report {
     let mut groups = vec![group("web", "debian", me, 7, &web), group("mail", "pi", me, 4, &mail)];
     if me == "debian" {
         let text = "http://192.168.0.20/: 2ms  200 OK".into();
-        groups[0].resources[1].checks = vec![CheckReport { text, ok: true }];
+        groups[0].resources[1].checks =
+            vec![CheckReport { text, ok: true, ..CheckReport::default() }];
     }
     Report {
         ok: true,
@@ -299,8 +300,11 @@ pub(super) fn failing_service() -> View {
     nginx.state = "failed".into();
     nginx.why = Some("http://192.168.0.20/: 502 Bad Gateway".into());
     (nginx.since_s, nginx.restarts) = (Some(260), 3);
-    nginx.checks[0] =
-        CheckReport { text: "http://192.168.0.20/: 502 Bad Gateway".into(), ok: false };
+    nginx.checks[0] = CheckReport {
+        text: "http://192.168.0.20/: 502 Bad Gateway".into(),
+        ok: false,
+        ..CheckReport::default()
+    };
     other.groups[0].failing = true;
     let mut history = history();
     let text = "web/nginx: http://192.168.0.20/: 502 Bad Gateway; it is started again";

@@ -6,8 +6,6 @@
 //! it is: the words of a script, of the kernel, of a newer version.
 mod catalogue;
 #[cfg(test)]
-mod sources;
-#[cfg(test)]
 mod tests;
 
 use catalogue::{CATALOGUE, PatternMatch, bare};

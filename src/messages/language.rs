@@ -1,0 +1,61 @@
+//! The languages that have a catalogue, and the choice among them.
+use super::syntax::{CLOSE, ENTRY};
+use std::sync::LazyLock;
+
+/// Ids and patterns, sorted by id.
+static SPANISH: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
+    let entries = include_str!(concat!(env!("OUT_DIR"), "/es")).split(ENTRY);
+    entries.filter_map(|entry| entry.split_once(CLOSE)).collect()
+});
+
+/// A language of messages.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Language {
+    /// Also that of the log and of JSON.
+    #[default]
+    English,
+    /// People are addressed as «usted».
+    Spanish,
+}
+
+impl Language {
+    /// `en` or `es`.
+    pub fn code(self) -> &'static str {
+        match self {
+            Language::English => "en",
+            Language::Spanish => "es",
+        }
+    }
+
+    /// The language of a tag or a locale: `es`, `es-MX;q=0.9`, `es_ES.UTF-8`.
+    pub fn of(tag: &str) -> Option<Language> {
+        let code = tag.trim().split(|c: char| !c.is_ascii_alphabetic()).next()?;
+        let all = [Language::English, Language::Spanish];
+        all.into_iter().find(|language| code.eq_ignore_ascii_case(language.code()))
+    }
+
+    /// The language that this process's environment asks for, by the rules of gettext(3).
+    pub fn of_locale() -> Language {
+        Language::of_environment(|name| std::env::var(name).ok())
+    }
+
+    pub(super) fn of_environment(get: impl Fn(&str) -> Option<String>) -> Language {
+        let set = |name| get(name).filter(|value| !value.is_empty());
+        let locale = ["LC_ALL", "LC_MESSAGES", "LANG"].into_iter().find_map(set);
+        let is_plain = |locale: &String| matches!(locale.split('.').next(), Some("C" | "POSIX"));
+        let Some(locale) = locale.filter(|locale| !is_plain(locale)) else {
+            return Language::English;
+        };
+        set("LANGUAGE").unwrap_or(locale).split(':').find_map(Language::of).unwrap_or_default()
+    }
+
+    /// The pattern of a message. `None`: it is another release's, or English, which each message
+    /// carries itself.
+    pub(super) fn pattern(self, id: &str) -> Option<&'static str> {
+        let catalogue = match self {
+            Language::English => return None,
+            Language::Spanish => &*SPANISH,
+        };
+        catalogue.binary_search_by_key(&id, |entry| entry.0).ok().map(|at| catalogue[at].1)
+    }
+}

@@ -1,0 +1,56 @@
+//! Messages for people: an id with arguments, rendered from one catalogue for each language.
+//!
+//! The catalogues are the [Fluent](https://projectfluent.org) files in `en/` and `es/`. [`msg!`]
+//! makes a [`Message`]; a wrong id, a wrong argument or a missing translation does not compile.
+//!
+//! ```text
+//! node-dead = { $node } is dead: no heartbeat for { $silence }
+//!
+//! msg!(node_dead, node = name, silence)
+//! ```
+//!
+//! Of Fluent's syntax there are text, `{ $argument }`, `{ "literal" }` and choices. A variant's key
+//! is the argument's text or number, `true` or `false`, `none` for `None`, or `one` for the number
+//! 1 and for a list of one. A line break in a file is a blank.
+mod argument;
+mod language;
+mod message;
+mod render;
+mod syntax;
+mod table;
+mod template;
+#[cfg(test)]
+mod tests;
+
+pub use argument::{Argument, ToArgument};
+pub use language::Language;
+pub use message::{Message, MessageSource};
+pub use render::TextPiece;
+pub use table::MessageTable;
+pub use template::Template;
+
+/// One constant for each message; its name is the id with `_` for `-`.
+#[allow(non_upper_case_globals, missing_docs)]
+pub mod ids {
+    use super::Template;
+    include!(concat!(env!("OUT_DIR"), "/ids.rs"));
+}
+
+/// The [`Message`] of this id. An argument is `name = value`, or a variable of that name; it is
+/// borrowed, and implements [`ToArgument`].
+#[macro_export]
+macro_rules! msg {
+    ($id:ident $(, $name:ident $(= $value:expr)?)* $(,)?) => {{
+        const _: () = assert!(
+            $crate::ids::$id.takes(&[$(stringify!($name)),*]),
+            concat!("the catalogue has other arguments for ", stringify!($id)),
+        );
+        $crate::Message::new(
+            const { $crate::ids::$id.id() },
+            const { $crate::ids::$id.english() },
+            &[$((stringify!($name), &$crate::msg!(@value $name $($value)?))),*],
+        )
+    }};
+    (@value $name:ident) => { &$name };
+    (@value $name:ident $value:expr) => { &$value };
+}

@@ -1,0 +1,230 @@
+//! A message: its id and arguments, and its English text.
+use super::render::{Renderer, TextPiece};
+use super::{Argument, Language, Template, ToArgument};
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::borrow::Cow;
+use std::fmt;
+use std::ops::Deref;
+
+/// The id of [`Message::join`], which needs no translation.
+pub(super) const JOINED: &str = "joined";
+
+type Name = Cow<'static, str>;
+
+/// Something to say to people. It reads like its English text, and can be rendered in any language.
+///
+/// One that is made from a string is outside text, such as a script's output or the kernel's error:
+/// it stays as it is. So does a message of another release whose id is unknown here.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Message {
+    text: String,
+    #[serde(rename = "message", skip_serializing_if = "Option::is_none")]
+    source: Option<Box<MessageSource>>,
+}
+
+/// What a message was rendered from: `{"id":"node-dead","args":{"node":"pi"}}`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MessageSource {
+    pub(super) id: Name,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(serialize_with = "write_map", deserialize_with = "read_map")]
+    args: Vec<(Name, Argument)>,
+}
+
+impl MessageSource {
+    pub(super) fn argument(&self, name: &str) -> Option<&Argument> {
+        self.args.iter().find(|(known, _)| known == name).map(|(_, value)| value)
+    }
+}
+
+impl Message {
+    /// For [`msg!`](crate::msg).
+    #[doc(hidden)]
+    #[inline(never)]
+    pub fn new(id: &'static str, english: &str, args: &[(&'static str, &dyn ToArgument)]) -> Self {
+        let args = args.iter().map(|(name, value)| ((*name).into(), value.to_argument()));
+        let source = MessageSource { id: id.into(), args: args.collect() };
+        let mut text = String::new();
+        Renderer::english(&mut |piece| text.push_str(piece.text())).source(&source, english);
+        Message { text, source: Some(Box::new(source)) }
+    }
+
+    /// One after the other, with punctuation between them: `"; "`.
+    pub fn join<T: ToArgument>(parts: impl IntoIterator<Item = T>, separator: &str) -> Message {
+        let parts: Vec<Argument> = parts.into_iter().map(|part| part.to_argument()).collect();
+        match &parts[..] {
+            [] => Message::default(),
+            [Argument::Message(one)] => (**one).clone(),
+            _ => Message::new(JOINED, "", &[("parts", &parts), ("separator", &separator)]),
+        }
+    }
+
+    /// The message of a text and its source, which were stored apart.
+    pub fn from_parts(text: &str, source: Option<&MessageSource>) -> Message {
+        Message { text: text.to_owned(), source: source.cloned().map(Box::new) }
+    }
+
+    /// In English.
+    pub fn as_str(&self) -> &str {
+        &self.text
+    }
+
+    /// `None`: it is outside text.
+    pub fn source(&self) -> Option<&MessageSource> {
+        self.source.as_deref()
+    }
+
+    /// Its id; empty for outside text.
+    pub fn id(&self) -> &str {
+        self.source().map_or("", |source| &source.id)
+    }
+
+    /// Whether it is this message, with any arguments.
+    pub fn is(&self, template: Template) -> bool {
+        self.id() == template.id()
+    }
+
+    /// Its arguments, with their names.
+    pub fn arguments(&self) -> impl Iterator<Item = (&str, &Argument)> {
+        self.source.iter().flat_map(|source| &source.args).map(|(name, value)| (&**name, value))
+    }
+
+    /// The argument of this name, if it is a text or a message.
+    pub fn part(&self, name: &str) -> Option<Message> {
+        match self.source()?.argument(name)? {
+            Argument::Text(text) => Some(text.into()),
+            Argument::Message(message) => Some((**message).clone()),
+            _ => None,
+        }
+    }
+
+    /// Whether this name is among its arguments, at any depth.
+    pub fn mentions(&self, name: &str) -> bool {
+        self.arguments().any(|(_, value)| value.mentions(name))
+    }
+
+    /// Its text in a language.
+    pub fn render(&self, language: Language) -> String {
+        let mut text = String::new();
+        self.render_pieces(language, &mut |piece| text.push_str(piece.text()));
+        text
+    }
+
+    /// The same piece by piece.
+    pub fn render_pieces(&self, language: Language, out: &mut dyn FnMut(TextPiece<'_>)) {
+        Renderer::of(language, out).message(self);
+    }
+
+    /// The same without control characters, and with at most so many characters in each argument.
+    /// If that leaves much more in all, it is cut, and stays English.
+    #[must_use]
+    pub fn one_line(mut self, longest: usize) -> Message {
+        let mut left = 8 * longest;
+        self.clean(longest, &mut left);
+        if left == 0 {
+            self.source = None;
+        }
+        self
+    }
+
+    fn clean(&mut self, longest: usize, left: &mut usize) {
+        clean_text(&mut self.text, longest, left);
+        for (name, value) in self.source.iter_mut().flat_map(|source| &mut source.args) {
+            *left = left.saturating_sub(name.len());
+            clean_argument(value, longest, left);
+        }
+        *left = left.saturating_sub(self.id().len());
+    }
+}
+
+fn clean_argument(value: &mut Argument, longest: usize, left: &mut usize) {
+    *left = left.saturating_sub(1);
+    match value {
+        Argument::Text(text) => clean_text(text, longest, left),
+        Argument::Message(message) => message.clean(longest, left),
+        Argument::List(all) => all.iter_mut().for_each(|one| clean_argument(one, longest, left)),
+        Argument::None | Argument::Flag(_) | Argument::Number(_) => {}
+    }
+}
+
+fn clean_text(text: &mut String, longest: usize, left: &mut usize) {
+    let mut letters = text.chars().map(|c| if c.is_control() { ' ' } else { c });
+    let mut clean: String = letters.by_ref().take(longest).collect();
+    if letters.next().is_some() {
+        clean.pop();
+        clean.push('…');
+    }
+    *left = left.saturating_sub(clean.len());
+    *text = clean;
+}
+
+fn write_map<S: Serializer>(args: &[(Name, Argument)], to: S) -> Result<S::Ok, S::Error> {
+    to.collect_map(args.iter().map(|(name, value)| (name, value)))
+}
+
+fn read_map<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<(Name, Argument)>, D::Error> {
+    from.deserialize_map(ArgumentsVisitor)
+}
+
+struct ArgumentsVisitor;
+
+impl<'de> Visitor<'de> for ArgumentsVisitor {
+    type Value = Vec<(Name, Argument)>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the arguments of a message")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        std::iter::from_fn(|| map.next_entry().transpose()).collect()
+    }
+}
+
+impl Deref for Message {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.text
+    }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&self.text)
+    }
+}
+
+impl std::error::Error for Message {}
+
+impl From<String> for Message {
+    fn from(text: String) -> Message {
+        Message { text, source: None }
+    }
+}
+
+impl From<&str> for Message {
+    fn from(text: &str) -> Message {
+        text.to_owned().into()
+    }
+}
+
+impl From<&String> for Message {
+    fn from(text: &String) -> Message {
+        text.clone().into()
+    }
+}
+
+impl From<Message> for String {
+    fn from(message: Message) -> String {
+        message.text
+    }
+}
+
+impl PartialEq<&str> for Message {
+    fn eq(&self, text: &&str) -> bool {
+        self.text == *text
+    }
+}

@@ -1,0 +1,133 @@
+//! The interpreter of compiled patterns.
+use super::message::JOINED;
+use super::syntax::{CLOSE, END, SELECT, VALUE, VARIANT};
+use super::{Argument, Language, Message, MessageSource, ids};
+
+/// So many messages in one are translated. Messages come from other processes, too, and a pattern
+/// that uses an argument twice would double the work at each level.
+const NESTED_MAX: usize = 200;
+
+/// A piece of a rendered message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TextPiece<'a> {
+    /// Our own words.
+    Words(&'a str),
+    /// A name, a number or outside text.
+    Value(&'a str),
+}
+
+impl<'a> TextPiece<'a> {
+    /// Whichever it is.
+    pub fn text(self) -> &'a str {
+        let (TextPiece::Words(text) | TextPiece::Value(text)) = self;
+        text
+    }
+}
+
+pub(super) struct Renderer<'a> {
+    /// A function, so that a daemon that renders only English does not link the other catalogues.
+    pattern: fn(&str) -> Option<&'static str>,
+    left: usize,
+    out: &'a mut dyn FnMut(TextPiece<'_>),
+}
+
+impl<'a> Renderer<'a> {
+    pub(super) fn english(out: &'a mut dyn FnMut(TextPiece<'_>)) -> Renderer<'a> {
+        Renderer { pattern: |_| None, left: NESTED_MAX, out }
+    }
+
+    pub(super) fn of(language: Language, out: &'a mut dyn FnMut(TextPiece<'_>)) -> Renderer<'a> {
+        let pattern = match language {
+            Language::English => |id: &str| Language::English.pattern(id),
+            Language::Spanish => |id: &str| Language::Spanish.pattern(id),
+        };
+        Renderer { pattern, left: NESTED_MAX, out }
+    }
+
+    pub(super) fn message(&mut self, message: &Message) {
+        self.left = self.left.saturating_sub(1);
+        let Some(source) = message.source() else { return (self.out)(TextPiece::Value(message)) };
+        let pattern = if source.id == JOINED { Some("") } else { (self.pattern)(&source.id) };
+        // Another release may have given the same id other arguments.
+        match pattern.filter(|pattern| self.left > 0 && fits(source, pattern)) {
+            Some(pattern) => self.source(source, pattern),
+            None => (self.out)(TextPiece::Words(message)),
+        }
+    }
+
+    pub(super) fn source(&mut self, source: &MessageSource, mut pattern: &str) {
+        if source.id == JOINED
+            && let Some(Argument::List(parts)) = source.argument("parts")
+            && let Some(Argument::Text(separator)) = source.argument("separator")
+        {
+            return self.list(parts, separator);
+        }
+        self.pattern(source, &mut pattern, true);
+    }
+
+    /// Reads up to the end of a variant, or of everything; renders it if it is `chosen`.
+    fn pattern(&mut self, source: &MessageSource, rest: &mut &str, chosen: bool) {
+        loop {
+            let words;
+            let mark = rest.find([VALUE, SELECT, VARIANT, END]).unwrap_or(rest.len());
+            (words, *rest) = rest.split_at(mark);
+            if chosen && !words.is_empty() {
+                (self.out)(TextPiece::Words(words));
+            }
+            if let Some(name) = take(rest, VALUE) {
+                source.argument(name).filter(|_| chosen).inspect(|value| self.value(value));
+            } else if let Some(name) = take(rest, SELECT) {
+                let mut open = chosen;
+                while let Some(key) = take(rest, VARIANT) {
+                    let fits = source.argument(name).is_some_and(|value| value.chooses(key));
+                    let this = open && (fits || key.is_empty());
+                    open &= !this;
+                    self.pattern(source, rest, this);
+                }
+                *rest = rest.strip_prefix(END).unwrap_or(rest);
+            } else {
+                return;
+            }
+        }
+    }
+
+    fn value(&mut self, value: &Argument) {
+        match value {
+            Argument::None | Argument::Flag(_) => {}
+            Argument::Number(number) => (self.out)(TextPiece::Value(&number.to_string())),
+            Argument::Text(text) => (self.out)(TextPiece::Value(text)),
+            Argument::Message(message) => self.message(message),
+            Argument::List(all) => {
+                let Some((last, others)) = all.split_last() else { return };
+                self.list(others, ", ");
+                if !others.is_empty() {
+                    let and = (self.pattern)(const { ids::list_and.id() });
+                    (self.out)(TextPiece::Words(and.unwrap_or(const { ids::list_and.english() })));
+                }
+                self.value(last);
+            }
+        }
+    }
+
+    fn list(&mut self, all: &[Argument], separator: &str) {
+        for (number, one) in all.iter().enumerate() {
+            if number > 0 {
+                (self.out)(TextPiece::Words(separator));
+            }
+            self.value(one);
+        }
+    }
+}
+
+/// The name or key behind this mark, if the pattern goes on with it.
+fn take<'a>(rest: &mut &'a str, mark: char) -> Option<&'a str> {
+    let name;
+    (name, *rest) = rest.strip_prefix(mark)?.split_once(CLOSE)?;
+    Some(name)
+}
+
+/// Whether a message has every argument of a pattern.
+fn fits(source: &MessageSource, pattern: &str) -> bool {
+    let mut names = pattern.split([VALUE, SELECT]).skip(1).filter_map(|it| it.split(CLOSE).next());
+    names.all(|name| source.argument(name).is_some())
+}

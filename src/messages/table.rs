@@ -1,0 +1,38 @@
+//! The messages behind the text fields of a report.
+use super::Message;
+use serde::{Deserialize, Serialize};
+
+/// Reports and replies have their texts as English strings, which programs rely on. This table
+/// travels with them, and has the id and the arguments of each.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MessageTable(Vec<Message>);
+
+impl MessageTable {
+    /// Keeps a message, and returns the text for its field.
+    pub fn add(&mut self, message: &Message) -> String {
+        if message.source().is_some() && !self.0.contains(message) {
+            self.0.push(message.clone());
+        }
+        message.as_str().to_owned()
+    }
+
+    /// The same for a list.
+    pub fn add_all<'a>(&mut self, messages: impl IntoIterator<Item = &'a Message>) -> Vec<String> {
+        messages.into_iter().map(|message| self.add(message)).collect()
+    }
+
+    /// Keeps the messages of another table, whose report becomes a part of this one's.
+    pub fn absorb(&mut self, other: &mut MessageTable) {
+        self.add_all(&std::mem::take(&mut other.0));
+    }
+
+    /// The message of a field. What an earlier release has sent is outside text.
+    pub fn get(&self, field: &str) -> Message {
+        self.0.iter().find(|message| **message == field).cloned().unwrap_or_else(|| field.into())
+    }
+
+    /// Whether there is none.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
