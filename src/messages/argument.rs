@@ -40,9 +40,10 @@ macro_rules! arguments {
     };
 }
 
-arguments!(it: str, String, std::borrow::Cow<'_, str>, char, fmt::Arguments<'_>, std::io::Error,
+arguments!(it: str, String, std::borrow::Cow<'_, str>, char, fmt::Arguments<'_>,
     std::net::IpAddr, std::net::Ipv4Addr, std::net::Ipv6Addr, std::net::SocketAddr,
     std::path::Display<'_> => Argument::Text(it.to_string()));
+arguments!(it: std::io::Error => Message::from(it).to_argument());
 arguments!(it: std::path::Path, std::path::PathBuf => it.display().to_argument());
 arguments!(it: u8, u16, u32, i32 => Argument::Number(i64::from(*it)));
 arguments!(it: i64 => Argument::Number(*it));

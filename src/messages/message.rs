@@ -217,6 +217,14 @@ impl From<&String> for Message {
     }
 }
 
+/// The message that the error was made with, or else its text.
+impl From<&std::io::Error> for Message {
+    fn from(error: &std::io::Error) -> Message {
+        let inner = error.get_ref().and_then(|inner| inner.downcast_ref::<Message>());
+        inner.cloned().unwrap_or_else(|| error.to_string().into())
+    }
+}
+
 impl From<Message> for String {
     fn from(message: Message) -> String {
         message.text

@@ -1,6 +1,7 @@
 //! The health of this machine: voltage, temperature, its disks. It only reads, from sysfs and
 //! `/proc`; what a machine does not have is left out.
 use super::firmware;
+use latido_messages::Message;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -31,18 +32,23 @@ pub struct HealthSample {
 
 /// Why a machine is not fit; shared by whoever looks and whoever tells.
 #[derive(Clone, Debug, Default)]
-pub struct Unfit(Arc<Mutex<Vec<String>>>);
+pub struct Unfit(Arc<Mutex<Vec<Message>>>);
 
 impl Unfit {
     /// The reasons; none: it is fit.
     pub fn list(&self) -> Vec<String> {
+        self.reasons().into_iter().map(String::from).collect()
+    }
+
+    /// The same as messages.
+    pub fn reasons(&self) -> Vec<Message> {
         self.0.lock().map(|list| list.clone()).unwrap_or_default()
     }
 
     /// Notes the reasons.
-    pub fn note(&self, reasons: Vec<String>) {
+    pub fn note(&self, reasons: Vec<impl Into<Message>>) {
         if let Ok(mut list) = self.0.lock() {
-            *list = reasons;
+            *list = reasons.into_iter().map(Into::into).collect();
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Locked memory: heartbeats must not wait for a disk or for the swap device.
 use super::sched::SchedError;
+use latido_messages::msg;
 use rustix::io::Errno;
 use rustix::mm::{Advice, MlockAllFlags};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -36,17 +37,10 @@ pub fn lock_memory() -> Result<(), SchedError> {
         Err(why) => Err(why),
     };
     give_back_unlocked_code();
-    locked.map_err(|why| SchedError {
-        what: "memory lock".into(),
-        why,
-        cure: format!(
-            "grant CAP_IPC_LOCK or raise the limit, now {} (in a systemd unit: \
-             LimitMEMLOCK=infinity); until then a machine that swaps delays heartbeats",
-            match getrlimit(Resource::Memlock).current {
-                Some(bytes) => format!("{} KiB", bytes / 1024),
-                None => "none".into(),
-            }
-        ),
+    locked.map_err(|why| {
+        let limit = getrlimit(Resource::Memlock).current;
+        let limit = limit.map_or("unlimited".into(), |bytes| format!("{} KiB", bytes / 1024));
+        SchedError::new(msg!(sched_memory_lock), why, msg!(sched_memory_lock_fix, limit))
     })
 }
 

@@ -1,4 +1,5 @@
 //! The mount table: the lines of proc_pid_mountinfo(5).
+use latido_messages::{Message, msg};
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
@@ -96,11 +97,8 @@ impl MountTable {
     ///
     /// # Errors
     /// /proc is not mounted.
-    pub fn read() -> Result<MountTable, String> {
-        Self::from(OWN_TABLE).ok_or_else(|| {
-            "nobody can tell what is mounted here: /proc/self/mountinfo cannot be read; mount /proc"
-                .to_owned()
-        })
+    pub fn read() -> Result<MountTable, Message> {
+        Self::from(OWN_TABLE).ok_or_else(|| msg!(mount_table_unreadable))
     }
 
     /// That of another process.

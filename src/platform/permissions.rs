@@ -1,9 +1,10 @@
 //! The permission check for programs that would run as root.
+use latido_messages::{Message, msg};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 /// Refuses what everybody can change: it would run as root.
-pub fn reject_world_writable(path: &Path) -> Result<(), String> {
+pub fn reject_world_writable(path: &Path) -> Result<(), Message> {
     const ALL_MAY_WRITE: u32 = 0o002;
     const STICKY: u32 = 0o1000;
     let open = |path: &Path, harmless: u32| {
@@ -15,8 +16,6 @@ pub fn reject_world_writable(path: &Path) -> Result<(), String> {
         .find_map(|(path, harmless)| path.filter(|path| open(path, harmless)));
     found.map_or(Ok(()), |path| {
         let path = path.display();
-        Err(format!(
-            "is not run: everybody can change {path}, and so run anything as root; chmod o-w {path}"
-        ))
+        Err(msg!(program_world_writable, path))
     })
 }

@@ -5,6 +5,7 @@
 pub use super::memory::{
     STACK_BYTES, give_back_stack, give_back_unlocked_code, lock_memory, prefault_stack,
 };
+use latido_messages::{Message, msg};
 use rustix::io::Errno;
 
 /// A step that the kernel refused. Nothing has changed.
@@ -16,11 +17,24 @@ pub struct SchedError {
     pub why: Errno,
     /// What to do about it.
     pub cure: String,
+    message: Message,
+}
+
+impl SchedError {
+    pub(super) fn new(what: Message, why: Errno, fix: Message) -> SchedError {
+        let message = msg!(sched_refused, what, why = why.to_string(), fix);
+        SchedError { what: what.into(), why, cure: fix.into(), message }
+    }
+
+    /// What was refused, why, and the fix.
+    pub fn message(&self) -> &Message {
+        &self.message
+    }
 }
 
 impl std::fmt::Display for SchedError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "no {}: {}; {}", self.what, self.why, self.cure)
+        self.message.fmt(f)
     }
 }
 
@@ -31,16 +45,12 @@ impl std::error::Error for SchedError {}
 /// Threads and processes that it starts afterwards get ordinary scheduling again
 /// (`SCHED_RESET_ON_FORK`): a resource's script must not run in front of everything.
 pub fn realtime(priority: u8) -> Result<(), SchedError> {
-    set_round_robin(0, priority).map_err(|why| SchedError {
-        what: format!("real-time priority {priority}"),
-        why,
-        cure: match why {
-            Errno::INVAL => "choose a priority from 1 to 99".into(),
-            _ => "run latido as root or grant CAP_SYS_NICE (in a systemd unit: \
-                  LimitRTPRIO=99; with cgroup v1 the group needs cpu.rt_runtime_us > 0); until \
-                  then a busy machine delays heartbeats, so keep `dead` above 1 s"
-                .into(),
-        },
+    set_round_robin(0, priority).map_err(|why| {
+        let fix = match why {
+            Errno::INVAL => msg!(sched_priority_range),
+            _ => msg!(sched_priority_fix),
+        };
+        SchedError::new(msg!(sched_priority, priority), why, fix)
     })
 }
 

@@ -1,4 +1,5 @@
 //! Users and groups by name: whom a program runs as.
+use latido_messages::{Message, msg};
 use rustix::thread::{
     CapabilitySet, CapabilitySets, configure_capability_in_ambient_set, set_capabilities,
     set_keep_capabilities,
@@ -45,8 +46,8 @@ impl User {
     /// # Errors
     /// There is no such user or group; the text says which.
     #[allow(unsafe_code)]
-    pub fn find(name: &str, group: Option<&str>) -> Result<User, String> {
-        let none = || format!("there is no user {name} on this machine (`getent passwd {name}`)");
+    pub fn lookup(name: &str, group: Option<&str>) -> Result<User, Message> {
+        let none = || msg!(user_unknown, name);
         let c_name = CString::new(name).map_err(|_| none())?;
         let mut buffer = vec![0; 16 << 10];
         // SAFETY: plain data, filled in by the call.
@@ -84,8 +85,18 @@ impl User {
     ///
     /// # Errors
     /// There is neither.
+    pub fn unprivileged() -> Result<User, Message> {
+        User::lookup("latido", None).or_else(|_| User::lookup("nobody", None))
+    }
+
+    /// [`User::lookup`] with its error in English.
+    pub fn find(name: &str, group: Option<&str>) -> Result<User, String> {
+        Ok(User::lookup(name, group)?)
+    }
+
+    /// [`User::unprivileged`] with its error in English.
     pub fn without_rights() -> Result<User, String> {
-        User::find("latido", None).or_else(|_| User::find("nobody", None))
+        Ok(User::unprivileged()?)
     }
 
     /// What a program finds in its environment that runs as this user.
@@ -149,12 +160,12 @@ pub fn behind(connection: &impl rustix::fd::AsFd) -> Option<String> {
     let login = std::fs::read_to_string(path).ok()?.trim().parse().ok();
     // Nobody has: a service, or cron.
     let uid = login.filter(|uid| *uid != u32::MAX).unwrap_or(peer.uid.as_raw());
-    User::find(&uid.to_string(), None).ok().map(|user| user.name)
+    User::lookup(&uid.to_string(), None).ok().map(|user| user.name)
 }
 
 #[allow(unsafe_code)]
-fn group_of(name: &str) -> Result<u32, String> {
-    let none = || format!("there is no group {name} on this machine (`getent group {name}`)");
+fn group_of(name: &str) -> Result<u32, Message> {
+    let none = || msg!(user_group_unknown, name);
     let c_name = CString::new(name).map_err(|_| none())?;
     let mut buffer = vec![0; 64 << 10];
     // SAFETY: plain data, filled in by the call.

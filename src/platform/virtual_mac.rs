@@ -5,6 +5,7 @@
 //! below it, and are set back when the last macvlan there goes. The former values are noted in the
 //! kernel, with the macvlan itself, so that they survive this process.
 use super::netlink::{Interface, Ipv4Setting, LinkKind, NetlinkSocket};
+use latido_messages::{Message, msg};
 use std::io;
 use std::net::IpAddr;
 
@@ -41,20 +42,21 @@ pub fn ensure(
     mac: [u8; 6],
     address: IpAddr,
     former: Option<&Interface>,
-) -> Result<(Interface, bool), String> {
+) -> Result<(Interface, bool), Message> {
     let name = name(mac);
     if let Some(link) = socket.link(&name).map_err(text)? {
         if !is_ours(&link) {
-            return Err(format!("there is an interface {name} that is not ours: remove it"));
+            return Err(msg!(virtual_mac_foreign, name));
         }
         if link.parent == Some(parent.index) && link.mac == Some(mac) && link.up {
             return Ok((link, false));
         }
         remove(socket, mac)?;
     }
-    let index = socket
-        .add_link(&name, LinkKind::Macvlan { parent: parent.index })
-        .map_err(|error| format!("no virtual MAC on {}: {error}", parent.name))?;
+    let index =
+        socket.add_link(&name, LinkKind::Macvlan { parent: parent.index }).map_err(|error| {
+            msg!(virtual_mac_not_made, interface = parent.name, error = text(error))
+        })?;
     let former = former.filter(|former| former.parent == Some(parent.index)).map_or("", changed);
     let made = set_up(socket, parent, index, (&name, mac), address, former);
     match made {
@@ -73,7 +75,7 @@ fn set_up(
     (name, mac): (&str, [u8; 6]),
     address: IpAddr,
     former: &str,
-) -> Result<Interface, String> {
+) -> Result<Interface, Message> {
     socket.set_mac(index, mac).map_err(text)?;
     let mut note = NOTE.to_owned();
     if address.is_ipv4() {
@@ -99,7 +101,6 @@ fn set_up(
     socket.set_ipv4(index, &OURS).map_err(text)?;
     if let Err(error) = quieten_ipv6(name, address) {
         log::warn!(
-            target: "resource",
             "{name}: it may get IPv6 addresses of its own, which do no harm but are not meant: \
              /proc/sys/net/ipv6 cannot be written: {error}"
         );
@@ -107,7 +108,7 @@ fn set_up(
     socket.set_up(index, true).map_err(text)?;
     match socket.link_by_index(index).map_err(text)? {
         Some(link) => Ok(link),
-        None => Err(format!("{name} has just gone")),
+        None => Err(msg!(virtual_mac_gone, name)),
     }
 }
 
@@ -129,7 +130,7 @@ fn quieten_ipv6(name: &str, address: IpAddr) -> io::Result<()> {
 ///
 /// # Errors
 /// For people: the kernel's.
-pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, String> {
+pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, Message> {
     match socket.link(&name(mac)).map_err(text)? {
         Some(link) if is_ours(&link) => remove_link(socket, &link).map(|()| true),
         _ => Ok(false),
@@ -140,7 +141,7 @@ pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, String> 
 ///
 /// # Errors
 /// For people: the kernel's.
-pub fn remove_link(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), String> {
+pub fn remove_link(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Message> {
     socket.delete_link(link.index).map_err(text)?;
     set_back(socket, link)
 }
@@ -161,7 +162,7 @@ fn before(changed: &str, setting: Ipv4Setting) -> Option<u32> {
 ///
 /// # Errors
 /// For people: the kernel's.
-pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), String> {
+pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Message> {
     let changed = changed(link);
     let Some(parent) = link.parent.filter(|_| !changed.is_empty()) else { return Ok(()) };
     let links = socket.links().map_err(text)?;
@@ -183,8 +184,8 @@ pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Stri
     Ok(())
 }
 
-fn text(error: super::netlink::NetlinkError) -> String {
-    error.to_string()
+fn text(error: super::netlink::NetlinkError) -> Message {
+    error.to_string().into()
 }
 
 #[cfg(test)]

@@ -17,6 +17,7 @@ pub use kernel::{Kernel, SysfsInfo, expected, known, software};
 pub use measured::{APART, ResetResult, ResetTest, measured};
 pub use status::{Applies, Fact, WatchdogStatus};
 
+use latido_messages::{Message, MessageTable, msg};
 use quirks::DriverQuirk;
 use rustix::fd::AsFd as _;
 use std::path::{Path, PathBuf};
@@ -113,6 +114,8 @@ pub struct ArmedInfo {
     pub bitten: bool,
     /// What is not as it was asked for.
     pub remarks: Vec<String>,
+    /// The messages of `remarks`.
+    pub messages: MessageTable,
 }
 
 /// Why a device cannot be used.
@@ -124,11 +127,24 @@ pub struct WatchdogError {
     pub cure: String,
     /// Who has it open.
     pub holder: Option<WatchdogHolder>,
+    message: Message,
+}
+
+impl WatchdogError {
+    fn new(why: Message, fix: Message) -> WatchdogError {
+        let message = Message::join([&why, &fix], ": ");
+        WatchdogError { why: why.into(), cure: fix.into(), holder: None, message }
+    }
+
+    /// The reason, and the fix.
+    pub fn message(&self) -> &Message {
+        &self.message
+    }
 }
 
 impl fmt::Display for WatchdogError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.why, self.cure)
+        self.message.fmt(f)
     }
 }
 
@@ -196,46 +212,40 @@ impl<D: Driver> Armed<D> {
         // One that a former version has set too high is set anew.
         let runs = runs && driver.timeout().is_ok_and(|seconds| seconds <= habit.longest);
         if support.options & SETTIMEOUT == 0 {
-            remarks.push("its timeout cannot be set".to_owned());
+            remarks.push(msg!(watchdog_timeout_fixed));
         } else if !runs && !settle(&driver, asked.min(habit.longest)) {
-            remarks.push(format!("it takes no timeout up to {asked} s"));
+            remarks.push(msg!(watchdog_timeout_refused, asked));
         }
         let timeout = match driver.timeout() {
             Ok(seconds) if seconds > 0 => Duration::from_secs(seconds.into()),
             answer => {
                 let _ = driver.allow_close();
-                let told = answer.map_or_else(|error| error.to_string(), |_| "0 s".to_owned());
-                return Err(WatchdogError {
-                    why: format!(
-                        "{} does not say when it resets this machine ({told})",
-                        wanted.device.display()
-                    ),
-                    cure: "use another watchdog: without that no lease can be counted".into(),
-                    holder: None,
-                });
+                let answer = answer.map_or_else(|error| error.to_string(), |_| "0 s".to_owned());
+                return Err(WatchdogError::new(
+                    msg!(watchdog_timeout_unknown, device = wanted.device.display(), answer),
+                    msg!(watchdog_timeout_unknown_fix),
+                ));
             }
         };
         // Without the magic every close stops it, but for `nowayout`.
         if support.options & MAGICCLOSE == 0 && nowayout != Some(true) {
             let _ = driver.allow_close();
-            return Err(WatchdogError {
-                why: format!("{} stops when its keeper dies", wanted.device.display()),
-                cure: "load its driver with nowayout=1 (`wdctl` names it), or use another".into(),
-                holder: None,
-            });
+            return Err(WatchdogError::new(
+                msg!(watchdog_stops_on_close, device = wanted.device.display()),
+                msg!(watchdog_stops_on_close_fix),
+            ));
         }
         if timeout != Duration::from_secs(asked.into()) {
-            remarks.push(format!("its timeout is {} s, not {asked} s", timeout.as_secs()));
+            remarks.push(msg!(watchdog_timeout_differs, seconds = timeout.as_secs(), asked));
         }
         if habit.rounds > 1 {
-            let text = "it may take twice its timeout: that is counted. `latido watchdog test` \
-                        measures it";
-            remarks.push(text.to_owned());
+            remarks.push(msg!(watchdog_twice));
         }
         let pretimeout = wanted.pretimeout.and_then(|span| {
             warn_before(&driver, support.options, span).map_err(|why| remarks.push(why)).ok()
         });
         let stoppable = support.options & MAGICCLOSE != 0 && nowayout != Some(true);
+        let mut messages = MessageTable::default();
         let info = ArmedInfo {
             device: wanted.device.clone(),
             software: support.identity == SOFTDOG,
@@ -246,7 +256,8 @@ impl<D: Driver> Armed<D> {
             pretimeout,
             stoppable,
             bitten: driver.boot_status().is_ok_and(|bits| bits & CARDRESET != 0),
-            remarks,
+            remarks: messages.add_all(&remarks),
+            messages,
         };
         Ok(Armed { driver, info })
     }
@@ -293,16 +304,16 @@ fn settle(driver: &impl Driver, asked: u32) -> bool {
     (1..=asked).rev().take(TRIES).any(|seconds| driver.set_timeout(seconds).is_ok())
 }
 
-fn warn_before(driver: &impl Driver, options: u32, span: Duration) -> Result<Duration, String> {
+fn warn_before(driver: &impl Driver, options: u32, span: Duration) -> Result<Duration, Message> {
     if options & PRETIMEOUT == 0 {
-        return Err("it has no pretimeout".to_owned());
+        return Err(msg!(watchdog_no_pretimeout));
     }
     let seconds = u32::try_from(span.as_millis().div_ceil(1000)).unwrap_or(u32::MAX);
     driver
         .set_pretimeout(seconds)
         .and_then(|()| driver.pretimeout())
         .map(|seconds| Duration::from_secs(seconds.into()))
-        .map_err(|error| format!("it takes no pretimeout of {seconds} s ({error})"))
+        .map_err(|error| msg!(watchdog_pretimeout_refused, seconds, error))
 }
 
 /// Stops a watchdog that a predecessor has left running.
@@ -316,13 +327,10 @@ pub fn stop(device: &Path) -> Result<(), WatchdogError> {
     if stopped {
         return Ok(());
     }
-    Err(WatchdogError {
-        why: format!("{} goes on: it cannot be stopped (nowayout)", device.display()),
-        cure: "name it in [watchdog] again and run `latido reload` at once, or it resets this \
-               machine"
-            .into(),
-        holder: None,
-    })
+    Err(WatchdogError::new(
+        msg!(watchdog_not_stopped, device = device.display()),
+        msg!(watchdog_not_stopped_fix),
+    ))
 }
 
 #[cfg(test)]

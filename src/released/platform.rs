@@ -237,7 +237,37 @@ pub mod user {
 }
 
 pub mod virtual_mac {
-    pub use latido_platform::virtual_mac::{ensure, is_ours, name, remove, remove_link, set_back};
+    use latido_platform::netlink::{Interface, NetlinkSocket};
+    use latido_platform::virtual_mac;
+    use std::net::IpAddr;
+
+    pub use latido_platform::virtual_mac::{is_ours, name};
+
+    /// [`virtual_mac::ensure`] with its error in English.
+    pub fn ensure(
+        socket: &mut NetlinkSocket,
+        parent: &Interface,
+        mac: [u8; 6],
+        address: IpAddr,
+        former: Option<&Interface>,
+    ) -> Result<(Interface, bool), String> {
+        Ok(virtual_mac::ensure(socket, parent, mac, address, former)?)
+    }
+
+    /// [`virtual_mac::remove`] with its error in English.
+    pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, String> {
+        Ok(virtual_mac::remove(socket, mac)?)
+    }
+
+    /// [`virtual_mac::remove_link`] with its error in English.
+    pub fn remove_link(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), String> {
+        Ok(virtual_mac::remove_link(socket, link)?)
+    }
+
+    /// [`virtual_mac::set_back`] with its error in English.
+    pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), String> {
+        Ok(virtual_mac::set_back(socket, link)?)
+    }
 }
 
 pub mod watchdog {

@@ -1,7 +1,8 @@
 //! The table of conditions and of maintenance, as the engine keeps it.
 use latido_api::conditions::{ConditionReport, Quality};
-use latido_config::{CONDITION_NAME, is_condition};
+use latido_config::is_condition;
 use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, MessageSource, MessageTable, msg};
 use latido_platform::clock;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -22,6 +23,9 @@ struct ConditionEntry {
     since: u64,
     /// It holds until then, unless it is told again.
     until: Option<u64>,
+    /// What `why` was rendered from. It is missing in the file of an earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    message: Option<MessageSource>,
 }
 
 impl ConditionEntry {
@@ -53,6 +57,35 @@ impl Conditions {
     ///
     /// # Errors
     /// It cannot have this name, or there are too many.
+    pub fn set(
+        &self,
+        name: &str,
+        bad: bool,
+        why: &Message,
+        lasts: Option<Duration>,
+    ) -> Result<(), Message> {
+        if !is_condition(name) {
+            return Err(msg!(condition_name_invalid, name));
+        }
+        let now = clock::now();
+        let mut table = self.lock();
+        if table.conditions.len() >= CONDITIONS_MAX && !table.conditions.contains_key(name) {
+            return Err(msg!(condition_too_many, conditions_max = CONDITIONS_MAX));
+        }
+        let why = why.clone().one_line(WHY_MAX);
+        let (message, why) = (why.source().cloned(), why.into());
+        let until = lasts.map(|span| (now + span).micros());
+        let before = table.conditions.get(name);
+        let same = before.filter(|told| told.bad == bad && told.quality(now) != Quality::Unknown);
+        let since = same.map_or(now.micros(), |told| told.since);
+        table
+            .conditions
+            .insert(name.to_owned(), ConditionEntry { bad, why, since, until, message });
+        self.changed(table);
+        Ok(())
+    }
+
+    /// [`Conditions::set`] with outside text.
     pub fn tell(
         &self,
         name: &str,
@@ -60,23 +93,7 @@ impl Conditions {
         why: &str,
         lasts: Option<Duration>,
     ) -> Result<(), String> {
-        if !is_condition(name) {
-            return Err(format!("`{name}` is no name of a condition; {CONDITION_NAME}"));
-        }
-        let now = clock::now();
-        let mut table = self.lock();
-        if table.conditions.len() >= CONDITIONS_MAX && !table.conditions.contains_key(name) {
-            return Err(format!("there are {CONDITIONS_MAX} conditions already; use one of them"));
-        }
-        let clean = |c: char| if c.is_control() { ' ' } else { c };
-        let why: String = why.chars().map(clean).take(WHY_MAX).collect();
-        let until = lasts.map(|span| (now + span).micros());
-        let before = table.conditions.get(name);
-        let same = before.filter(|told| told.bad == bad && told.quality(now) != Quality::Unknown);
-        let since = same.map_or(now.micros(), |told| told.since);
-        table.conditions.insert(name.to_owned(), ConditionEntry { bad, why, since, until });
-        self.changed(table);
-        Ok(())
+        Ok(self.set(name, bad, &why.into(), lasts)?)
     }
 
     /// Nobody says anything of it any more.
@@ -96,6 +113,16 @@ impl Conditions {
 
     /// Each condition that was told or is needed. `needs`: the groups, and what they need.
     pub fn report(&self, needs: &[(String, Vec<String>)], now: Instant) -> Vec<ConditionReport> {
+        self.report_with(needs, now, &mut MessageTable::default())
+    }
+
+    /// The same; the reasons are added to `messages`.
+    pub(super) fn report_with(
+        &self,
+        needs: &[(String, Vec<String>)],
+        now: Instant,
+        messages: &mut MessageTable,
+    ) -> Vec<ConditionReport> {
         let table = self.lock();
         let needed = needs.iter().flat_map(|(_, names)| names);
         let mut names: Vec<&String> = table.conditions.keys().chain(needed).collect();
@@ -107,7 +134,9 @@ impl Conditions {
             ConditionReport {
                 name: name.clone(),
                 state: told.map_or(Quality::Unknown, |told| told.quality(now)).into(),
-                why: told.map_or(String::new(), |told| told.why.clone()),
+                why: told.map_or(String::new(), |told| {
+                    messages.add(&Message::from_parts(&told.why, told.message.as_ref()))
+                }),
                 since_s: told.map_or(0, |told| now.micros().saturating_sub(told.since) / 1_000_000),
                 needed_by: by.map(|(group, _)| group.clone()).collect(),
             }
@@ -212,5 +241,19 @@ mod tests {
         assert!(after.maintained(clock::now()).is_none());
         after.recall(b"nonsense");
         assert!(!after.suit(&["data:www".to_owned()]), "what cannot be read changes nothing");
+    }
+
+    #[test]
+    fn saved_reasons_keep_their_messages_and_files_without_them_are_read() {
+        let (before, after) = (Conditions::default(), Conditions::default());
+        let old = r#"{"conditions":{"old":{"bad":true,"why":"down","since":1,"until":null}}}"#;
+        before.recall(old.as_bytes());
+        let why = msg!(span_days, days = 2);
+        before.set("new", true, &why, None).expect("a valid name");
+        after.recall(&before.save());
+        let mut messages = MessageTable::default();
+        let all = after.report_with(&[], clock::now(), &mut messages);
+        let reasons: Vec<Message> = all.iter().map(|one| messages.get(&one.why)).collect();
+        assert_eq!(reasons, [why, "down".into()]);
     }
 }

@@ -171,8 +171,11 @@ fn checked(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Cont
 }
 
 /// What is told of this node from outside, for a report.
-pub(super) fn conditions(facts: &Facts) -> Vec<ConditionReport> {
-    let mut all = facts.conditions.report(&facts.needs, clock::now());
+pub(super) fn conditions(
+    facts: &Facts,
+    messages: &mut latido_messages::MessageTable,
+) -> Vec<ConditionReport> {
+    let mut all = facts.conditions.report_with(&facts.needs, clock::now(), messages);
     // `unfit` tells of it.
     all.retain(|condition| condition.name != "health");
     all

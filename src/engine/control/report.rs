@@ -85,8 +85,8 @@ pub fn report(
         counters: counters(status.counters),
         gate: facts.gate.report(),
         watchdog: WatchdogReport::of(&facts.watchdog),
-        unfit: facts.unfit.list(),
-        conditions: direct_requests::conditions(facts),
+        unfit: messages.add_all(&facts.unfit.reasons()),
+        conditions: direct_requests::conditions(facts, &mut messages),
         maintenance: facts.conditions.maintained(snapshot.at).map(|left| {
             let left = left.micros() / 1_000_000;
             // Nobody has said when it ends.

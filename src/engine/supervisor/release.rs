@@ -100,7 +100,7 @@ fn remove(wanted: &[NotedAddress]) -> Result<Vec<String>, String> {
         if !left.iter().any(|address| address.index == link.index)
             && let Err(why) = virtual_mac::remove_link(&mut socket, link)
         {
-            trouble.push(why);
+            trouble.push(why.into());
         }
     }
     if trouble.is_empty() { Ok(removed) } else { Err(trouble.join("; ")) }

@@ -31,7 +31,9 @@ impl AddressPlan {
         former: Option<&Interface>,
     ) -> Result<(Interface, bool), String> {
         match wanted.virtual_mac {
-            Some(mac) => virtual_mac::ensure(socket, lan, mac, wanted.address, former),
+            Some(mac) => {
+                virtual_mac::ensure(socket, lan, mac, wanted.address, former).map_err(String::from)
+            }
             None => {
                 keep_others(socket, lan, wanted.address);
                 Ok((lan.clone(), false))

@@ -266,12 +266,12 @@ fn denies(printed: &[u8]) -> bool {
 /// must not be run.
 fn search(name: &Path, dirs: &[PathBuf]) -> Result<Option<PathBuf>, String> {
     let found = dirs.iter().map(|dir| dir.join(name)).find(|path| can_run(path).is_ok());
-    found.map(|path| reject_world_writable(&path).map(|()| path)).transpose()
+    found.map(|path| Ok(reject_world_writable(&path).map(|()| path)?)).transpose()
 }
 
 /// Whether it may be run, or why not.
 pub(super) fn executable(path: &Path) -> Result<(), String> {
-    can_run(path).and_then(|()| reject_world_writable(path))
+    can_run(path).and_then(|()| Ok(reject_world_writable(path)?))
 }
 
 fn can_run(path: &Path) -> Result<(), String> {

@@ -366,7 +366,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             match remove(&mut self.socket, place) {
                 Ok(true) => info!(target: "resource", "{label}: removed"),
                 Ok(false) => {}
-                Err(why) => failure = Some(why),
+                Err(why) => failure = Some(why.into()),
             }
         }
         if let Some(mac) = wanted.virtual_mac
@@ -374,7 +374,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         {
             failure.get_or_insert(why);
         }
-        failure.map_or(Ok(()), Err)
+        failure.map_or(Ok(()), |why| Err(why.into()))
     }
 
     fn probe(&mut self) -> Outcome {

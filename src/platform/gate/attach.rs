@@ -10,6 +10,7 @@
 //! master as well, and what a bridge only carries for others is not our business.
 use crate::bpf::{self, BpfDirection, BpfProgram};
 use crate::netlink::{Hook, Interface, NetlinkSocket, TcFilter};
+use latido_messages::{Message, msg};
 use rustix::thread::CapabilitySet;
 use std::{fmt, io};
 
@@ -103,10 +104,10 @@ impl Attacher {
     }
 
     /// Makes it so on all interfaces of this namespace; says what did not work, and where.
-    pub(super) fn attach(&mut self) -> Vec<String> {
+    pub(super) fn attach(&mut self) -> Vec<Message> {
         let links = match self.socket.links() {
             Ok(links) => links,
-            Err(error) => return vec![error.to_string()],
+            Err(error) => return vec![error.to_string().into()],
         };
         let mut trouble = Vec::new();
         for link in &links {
@@ -118,7 +119,7 @@ impl Attacher {
             if let Err(error) = done
                 && self.socket.link_by_index(link.index).is_ok_and(|link| link.is_some())
             {
-                trouble.push(format!("{}: {error}", link.name));
+                trouble.push(msg!(labelled, label = link.name, text = error));
             }
         }
         trouble
@@ -206,7 +207,7 @@ fn free_priority(filters: &[TcFilter]) -> io::Result<u16> {
         there.all(|filter| filter.kind == "bpf" && filter.all_protocols)
     };
     let mut priorities = PRIORITIES;
-    priorities.find(fits).ok_or_else(|| io::Error::other("every priority is taken by a filter"))
+    priorities.find(fits).ok_or_else(|| io::Error::other(msg!(gate_no_priority)))
 }
 
 /// The first of these programs that has the tag's name; none if we may not look at them.

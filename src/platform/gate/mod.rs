@@ -31,6 +31,7 @@ use super::process::{Wake, wait_readable};
 use attach::{AttachMethod, Attacher};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
+use latido_messages::{Message, msg};
 use program_ids::GateNote;
 use std::net::IpAddr;
 use std::path::Path;
@@ -57,7 +58,7 @@ const STACK: usize = 128 * 1024;
 
 /// Why there is no gate: for people.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unavailable(String);
+pub struct Unavailable(Message);
 
 impl fmt::Display for Unavailable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -68,24 +69,23 @@ impl fmt::Display for Unavailable {
 impl std::error::Error for Unavailable {}
 
 impl Unavailable {
-    fn new(what: &str, error: &io::Error, verifier: &str) -> Self {
-        let cure = match error.raw_os_error() {
+    /// The reason, and the fix.
+    pub fn message(&self) -> &Message {
+        &self.0
+    }
+
+    fn new(what: Message, error: &io::Error, verifier: &str) -> Self {
+        let fix = match error.raw_os_error() {
             Some(libc::EPERM | libc::EACCES) if verifier.is_empty() => {
-                "it takes CAP_BPF and CAP_NET_ADMIN outside of user namespaces (root has them), \
-                 and before Linux 5.11 LimitMEMLOCK=infinity"
+                msg!(gate_needs_rights)
             }
             Some(libc::EINVAL | libc::ENOSYS | libc::EOPNOTSUPP | libc::ENOENT) => {
-                "it takes Linux 5.8 or newer with CONFIG_BPF_SYSCALL, CONFIG_NET_CLS_BPF and \
-                 CONFIG_NET_SCH_INGRESS"
+                msg!(gate_needs_kernel)
             }
-            _ => "",
+            _ => Message::default(),
         };
-        let mut text = format!("cannot {what}: {error}");
-        for part in [verifier, cure].iter().filter(|part| !part.is_empty()) {
-            text.push_str("; ");
-            text.push_str(part);
-        }
-        Unavailable(text)
+        let parts = [msg!(labelled, label = what, text = error), verifier.into(), fix];
+        Unavailable(Message::join(parts.iter().filter(|part| !part.is_empty()), "; "))
     }
 }
 
@@ -105,16 +105,21 @@ pub struct Gate {
 
 /// Interfaces that are not gated, each with the reason; kept up to date.
 #[derive(Clone, Debug, Default)]
-pub struct Ungated(Arc<Mutex<Vec<String>>>);
+pub struct Ungated(Arc<Mutex<Vec<Message>>>);
 
 impl Ungated {
     /// The interfaces that are not gated now, each with the reason.
     pub fn list(&self) -> Vec<String> {
+        self.places().into_iter().map(String::from).collect()
+    }
+
+    /// The same as messages.
+    pub fn places(&self) -> Vec<Message> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Stores them, and returns those that are new.
-    fn set(&self, places: Vec<String>) -> Vec<String> {
+    fn set(&self, places: Vec<Message>) -> Vec<Message> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let new = places.iter().filter(|place| !known.contains(place)).cloned().collect();
         *known = places;
@@ -163,46 +168,48 @@ impl Gate {
         (tag, note): (Tag, &GateNote),
         groups: &[Vec<IpAddr>],
     ) -> Result<Gate, Unavailable> {
-        let failed = |what: &'static str| move |error| Unavailable::new(what, &error, "");
+        let failed = |what: Message| move |error| Unavailable::new(what, &error, "");
         if groups.len() > GROUPS_MAX {
-            return Err(Unavailable(format!(
-                "the lease gate is for {GROUPS_MAX} groups, not for {}",
-                groups.len()
+            return Err(Unavailable(msg!(
+                gate_too_many_groups,
+                groups_max = GROUPS_MAX,
+                count = groups.len()
             )));
         }
-        let (maps, deadlines) = make_maps(groups).map_err(failed("make the lease gate's maps"))?;
-        let mut socket = NetlinkSocket::open().map_err(failed("open a netlink socket"))?;
+        let (maps, deadlines) = make_maps(groups).map_err(failed(msg!(gate_cannot_make_maps)))?;
+        let mut socket = NetlinkSocket::open().map_err(failed(msg!(gate_cannot_open_netlink)))?;
         let mut spared =
             ExemptAddresses { groups: groups.to_vec(), map: maps.groups, held: Vec::new() };
-        spared.look(&mut socket).map_err(failed("look for addresses on the loopback"))?;
+        spared.look(&mut socket).map_err(failed(msg!(gate_cannot_list_loopback)))?;
         let old = attach::predecessor(&mut socket, tag)
-            .map_err(failed("look for a lease gate of before"))?;
+            .map_err(failed(msg!(gate_cannot_find_previous)))?;
         if let Some(old) = old {
             carry_over(&old, groups, &deadlines)
-                .map_err(failed("read the lease gate of before"))?;
+                .map_err(failed(msg!(gate_cannot_read_previous)))?;
         }
-        let monitor = NetlinkMonitor::links_only().map_err(failed("watch the interfaces"))?;
+        let monitor =
+            NetlinkMonitor::links_only().map_err(failed(msg!(gate_cannot_watch_interfaces)))?;
         let clock_ahead = deadline::clock_ahead();
         let before = clock::now();
         let ingress = load(tag, BpfDirection::Ingress, &spared.map, &maps.deadlines)?;
-        let loaded = ingress.loaded_at().map_err(failed("look at the lease gate's program"))?;
+        let loaded = ingress.loaded_at().map_err(failed(msg!(gate_cannot_inspect)))?;
         check_clock(before, loaded.saturating_add_signed(clock_ahead), clock::now())?;
         let egress = load(tag, BpfDirection::Egress, &spared.map, &maps.deadlines)?;
         let left = note.read();
         let mut attacher = Attacher { tag, way, ingress, egress, socket, left };
         // Before they are anywhere: this may be killed at any moment.
-        let ids = attacher.to_note().map_err(failed("look at the lease gate's program"))?;
+        let ids = attacher.to_note().map_err(failed(msg!(gate_cannot_inspect)))?;
         let both = [&attacher.left[..], &ids[..]].concat();
-        note.write(&both).map_err(failed("note the lease gate's programs"))?;
+        note.write(&both).map_err(failed(msg!(gate_cannot_save_ids)))?;
         let ungated = Ungated::default();
         let troubles = attacher.attach();
         if troubles.is_empty() {
             // What was left has gone.
-            note.write(&ids).map_err(failed("note the lease gate's programs"))?;
+            note.write(&ids).map_err(failed(msg!(gate_cannot_save_ids)))?;
         }
         ungated.set(troubles);
         let others = Arc::new(other_gates::GateScanner::new(tag, groups));
-        let wake = Wake::new().map_err(failed("make an event"))?;
+        let wake = Wake::new().map_err(failed(msg!(gate_cannot_make_event)))?;
         let quit = Arc::new(Quit { wanted: AtomicBool::new(false), wake });
         let cover = Cover::new(Arc::clone(&quit));
         let thread = crate::thread::start("gate", STACK, {
@@ -210,7 +217,7 @@ impl Gate {
             let others = Arc::clone(&others);
             move || watch((attacher, monitor), spared, &cover, &ungated, &others)
         })
-        .map_err(failed("start the lease gate's thread"))?;
+        .map_err(failed(msg!(gate_cannot_start_thread)))?;
         let addresses = groups.iter().flatten().copied().collect();
         let thread = Some(thread);
         Ok(Gate { deadlines, addresses, tag, quit, cover, thread, ungated, others, clock_ahead })
@@ -293,12 +300,12 @@ impl Drop for Gate {
 /// # Errors
 /// Why not.
 pub fn try_out() -> Result<(), Unavailable> {
-    let failed = |error| Unavailable::new("make the lease gate's maps", &error, "");
+    let failed = |error| Unavailable::new(msg!(gate_cannot_make_maps), &error, "");
     let (maps, _words) = make_maps(&[]).map_err(failed)?;
     let clock_ahead = deadline::clock_ahead();
     let before = clock::now();
     let ingress = load(Tag::of(b"try"), BpfDirection::Ingress, &maps.groups, &maps.deadlines)?;
-    let look = |error| Unavailable::new("look at the lease gate's program", &error, "");
+    let look = |error| Unavailable::new(msg!(gate_cannot_inspect), &error, "");
     let loaded = ingress.loaded_at().map_err(look)?;
     check_clock(before, loaded.saturating_add_signed(clock_ahead), clock::now())?;
     load(Tag::of(b"try"), BpfDirection::Egress, &maps.groups, &maps.deadlines).map(|_| ())
@@ -367,7 +374,7 @@ fn watch(
         for place in ungated.set(attacher.attach()) {
             log::error!(
                 "lease gate: not on {place}. If the daemon hangs or is killed, its addresses \
-                 answer there for about a second more. Mend that; it is tried again by itself"
+                 answer there for about a second more. Fix that; Latido retries by itself"
             );
         }
         cover.done(round);
@@ -417,12 +424,12 @@ fn check_clock(before: Instant, loaded: u64, after: Instant) -> Result<(), Unava
     if (before.micros()..=after.micros()).contains(&(loaded / 1000)) {
         return Ok(());
     }
-    Err(Unavailable(format!(
-        "the clock of this process is not the kernel's: a program loaded between {} and {} s was \
-         loaded at {} s; run outside of time namespaces",
-        before.micros() as f64 / 1e6,
-        after.micros() as f64 / 1e6,
-        loaded as f64 / 1e9
+    let seconds = |micros: u64| (micros as f64 / 1e6).to_string();
+    Err(Unavailable(msg!(
+        gate_foreign_clock,
+        from = seconds(before.micros()),
+        to = seconds(after.micros()),
+        at = seconds(loaded / 1000)
     )))
 }
 
@@ -462,12 +469,11 @@ fn load(
     deadlines: &Map,
 ) -> Result<BpfProgram, Unavailable> {
     use rustix::fd::AsFd;
-    let what = "load the lease gate's program";
+
     let maps = program::ProgramMaps { groups: groups.as_fd(), deadlines: deadlines.as_fd() };
-    let code = program::program(direction, maps)
-        .ok_or_else(|| Unavailable(format!("cannot {what}: a jump in it goes nowhere")))?;
+    let code = program::program(direction, maps).ok_or_else(|| Unavailable(msg!(gate_bad_jump)))?;
     BpfProgram::load(&tag.program_name(), &code, program::LICENCE)
-        .map_err(|refused| Unavailable::new(what, &refused.error, &refused.log))
+        .map_err(|refused| Unavailable::new(msg!(gate_cannot_load), &refused.error, &refused.log))
 }
 
 /// Goes on with the deadlines of the predecessor's program. A group's is the nearest of those that

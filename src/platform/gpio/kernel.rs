@@ -3,6 +3,7 @@ use super::{GpioInput, GpioLine, GpioOutput, Pin, Rest};
 use gpiocdev::Request;
 use gpiocdev::line::{Bias, Value};
 use gpiocdev::request::Builder;
+use latido_messages::msg;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -56,7 +57,7 @@ fn request(pin: &Pin, direct: impl Fn(&mut Builder)) -> io::Result<RequestedLine
 
 /// The chip's device and the line's number on it.
 fn find(pin: &Pin) -> io::Result<(PathBuf, u32)> {
-    let missing = || io::Error::new(io::ErrorKind::NotFound, "there is no such line");
+    let missing = || io::Error::new(io::ErrorKind::NotFound, msg!(pin_no_line));
     let device = |chip: &str| match chip.starts_with('/') {
         true => PathBuf::from(chip),
         false => Path::new("/dev").join(chip),

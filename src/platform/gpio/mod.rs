@@ -7,6 +7,7 @@ mod kernel;
 mod pi;
 pub mod simulated;
 
+use latido_messages::{Message, msg};
 use std::{fmt, io};
 
 /// A pin as it is written.
@@ -43,6 +44,14 @@ impl Pin {
         let number = line.parse().ok().filter(|_| line.bytes().all(|byte| byte.is_ascii_digit()));
         let line = number.map_or_else(|| GpioLine::Name(line.to_owned()), GpioLine::Number);
         Some(Pin { chip: chip.map(str::to_owned), line, active_low })
+    }
+}
+
+impl std::str::FromStr for Pin {
+    type Err = Message;
+
+    fn from_str(text: &str) -> Result<Pin, Message> {
+        Pin::parse(text).ok_or_else(|| msg!(pin_invalid, text))
     }
 }
 
@@ -121,13 +130,13 @@ fn registers(pin: &Pin) -> Option<rppal::gpio::Gpio> {
 }
 
 fn named(pin: &Pin, error: &io::Error) -> io::Error {
-    let cure = match error.kind() {
-        io::ErrorKind::NotFound => "see `gpioinfo` for what there is",
-        io::ErrorKind::ResourceBusy => "`gpioinfo` names who has it",
-        io::ErrorKind::PermissionDenied => "run as root",
-        _ => "see `gpioinfo` and the kernel's log",
+    let fix = match error.kind() {
+        io::ErrorKind::NotFound => msg!(pin_fix_missing),
+        io::ErrorKind::ResourceBusy => msg!(pin_fix_busy),
+        io::ErrorKind::PermissionDenied => msg!(platform_run_as_root),
+        _ => msg!(pin_fix_other),
     };
-    io::Error::new(error.kind(), format!("pin {pin}: {error}; {cure}"))
+    io::Error::new(error.kind(), msg!(pin_error, pin = pin.to_string(), error, fix))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The kernel's watchdog devices: `ioctl(2)`, and what sysfs tells without opening one.
 use super::quirks::DriverQuirk;
 use super::{Driver, SOFTDOG, Support, WatchdogError, holder};
+use latido_messages::msg;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
@@ -45,37 +46,30 @@ impl AsFd for Kernel {
 impl Kernel {
     /// Opens it, which starts it.
     pub(super) fn open(device: &Path) -> Result<Kernel, WatchdogError> {
-        let shown = device.display();
-        let refused = |why: String, cure: &str, holder| {
-            Err(WatchdogError { why: format!("{shown} {why}"), cure: cure.into(), holder })
+        let error = match rustix::fs::open(device, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty())
+        {
+            Ok(fd) => return Ok(Kernel(fd)),
+            Err(error) => error,
         };
-        match rustix::fs::open(device, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty()) {
-            Ok(fd) => Ok(Kernel(fd)),
-            Err(Errno::BUSY) => {
-                let held = holder(device);
-                let who = held.as_ref().map_or("somebody".to_owned(), ToString::to_string);
-                let cure = match &held {
-                    Some(holder) if holder.is_init() => {
-                        "have it handed over: `latido watchdog setup`"
-                    }
-                    Some(_) => "end that program: a watchdog has one keeper",
-                    None => "find out who (`fuser -v /dev/watchdog*`) and end that",
-                };
-                refused(format!("is held by {who}"), cure, held)
+        let holder = (error == Errno::BUSY).then(|| holder(device)).flatten();
+        let not_opened = || msg!(watchdog_not_opened, device, error = error.to_string());
+        let (why, fix) = match (error, &holder) {
+            (_, Some(init)) if init.is_init() => (
+                msg!(watchdog_held_by_init, device, name = init.name),
+                msg!(watchdog_held_by_init_fix),
+            ),
+            (_, Some(other)) => (
+                msg!(watchdog_held_by, device, name = other.name, pid = other.pid),
+                msg!(watchdog_held_by_fix),
+            ),
+            (Errno::BUSY, _) => (msg!(watchdog_held, device), msg!(watchdog_held_fix)),
+            (Errno::NOENT | Errno::NODEV | Errno::NXIO, _) => {
+                (msg!(watchdog_missing, device), msg!(watchdog_missing_fix))
             }
-            Err(Errno::NOENT | Errno::NODEV | Errno::NXIO) => {
-                let cure = "load the driver of this machine's watchdog (bcm2835_wdt on a Raspberry \
-                            Pi, iTCO_wdt or sp5100_tco on a PC), or `modprobe softdog`";
-                refused("is not there".into(), cure, None)
-            }
-            Err(error @ (Errno::ACCESS | Errno::PERM)) => {
-                refused(format!("cannot be opened ({error})"), "run as root", None)
-            }
-            Err(error) => {
-                let cure = "see the kernel's log (`dmesg`)";
-                refused(format!("cannot be opened ({error})"), cure, None)
-            }
-        }
+            (Errno::ACCESS | Errno::PERM, _) => (not_opened(), msg!(platform_run_as_root)),
+            _ => (not_opened(), msg!(watchdog_see_dmesg)),
+        };
+        Err(WatchdogError { holder, ..WatchdogError::new(why, fix) })
     }
 
     #[allow(unsafe_code)]

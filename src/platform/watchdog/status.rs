@@ -1,5 +1,6 @@
 //! The watchdog's status for the commands; and `latido watchdog test`, which stops the feeding.
 use super::ArmedInfo;
+use latido_messages::MessageTable;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -30,6 +31,8 @@ pub struct Fact {
     /// The service manager kills an engine that was silent for so long, and starts the service
     /// again. That resets no machine, so nothing counts with it.
     pub restarts_after: Option<Duration>,
+    /// The messages of `passed_over`, and of the device's texts.
+    pub messages: MessageTable,
 }
 
 #[derive(Debug, Default)]

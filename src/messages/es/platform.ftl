@@ -1,0 +1,27 @@
+### Errores del sistema operativo: usuarios, permisos, planificación, pines y MAC virtuales.
+
+mount-table-unreadable = no se puede leer /proc/self/mountinfo para ver qué está montado; monte /proc
+program-world-writable = no se ejecuta: cualquiera puede modificar { $path } y ejecutar así lo que quiera
+    como root; chmod o-w { $path }
+user-unknown = no hay ningún usuario { $name } en esta máquina (`getent passwd { $name }`)
+user-group-unknown = no hay ningún grupo { $name } en esta máquina (`getent group { $name }`)
+virtual-mac-foreign = hay una interfaz { $name } que no es nuestra: quítela
+virtual-mac-not-made = sin MAC virtual en { $interface }: { $error }
+virtual-mac-gone = { $name } acaba de desaparecer
+sched-refused = sin { $what }: { $why }; { $fix }
+sched-priority = prioridad de tiempo real { $priority }
+sched-priority-range = elija una prioridad de 1 a 99
+sched-priority-fix = ejecute latido como root o conceda CAP_SYS_NICE (en una unidad de systemd:
+    LimitRTPRIO=99; con cgroup v1 el grupo necesita cpu.rt_runtime_us > 0); hasta entonces una máquina
+    ocupada retrasa los latidos, así que deje `dead` por encima de 1 s
+sched-memory-lock = bloqueo de memoria
+sched-memory-lock-fix = conceda CAP_IPC_LOCK o suba el límite, ahora { $limit } (en una unidad de systemd:
+    LimitMEMLOCK=infinity); hasta entonces una máquina que usa la partición de intercambio retrasa los
+    latidos
+pin-fix-missing = vea con `gpioinfo` lo que hay
+pin-fix-busy = `gpioinfo` nombra a quien la tiene
+platform-run-as-root = ejecútelo como root
+pin-fix-other = vea `gpioinfo` y el registro del núcleo
+pin-error = pin { $pin }: { $error }; { $fix }
+pin-invalid = `{ $text }` no es un pin
+pin-no-line = no existe esa línea
