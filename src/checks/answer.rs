@@ -1,6 +1,7 @@
 //! The result of a check, as text that is safe to show.
 use super::connect::Egress;
 use latido_config::format_duration;
+use latido_messages::{Message, msg};
 use std::io;
 use std::time::{Duration, Instant};
 
@@ -8,34 +9,76 @@ use std::time::{Duration, Instant};
 const TEXT_MAX: usize = 160;
 
 /// What was answered, if it was well.
-pub type CheckResult = Result<String, CheckError>;
+pub type CheckResult = Result<Message, CheckError>;
 
 /// Why an answer is no good one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CheckError {
     /// It does not work, for this reason.
-    Bad(String),
+    Bad(Message),
     /// It could not be asked from here, for this reason. That says nothing about it: whoever would
     /// start a web server again because this machine has no `curl` would only do harm.
-    NotAsked(String),
+    NotAsked(Message),
 }
 
 impl CheckError {
-    /// In words.
+    /// In English.
     pub fn text(&self) -> &str {
+        self.message()
+    }
+
+    /// The reason.
+    pub fn message(&self) -> &Message {
         match self {
             CheckError::Bad(text) | CheckError::NotAsked(text) => text,
         }
     }
 }
 
+/// What one run of a check says of the service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CheckVerdict {
+    /// It works.
+    Good,
+    /// It does not.
+    Bad,
+    /// Nothing: see [`CheckError::NotAsked`].
+    NotAsked,
+}
+
+/// All that one run of a check has found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CheckOutcome {
+    /// Whether the service works.
+    pub verdict: CheckVerdict,
+    /// The answer, or why there is no good one.
+    pub message: Message,
+    /// How long the answer took, the name lookup included.
+    pub took: Duration,
+    /// When the certificate of an `https` server expires, or has expired, in seconds since 1970.
+    pub certificate_expires: Option<i64>,
+}
+
+impl CheckOutcome {
+    /// Runs `ask`, and times it.
+    pub fn timed(ask: impl FnOnce() -> CheckResult) -> CheckOutcome {
+        let began = Instant::now();
+        let (verdict, message) = match ask() {
+            Ok(said) => (CheckVerdict::Good, said),
+            Err(CheckError::Bad(why)) => (CheckVerdict::Bad, why),
+            Err(CheckError::NotAsked(why)) => (CheckVerdict::NotAsked, why),
+        };
+        CheckOutcome { verdict, message, took: began.elapsed(), certificate_expires: None }
+    }
+}
+
 /// It does not work.
-pub(super) fn bad<T>(why: impl Into<String>) -> Result<T, CheckError> {
+pub(super) fn bad<T>(why: impl Into<Message>) -> Result<T, CheckError> {
     Err(CheckError::Bad(why.into()))
 }
 
 /// It could not be asked.
-pub(super) fn not_asked<T>(why: impl Into<String>) -> Result<T, CheckError> {
+pub(super) fn not_asked<T>(why: impl Into<Message>) -> Result<T, CheckError> {
     Err(CheckError::NotAsked(why.into()))
 }
 
@@ -112,21 +155,21 @@ impl CheckLimit {
 
     /// The time is over.
     pub(super) fn over<T>(&self) -> Result<T, CheckError> {
-        bad(format!("no answer within {}", format_duration(self.whole)))
+        Err(self.judge(&io::ErrorKind::TimedOut.into()))
     }
 
     /// What an error of a connection says about who should answer.
     pub(super) fn judge(&self, error: &io::Error) -> CheckError {
         CheckError::Bad(match error.kind() {
             io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => {
-                format!("no answer within {}", format_duration(self.whole))
+                msg!(answer_timeout, time = format_duration(self.whole))
             }
-            io::ErrorKind::ConnectionRefused => "connection refused: nobody listens there".into(),
+            io::ErrorKind::ConnectionRefused => msg!(answer_refused),
             io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe => {
-                "it broke the connection off".into()
+                msg!(answer_reset)
             }
-            io::ErrorKind::UnexpectedEof => "it hung up in the middle of its answer".into(),
-            _ => error.to_string(),
+            io::ErrorKind::UnexpectedEof => msg!(answer_cut_short),
+            _ => error.into(),
         })
     }
 }

@@ -2,6 +2,7 @@
 //! timeout.
 use super::answer::{CheckError, CheckLimit, not_asked};
 use super::dns;
+use latido_messages::msg;
 use latido_platform::thread;
 use socket2::{Domain, SockRef, Socket, Type};
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -61,7 +62,7 @@ pub(super) fn find(
     }
     if LOOK_UPS.fetch_add(1, Ordering::AcqRel) >= LOOK_UPS_MAX {
         LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
-        return not_asked(format!("{host} is not looked up: no name server answers"));
+        return not_asked(msg!(answer_lookups_hang, host));
     }
     let (sender, found) = sync_channel(1);
     let name = host.to_owned();
@@ -73,13 +74,13 @@ pub(super) fn find(
     };
     if let Err(error) = thread::start("look-up", STACK, look_up) {
         LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
-        return not_asked(format!("no thread is to be had: {error}"));
+        return not_asked(msg!(answer_no_thread, error));
     }
     match found.recv_timeout(limit.left()?) {
         Ok(Ok(addresses)) if !addresses.is_empty() => Ok(addresses),
-        Ok(Ok(_)) => not_asked(format!("{host} has no address")),
-        Ok(Err(error)) => not_asked(format!("{host} is not found: {error}")),
-        Err(_) => not_asked(format!("{host} is not found: no name server answers in time")),
+        Ok(Ok(_)) => not_asked(msg!(answer_no_address, host)),
+        Ok(Err(error)) => not_asked(msg!(answer_lookup_failed, host, error)),
+        Err(_) => not_asked(msg!(answer_lookup_timeout, host)),
     }
 }
 
@@ -106,7 +107,7 @@ impl TimedStream {
                 Err(error) => last = Some(limit.judge(&error)),
             }
         }
-        Err(last.unwrap_or(CheckError::NotAsked(format!("{host} has no address"))))
+        Err(last.unwrap_or_else(|| CheckError::NotAsked(msg!(answer_no_address, host))))
     }
 
     /// Only so much longer.
@@ -168,7 +169,7 @@ pub(super) fn exchange<T>(
     mut accept: impl FnMut(&[u8]) -> Option<T>,
 ) -> Result<T, CheckError> {
     let addresses = find(host, port, limit)?;
-    let Some(address) = addresses.first() else { return not_asked(format!("{host}: no address")) };
+    let Some(address) = addresses.first() else { return not_asked(msg!(answer_no_address, host)) };
     let any: IpAddr = match address {
         SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
@@ -177,7 +178,7 @@ pub(super) fn exchange<T>(
     // Connected: the kernel takes nothing from anybody else, and tells that nobody listens there.
     let socket = UdpSocket::bind((any, 0)).map_err(judge)?;
     if let Some(way) = limit.way() {
-        way.lead(&socket).map_err(|error| CheckError::NotAsked(error.to_string()))?;
+        way.lead(&socket).map_err(|error| CheckError::NotAsked(error.to_string().into()))?;
     }
     socket.connect(address).map_err(judge)?;
     let mut buffer = [0; 4096];

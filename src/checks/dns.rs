@@ -1,6 +1,7 @@
 //! Name servers: RFC 1035.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, not_asked};
 use super::connect;
+use latido_messages::msg;
 use rustix::rand::{GetRandomFlags, getrandom};
 use smoltcp::wire::{
     DnsFlags, DnsOpcode, DnsPacket, DnsQueryType, DnsQuestion, DnsRcode, DnsRecord, DnsRecordData,
@@ -62,19 +63,19 @@ pub(super) fn ask(
     let address = match wanted.map(str::parse::<IpAddr>) {
         None => None,
         Some(Ok(address)) => Some(address),
-        Some(Err(_)) => return not_asked("`answer` is no address"),
+        Some(Err(_)) => return not_asked(msg!(answer_dns_bad_answer_key)),
     };
     let v6 = address.is_some_and(|address| address.is_ipv6());
     let kind = if v6 { DnsQueryType::Aaaa } else { DnsQueryType::A };
     let reply = exchange((host, port), name, kind, limit)?;
     let named: Vec<String> = reply.addresses.iter().map(ToString::to_string).collect();
     let said = match named.is_empty() {
-        true => format!("it knows {name}, which has no address"),
-        false => format!("{name} is {}", named.join(", ")),
+        true => msg!(answer_dns_empty, name),
+        false => msg!(answer_dns_addresses, name, addresses = named.join(", ")),
     };
     match (reply.code, address) {
         (DnsRcode::NoError, Some(address)) if !reply.addresses.contains(&address) && !reply.cut => {
-            bad(format!("{said}, not {address}"))
+            bad(msg!(answer_not_wanted, said, wanted = address))
         }
         (DnsRcode::NoError, _) => Ok(said),
         (code, _) => Err(refusal(code, name)),
@@ -84,7 +85,7 @@ pub(super) fn ask(
 /// Whether it answers for a name, even if with the word that there is none of that name.
 pub(super) fn knows(server: (&str, u16), name: &str, limit: CheckLimit) -> CheckResult {
     match exchange(server, name, DnsQueryType::A, limit)?.code {
-        DnsRcode::NoError | DnsRcode::NXDomain => Ok("it answers".to_owned()),
+        DnsRcode::NoError | DnsRcode::NXDomain => Ok(msg!(answer_came)),
         code => Err(refusal(code, name)),
     }
 }
@@ -98,7 +99,7 @@ pub(super) fn find(
     let reply = exchange(server, name, DnsQueryType::A, limit)?;
     match reply.code {
         DnsRcode::NoError if !reply.addresses.is_empty() => Ok(reply.addresses),
-        DnsRcode::NoError => bad(format!("{name} has no address")),
+        DnsRcode::NoError => bad(msg!(answer_no_address, host = name)),
         code => Err(refusal(code, name)),
     }
 }
@@ -109,10 +110,10 @@ fn exchange(
     kind: DnsQueryType,
     limit: CheckLimit,
 ) -> Result<DnsReply, CheckError> {
-    let Some(labels) = labels(name) else { return not_asked(format!("`{name}` is no name")) };
+    let Some(labels) = labels(name) else { return not_asked(msg!(answer_dns_bad_name, name)) };
     let mut id = [0; 2];
     if let Err(error) = getrandom(&mut id, GetRandomFlags::empty()) {
-        return not_asked(format!("no random number: {error}"));
+        return not_asked(msg!(answer_no_random, error = error.to_string()));
     }
     let id = u16::from_ne_bytes(id);
     let request = request(id, &labels, kind);
@@ -121,10 +122,10 @@ fn exchange(
 
 fn refusal(code: DnsRcode, name: &str) -> CheckError {
     CheckError::Bad(match code {
-        DnsRcode::NXDomain => format!("it says that there is no {name} (NXDOMAIN)"),
-        DnsRcode::ServFail => format!("it cannot find {name} out (SERVFAIL)"),
-        DnsRcode::Refused => format!("it refuses to tell {name} (REFUSED)"),
-        other => format!("it answers with error {}", u8::from(other)),
+        DnsRcode::NXDomain => msg!(answer_dns_nxdomain, name),
+        DnsRcode::ServFail => msg!(answer_dns_servfail, name),
+        DnsRcode::Refused => msg!(answer_dns_refused, name),
+        other => msg!(answer_dns_error, code = u8::from(other)),
     })
 }
 
@@ -215,7 +216,7 @@ mod tests {
         let limit = CheckLimit::within(Duration::from_millis(300));
         let answer = ask(("127.0.0.1", port), "www.example.org", wanted, limit);
         serving.join().expect("no panic");
-        answer
+        crate::mock::english(answer)
     }
 
     #[test]

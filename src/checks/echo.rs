@@ -1,6 +1,7 @@
 //! Echo requests: ICMP and ICMPv6.
 use super::answer::{CheckError, CheckLimit, CheckResult, not_asked};
 use super::connect;
+use latido_messages::msg;
 use latido_platform::echoes::Echoes;
 use latido_platform::process::wait_readable;
 use std::os::fd::AsFd;
@@ -13,14 +14,12 @@ const AGAIN: Duration = Duration::from_secs(1);
 pub(super) fn ask(host: &str, limit: CheckLimit) -> CheckResult {
     let addresses = connect::find(host, 0, limit)?;
     let Some(address) = addresses.first().map(|address| address.ip()) else {
-        return not_asked(format!("{host} has no address"));
+        return not_asked(msg!(answer_no_address, host));
     };
-    let mut echoes = Echoes::open(address).map_err(|error| {
-        let why = format!("no echo request can be sent: {error}; it takes root, or CAP_NET_RAW");
-        CheckError::NotAsked(why)
-    })?;
+    let mut echoes = Echoes::open(address)
+        .map_err(|error| CheckError::NotAsked(msg!(answer_echo_not_sent, error)))?;
     if let Some(way) = limit.way() {
-        way.lead(&echoes).map_err(|error| CheckError::NotAsked(error.to_string()))?;
+        way.lead(&echoes).map_err(|error| CheckError::NotAsked(error.to_string().into()))?;
     }
     loop {
         let round = limit.hurry(AGAIN);
@@ -29,7 +28,7 @@ pub(super) fn ask(host: &str, limit: CheckLimit) -> CheckResult {
         while let Ok(left) = round.left() {
             wait_readable(&[Some(echoes.as_fd())], Some(left));
             if echoes.answered() {
-                return Ok("it answers".to_owned());
+                return Ok(msg!(answer_came));
             }
         }
     }

@@ -3,6 +3,7 @@
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean};
 use super::connect::{self, TimedStream};
 use latido_config::Protocol;
+use latido_messages::{Message, ids, msg};
 use std::io::{BufReader, Write};
 use std::net::IpAddr;
 use std::time::Duration;
@@ -20,9 +21,10 @@ pub(super) fn ask(protocol: Protocol, host: &str, port: u16, limit: CheckLimit) 
     let local = connection.local();
     let mut talk = connect::reader(connection);
     let (said, farewell) = match protocol {
-        Protocol::Tcp | Protocol::Ntp => return Ok("it takes connections".to_owned()),
+        Protocol::Tcp | Protocol::Ntp => return Ok(msg!(answer_connected)),
         Protocol::Smtp => {
-            let said = reply(&mut talk, "220", limit)?;
+            let first = greeting(&mut talk, &["220"], limit)?;
+            let said = rest(&mut talk, first, "220", limit).map_err(name_postscreen)?;
             say(&mut talk, &format!("EHLO {}\r\n", literal(local)), limit)?;
             reply(&mut talk, "250", limit)?;
             (said, "QUIT\r\n")
@@ -53,7 +55,7 @@ fn say(talk: &mut LineReader, words: &str, limit: CheckLimit) -> Result<(), Chec
 fn line(talk: &mut LineReader, limit: CheckLimit) -> Result<String, CheckError> {
     match connect::line(talk) {
         Ok(Some(line)) => Ok(String::from_utf8_lossy(&line).into_owned()),
-        Ok(None) => bad("it hung up without a word"),
+        Ok(None) => bad(msg!(answer_hung_up)),
         Err(error) => Err(limit.judge(&error)),
     }
 }
@@ -62,14 +64,19 @@ fn line(talk: &mut LineReader, limit: CheckLimit) -> Result<String, CheckError> 
 fn greeting(talk: &mut LineReader, words: &[&str], limit: CheckLimit) -> CheckResult {
     let said = line(talk, limit)?;
     match words.iter().any(|word| said.starts_with(word)) {
-        true => Ok(clean(said.as_bytes())),
-        false => bad(format!("instead of `{}` it says: {}", words[0], clean(said.as_bytes()))),
+        true => Ok(clean(said.as_bytes()).into()),
+        false => bad(msg!(answer_wrong_greeting, wanted = words[0], said = clean(said.as_bytes()))),
     }
 }
 
 /// A reply with this number: `220 ready`, or `220-…` and more lines up to `220 …`.
 fn reply(talk: &mut LineReader, number: &str, limit: CheckLimit) -> CheckResult {
     let first = greeting(talk, &[number], limit)?;
+    rest(talk, first, number, limit)
+}
+
+/// What follows the first line of a reply.
+fn rest(talk: &mut LineReader, first: Message, number: &str, limit: CheckLimit) -> CheckResult {
     if first.as_bytes().get(3) != Some(&b'-') {
         return Ok(first);
     }
@@ -79,7 +86,18 @@ fn reply(talk: &mut LineReader, number: &str, limit: CheckLimit) -> CheckResult 
             return Ok(first);
         }
     }
-    bad(format!("its answer does not end: {first}"))
+    bad(msg!(answer_endless, said = first))
+}
+
+/// Postfix's postscreen(8) sends the first line of the greeting, and lets strangers wait for the
+/// rest.
+fn name_postscreen(error: CheckError) -> CheckError {
+    match error {
+        CheckError::Bad(why) if why.is(ids::answer_timeout) => {
+            CheckError::Bad(msg!(answer_smtp_greeting_waits, why))
+        }
+        other => other,
+    }
 }
 
 fn ssh(talk: &mut LineReader, limit: CheckLimit) -> CheckResult {
@@ -87,13 +105,13 @@ fn ssh(talk: &mut LineReader, limit: CheckLimit) -> CheckResult {
         let said = line(talk, limit)?;
         if said.starts_with("SSH-") {
             say(talk, concat!("SSH-2.0-latido_", env!("CARGO_PKG_VERSION"), "\r\n"), limit)?;
-            return Ok(clean(said.as_bytes()));
+            return Ok(clean(said.as_bytes()).into());
         }
         if !said.ends_with('\n') {
-            return bad(format!("this is no SSH: {}", clean(said.as_bytes())));
+            return bad(msg!(answer_not_ssh, said = clean(said.as_bytes())));
         }
     }
-    bad("it talks and talks, and does not say that it is SSH")
+    bad(msg!(answer_no_ssh_version))
 }
 
 /// What comes of it changes nothing.
@@ -108,6 +126,7 @@ fn leave(talk: &mut LineReader, farewell: &str) {
 mod tests {
     use super::*;
     use crate::mock::{Act, Mock, closed_port};
+    use latido_config::{Check, Question};
 
     fn asked(protocol: Protocol, acts: &[Act]) -> (CheckResult, String) {
         let mock = Mock::start(acts);
@@ -161,6 +180,20 @@ mod tests {
                 assert!(why.contains(word) && !why.contains('\0'), "{protocol:?}: {why}");
             }
         }
+    }
+
+    #[test]
+    fn a_mail_server_may_delay_the_end_of_its_greeting() {
+        use Act::{Hear, Pause, Say, Silence};
+        let (answer, _) = asked(Protocol::Smtp, &[Say("220-mail ESMTP\r\n"), Silence]);
+        assert!(matches!(answer, Err(CheckError::Bad(why)) if why.contains("postscreen")));
+        // postconf(5), postscreen_greet_wait.
+        let wait = Pause(Duration::from_secs(6));
+        let (first, last) = (Say("220-mail ESMTP\r\n"), Say("220 mail ESMTP\r\n"));
+        let mock = Mock::start(&[first, wait, last, Hear, Say("250 mail\r\n"), Hear]);
+        let (protocol, host, port) = (Protocol::Smtp, "127.0.0.1".to_owned(), mock.port());
+        let check = Check::new(Question::Service { protocol, host, port });
+        assert_eq!(crate::ask(&check, None).as_deref(), Ok("220-mail ESMTP"));
     }
 
     #[test]

@@ -2,10 +2,11 @@
 //! because the build without the web companion has these checks too, and no TLS library.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect::{self, TimedStream};
+use super::curl;
 use super::program::CheckProcess;
+use latido_messages::msg;
 use latido_platform::user::User;
 use std::io::{self, BufRead, Write};
-use std::process::Command;
 
 /// More lines than these are no head of an answer.
 const HEAD_MAX: usize = 256;
@@ -22,6 +23,8 @@ pub(super) struct HttpCheck<'a> {
     pub(super) status: Option<u16>,
     pub(super) contains: Option<&'a str>,
     pub(super) verify: bool,
+    /// A redirect is a good answer.
+    pub(super) may_redirect: bool,
 }
 
 /// Asks for a page; `user`: whom `curl` runs as.
@@ -36,30 +39,36 @@ pub(super) fn ask(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -
     }
 }
 
-/// Where a plain page is.
+/// Where a page is.
 #[derive(Debug, PartialEq, Eq)]
-struct HttpTarget<'a> {
-    host: &'a str,
-    port: u16,
+pub(super) struct HttpTarget<'a> {
+    pub(super) host: &'a str,
+    pub(super) port: u16,
     /// Host and port as they are written.
-    site: &'a str,
+    pub(super) site: &'a str,
     path: &'a str,
 }
 
 impl HttpTarget<'_> {
     /// `None`: it is not a plain one. With a user's name it takes more than a few lines, too.
     fn parse(url: &str) -> Option<HttpTarget<'_>> {
-        let rest = url.strip_prefix("http://")?;
+        let target = HttpTarget::of_any(url).filter(|_| url.is_ascii())?;
+        let has_login = url.strip_prefix("http://")?.split(['/', '?', '#']).next()?.contains('@');
+        (!has_login).then_some(target)
+    }
+
+    /// Of any `http` or `https` address; a login is left out.
+    pub(super) fn of_any(url: &str) -> Option<HttpTarget<'_>> {
+        let (scheme, rest) = url.split_once("://")?;
         let rest = rest.split('#').next()?;
         let (site, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        if site.contains('@') || !url.is_ascii() {
-            return None;
-        }
+        let site = site.rsplit('@').next()?;
         let (host, port) = match site.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             Some((host, port)) => (host, port.strip_prefix(':')),
             None => site.split_once(':').map_or((site, None), |(host, port)| (host, Some(port))),
         };
-        let port = port.map_or(Some(80), |port| port.parse().ok())?;
+        let usual = if scheme == "https" { 443 } else { 80 };
+        let port = port.map_or(Some(usual), |port| port.parse().ok())?;
         (!host.is_empty()).then_some(HttpTarget { host, port, site, path })
     }
 
@@ -88,15 +97,16 @@ enum BodyLength {
 /// Reads an answer, and says whether it is the wanted one.
 fn judge(page: HttpCheck<'_>, answer: &mut impl BufRead, limit: CheckLimit) -> CheckResult {
     let (status, said, length) = head(answer, limit)?;
-    let fine = page.status.map_or(status < 400, |wanted| status == wanted);
-    if !fine {
-        let wanted = page.status.map_or(String::new(), |wanted| format!(", not {wanted}"));
-        return bad(format!("{said}{wanted}"));
+    match (page.status, status) {
+        (Some(wanted), _) if status != wanted => return bad(msg!(answer_not_wanted, said, wanted)),
+        (None, 400..) => return bad(said),
+        (None, 300..) if !page.may_redirect => return bad(msg!(answer_page_redirects, said)),
+        _ => {}
     }
-    let Some(part) = page.contains.filter(|part| !part.is_empty()) else { return Ok(said) };
+    let Some(part) = page.contains.filter(|part| !part.is_empty()) else { return Ok(said.into()) };
     match find(answer, length, part.as_bytes()) {
-        Ok(true) => Ok(format!("{said}, with `{part}`")),
-        Ok(false) => bad(format!("{said}, but `{part}` does not stand in the page")),
+        Ok(true) => Ok(msg!(answer_page_contains, said, part)),
+        Ok(false) => bad(msg!(answer_page_lacks, said, part)),
         Err(error) => Err(limit.judge(&error)),
     }
 }
@@ -108,7 +118,7 @@ fn head(
 ) -> Result<(u16, String, BodyLength), CheckError> {
     let mut line = || match connect::line(answer) {
         Ok(Some(line)) => Ok(line),
-        Ok(None) => bad("it hung up without an answer"),
+        Ok(None) => bad(msg!(answer_hung_up)),
         Err(error) => Err(limit.judge(&error)),
     };
     // What only announces the answer (103, say) has a head of its own.
@@ -126,7 +136,7 @@ fn head(
                 break;
             }
             if number == HEAD_MAX {
-                return bad("the head of its answer does not end");
+                return bad(msg!(answer_endless_header));
             }
             let (name, value) = field.split_once(':').unwrap_or_default();
             if name.eq_ignore_ascii_case("transfer-encoding") {
@@ -144,13 +154,13 @@ fn head(
 /// What came is no answer of a web server; `curl` may have said why there is none.
 fn no_answer(text: &str) -> CheckError {
     let Some(why) = text.strip_prefix("curl: ") else {
-        return CheckError::Bad(format!("this is no web server: {}", clean(text.as_bytes())));
+        return CheckError::Bad(msg!(answer_not_http, said = clean(text.as_bytes())));
     };
     let said = clean(why.as_bytes());
     if OWN_TROUBLES.iter().any(|code| why.starts_with(code)) {
-        return CheckError::NotAsked(format!("curl: {said}"));
+        return CheckError::NotAsked(format!("curl: {said}").into());
     }
-    CheckError::Bad(said)
+    CheckError::Bad(said.into())
 }
 
 /// Whether `part` stands in the page. Only as much of it is kept as `part` is long.
@@ -196,22 +206,15 @@ fn chunk(page: &mut impl BufRead) -> io::Result<u64> {
 
 /// `curl` hands on what the server says, byte by byte.
 fn by_curl(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -> CheckResult {
-    let mut command = Command::new("curl");
-    // The first one: what somebody has in ~/.curlrc is not meant for this.
-    command.args(["--disable", "--silent", "--show-error", "--include", "--raw", "--http1.1"]);
-    command.args(["--user-agent", concat!("latido/", env!("CARGO_PKG_VERSION"))]);
-    command.args(["--globoff", "--noproxy", "*", "--proto", "=http,https", "--max-time"]);
-    command.arg(limit.left()?.as_secs_f64().to_string());
+    let mut command = curl::command(page.url, limit)?;
+    command.args(["--show-error", "--include", "--raw"]);
     if !page.verify {
         command.arg("--insecure");
     }
-    command.args(["--url", page.url]);
     match CheckProcess::start(command, user, limit) {
         Ok(running) => judge(page, &mut connect::reader(running), limit),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => not_asked(
-            "this machine has no `curl`, which asks such servers: install it (apt install curl)",
-        ),
-        Err(error) => not_asked(format!("`curl` cannot be run: {error}")),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => not_asked(msg!(answer_no_curl)),
+        Err(error) => not_asked(msg!(answer_cannot_run, program = "`curl`", error)),
     }
 }
 
@@ -224,9 +227,9 @@ mod tests {
     fn asked(acts: &[Act], status: Option<u16>, contains: Option<&str>) -> (CheckResult, String) {
         let mock = Mock::start(acts);
         let url = format!("http://127.0.0.1:{}?a=b#c", mock.port());
-        let page = HttpCheck { url: &url, status, contains, verify: true };
+        let page = HttpCheck { url: &url, status, contains, verify: true, may_redirect: true };
         let answer = ask(page, None, CheckLimit::within(Duration::from_millis(300)));
-        (answer, mock.heard())
+        (crate::mock::english(answer), mock.heard())
     }
 
     #[test]
@@ -253,7 +256,7 @@ mod tests {
         assert!(heard.starts_with("GET /?a=b HTTP/1.1\r\nHost: 127.0.0.1:"), "{heard}");
         // The size of a piece is no part of the page.
         let (answer, _) = asked(&[Hear, Say(CHUNKED)], None, Some("welco\r\n6"));
-        assert!(matches!(answer, Err(CheckError::Bad(why)) if why.contains("does not stand")));
+        assert!(matches!(answer, Err(CheckError::Bad(why)) if why.contains("does not contain")));
 
         let failed = "HTTP/1.0 500 Internal Server Error\r\n\r\n";
         let (answer, _) = asked(&[Hear, Say(failed)], None, None);
@@ -271,8 +274,8 @@ mod tests {
         for (acts, word) in [
             (vec![Silence], "no answer within 300ms"),
             (vec![Hear], "hung up"),
-            (vec![Hear, Say("SSH-2.0-OpenSSH\r\n")], "no web server: SSH-2.0-OpenSSH"),
-            (vec![Hear, Forever(b"\xff\0garbage")], "no web server"),
+            (vec![Hear, Say("SSH-2.0-OpenSSH\r\n")], "not a web server: SSH-2.0-OpenSSH"),
+            (vec![Hear, Forever(b"\xff\0garbage")], "not a web server"),
             (vec![Hear, fine, Silence], "no answer within 300ms"),
             (vec![Hear, fine, Forever(b"a: b\r\n")], "does not end"),
             (vec![Hear, fine, Say("Content-Length: 9\r\n\r\n"), Silence], "no answer within"),

@@ -4,8 +4,10 @@
 //! it. The companion `watch` asks the checks of resources, `uplink` what is beyond each way out,
 //! `monitor` everybody's services.
 mod answer;
+mod certificate;
 pub mod companion;
 mod connect;
+mod curl;
 mod dns;
 mod echo;
 mod greeting;
@@ -17,7 +19,8 @@ mod program;
 mod rise_fall;
 mod transport;
 
-pub use answer::{CheckError, CheckLimit, CheckResult, plain};
+pub use answer::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict, plain};
+pub use certificate::certificate_expiry;
 pub use connect::Egress;
 pub use dns::{Records, records};
 pub use rise_fall::RiseFall;
@@ -40,7 +43,13 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
         Question::Http { url, status, contains, verify } => {
             let contains = contains.as_deref();
             http::ask(
-                http::HttpCheck { url, status: *status, contains, verify: *verify },
+                http::HttpCheck {
+                    url,
+                    status: *status,
+                    contains,
+                    verify: *verify,
+                    may_redirect: true,
+                },
                 user,
                 limit,
             )
@@ -51,10 +60,20 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
         }
         Question::Exec { command, user: None } => program::ask(command, user, limit),
         Question::Exec { command, user: Some(name) } => {
-            let user = User::find(name, None).map_err(CheckError::NotAsked)?;
+            let user = User::lookup(name, None).map_err(CheckError::NotAsked)?;
             program::ask(command, Some(&user), limit)
         }
     }
+}
+
+/// As [`ask`], with the response time and the expiry of the server's certificate.
+pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
+    let limit = CheckLimit::within(check.timeout);
+    let mut outcome = CheckOutcome::timed(|| ask(check, user));
+    if let Question::Http { url, .. } = &check.question {
+        outcome.certificate_expires = certificate::of_server(url, outcome.verdict, user, limit);
+    }
+    outcome
 }
 
 /// Asks a name server for the address of a name. That there is no such name is an answer, too.
@@ -78,10 +97,6 @@ pub fn ask_echo(machine: Ipv4Addr, limit: CheckLimit) -> CheckResult {
 /// Asks for a plain page (`http://…`) with this text in it. Who leads to another page is not well:
 /// so do those who want a login first.
 pub fn ask_page(url: &str, contains: Option<&str>, limit: CheckLimit) -> CheckResult {
-    let said =
-        http::ask(http::HttpCheck { url, status: None, contains, verify: true }, None, limit)?;
-    match said.starts_with('3') {
-        true => Err(CheckError::Bad(format!("{said}: it leads to another page"))),
-        false => Ok(said),
-    }
+    let page = http::HttpCheck { url, status: None, contains, verify: true, may_redirect: false };
+    http::ask(page, None, limit)
 }

@@ -1,4 +1,5 @@
 //! A server on loopback that does what a test tells it, with one client.
+use crate::{CheckError, CheckResult};
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::thread::JoinHandle;
@@ -11,6 +12,8 @@ pub(super) enum Act {
     Say(&'static str),
     /// Waits until the client has said something.
     Hear,
+    /// Says nothing for so long.
+    Pause(Duration),
     /// Says nothing until the client hangs up.
     Silence,
     /// Sends this again and again until the client hangs up.
@@ -46,6 +49,15 @@ impl Mock {
     }
 }
 
+/// An answer that equals any other with the same English text.
+pub(super) fn english(answer: CheckResult) -> CheckResult {
+    match answer {
+        Ok(said) => Ok(said.as_str().into()),
+        Err(CheckError::Bad(why)) => Err(CheckError::Bad(why.as_str().into())),
+        Err(CheckError::NotAsked(why)) => Err(CheckError::NotAsked(why.as_str().into())),
+    }
+}
+
 /// A port where nobody listens.
 pub(super) fn closed_port() -> u16 {
     listen().1
@@ -66,6 +78,7 @@ fn perform(act: Act, client: &mut TcpStream, heard: &mut Vec<u8>) {
             let length = client.read(&mut part).unwrap_or(0);
             heard.extend_from_slice(&part[..length]);
         }
+        Act::Pause(time) => std::thread::sleep(time),
         Act::Silence => _ = client.read_to_end(heard),
         Act::Forever(words) => while client.write_all(words).is_ok() {},
     }

@@ -1,6 +1,7 @@
 //! Time servers: RFC 5905.
 use super::answer::{CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect;
+use latido_messages::msg;
 use rustix::rand::{GetRandomFlags, getrandom};
 
 const LENGTH: usize = 48;
@@ -9,13 +10,15 @@ const REQUEST: u8 = 4 << 3 | 3;
 const FROM_SERVER: u8 = 4;
 /// The server's clock is not synchronised.
 const NO_TIME: u8 = 3;
+/// With these codes, stratum 0 only says that it has no source yet (RFC 5905, section 7.4).
+const NO_REFUSALS: [&str; 3] = ["", "INIT", "STEP"];
 
 /// Asks for the time, and looks whether the server knows it.
 pub(super) fn ask(host: &str, port: u16, limit: CheckLimit) -> CheckResult {
     let mut request = [0; LENGTH];
     // The server repeats the time of our sending, which need not be one.
     if let Err(error) = getrandom(&mut request[40..], GetRandomFlags::empty()) {
-        return not_asked(format!("no random number: {error}"));
+        return not_asked(msg!(answer_no_random, error = error.to_string()));
     }
     request[0] = REQUEST;
     let ours = |reply: &[u8]| {
@@ -23,10 +26,11 @@ pub(super) fn ask(host: &str, port: u16, limit: CheckLimit) -> CheckResult {
         (whole[0] & 7 == FROM_SERVER && whole[24..32] == request[40..]).then_some(*whole)
     };
     let reply = connect::exchange((host, port), &request, limit, ours)?;
+    let code = clean(&reply[12..16]);
     match (reply[0] >> 6, reply[1]) {
-        (_, 0) => bad(format!("it refuses: {}", clean(&reply[12..16]))),
-        (NO_TIME, _) | (_, 16..) => bad("it does not know the time itself"),
-        (_, stratum) => Ok(format!("it knows the time (stratum {stratum})")),
+        (_, 0) if !NO_REFUSALS.contains(&code.as_str()) => bad(msg!(answer_ntp_refuses, code)),
+        (NO_TIME, _) | (_, 0 | 16..) => bad(msg!(answer_ntp_no_time)),
+        (_, stratum) => Ok(msg!(answer_ntp_time, stratum)),
     }
 }
 
@@ -54,7 +58,7 @@ mod tests {
         });
         let answer = ask("127.0.0.1", port, CheckLimit::within(Duration::from_millis(300)));
         serving.join().expect("no panic");
-        answer
+        crate::mock::english(answer)
     }
 
     #[test]
@@ -62,6 +66,9 @@ mod tests {
         assert_eq!(asked(&[]).as_deref(), Ok("it knows the time (stratum 2)"));
         assert_eq!(asked(&[(0, 0xe4)]), bad("it does not know the time itself"));
         assert_eq!(asked(&[(1, 16)]), bad("it does not know the time itself"));
+        assert_eq!(asked(&[(0, 0xe4), (1, 0)]), bad("it does not know the time itself"));
+        let begins = asked(&[(1, 0), (12, b'I'), (13, b'N'), (14, b'I'), (15, b'T')]);
+        assert_eq!(begins, bad("it does not know the time itself"));
         let kiss = asked(&[(1, 0), (12, b'R'), (13, b'A'), (14, b'T'), (15, b'E')]);
         assert_eq!(kiss, bad("it refuses: RATE"));
         // Another one's answer, or a question.

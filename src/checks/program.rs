@@ -1,6 +1,8 @@
 //! Checks by external programs: plug-ins as Nagios has them, and `curl`.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect;
+use latido_messages::Message;
+use latido_messages::msg;
 use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use latido_platform::user::User;
@@ -69,18 +71,22 @@ impl Drop for CheckProcess {
 /// Runs a plug-in: 0 and 1 (a warning) are well, everything else is not. `user`: whom it runs as,
 /// if not as this process.
 pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) -> CheckResult {
-    let Some((program, arguments)) = command.split_first() else { return not_asked("no program") };
+    let Some((program, arguments)) = command.split_first() else {
+        return not_asked(msg!(answer_no_program));
+    };
     let is_root = user.map_or_else(|| rustix::process::geteuid().as_raw(), |user| user.uid) == 0;
     if is_root && let Err(why) = reject_world_writable(Path::new(program)) {
-        return not_asked(format!("{program} {why}"));
+        return not_asked(Message::join([program.into(), why], " "));
     }
     let mut asked = user_program::command(program);
     asked.args(arguments);
     let running = match CheckProcess::start(asked, user, limit) {
         Ok(running) => running,
         Err(error) => {
-            let name = user.map_or(String::new(), |user| format!(" as {}", user.name));
-            return not_asked(format!("{program} cannot be run{name}: {error}"));
+            return not_asked(match user {
+                Some(user) => msg!(answer_cannot_run_as, program, user = user.name, error),
+                None => msg!(answer_cannot_run, program, error),
+            });
         }
     };
     let mut output = connect::reader(running);
@@ -94,14 +100,12 @@ pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) ->
             Err(error) => return Err(limit.judge(&error)),
         }
     }
+    let with = |exit| if said.is_empty() { exit } else { msg!(answer_with_exit, said, exit) };
     match output.get_mut().end()? {
-        ChildExit::Exited(0) => Ok(said),
-        ChildExit::Exited(1) => {
-            Ok(format!("{said} (exit code 1: a warning, which is well)").trim().into())
-        }
-        ChildExit::Exited(code) if said.is_empty() => bad(format!("exit code {code}")),
-        ChildExit::Exited(code) => bad(format!("{said} (exit code {code})")),
-        ChildExit::Signalled(signal) => bad(format!("it was killed by signal {signal}")),
+        ChildExit::Exited(0) => Ok(said.into()),
+        ChildExit::Exited(1) => Ok(with(msg!(answer_exit_warning))),
+        ChildExit::Exited(code) => bad(with(msg!(answer_exit, code))),
+        ChildExit::Signalled(signal) => bad(msg!(answer_killed, signal)),
     }
 }
 
@@ -113,7 +117,7 @@ mod tests {
 
     fn asked(script: &str, limit: Duration) -> CheckResult {
         let command = ["/bin/sh", "-c", script].map(str::to_owned);
-        ask(&command, None, CheckLimit::within(limit))
+        crate::mock::english(ask(&command, None, CheckLimit::within(limit)))
     }
 
     #[test]
@@ -122,7 +126,7 @@ mod tests {
         assert_eq!(asked("echo OK - fine; echo more", soon).as_deref(), Ok("OK - fine"));
         assert_eq!(
             asked("echo WARNING - hot; exit 1", soon).as_deref(),
-            Ok("WARNING - hot (exit code 1: a warning, which is well)")
+            Ok("WARNING - hot (exit code 1: a warning, which counts as good)")
         );
         assert_eq!(asked("echo CRITICAL; exit 2", soon), bad("CRITICAL (exit code 2)"));
         assert_eq!(asked("exit 3", soon), bad("exit code 3"));

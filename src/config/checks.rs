@@ -127,7 +127,10 @@ impl Protocol {
 impl Check {
     /// A check with the usual times.
     pub fn new(question: Question) -> Check {
-        let (every, timeout) = (Duration::from_secs(10), Duration::from_secs(5));
+        // Postfix's postscreen(8) lets a client wait 6 s for the end of the greeting.
+        let is_smtp = matches!(question, Question::Service { protocol: Protocol::Smtp, .. });
+        let timeout = Duration::from_secs(if is_smtp { 10 } else { 5 });
+        let every = Duration::from_secs(10);
         Check { question, every, timeout, rise: 1, fall: 2 }
     }
 

@@ -149,19 +149,7 @@ pub mod platform;
 
 #[cfg(feature = "std")]
 #[doc(hidden)]
-pub mod probe {
-    pub use latido_checks::{
-        Records, ask, ask_echo, ask_names, ask_page, converse, exchange, look_up, plain, records,
-    };
-
-    pub use latido_checks::CheckError as Trouble;
-
-    renamed! {
-        Answer = latido_checks::CheckResult;
-        Limit = latido_checks::CheckLimit;
-        Way = latido_checks::Egress;
-    }
-}
+pub mod probe;
 
 #[cfg(feature = "std")]
 #[doc(hidden)]
@@ -299,12 +287,13 @@ pub mod uplink {
 #[cfg(feature = "std")]
 #[doc(hidden)]
 pub mod watch {
-    pub use latido_checks::companion::{ask, run};
+    pub use super::probe::ask;
+    pub use latido_checks::companion::run;
 
-    pub use latido_checks::companion::CheckError as Trouble;
+    pub use super::probe::Trouble;
 
     renamed! {
-        Answer = latido_checks::companion::CheckResult;
+        Answer = super::probe::Answer;
     }
 }
 

@@ -76,7 +76,7 @@ impl UplinkCheck {
             (Some(Ok(server)), _) if beyond => Some(*server),
             (_, Some(Err(CheckError::NotAsked(why))))
             | (Some(Err(CheckError::NotAsked(why))), _) => {
-                return UplinkResult::NotAsked(why.clone());
+                return UplinkResult::NotAsked(why.to_string());
             }
             (None | Some(Err(_)), None) | (_, Some(Err(_))) => return self.silent(way),
             (Some(Err(why)), Some(Ok(_))) => {
@@ -138,7 +138,7 @@ fn first(
     let limit = CheckLimit::within(timeout).by(way);
     let (begun, part) = (Instant::now(), timeout / (machines.len() as u32 + 1));
     let (sender, answers) = channel();
-    let mut last = CheckError::NotAsked("there is nobody to ask".to_owned());
+    let mut last = CheckError::NotAsked("there is nobody to ask".into());
     let mut under_way = 0;
     for number in 0..=machines.len() {
         if let Some(machine) = machines.get(number).copied() {
@@ -147,7 +147,7 @@ fn first(
             match thread::start("way", STACK, question) {
                 Ok(_) => under_way += 1,
                 Err(error) => {
-                    last = CheckError::NotAsked(format!("no thread is to be had: {error}"))
+                    last = CheckError::NotAsked(format!("no thread is to be had: {error}").into())
                 }
             }
         }

@@ -2,6 +2,7 @@
 
 mod addresses;
 mod characters;
+mod checks;
 mod commands;
 mod comparing;
 mod direct;

@@ -127,8 +127,8 @@ impl CheckLoop {
         let Some(one) = self.checks.iter_mut().find(same) else { return Ok(()) };
         one.waits = false;
         let (counts, text) = match answer {
-            Ok(text) => (Some(true), text),
-            Err(CheckError::Bad(text)) => (Some(false), text),
+            Ok(text) => (Some(true), text.into()),
+            Err(CheckError::Bad(text)) => (Some(false), text.into()),
             Err(CheckError::NotAsked(text)) => (None, format!("not asked: {text}")),
         };
         let news = one.told.as_ref().is_none_or(|(told, _)| told.text != text);

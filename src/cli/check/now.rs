@@ -2,6 +2,7 @@
 use crate::cli::show;
 use latido_checks::companion::{CheckError, CheckResult, ask};
 use latido_config::{Check, ConfigSource, Loaded, format_duration};
+use latido_messages::msg;
 use latido_platform::thread;
 use latido_platform::user::User;
 use std::fmt::Write as _;
@@ -59,7 +60,7 @@ fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
             _ = to.send((place, asked));
         };
         if let Err(error) = thread::start("check", STACK, question) {
-            let answer = Err(CheckError::NotAsked(format!("no thread is to be had: {error}")));
+            let answer = Err(CheckError::NotAsked(msg!(answer_no_thread, error)));
             _ = sender.send((place, TimedCheck { name, check, answer, took: Duration::ZERO }));
         }
     }
@@ -97,7 +98,7 @@ fn in_json(asked: &[TimedCheck]) -> String {
             "resource": name,
             "check": check.question.text(),
             "state": state,
-            "answer": answer.as_ref().map_or_else(CheckError::text, String::as_str),
+            "answer": answer.as_ref().map_or_else(CheckError::text, |said| said.as_str()),
             "took_us": u64::try_from(took.as_micros()).unwrap_or(u64::MAX),
         })
     };

@@ -74,6 +74,14 @@ fn read_one(table: &TomlTable, of_watch: bool, report: &mut Diagnostics) -> Opti
     for (key, place) in [("rise", &mut check.rise), ("fall", &mut check.fall)] {
         *place = table.integer(key, 1..=1000, report).unwrap_or(*place);
     }
+    // sshd_config(5), PerSourcePenalties: each connection without a login costs a second.
+    if kind == Protocol::Ssh.word() && check.every < Duration::from_secs(1) {
+        let message = "OpenSSH 9.8 and later block an address that connects more than once a \
+                       second without logging in; the check then fails";
+        let cure = "write `every = \"1s\"` or more, or add the nodes to \
+                    `PerSourcePenaltyExemptList` in sshd_config";
+        report.warning(table.at("every"), message, cure);
+    }
     Some(check)
 }
 

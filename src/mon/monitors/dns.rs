@@ -3,6 +3,8 @@ use super::super::scheduler::RunResult;
 use super::{bad, each_host, sum_up};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Records};
 use latido_config::monitor::Dns;
+use latido_messages::Message;
+use latido_messages::msg;
 use std::time::Duration;
 
 /// The type of the record that has a zone's serial number (RFC 1035, section 3.3.13).
@@ -18,8 +20,9 @@ pub(super) fn ask(wanted: &Dns, servers: &[String], timeout: Duration) -> RunRes
     let serial = |server: &str, zone: &str| serial(zone, &records(server, zone, SOA)?);
     let mut newest = Vec::new();
     for zone in &wanted.zones {
-        let answers =
-            each_host(&wanted.masters, &|master| serial(master, zone).map(|it| it.to_string()));
+        let answers = each_host(&wanted.masters, &|master| {
+            serial(master, zone).map(|it| it.to_string().into())
+        });
         let serials: Vec<u32> = answers.iter().flatten().filter_map(|it| it.parse().ok()).collect();
         let failed = |exit| RunResult { exit: Some(exit), ..sum_up(&wanted.masters, &answers) };
         match serials.len() {
@@ -35,7 +38,7 @@ pub(super) fn ask(wanted: &Dns, servers: &[String], timeout: Duration) -> RunRes
             let own = serial(server, zone)?;
             if let Some(newest) = newest.filter(|it| u64::from(it.abs_diff(own)) > wanted.threshold)
             {
-                return bad(format!("its {zone} has the serial number {own}, not {newest}"));
+                return bad(msg!(monitor_zone_serial, zone, own, newest));
             }
         }
         for (name, kind, address) in &wanted.queries {
@@ -45,7 +48,7 @@ pub(super) fn ask(wanted: &Dns, servers: &[String], timeout: Duration) -> RunRes
         if wanted.zones.is_empty() && wanted.queries.is_empty() {
             records(server, ".", SOA)?;
         }
-        Ok(String::new())
+        Ok(Message::default())
     };
     let answers = each_host(servers, &one);
     let failed = answers.iter().filter(|answer| answer.is_err()).count().min(250);
@@ -60,7 +63,7 @@ fn serial(zone: &str, records: &Records) -> Result<u32, CheckError> {
     let found = records.others.iter().find(|(kind, _)| *kind == SOA).and_then(|it| number(&it.1));
     match found.filter(|_| records.authoritative) {
         Some(serial) => Ok(serial),
-        None => bad(format!("it is no authority for {zone}")),
+        None => bad(msg!(monitor_no_authority, zone)),
     }
 }
 
@@ -68,9 +71,9 @@ fn knows(name: &str, address: Option<&str>, records: &Records) -> CheckResult {
     records.refusal.clone().map_or(Ok(()), Err)?;
     match address {
         Some(address) if !records.addresses.iter().any(|it| address.parse() == Ok(*it)) => {
-            bad(format!("it does not say that {name} is {address}"))
+            bad(msg!(monitor_other_address, name, address))
         }
-        _ if records.is_empty => bad(format!("it has no such record of {name}")),
-        _ => Ok(String::new()),
+        _ if records.is_empty => bad(msg!(monitor_no_record, name)),
+        _ => Ok(Message::default()),
     }
 }

@@ -1,6 +1,8 @@
 //! Monitors of this machine: the number of processes of a name, and free disk space.
 use super::bad;
 use latido_checks::{CheckError, CheckResult};
+use latido_messages::Message;
+use latido_messages::msg;
 use latido_platform::mount_table::MountTable;
 
 /// Linux keeps so many bytes of a program's name.
@@ -22,12 +24,12 @@ pub(super) fn processes(wanted: &[String]) -> Vec<CheckResult> {
         let (least, most) = counts.split_once('-').unwrap_or((counts, counts));
         let bound = |text: &str, usual| if text.is_empty() { Ok(usual) } else { text.parse() };
         let (Ok(least), Ok(most)) = (bound(least, 0), bound(most, usize::MAX)) else {
-            return Err(CheckError::NotAsked("write it as NAME:LEAST-MOST".to_owned()));
+            return Err(CheckError::NotAsked(msg!(monitor_processes_syntax)));
         };
         let short = &name[..name.floor_char_boundary(NAME_MAX)];
         match names.iter().filter(|known| *known == short).count() {
-            count if (least..=most).contains(&count) => Ok(String::new()),
-            count => bad(format!("{count} processes have this name")),
+            count if (least..=most).contains(&count) => Ok(Message::default()),
+            count => bad(msg!(monitor_processes, count)),
         }
     };
     wanted.iter().map(one).collect()
@@ -40,21 +42,21 @@ pub(super) fn room(word: &str, mounted: bool) -> CheckResult {
     let path = parts.next().unwrap_or_default();
     let disk = rustix::fs::statvfs(path).or_else(|error| bad(error.to_string()))?;
     if mounted && !is_mount_point(path) {
-        return bad("no disk is mounted there");
+        return bad(msg!(monitor_not_mounted));
     }
     let (free, block) = (disk.f_bavail as f64, disk.f_frsize as f64);
     // As df(1) counts: what is kept for root is neither used nor free.
     let usable = (disk.f_blocks.saturating_sub(disk.f_bfree) + disk.f_bavail) as f64;
     let bytes = least(parts.next(), usable * block, 1024.0);
     let (Some(bytes), Some(inodes)) = (bytes, least(parts.next(), disk.f_files as f64, 1.0)) else {
-        return Err(CheckError::NotAsked("write it as /var:10% or /var:2G".to_owned()));
+        return Err(CheckError::NotAsked(msg!(monitor_space_syntax)));
     };
     if free * block < bytes {
-        return bad(format!("only {} MiB are free", (free * block) as u64 >> 20));
+        return bad(msg!(monitor_little_space, count = (free * block) as u64 >> 20));
     }
     match (disk.f_favail as f64) < inodes {
-        true => bad(format!("only {} inodes are free", disk.f_favail)),
-        false => Ok(String::new()),
+        true => bad(msg!(monitor_few_inodes, count = disk.f_favail)),
+        false => Ok(Message::default()),
     }
 }
 

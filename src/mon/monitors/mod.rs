@@ -9,6 +9,7 @@ use super::scheduler::RunResult;
 use latido_checks::{CheckError, CheckLimit, CheckResult};
 use latido_config::monitor::{Builtin, EACH_HOST, MonitorKind, Service, words};
 use latido_config::{Check, Question};
+use latido_messages::Message;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
 use std::net::ToSocketAddrs;
@@ -106,7 +107,7 @@ fn each_host(hosts: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Ve
 /// The answer for each. They are asked at the same time: one that hangs holds up no other.
 fn each(subjects: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<CheckResult> {
     let (next, answers) =
-        (AtomicUsize::new(0), Mutex::new(vec![Ok(String::new()); subjects.len()]));
+        (AtomicUsize::new(0), Mutex::new(vec![Ok(Message::default()); subjects.len()]));
     let work = || {
         loop {
             let at = next.fetch_add(1, Ordering::Relaxed);
@@ -147,6 +148,6 @@ fn sum_up(subjects: &[String], answers: &[CheckResult]) -> RunResult {
 }
 
 /// It does not work.
-fn bad<T>(why: impl Into<String>) -> Result<T, CheckError> {
+fn bad<T>(why: impl Into<Message>) -> Result<T, CheckError> {
     Err(CheckError::Bad(why.into()))
 }

@@ -5,6 +5,8 @@ use super::{bad, in_url};
 use latido_checks::{CheckError, CheckLimit, CheckResult};
 use latido_config::monitor::{Builtin, MonitorKind};
 use latido_config::{Check, Question, format_duration};
+use latido_messages::Message;
+use latido_messages::msg;
 use std::time::{Duration, Instant};
 
 /// What mon's `http.monitor` takes for well.
@@ -56,9 +58,9 @@ pub(super) fn ask(builtin: &Builtin, host: &str) -> CheckResult {
             let ask = || {
                 latido_checks::exchange((host, port), b"latido", limit, &mut |it| it == b"latido")
             };
-            quickest(DATAGRAMS_MAX.min(*datagrams), *slowest, &|| ask().map(|_| String::new()))
+            quickest(DATAGRAMS_MAX.min(*datagrams), *slowest, &|| ask().map(|_| Message::default()))
         }
-        _ => Err(CheckError::NotAsked("this monitor asks no host".to_owned())),
+        _ => Err(CheckError::NotAsked(msg!(monitor_no_host))),
     }
 }
 
@@ -74,13 +76,13 @@ fn quickest(times: u64, slowest: Option<Duration>, ask: &dyn Fn() -> CheckResult
         }
     }
     match slowest.filter(|slowest| best > *slowest) {
-        Some(slowest) => bad(format!("no answer within {}", format_duration(slowest))),
-        None => Ok(String::new()),
+        Some(slowest) => bad(msg!(answer_timeout, time = format_duration(slowest))),
+        None => Ok(Message::default()),
     }
 }
 
 fn compile(pattern: &str, flags: &str) -> Result<PerlRegex, CheckError> {
-    let none = || CheckError::NotAsked(format!("`{pattern}` is no regular expression"));
+    let none = || CheckError::NotAsked(msg!(monitor_bad_pattern, pattern));
     PerlRegex::new(pattern, flags).ok_or_else(none)
 }
 
@@ -97,14 +99,14 @@ fn page(
     let first = one_line(text.lines().next().unwrap_or_default());
     let status = first.strip_prefix("HTTP/").and_then(|rest| rest.split(' ').nth(1));
     match (status, wanted) {
-        (None, _) if first.is_empty() => bad("it hung up without an answer"),
+        (None, _) if first.is_empty() => bad(msg!(answer_hung_up)),
         // As with mon, what is looked for counts more than the status.
-        (_, Some(wanted)) if wanted.is_in(&heard) => Ok(first),
+        (_, Some(wanted)) if wanted.is_in(&heard) => Ok(first.into()),
         (_, Some(_)) => {
             let pattern = pattern.unwrap_or_default();
-            bad(format!("{first}, but `{pattern}` does not stand in the page"))
+            bad(msg!(answer_page_lacks, said = first, part = pattern))
         }
-        (Some(status), None) if STATUSES.contains(&status) => Ok(first),
+        (Some(status), None) if STATUSES.contains(&status) => Ok(first.into()),
         _ => bad(first),
     }
 }
@@ -130,8 +132,8 @@ fn telnet(server: (&str, u16), prompt: &str, limit: CheckLimit) -> CheckResult {
         (!has_prompt(heard)).then_some(refusals)
     };
     match has_prompt(&latido_checks::converse(server, b"", limit, &mut refuse)?) {
-        true => Ok(String::new()),
-        false => bad(format!("it hung up without the prompt {prompt}")),
+        true => Ok(Message::default()),
+        false => bad(msg!(monitor_no_prompt, prompt)),
     }
 }
 
@@ -140,7 +142,7 @@ fn echo(server: (&str, u16), limit: CheckLimit) -> CheckResult {
     const WORD: &[u8] = b"latido\n";
     let mut more = |heard: &[u8]| (heard.len() < WORD.len()).then(Vec::new);
     match latido_checks::converse(server, WORD, limit, &mut more)? == WORD {
-        true => Ok(String::new()),
-        false => bad("what comes back is no echo"),
+        true => Ok(Message::default()),
+        false => bad(msg!(monitor_no_echo)),
     }
 }

@@ -4,6 +4,8 @@
 use super::super::service_state::one_line;
 use super::bad;
 use latido_checks::{CheckLimit, CheckResult};
+use latido_messages::Message;
+use latido_messages::msg;
 use latido_platform::seal::random;
 
 /// UCD-SNMP-MIB::prErrMessage, 1.3.6.1.4.1.2021.2.1.101: empty for each process that is well.
@@ -39,11 +41,11 @@ pub(super) fn ask(agent: (&str, u16), community: &str, limit: CheckLimit) -> Che
                 );
                 name = next.to_vec();
             }
-            None if row == 0 => return bad("its agent shows no `proc` line to this community"),
+            None if row == 0 => return bad(msg!(monitor_no_proc_line)),
             None => break,
         }
     }
-    if wrong.is_empty() { Ok(String::new()) } else { bad(one_line(&wrong.join("; "))) }
+    if wrong.is_empty() { Ok(Message::default()) } else { bad(one_line(&wrong.join("; "))) }
 }
 
 fn value(tag: u8, content: &[u8]) -> Vec<u8> {

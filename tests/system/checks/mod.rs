@@ -175,3 +175,26 @@ fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
     assert_eq!(exit, Exit::Code(1), "{text}");
     assert!(text.contains("BAD") && text.contains("no answer within 1s"), "{text}");
 }
+
+#[test]
+fn a_silent_name_server_says_nothing_about_an_https_server() {
+    const SILENT: &str = r#"use IO::Socket::INET;
+my $silent = IO::Socket::INET->new(LocalAddr => "127.0.0.1:53", Proto => "udp") or die "$@";
+system("mount", "--bind", shift, "/etc/resolv.conf") == 0 or die;
+system(@ARGV);
+"#;
+    let scene = Scene::pair();
+    let resources = r#"resources = [
+  { run = ["/bin/sleep", "infinity"], check = { https = "www.example.test", timeout = "1s" } },
+]
+"#;
+    scene.toml(&format!("{PAIR}{resources}"));
+    scene.write("pi", "resolv", "nameserver 127.0.0.1\n");
+    let pi = scene.lab.node("pi");
+    let resolv = pi.dir().join("resolv").display().to_string();
+    let [option, path] = scene.config_args("pi");
+    let silently = ["unshare", "--mount", "perl", "-e", SILENT, &resolv];
+    let check = [PROGRAM, "check", "--now", &option, &path];
+    let (_, text) = pi.run([&silently[..], &check].concat(), SOON).expect("it ends");
+    assert!(text.contains("NOT ASKED") && text.contains("no name server answers"), "{text}");
+}

@@ -169,7 +169,8 @@ fn each_server_that_stops_is_one_mail_and_its_alert_starts_it_again() {
     assert!(site.shared.read("mails").contains("To: sistemas\n"));
     let file = site.shell("pi", "cat /usr/alertas/alerta_imap");
     assert!(
-        file.starts_with("failure cluster imap ") && file.ends_with("nobody listens there\n.\n"),
+        file.starts_with("failure cluster imap ")
+            && file.ends_with("nothing listens on that port\n.\n"),
         "{file}"
     );
 }

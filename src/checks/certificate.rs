@@ -1,0 +1,220 @@
+//! The expiry of certificates: of one in a file, and of the one that an `https` server shows.
+use super::answer::{CheckLimit, CheckVerdict};
+use super::http::HttpTarget;
+use super::program::CheckProcess;
+use super::{connect, curl};
+use jiff::civil::DateTime;
+use latido_platform::thread::lock;
+use latido_platform::user::User;
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+/// A server's certificate is read again after this time, and whenever the verdict changes.
+const READ_EVERY: Duration = Duration::from_secs(600);
+/// A server that no check has asked for so long is forgotten.
+const FORGET: Duration = Duration::from_secs(2 * 86_400);
+/// Tags of the Distinguished Encoding Rules (X.690).
+const INTEGER: u8 = 2;
+const UTC_TIME: u8 = 0x17;
+const GENERALIZED_TIME: u8 = 0x18;
+const SEQUENCE: u8 = 0x30;
+const VERSION: u8 = 0xa0;
+
+/// What was last read for each address.
+static READ: Mutex<BTreeMap<String, CertificateReading>> = Mutex::new(BTreeMap::new());
+
+#[derive(Clone, Copy)]
+struct CertificateReading {
+    at: Instant,
+    verdict: CheckVerdict,
+    expires: Option<i64>,
+}
+
+/// The `notAfter` of an X.509 certificate (RFC 5280, section 4.1), in seconds since 1970. `None`:
+/// this is no certificate.
+pub fn certificate_expiry(mut der: &[u8]) -> Option<i64> {
+    let mut signed = take(&mut take(&mut der, SEQUENCE)?, SEQUENCE)?;
+    // Version 1 does not name itself. The serial number, the algorithm and the issuer follow.
+    take(&mut signed, VERSION);
+    for tag in [INTEGER, SEQUENCE, SEQUENCE] {
+        take(&mut signed, tag)?;
+    }
+    let mut validity = take(&mut signed, SEQUENCE)?;
+    take_time(&mut validity)?;
+    take_time(&mut validity)
+}
+
+/// Takes the next value off if it has this tag, and returns its content.
+fn take<'a>(bytes: &mut &'a [u8], tag: u8) -> Option<&'a [u8]> {
+    let (&first, rest) = bytes.strip_prefix(&[tag])?.split_first()?;
+    let (length, rest) = match first {
+        0..=0x7f => (usize::from(first), rest),
+        0x81..=0x83 => {
+            let (length, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
+            (length.iter().fold(0, |length, byte| length << 8 | usize::from(*byte)), rest)
+        }
+        _ => return None,
+    };
+    let (content, rest) = rest.split_at_checked(length)?;
+    *bytes = rest;
+    Some(content)
+}
+
+/// `YYMMDDHHMMSSZ` for 1950 to 2049, or `YYYYMMDDHHMMSSZ`.
+fn take_time(bytes: &mut &[u8]) -> Option<i64> {
+    let (century, text) = match take(bytes, UTC_TIME) {
+        Some(text) => (if *text.first()? < b'5' { b"20" } else { b"19" }, text),
+        None => take(bytes, GENERALIZED_TIME)?.split_first_chunk()?,
+    };
+    let number = |digits: &[u8; 2]| str::from_utf8(digits).ok()?.parse::<i8>().ok();
+    let ([year, month, day, hour, minute, second], b"Z") = text.as_chunks() else { return None };
+    let year = i16::from(number(century)?) * 100 + i16::from(number(year)?);
+    let time = [number(hour)?, number(minute)?, number(second)?];
+    seconds(year, number(month)?, number(day)?, time)
+}
+
+fn seconds(year: i16, month: i8, day: i8, [hour, minute, second]: [i8; 3]) -> Option<i64> {
+    let time = DateTime::new(year, month, day, hour, minute, second, 0).ok()?;
+    Some(time.duration_since(DateTime::constant(1970, 1, 1, 0, 0, 0, 0)).as_secs())
+}
+
+/// When the certificate of the server at `url` expires; `verdict`: what its check has just found.
+/// While the server is silent, this is what it showed last.
+pub(super) fn of_server(
+    url: &str,
+    verdict: CheckVerdict,
+    user: Option<&User>,
+    limit: CheckLimit,
+) -> Option<i64> {
+    let target = HttpTarget::of_any(url).filter(|_| url.starts_with("https://"))?;
+    let known = lock(&READ).get(url).copied();
+    let before = known.and_then(|known| known.expires);
+    let is_fresh = known.is_some_and(|it| it.verdict == verdict && it.at.elapsed() < READ_EVERY);
+    if is_fresh || verdict == CheckVerdict::NotAsked || limit.left().is_err() {
+        return before;
+    }
+    let expires = read(target.site, user, limit).or(before);
+    let mut all = lock(&READ);
+    all.retain(|_, reading| reading.at.elapsed() < FORGET);
+    all.insert(url.to_owned(), CertificateReading { at: Instant::now(), verdict, expires });
+    expires
+}
+
+/// `curl` shows a certificate only if it accepts it, so this is a connection of its own that
+/// accepts any. Neither the login nor the path of the check goes over it.
+fn read(site: &str, user: Option<&User>, limit: CheckLimit) -> Option<i64> {
+    let mut command = curl::command(&format!("https://{site}/"), limit).ok()?;
+    command.args(["--insecure", "--verbose", "--head", "--output", "/dev/null"]);
+    let mut output = connect::reader(CheckProcess::start(command, user, limit).ok()?);
+    let mut lines = std::iter::from_fn(|| connect::line(&mut output).ok().flatten());
+    lines.find_map(|line| expire_date(&String::from_utf8_lossy(&line)))
+}
+
+/// `*  expire date: Mar  7 11:00:00 2027 GMT`, or with GnuTLS `… Sun, 07 Mar 2027 11:00:00 GMT`.
+fn expire_date(line: &str) -> Option<i64> {
+    const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
+    let date = line.strip_prefix('*')?.trim_start().strip_prefix("expire date:")?;
+    let ([month, day, time, year, "GMT"] | [_, day, month, year, time, "GMT"]) =
+        date.split_whitespace().collect::<Vec<_>>()[..]
+    else {
+        return None;
+    };
+    let (month, _) = (1..).zip(MONTHS.split(' ')).find(|(_, name)| *name == month)?;
+    let time: Vec<i8> = time.split(':').map_while(|part| part.parse().ok()).collect();
+    seconds(year.parse().ok()?, month, day.parse().ok()?, time.try_into().ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MARCH_2027: i64 = 1_804_417_200;
+
+    fn value(tag: u8, content: &[u8]) -> Vec<u8> {
+        let [high, low] = u16::try_from(content.len()).expect("short").to_be_bytes();
+        let head = if content.len() < 128 { vec![tag, low] } else { vec![tag, 0x82, high, low] };
+        [&head, content].concat()
+    }
+
+    fn certificate(version: &[u8], tag: u8, end: &str) -> Vec<u8> {
+        let validity = [value(UTC_TIME, b"990101000000Z"), value(tag, end.as_bytes())].concat();
+        let (serial, issuer) = (value(INTEGER, &[1]), value(SEQUENCE, &[7; 300]));
+        let parts = [version, &serial, &value(SEQUENCE, &[]), &issuer, &value(SEQUENCE, &validity)];
+        value(SEQUENCE, &value(SEQUENCE, &parts.concat()))
+    }
+
+    #[test]
+    fn the_end_of_validity_is_read_and_no_damage_is_a_panic() {
+        let third = value(VERSION, &value(INTEGER, &[2]));
+        for (version, tag, end, expected) in [
+            (&third[..], UTC_TIME, "270307110000Z", Some(MARCH_2027)),
+            (&[], UTC_TIME, "700101000001Z", Some(1)),
+            (&third, GENERALIZED_TIME, "99991231235959Z", Some(253_402_300_799)),
+            (&third, UTC_TIME, "270230110000Z", None),
+            (&third, UTC_TIME, "2703071100Z", None),
+        ] {
+            let whole = certificate(version, tag, end);
+            assert_eq!(certificate_expiry(&whole), expected, "{end}");
+            for at in 0..whole.len() {
+                assert_eq!(certificate_expiry(&whole[..at]), None);
+                let mut damaged = whole.clone();
+                for byte in 0..=255 {
+                    damaged[at] = byte;
+                    certificate_expiry(&damaged);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_date_is_found_in_what_curl_prints() {
+        for (line, expected) in [
+            ("*  expire date: Mar  7 11:00:00 2027 GMT\n", Some(MARCH_2027)),
+            ("* \t expire date: Sun, 07 Mar 2027 11:00:00 GMT\n", Some(MARCH_2027)),
+            ("*  start date: Mar  7 11:00:00 2027 GMT\n", None),
+            ("< expire date: Mar  7 11:00:00 2027 GMT\n", None),
+        ] {
+            assert_eq!(expire_date(line), expected, "{line}");
+        }
+    }
+
+    mod as_root {
+        use super::*;
+        use latido_config::{Check, Question};
+        use std::io::BufRead;
+        use std::process::Command;
+
+        /// A server on loopback whose certificate has `$1` days left; it prints its port.
+        const SERVER: &str = "cd \"$0\" && openssl req -new -newkey ed25519 -nodes -keyout key \
+            -subj /CN=localhost | openssl x509 -req -signkey key -days \"$1\" -outform DER -out der \
+            && exec openssl s_server -www -accept 127.0.0.1:0 -key key -cert der -certform DER";
+
+        #[test]
+        fn a_servers_certificate_is_read_whether_it_is_accepted_or_not() {
+            use CheckVerdict::{Bad, Good};
+            for (days, verify, verdict) in [(9, false, Good), (-1, true, Bad)] {
+                let dir = latido_testing::TempDir::new();
+                let mut command = Command::new("sh");
+                command.args(["-c", SERVER]).arg(&*dir).arg(days.to_string());
+                let limit = CheckLimit::within(Duration::from_secs(60));
+                let server = CheckProcess::start(command, None, limit).expect("sh");
+                let mut server = connect::reader(server);
+                let accepts =
+                    |line: String| Some(line.strip_prefix("ACCEPT 127.0.0.1")?.to_owned());
+                let port = (&mut server).lines().map_while(Result::ok).find_map(accepts);
+                let url = format!("https://localhost{}/", port.expect("apt install openssl"));
+                let question = Question::Http { url, status: None, contains: None, verify };
+                let timeout = Duration::from_secs(20);
+                let outcome = crate::examine(&Check { timeout, ..Check::new(question) }, None);
+                let expires = certificate_expiry(&std::fs::read(dir.join("der")).expect("made"));
+                assert_eq!((outcome.verdict, outcome.certificate_expires), (verdict, expires));
+                let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs().cast_signed();
+                assert!(
+                    expires.is_some_and(|at| (at - now - days * 86_400).abs() < 600),
+                    "{expires:?}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,47 @@
+### The answers of checks: src/checks.
+
+answer-timeout = no answer within { $time }
+answer-refused = connection refused: nothing listens on that port
+answer-reset = it reset the connection
+answer-cut-short = it hung up in the middle of its answer
+answer-hung-up = it hung up without an answer
+answer-came = it answers
+answer-connected = it accepts connections
+answer-no-thread = cannot start a thread: { $error }
+answer-no-random = cannot get a random number: { $error }
+answer-lookups-hang = { $host } is not looked up: no name server answers
+answer-lookup-timeout = { $host } is not found: no name server answers in time
+answer-lookup-failed = { $host } is not found: { $error }
+answer-no-address = { $host } has no address
+answer-dns-bad-answer-key = `answer` is not an address
+answer-dns-bad-name = `{ $name }` is not a valid name
+answer-dns-empty = it knows { $name }, which has no address
+answer-dns-addresses = { $name } is { $addresses }
+answer-dns-nxdomain = it says that there is no { $name } (NXDOMAIN)
+answer-dns-servfail = it cannot resolve { $name } (SERVFAIL)
+answer-dns-refused = it refuses to resolve { $name } (REFUSED)
+answer-dns-error = it answers with error { $code }
+answer-not-wanted = { $said }, not { $wanted }
+answer-echo-not-sent = cannot send an echo request: { $error }; it needs root, or CAP_NET_RAW
+answer-wrong-greeting = instead of `{ $wanted }` it says: { $said }
+answer-endless = its answer does not end: { $said }
+answer-smtp-greeting-waits = { $why }: its greeting begins with `220-` and does not end; if that is Postfix's
+    postscreen, add this node to `mynetworks`, or raise `timeout`
+answer-not-ssh = this is not an SSH server: { $said }
+answer-no-ssh-version = it sends many lines, and no SSH version
+answer-page-contains = { $said }, with `{ $part }`
+answer-page-lacks = { $said }, but the page does not contain `{ $part }`
+answer-page-redirects = { $said }: it redirects to another page
+answer-endless-header = the header of its answer does not end
+answer-not-http = this is not a web server: { $said }
+answer-no-curl = this check needs `curl`, which is missing: install it (`apt install curl`)
+answer-ntp-refuses = it refuses: { $code }
+answer-ntp-no-time = it does not know the time itself
+answer-ntp-time = it knows the time (stratum { $stratum })
+answer-no-program = no program is named
+answer-cannot-run = { $program } cannot be run: { $error }
+answer-cannot-run-as = { $program } cannot be run as { $user }: { $error }
+answer-exit = exit code { $code }
+answer-exit-warning = exit code 1: a warning, which counts as good
+answer-with-exit = { $said } ({ $exit })
+answer-killed = it was killed by signal { $signal }

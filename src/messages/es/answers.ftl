@@ -1,0 +1,47 @@
+### Las respuestas de las comprobaciones: src/checks.
+
+answer-timeout = ninguna respuesta en { $time }
+answer-refused = conexión rechazada: nada escucha en ese puerto
+answer-reset = ha cortado la conexión
+answer-cut-short = ha colgado en mitad de su respuesta
+answer-hung-up = ha colgado sin responder
+answer-came = responde
+answer-connected = acepta conexiones
+answer-no-thread = no se puede iniciar un hilo: { $error }
+answer-no-random = no se puede obtener un número aleatorio: { $error }
+answer-lookups-hang = { $host } no se busca: no responde ningún servidor de nombres
+answer-lookup-timeout = { $host } no se encuentra: ningún servidor de nombres responde a tiempo
+answer-lookup-failed = { $host } no se encuentra: { $error }
+answer-no-address = { $host } no tiene dirección
+answer-dns-bad-answer-key = `answer` no es una dirección
+answer-dns-bad-name = `{ $name }` no es un nombre válido
+answer-dns-empty = conoce { $name }, que no tiene dirección
+answer-dns-addresses = { $name } es { $addresses }
+answer-dns-nxdomain = dice que no existe { $name } (NXDOMAIN)
+answer-dns-servfail = no puede resolver { $name } (SERVFAIL)
+answer-dns-refused = se niega a resolver { $name } (REFUSED)
+answer-dns-error = responde con el error { $code }
+answer-not-wanted = { $said }, no { $wanted }
+answer-echo-not-sent = no se puede enviar una petición de eco: { $error }; hace falta root, o CAP_NET_RAW
+answer-wrong-greeting = en lugar de `{ $wanted }` dice: { $said }
+answer-endless = su respuesta no termina: { $said }
+answer-smtp-greeting-waits = { $why }: su saludo empieza por `220-` y no termina; si es el postscreen de
+    Postfix, añada este nodo a `mynetworks`, o aumente `timeout`
+answer-not-ssh = esto no es un servidor SSH: { $said }
+answer-no-ssh-version = envía muchas líneas, y ninguna versión de SSH
+answer-page-contains = { $said }, con `{ $part }`
+answer-page-lacks = { $said }, pero la página no contiene `{ $part }`
+answer-page-redirects = { $said }: redirige a otra página
+answer-endless-header = la cabecera de su respuesta no termina
+answer-not-http = esto no es un servidor web: { $said }
+answer-no-curl = esta comprobación necesita `curl`, que falta: instálelo (`apt install curl`)
+answer-ntp-refuses = se niega: { $code }
+answer-ntp-no-time = él mismo no sabe la hora
+answer-ntp-time = sabe la hora (estrato { $stratum })
+answer-no-program = no se indica ningún programa
+answer-cannot-run = { $program } no se puede ejecutar: { $error }
+answer-cannot-run-as = { $program } no se puede ejecutar como { $user }: { $error }
+answer-exit = código de salida { $code }
+answer-exit-warning = código de salida 1: una advertencia, que se da por buena
+answer-with-exit = { $said } ({ $exit })
+answer-killed = lo ha matado la señal { $signal }
