@@ -1,11 +1,17 @@
 //! The settings of the companions `sync` and `uplink`, and the status that they and `monitor`
 //! report.
+use super::protocol::{ControlRequest, REQUEST_MAX};
+use super::report::Report;
 use super::states::StateWord;
 use super::watched::WatchesReport;
 use latido_config::{FileSync, Uplink};
+use latido_messages::{Message, MessageTable};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
+
+/// The companion `sync` has reported so many seconds after the start.
+const FIRST_REPORT_S: u64 = 30;
 
 /// Everything that the companion `sync` works by. It has secrets in it: it goes over the control
 /// socket alone.
@@ -83,6 +89,9 @@ pub struct SyncReport {
     /// Why this node is a worse place for the group: its files are too old.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub behind: Option<String>,
+    /// They are `behind` only because they were not compared yet, as after each restart.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unverified: bool,
 }
 
 /// One other node, and the files that are under way to it or from it.
@@ -165,10 +174,77 @@ pub struct UplinkReport {
     pub since_s: u64,
 }
 
-/// What needs somebody.
-pub(super) fn problems(report: &super::report::Report) -> Vec<String> {
+impl Report {
+    /// Whether this condition is bad only because a group's files were not compared yet. That
+    /// places the group, and is no reason for a notification.
+    pub fn awaits_comparison(&self, condition: &str) -> bool {
+        let mut groups = self.groups.iter().map(|group| &group.name);
+        groups.find(|group| FileSync::condition(group) == condition).is_some_and(|group| {
+            let sync = self.syncs.iter().find(|sync| sync.group == *group);
+            sync.map_or(self.uptime_s < FIRST_REPORT_S, |sync| sync.unverified)
+        })
+    }
+}
+
+impl ControlRequest {
+    /// A companion's report, cut to [`REQUEST_MAX`]: first it loses its translations, then its last
+    /// troubles.
+    #[must_use]
+    pub fn fitted(mut self) -> ControlRequest {
+        let fits = |it: &Self| serde_json::to_vec(it).is_ok_and(|line| line.len() < REQUEST_MAX);
+        while !fits(&self) {
+            let syncs = self.sync.as_mut().map(|sync| &mut sync.troubles);
+            let troubles = syncs.or(self.uplinks.as_mut().map(|uplinks| &mut uplinks.troubles));
+            if !self.messages.is_empty() {
+                self.messages = MessageTable::default();
+            } else if troubles.and_then(Vec::pop).is_none() {
+                break;
+            }
+        }
+        self
+    }
+}
+
+/// What needs attention.
+pub(super) fn problems(report: &Report) -> Vec<Message> {
     let syncs = report.syncs.iter().flat_map(|sync| &sync.troubles);
     let ways = report.uplinks.iter().flat_map(|uplinks| &uplinks.troubles);
-    let watches = report.watches.iter().flat_map(WatchesReport::problems);
-    syncs.chain(ways).cloned().chain(watches).collect()
+    let watches = report.watches.iter().flat_map(WatchesReport::problems).map(Message::from);
+    syncs.chain(ways).map(|text| report.messages.get(text)).chain(watches).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Order;
+    use crate::report::GroupReport;
+    use latido_messages::msg;
+
+    #[test]
+    fn files_that_were_not_compared_since_a_restart_are_no_incident() {
+        let groups = vec![GroupReport { name: "web".into(), ..GroupReport::default() }];
+        let mut report = Report { groups, ..Report::default() };
+        assert!(report.awaits_comparison("data:web") && !report.awaits_comparison("uplink"));
+        report.uptime_s = FIRST_REPORT_S;
+        assert!(!report.awaits_comparison("data:web"), "the companion does not report");
+        for unverified in [true, false] {
+            let sync = SyncReport { group: "web".into(), unverified, ..SyncReport::default() };
+            report.syncs = vec![sync];
+            assert_eq!(report.awaits_comparison("data:web"), unverified);
+        }
+    }
+
+    #[test]
+    fn a_long_report_fits_into_a_request() {
+        for (count, translated, left) in [(2, true, 2), (6, false, 6), (20, false, 8)] {
+            let mut request = ControlRequest::of(Order::Told);
+            let trouble = |label: usize| msg!(labelled, label, text = "x".repeat(4000));
+            let troubles = request.messages.add_all(&Vec::from_iter((0..count).map(trouble)));
+            request.sync = Some(SyncReport { troubles, ..SyncReport::default() });
+            let request = request.fitted();
+            assert!(serde_json::to_vec(&request).expect("JSON").len() < REQUEST_MAX);
+            assert_eq!(!request.messages.is_empty(), translated);
+            assert_eq!(request.sync.expect("a report").troubles.len(), left);
+        }
+    }
 }

@@ -4,6 +4,7 @@ use super::report::{GroupReport, Report};
 use super::states::StateWord;
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
+use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
 /// One node's copy of a group's files, as it was heard of last.
@@ -66,42 +67,31 @@ pub fn correct(report: &mut Report) {
 }
 
 /// The other nodes that may own a group and are not heard.
-fn away(group: &GroupReport, report: &Report) -> String {
+fn away<'a>(group: &GroupReport, report: &'a Report) -> Vec<&'a str> {
     let away = report.nodes.iter().filter(|node| !node.me && !node.is_heard());
     let away = away.map(|node| node.name.as_str());
-    away.filter(|name| group.prefer.iter().any(|node| node == name)).collect::<Vec<_>>().join(", ")
+    away.filter(|name| group.prefer.iter().any(|node| node == name)).collect()
 }
 
 /// Why a group that runs nowhere does not start here, if its files are the reason.
-pub(super) fn why_not_started(group: &GroupReport, report: &Report) -> Option<String> {
+pub(super) fn why_not_started(group: &GroupReport, report: &Report) -> Option<Message> {
     let own = group.copy_on(&report.node).filter(|own| own.barred)?;
     let (name, me, away) = (&group.name, &report.node, away(group, report));
     Some(match &own.better {
         _ if !group.candidates.is_empty() => return None,
-        Some(node) => format!(
-            "{name} runs nowhere: {node} has better files than {me}, and does not start it. See \
-             `latido status` on {node}; meanwhile its files are copied here."
-        ),
+        Some(node) => msg!(copies_better_elsewhere, name, node, me),
         None if away.is_empty() => return None,
-        None if own.is_whole() => format!(
-            "{name} runs nowhere: {away} may have newer files, and `when_unsure` says to wait. \
-             Switch on {away} and start Latido there. \
-             If that cannot be done: latido sync resolve --group {name} --keep {me}"
-        ),
-        None => format!(
-            "{name} runs nowhere: {me} does not have all its files, and {away} is not heard. \
-             Switch on {away} and start Latido there. If its files are lost for good, restore a \
-             backup here, then: latido sync resolve --group {name} --keep {me}"
-        ),
+        None if own.is_whole() => msg!(copies_unsure_waits, name, away, me),
+        None => msg!(copies_incomplete_waits, name, me, away),
     })
 }
 
 /// What else needs somebody.
-pub fn file_problems(report: &Report) -> Vec<String> {
+pub fn file_problems(report: &Report) -> Vec<Message> {
     report.groups.iter().flat_map(|group| problems(group, report)).collect()
 }
 
-fn problems(group: &GroupReport, report: &Report) -> Vec<String> {
+fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
     let (name, me) = (&group.name, &report.node);
     let is_heard = |node: &str| {
         report.nodes.iter().any(|known| known.name == node && (known.me || known.is_heard()))
@@ -110,27 +100,14 @@ fn problems(group: &GroupReport, report: &Report) -> Vec<String> {
     for copy in &group.copies {
         let node = &copy.node;
         if copy.conflicts {
-            problems.push(format!(
-                "{node} has conflict copies of files of {name} that nobody has reviewed: `latido \
-                 sync kept --all-nodes` lists them, `latido sync resolve` shows the choices."
-            ));
+            problems.push(msg!(copies_conflicts, node, name));
         }
         let serves = group.owner.as_ref() == Some(node);
         problems.extend(match copy.state.known().filter(|_| is_heard(node)) {
-            Some(Integrity::Damaged) if serves => Some(format!(
-                "{name} runs on {node}, where most of its files have disappeared: mount their \
-                 disk, or start a node that has them. If they are meant to be gone: latido sync \
-                 resolve --group {name} --keep {node}"
-            )),
-            Some(Integrity::Damaged) => Some(format!(
-                "most files of {name} have disappeared on {node}, so it cannot take over: look at \
-                 its disk. They are copied again from the owner."
-            )),
+            Some(Integrity::Damaged) if serves => Some(msg!(copies_owner_damaged, name, node)),
+            Some(Integrity::Damaged) => Some(msg!(copies_standby_damaged, name, node)),
             Some(Integrity::Empty | Integrity::Foreign | Integrity::Partial) if copy.barred => {
-                Some(format!(
-                    "{node} has not received all files of {name} yet, so it cannot take over: \
-                     `latido sync status` shows how far they are."
-                ))
+                Some(msg!(copies_standby_incomplete, node, name))
             }
             _ => None,
         });
@@ -138,12 +115,7 @@ fn problems(group: &GroupReport, report: &Report) -> Vec<String> {
     let unsure = group.copy_on(me).is_some_and(|own| !own.sure);
     let away = away(group, report);
     if unsure && group.owner.as_ref() == Some(me) && !away.is_empty() {
-        problems.push(format!(
-            "{name} runs on {me} with files that were not compared since Latido started: {away} \
-             may have newer ones. Switch on {away} and start Latido there. \
-             If that cannot be done: latido sync resolve \
-             --group {name} --keep {me}"
-        ));
+        problems.push(msg!(copies_unsure_serves, name, me, away));
     }
     problems
 }

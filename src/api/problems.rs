@@ -182,7 +182,7 @@ pub fn group_problem(group: &GroupReport, report: &Report) -> Option<String> {
     }
     if group.owner.is_none() && report.ready && !report.shutting_down {
         if let Some(why) = super::copies::why_not_started(group, report) {
-            return Some(why);
+            return Some(why.into());
         }
         let silent = report.nodes.iter().find(|node| {
             let away = matches!(node.state.known(), Some(NodeState::Dead | NodeState::Seen));

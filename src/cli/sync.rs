@@ -6,9 +6,10 @@ mod resolve;
 use super::command::{CommandError, conclude_as};
 use super::status::wrapped;
 use latido_api::report::Report;
-use latido_api::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings, span};
+use latido_api::{Client, SyncPeerReport, SyncReport, SyncRole, SyncSettings, span, span_message};
 use latido_config::{SYNC_DOOR, parse_duration};
 use latido_core::time::Duration;
+use latido_messages::{Language, Message, msg};
 use latido_node::run_dir::DEFAULT_DIR;
 use latido_sync::GroupFiles;
 use std::io::{BufRead as _, Write as _};
@@ -232,9 +233,10 @@ fn status(runtime_dir: &Path, json: bool) -> CommandResult {
         return Err((super::FAILED, why.to_owned()));
     }
     let mut text = String::new();
-    let troubles = report.syncs.iter().flat_map(|sync| sync.troubles.clone());
+    let troubles = report.syncs.iter().flat_map(|sync| &sync.troubles);
+    let troubles = troubles.map(|text| report.messages.get(text));
     for trouble in latido_api::file_problems(&report).into_iter().chain(troubles) {
-        text.push_str(&wrapped("  ! ", "    ", &trouble));
+        text.push_str(&wrapped("  ! ", "    ", &trouble.render(Language::of_locale())));
     }
     Ok(text + &lines(&report))
 }
@@ -256,52 +258,51 @@ fn now(runtime_dir: &Path, group: &str) -> CommandResult {
 
 /// A line for each node that sends or receives; nothing if no files are copied.
 pub(super) fn lines(report: &Report) -> String {
-    let mut text = String::new();
+    let (mut text, language) = (String::new(), Language::of_locale());
     for sync in &report.syncs {
         let indent = " ".repeat(17);
         let head = format!("{:<16} ", sync.group);
-        let mut all: Vec<String> = sync.peers.iter().map(|peer| line(sync, peer)).collect();
+        let mut all: Vec<Message> = sync.peers.iter().map(|peer| line(sync, peer)).collect();
         if all.is_empty() {
             all.push(match sync.role.known() {
-                Some(SyncRole::Sends) => "no other node gets them".to_owned(),
-                _ => "nobody sends: the files stay as they are".to_owned(),
+                Some(SyncRole::Sends) => msg!(sync_line_no_receiver),
+                _ => msg!(sync_line_no_sender),
             });
         }
         if sync.kept > 0 {
-            all.push(format!("conflict copies of {}: latido sync kept", files(sync.kept)));
+            all.push(msg!(sync_line_conflicts, files = sync.kept));
         }
         for (place, line) in all.iter().enumerate() {
-            text.push_str(&wrapped(if place == 0 { &head } else { &indent }, &indent, line));
+            let head = if place == 0 { &head } else { &indent };
+            text.push_str(&wrapped(head, &indent, &line.render(language)));
         }
     }
-    if text.is_empty() { text } else { format!("\nFILES OF         STATE\n{text}") }
+    let [group, state] =
+        [msg!(sync_column_group), msg!(sync_column_state)].map(|it| it.render(language));
+    if text.is_empty() { text } else { format!("\n{group:<16} {state}\n{text}") }
 }
 
-fn line(sync: &SyncReport, peer: &SyncPeerReport) -> String {
-    let node = &peer.node;
-    let who = match sync.role.known() {
-        Some(SyncRole::Sends) => format!("to {node}"),
-        _ => format!("from {node}"),
-    };
-    let state = if !peer.connected { ", not connected" } else { "" };
-    let lag = span(Duration::from_millis(peer.lag_s.saturating_mul(1000)));
-    let left = format!("{} to copy{}", files(peer.files), size(peer.bytes));
+fn line(sync: &SyncReport, peer: &SyncPeerReport) -> Message {
+    let lag = span_message(Duration::from_millis(peer.lag_s.saturating_mul(1000)));
+    let left = msg!(sync_line_left, files = peer.files, size = size(peer.bytes));
     let missing = match (peer.complete, peer.connected, peer.files) {
-        (true, true, 0) if peer.lag_s == 0 => "all there".to_owned(),
-        (true, false, 0) if peer.lag_s == 0 => "no change is waiting".to_owned(),
+        (true, true, 0) if peer.lag_s == 0 => msg!(sync_line_complete),
+        (true, false, 0) if peer.lag_s == 0 => msg!(sync_line_no_change),
         (true, ..) if peer.lag_s == 0 => left,
-        (true, ..) => format!("{lag} behind, {left}"),
-        (false, true, 0) => "everything is being compared".to_owned(),
-        (false, true, _) => format!("being compared, {left}"),
-        (false, false, 0) => "nothing was compared yet".to_owned(),
+        (true, ..) => msg!(sync_line_behind, lag, left),
+        (false, true, 0) => msg!(sync_line_comparing),
+        (false, true, _) => msg!(sync_line_comparing_left, left),
+        (false, false, 0) => msg!(sync_line_uncompared),
         // What it lacked before the owner began to count is found when it is back.
-        (false, false, _) => format!("at least {lag} behind, {left}"),
+        (false, false, _) => msg!(sync_line_behind_at_least, lag, left),
     };
-    format!("{who}{state}: {missing}")
-}
-
-fn files(count: u64) -> String {
-    if count == 1 { "1 file".to_owned() } else { format!("{count} files") }
+    msg!(
+        sync_line,
+        sends = sync.role == SyncRole::Sends,
+        node = peer.node,
+        connected = peer.connected,
+        missing
+    )
 }
 
 fn size(bytes: u64) -> String {

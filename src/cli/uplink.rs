@@ -4,22 +4,24 @@ use super::command::{CommandError, conclude_as};
 use super::status::wrapped;
 use latido_api::report::Report;
 use latido_api::{
-    Client, ClientError, ControlRequest, Order, UplinkReport, UplinkState, UplinksReport, span,
+    Client, ClientError, ControlRequest, Order, UplinkReport, UplinkState, UplinksReport,
+    span_message,
 };
 use latido_core::time;
+use latido_messages::{Language, Message, MessageTable, msg};
 use std::fmt::Write as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 const AFTER: &str = "\
 Examples:
-  latido uplink status             which way is used, since when, and why not the best one
+  latido uplink status             which uplink is used, since when, and why not the best one
   latido uplink use lte            use this one as long as it works, also after a reboot
   latido uplink auto               use the best one that works
 
-docs/uplink.md explains what is asked, and what is changed on this machine.
+docs/uplink.md explains what is tested, and what is changed on this machine.
 
-Exit codes: 0 done, or a way out works; 1 refused, or none works; 3 no daemon runs here; 4 that is
+Exit codes: 0 done, or an uplink works; 1 refused, or none works; 3 no daemon runs here; 4 that is
 not known yet, or the daemon cannot be asked";
 /// The companion hears of it within a second.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -36,7 +38,7 @@ pub(super) struct UplinkArgs {
 
 #[derive(clap::Subcommand, Clone, Debug)]
 enum UplinkCommand {
-    /// Show the ways out, best first, and which one is used.
+    /// Show the uplinks, best first, and which one is used.
     Status {
         /// For programs: one line of JSON.
         #[arg(long)]
@@ -44,19 +46,19 @@ enum UplinkCommand {
         #[command(flatten)]
         place: DaemonArgs,
     },
-    /// Use this way out as long as it works.
+    /// Use this uplink as long as it works.
     Use {
         /// Its name.
         name: String,
         #[command(flatten)]
         place: DaemonArgs,
     },
-    /// Use the best way out that works.
+    /// Use the best uplink that works.
     Auto {
         #[command(flatten)]
         place: DaemonArgs,
     },
-    /// Asks the ways out, and chooses; the engine starts it.
+    /// Asks the uplinks, and chooses; the engine starts it.
     #[command(hide = true)]
     Run,
 }
@@ -84,7 +86,7 @@ fn status(json: bool, place: &DaemonArgs) -> ExitCode {
     };
     let Some(uplinks) = uplinks else {
         super::complain(
-            "nobody watches the ways out of this node: it has none in its configuration \
+            "the uplinks of this node are not monitored: it has none in its configuration \
              ([[uplink]]: docs/uplink.md), or the daemon has just started",
         );
         return ExitCode::from(super::UNKNOWN);
@@ -101,16 +103,16 @@ fn status(json: bool, place: &DaemonArgs) -> ExitCode {
     })
 }
 
-/// For `latido status`: which way is used, and why not the best one; nothing without ways out.
+/// For `latido status`: which uplink is used, and why not the best one; nothing without uplinks.
 pub(super) fn line(report: &Report) -> String {
     let Some(uplinks) = &report.uplinks else { return String::new() };
-    format!("\nINTERNET\n{}", summary(uplinks))
+    format!("\nINTERNET\n{}", summary(uplinks, &report.messages, Language::of_locale()))
 }
 
-fn seconds(seconds: u64) -> String {
+fn seconds(seconds: u64) -> Message {
     match seconds {
-        0..120 => format!("{seconds} s"),
-        _ => span(time::Duration::from_millis(seconds.saturating_mul(1000))),
+        0..120 => format!("{seconds} s").into(),
+        _ => span_message(time::Duration::from_millis(seconds.saturating_mul(1000))),
     }
 }
 
@@ -120,29 +122,27 @@ fn screen(report: &UplinksReport) -> String {
     for trouble in &report.troubles {
         text.push_str(&wrapped("  ! ", "    ", trouble));
     }
-    text + &summary(report) + &ways(report)
+    text + &summary(report, &MessageTable::default(), Language::English) + &ways(report)
 }
 
-fn summary(report: &UplinksReport) -> String {
-    // Another one is used for as long as that one does not work.
-    let used = report.ways.iter().find(|way| way.used).map(|way| &way.name);
-    let by_hand = match &report.wanted {
-        Some(wanted) if Some(wanted) == used => {
-            ", by hand (`latido uplink auto` ends that)".to_owned()
-        }
-        Some(wanted) => {
-            format!("; {wanted} is wanted by hand (`latido uplink auto` ends that)")
-        }
-        None => String::new(),
-    };
+fn summary(report: &UplinksReport, messages: &MessageTable, language: Language) -> String {
     let first = match (report.ways.iter().find(|way| way.used), &report.none) {
-        (_, Some(why)) => format!("no way out: {why}"),
-        (Some(way), _) => format!("out by {} for {}{by_hand}", way.name, seconds(report.used_s)),
-        (None, None) => "not known yet: this machine's own routes decide".to_owned(),
+        (_, Some(why)) => msg!(uplink_none, why = messages.get(why)),
+        (Some(UplinkReport { name, .. }), _) => {
+            let time = seconds(report.used_s);
+            match &report.wanted {
+                Some(wanted) if wanted == name => msg!(uplink_used_by_hand, name, time),
+                // Another one is used for as long as that one does not work.
+                Some(wanted) => msg!(uplink_used_instead, name, time, wanted),
+                None => msg!(uplink_used, name, time),
+            }
+        }
+        (None, None) => msg!(uplink_undecided),
     };
-    let mut text = wrapped("", "  ", &first);
+    let mut text = wrapped("", "  ", &first.render(language));
     if let (Some(why), None) = (&report.not_best, &report.none) {
-        text.push_str(&wrapped("  not the best one: ", "    ", why));
+        let why = msg!(uplink_not_best, why = messages.get(why));
+        text.push_str(&wrapped("  ", "    ", &why.render(language)));
     }
     text
 }
@@ -176,15 +176,15 @@ fn wish(name: Option<&str>, place: &DaemonArgs) -> Result<String, CommandError> 
             let used = uplinks.ways.iter().find(|way| way.used);
             let wanted = name.filter(|name| used.is_none_or(|way| way.name != *name));
             return Ok(match (used, wanted) {
-                (Some(way), None) => format!("out by {}", way.name),
+                (Some(way), None) => format!("using {}", way.name),
                 (Some(way), Some(name)) => {
-                    format!("noted, but {name} does not work; out by {} meanwhile", way.name)
+                    format!("noted, but {name} does not work; using {} meanwhile", way.name)
                 }
-                (None, _) => "noted, but no way out works".to_owned(),
+                (None, _) => "noted, but no uplink works".to_owned(),
             });
         }
         if Instant::now() >= end {
-            let why = "noted, but nobody watches the ways out just now: see `latido status`";
+            let why = "noted, but the uplinks are not monitored right now: see `latido status`";
             return Err(CommandError::Failed(why.to_owned()));
         }
         std::thread::sleep(LOOK);
@@ -217,11 +217,11 @@ mod tests {
             ..UplinksReport::default()
         };
         let text = screen(&report);
-        assert!(text.starts_with("out by lte for 2 min"), "{text}");
+        assert!(text.starts_with("using lte for 2 min"), "{text}");
         assert!(text.contains(&format!("not the best one: fibre: {line}")), "{text}");
         assert!(text.contains("\n  fibre  eth0 by 192.0.2.1, down for 60 s: "), "{text}");
         assert!(text.contains("\n* lte    eth0"), "{text}");
         let lost = UplinksReport { none: Some("fibre: dead".into()), ..report };
-        assert!(screen(&lost).starts_with("no way out: fibre: dead"));
+        assert!(screen(&lost).starts_with("no uplink works: fibre: dead"));
     }
 }

@@ -4,6 +4,9 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+/// The released format of the file that marks copies: the owner's name follows.
+const COPIES_OF: &str = "its files are copies of those on ";
+
 /// The port at which the nodes fetch each other's files.
 pub const SYNC_PORT: u16 = 7695;
 /// The socket of the companion `sync`, in the runtime directory.
@@ -76,6 +79,17 @@ impl FileSync {
     /// The condition that tells how old the files of a group are on a node.
     pub fn condition(group: &str) -> String {
         format!("data:{group}")
+    }
+
+    /// What the file of [`copies`](Self::copies) contains. Earlier releases show it as it is.
+    pub fn copies_note(owner: &str) -> String {
+        format!("{COPIES_OF}{owner}")
+    }
+
+    /// The node that this file names; `None`: there is no such file.
+    pub fn copied_from(place: &std::path::Path, group: &str) -> Option<String> {
+        let note = std::fs::read_to_string(FileSync::copies(place, group)).ok()?;
+        Some(note.strip_prefix(COPIES_OF).unwrap_or(&note).to_owned())
     }
 
     /// The file that says, in the directory of the companion `sync`, that the files of a group are

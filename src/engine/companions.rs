@@ -170,8 +170,16 @@ pub(super) fn start(
     thread::start("companions", STACK, move || {
         loop {
             companions.iter_mut().for_each(|companion| companion.look_after(&runtime, &ways));
-            if companions.iter().any(|one| one.is(&SYNC) && one.process.is_none()) {
+            let has_ended =
+                |spec| companions.iter().any(|one| one.is(spec) && one.process.is_none());
+            if has_ended(&SYNC) {
                 told.forget_sync_peers();
+            }
+            if has_ended(&UPLINK) {
+                told.forget_uplinks();
+            }
+            if has_ended(&MONITOR) {
+                told.forget_watches();
             }
             for spec in SPECS {
                 let those = companions.iter().filter(|companion| companion.is(spec));

@@ -9,6 +9,7 @@ use latido_config::{
     ConfigSource, Durability, FileSync, NodeConfig, SYNC_DOOR, replace_file, sync_key,
 };
 use latido_core::id::{GroupId, JobId, NodeId};
+use latido_messages::msg;
 use latido_node::resource::{DataPhase, Resources};
 use latido_node::run_dir::{RuntimeDir, uncopied_file};
 use latido_platform::mailbox::Sender;
@@ -52,11 +53,10 @@ pub(super) fn recall(
     conditions: &Conditions,
 ) {
     for group in config.syncs.iter().map(|sync| &sync.group) {
-        let file = FileSync::copies(&place(state_dir, config, me), group);
-        if let Ok(copies) = std::fs::read_to_string(file) {
-            let why = format!("{copies}, and were not compared since the start");
+        if let Some(owner) = FileSync::copied_from(&place(state_dir, config, me), group) {
+            let why = msg!(sync_unverified, owner);
             // Its name is good, and there are not that many.
-            let _ = conditions.tell(&FileSync::condition(group), true, &why, None);
+            let _ = conditions.set(&FileSync::condition(group), true, &why, None);
         }
     }
 }
@@ -91,7 +91,7 @@ pub(super) fn in_force(
     source: &ConfigSource,
     runtime: &RuntimeDir,
 ) -> Result<NodeConfig, ControlReply> {
-    let none = || ControlReply::no("no copy of the configuration is left", "start Latido anew");
+    let none = || ControlReply::no("no copy of the configuration is left", "restart Latido");
     last_good::recall(source, runtime).ok_or_else(none)
 }
 

@@ -88,7 +88,7 @@ impl UplinkRouting {
             Ok(true) => info!(target: "uplink", "this machine's own routes decide again"),
             Err(error) => warn!(
                 target: "uplink",
-                "rules and routes of the ways out are left (`ip rule show protocol 76`): {error}"
+                "rules and routes of the uplinks are left (`ip rule show protocol 76`): {error}"
             ),
         }
         let _ = std::fs::remove_file(&self.note);
@@ -148,11 +148,11 @@ pub(super) fn wish_hook(
         let known: Vec<&str> = ways_of(&config, &node).map(|way| &*way.name).collect();
         if known.is_empty() {
             let cure = "describe them as [[uplink]]: docs/uplink.md";
-            return Err(ControlReply::no(format!("{node} has no ways out to choose from"), cure));
+            return Err(ControlReply::no(format!("{node} has no uplinks to choose from"), cure));
         }
         if let Some(name) = wanted.filter(|name| !known.contains(name)) {
-            let cure = format!("the ways out of {node} are: {}", known.join(", "));
-            return Err(ControlReply::no(format!("there is no way out called {name}"), cure));
+            let cure = format!("the uplinks of {node} are: {}", known.join(", "));
+            return Err(ControlReply::no(format!("there is no uplink called {name}"), cure));
         }
         let place = place(&config, &state_dir, &node);
         let noted = wanted.map_or_else(|| place.remove(), |name| place.write(&format!("{name}\n")));

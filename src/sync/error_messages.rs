@@ -1,6 +1,7 @@
 //! Error output of rsync and ssh, translated into messages that say what to do.
 use super::rsync::{RsyncError, forget_begun};
 use super::subprocess::OutputEnd;
+use latido_messages::{Message, msg};
 use rustix::io::Errno;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -10,8 +11,8 @@ pub(super) struct RsyncErrors<'a> {
     root: &'a Path,
     owner: &'a str,
     /// What concerns every file, and what concerns a single one: the first of each.
-    all: Option<String>,
-    some: Option<String>,
+    all: Option<Message>,
+    some: Option<Message>,
     /// The last line that is none of rsync's own.
     other: Option<String>,
     no_acls: bool,
@@ -77,14 +78,14 @@ impl<'a> RsyncErrors<'a> {
         if errno == Errno::NOENT || theirs && errno == Errno::NOTDIR {
             if theirs && who.contains("change_dir") {
                 let (root, owner) = (self.root.display(), self.owner);
-                let text = format!("{root} is not there on {owner}: mount it there, or make it");
+                let text = msg!(sync_root_missing_on, root, owner);
                 self.all.get_or_insert(text);
             }
             return;
         }
         if theirs {
-            let text = format!("{} cannot read {path}: {}", self.owner, io::Error::from(errno));
-            self.some.get_or_insert(format!("{text}; look there, with `ls -ld` and `dmesg`"));
+            let (owner, error) = (self.owner, io::Error::from(errno));
+            self.some.get_or_insert(msg!(sync_owner_cannot_read, owner, path, error));
         } else if let Some(text) = whole(errno, self.root) {
             self.full |= matches!(errno, Errno::NOSPC | Errno::DQUOT);
             self.all.get_or_insert(text);
@@ -110,10 +111,10 @@ impl<'a> RsyncErrors<'a> {
             forget_begun(self.root);
         }
         let owner = self.owner;
-        let said = |or: &str| self.other.clone().unwrap_or_else(|| or.to_owned());
+        let said = |or: Message| self.other.as_ref().map_or(or, Message::from);
         let text = match ended {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                "rsync is missing here: apt install rsync".to_owned()
+                msg!(sync_rsync_missing)
             }
             Err(error) => return Err(fault_of(&error, self.root)),
             Ok(OutputEnd::Halted) => return Err(RsyncError::Halted),
@@ -126,22 +127,22 @@ impl<'a> RsyncErrors<'a> {
             }
             Ok(_) if self.all.is_some() => self.all.clone().unwrap_or_default(),
             Ok(OutputEnd::Exited(127)) => {
-                format!("rsync is missing on {owner}: there, apt install rsync")
+                msg!(sync_rsync_missing_on, owner)
             }
             Ok(OutputEnd::Exited(2)) => {
-                let why = said("no common protocol");
-                format!("the rsync of {owner} and the one here do not go together: {why}; update")
+                let why = said(msg!(sync_no_common_protocol));
+                msg!(sync_rsync_incompatible, owner, why)
             }
             Ok(OutputEnd::Exited(11)) if self.some.is_some() => {
                 self.some.clone().unwrap_or_default()
             }
             Ok(OutputEnd::Stuck | OutputEnd::Exited(30)) => {
-                format!("{owner} has sent nothing for an hour: look at its disk")
+                msg!(sync_owner_stalled, owner)
             }
-            Ok(OutputEnd::Signalled(signal)) => format!("rsync was ended by signal {signal}"),
+            Ok(OutputEnd::Signalled(signal)) => msg!(sync_rsync_killed, signal),
             Ok(OutputEnd::Exited(code)) => {
-                let why = said(&format!("rsync code {code}"));
-                return Err(RsyncError::Lost(format!("the connection to {owner} broke: {why}")));
+                let why = said(msg!(sync_rsync_code, code));
+                return Err(RsyncError::Lost(msg!(sync_connection_broke, owner, why)));
             }
         };
         Err(RsyncError::All(text))
@@ -153,7 +154,7 @@ pub(super) fn fault_of(error: &io::Error, root: &Path) -> RsyncError {
     let errno = Errno::from_io_error(error);
     match errno.and_then(|errno| whole(errno, root)) {
         Some(text) => RsyncError::All(text),
-        None => RsyncError::Some(format!("{}: {error}", root.display())),
+        None => RsyncError::Some(msg!(labelled, label = root, text = error)),
     }
 }
 
@@ -163,7 +164,7 @@ fn number_at_end(line: &str) -> Option<i32> {
 }
 
 /// What hits every file of a file system.
-fn whole(errno: Errno, root: &Path) -> Option<String> {
+fn whole(errno: Errno, root: &Path) -> Option<Message> {
     let place = root.display();
     Some(match errno {
         Errno::NOSPC => {
@@ -171,26 +172,22 @@ fn whole(errno: Errno, root: &Path) -> Option<String> {
             let free = rustix::fs::statvfs(&near).ok();
             let mib = free.as_ref().map_or(0, |free| (free.f_bavail * free.f_frsize) >> 20);
             let none = free.as_ref().is_some_and(|free| free.f_files > 0 && free.f_favail == 0);
-            let what = if none { "no inodes are left".into() } else { format!("{mib} MiB free") };
-            format!("the disk of {place} is full ({what}): make room there")
+            msg!(sync_disk_full, place, none, mib)
         }
-        Errno::DQUOT => format!("the quota of {place} is used up: raise it, or make room"),
-        Errno::ROFS => format!(
-            "{place} is read-only: the kernel does that when the disk fails; see `dmesg`, then \
-             mount it again"
-        ),
-        Errno::IO => format!("the disk of {place} fails: see `dmesg`"),
+        Errno::DQUOT => msg!(sync_quota, place),
+        Errno::ROFS => msg!(sync_read_only, place),
+        Errno::IO => msg!(sync_disk_fails, place),
         _ => return None,
     })
 }
 
-fn one(errno: Errno, path: &str) -> String {
+fn one(errno: Errno, path: &str) -> Message {
     let why = io::Error::from(errno);
     match errno {
         Errno::ACCESS | Errno::PERM => {
-            format!("{path} cannot be written: {why}; `lsattr` shows whether it is immutable")
+            msg!(sync_unwritable_immutable, path, why)
         }
-        _ => format!("{path} cannot be written: {why}"),
+        _ => msg!(sync_unwritable, path, why),
     }
 }
 
@@ -242,7 +239,7 @@ mod tests {
         let refused = "ssh: connect to host pi port 7695: Connection refused";
         all(&[refused], OutputEnd::Exited(255), "broke: ssh: connect to host pi");
         all(&["sh: rsync: not found"], OutputEnd::Exited(127), "apt install rsync");
-        all(&[], OutputEnd::Exited(2), "do not go together");
+        all(&[], OutputEnd::Exited(2), "are incompatible");
         all(&[], OutputEnd::Exited(30), "pi has sent nothing for an hour");
         let some = |line: &str, part: &str| match verdict(&[line], OutputEnd::Exited(23)) {
             Err(RsyncError::Some(text)) => assert!(text.contains(part), "{text}"),

@@ -15,6 +15,7 @@ use super::protocol::WirePath;
 use super::{known_versions, programs};
 use latido_api::SyncSettings;
 use latido_config::{Durability, NewFile, SYNC_PORT, directory};
+use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
 use std::fs;
 use std::io::ErrorKind;
@@ -65,18 +66,14 @@ pub(super) fn others(settings: &SyncSettings) -> Vec<&str> {
 }
 
 /// The public key of this node. Its key pair is made if there is none.
-pub(super) fn own_key(settings: &SyncSettings) -> Result<PublicKey, String> {
+pub(super) fn own_key(settings: &SyncSettings) -> Result<PublicKey, Message> {
     let file = settings.place.join("key/id.pub");
     if !file.exists() {
         make(settings)?;
     }
     read_key(&file).ok_or_else(|| {
         let dir = settings.place.join("key");
-        format!(
-            "{} is no public key: remove {}, and run `latido sync setup` on all nodes",
-            file.display(),
-            dir.display()
-        )
+        msg!(sync_bad_key, file, dir)
     })
 }
 
@@ -86,7 +83,7 @@ pub(super) fn key_of(settings: &SyncSettings, node: &str) -> Option<PublicKey> {
 }
 
 /// Believes from now on that this is the key of another node. Whether it is a new one.
-pub(super) fn learn(settings: &SyncSettings, node: &str, key: &PublicKey) -> Result<bool, String> {
+pub(super) fn learn(settings: &SyncSettings, node: &str, key: &PublicKey) -> Result<bool, Message> {
     if key_of(settings, node).as_ref() == Some(key) {
         return Ok(false);
     }
@@ -119,7 +116,7 @@ pub(super) fn fingerprint(settings: &SyncSettings, node: &str) -> String {
 }
 
 /// Writes what sshd and ssh read, where it is not so already.
-pub(super) fn lay_out(settings: &SyncSettings) -> Result<(), String> {
+pub(super) fn lay_out(settings: &SyncSettings) -> Result<(), Message> {
     let place = &settings.place;
     let known: Vec<(&str, PublicKey)> = others(settings)
         .into_iter()
@@ -176,7 +173,7 @@ ClientAliveCountMax 3
 LogLevel INFO
 ";
 
-fn server_config(place: &Path) -> Result<String, String> {
+fn server_config(place: &Path) -> Result<String, Message> {
     // The file is in a directory that is root's alone: whose the ones above it are is not asked,
     // as nobody who could change them needs ssh. Without PAM a locked account is refused; with it
     // each connection is a session of systemd's.
@@ -199,7 +196,10 @@ pub(super) fn is_locked(shadow: &str) -> bool {
     shadow.lines().any(|line| line.starts_with("root:!"))
 }
 
-fn authorized_keys(settings: &SyncSettings, known: &[(&str, PublicKey)]) -> Result<String, String> {
+fn authorized_keys(
+    settings: &SyncSettings,
+    known: &[(&str, PublicKey)],
+) -> Result<String, Message> {
     let program = own_program(&fs::read_link("/proc/self/exe").unwrap_or_default());
     let words = [&program, &settings.runtime, &settings.place];
     let [program, runtime, place] = words.map(|path| shell_word(path));
@@ -249,7 +249,7 @@ LogLevel ERROR
 
 /// The first ssh that reaches a node carries those that follow, as long as it lives: a batch of
 /// files is not to wait for a new login.
-fn client_config(settings: &SyncSettings) -> Result<String, String> {
+fn client_config(settings: &SyncSettings) -> Result<String, Message> {
     let place = &settings.place;
     let (key, hosts) = (quoted(&place.join("key/id"))?, quoted(&place.join("known_hosts"))?);
     let mut text = String::new();
@@ -272,20 +272,16 @@ pub(super) fn shared_socket(settings: &SyncSettings, node: &str) -> Option<PathB
 
 /// A path as sshd and ssh read it. Of several characters they make something else, in some places
 /// and some releases.
-fn quoted(path: &Path) -> Result<String, String> {
+fn quoted(path: &Path) -> Result<String, Message> {
     let odd = |c: char| matches!(c, '"' | '\'' | '\\' | '%' | '$') || c.is_control();
     match path.to_str() {
         Some(text) if !text.contains(odd) => Ok(format!("\"{text}\"")),
-        _ => Err(format!(
-            "{}: ssh cannot read such a path: keep quotes, `\\`, `%` and `$` out of the cluster's \
-             name and of --state-dir",
-            path.display()
-        )),
+        _ => Err(msg!(sync_bad_path, path)),
     }
 }
 
 /// A path as every shell reads it, within the quotes of authorized_keys.
-fn shell_word(path: &Path) -> Result<String, String> {
+fn shell_word(path: &Path) -> Result<String, Message> {
     Ok(quoted(path)?.replace('"', "'"))
 }
 
@@ -294,7 +290,7 @@ fn read_key(path: &Path) -> Option<PublicKey> {
 }
 
 /// Makes the key pair, both files at once: nobody sees the one without the other.
-fn make(settings: &SyncSettings) -> Result<(), String> {
+fn make(settings: &SyncSettings) -> Result<(), Message> {
     let place = &settings.place;
     make_dir(place)?;
     let new = place.join(format!("key.{}.new", std::process::id()));
@@ -303,7 +299,7 @@ fn make(settings: &SyncSettings) -> Result<(), String> {
     let mut command = Command::new("ssh-keygen");
     command.args(["-q", "-t", "ed25519", "-N", "", "-C", &format!("latido {}", settings.node)]);
     command.arg("-f").arg(new.join("id"));
-    let made = programs::ask(command).map_err(|why| format!("ssh-keygen makes no key: {why}"));
+    let made = programs::ask(command).map_err(|why| msg!(sync_keygen_failed, why));
     let named = made.and_then(|_| {
         let sync = |path: &Path| fs::File::open(path).and_then(|file| file.sync_all());
         let files = [new.join("id"), new.join("id.pub"), new.clone()];
@@ -324,23 +320,21 @@ fn is_taken(error: &std::io::Error) -> bool {
 }
 
 /// A directory that is root's alone, whoever made it.
-fn make_dir(path: &Path) -> Result<(), String> {
+fn make_dir(path: &Path) -> Result<(), Message> {
     let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(path);
     made.and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(0o700)))
         .map_err(|error| trouble(path, &error))
 }
 
 /// A file that is root's alone: the whole of it, or the old one stays.
-pub(super) fn write(path: &Path, text: &str, outlives: Durability) -> Result<(), String> {
+pub(super) fn write(path: &Path, text: &str, outlives: Durability) -> Result<(), Message> {
     NewFile::write(path, text.as_bytes(), 0o600)
         .and_then(|new| new.replace(outlives))
         .map_err(|error| trouble(path, &error))
 }
 
-fn trouble(path: &Path, error: &std::io::Error) -> String {
-    format!("{}: {error}: files cannot be copied until {} can be written", path.display(), {
-        directory(path).display()
-    })
+fn trouble(path: &Path, error: &std::io::Error) -> Message {
+    msg!(sync_state_unwritable, path, error, dir = directory(path))
 }
 
 #[cfg(test)]

@@ -46,7 +46,7 @@ pub use setup::set_up;
 use groups::{SyncGroups, SyncNotice};
 use latido_api::companion::{self, AfterEngine, CompanionExit};
 use latido_api::history::Record;
-use latido_api::{Client, ClientError, ControlRequest, Order, SyncReport, SyncSettings};
+use latido_api::{Client, ClientError, ControlRequest, Order, SyncSettings};
 use latido_config::SYNC_DOOR;
 use latido_platform::thread;
 use port::SyncPort;
@@ -55,6 +55,8 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
+/// The engine cuts an event there, in characters.
+const EVENT_MAX: usize = 600;
 const STACK: usize = 256 << 10;
 /// Between two looks at who owns what, when no event has told of a change.
 const LOOK: Duration = Duration::from_secs(5);
@@ -74,7 +76,7 @@ fn work(client: Client, settings: SyncSettings) -> CompanionExit {
     let opened = socket::open(&door, groups.clone())
         .map_err(|error| format!("{}: {error}", door.display()))
         .and_then(|()| {
-            let none = |error| format!("no thread is to be had: {error}");
+            let none = |error| format!("a thread cannot be started: {error}");
             Ok((follow(&settings.runtime).map_err(none)?, SyncPort::open(settings).map_err(none)?))
         });
     match opened {
@@ -108,8 +110,8 @@ struct SyncLoop {
     client: Client,
     groups: Arc<SyncGroups>,
     port: SyncPort,
-    /// What the engine has heard, and when.
-    told: Vec<(SyncReport, Instant)>,
+    /// What the engine has heard of each group, and when.
+    told: Vec<(ControlRequest, Instant)>,
     /// When it was last looked at who owns what.
     looked: Option<Instant>,
 }
@@ -137,25 +139,26 @@ impl SyncLoop {
             self.looked = Some(Instant::now());
         }
         self.groups.look_after();
-        for mut report in self.groups.reports() {
-            report.troubles.extend(self.port.troubles());
-            let told = self.told.iter().position(|(known, _)| known.group == report.group);
-            let known = told.map(|place| &self.told[place]);
+        for (place, report) in self.groups.reports(&self.port.troubles()).into_iter().enumerate() {
+            let known = self.told.get(place);
             if known.is_some_and(|(known, at)| *known == report && at.elapsed() < REMIND) {
                 continue;
             }
-            let sync = Some(report.clone());
-            self.client.send(&ControlRequest { sync, ..ControlRequest::of(Order::Told) })?;
+            self.client.send(&report)?;
             let now = (report, Instant::now());
-            match told {
-                Some(place) => self.told[place] = now,
+            match self.told.get_mut(place) {
+                Some(known) => *known = now,
                 None => self.told.push(now),
             }
         }
         for SyncNotice { group, cause, text } in self.groups.notes() {
             println!("{text}");
             let cause = cause.map(str::to_owned);
-            let event = Record { group: Some(group), cause, ..Record::new("data", "notice", text) };
+            let event = Record {
+                group: Some(group),
+                cause,
+                ..Record::saying("data", "notice", &text.one_line(EVENT_MAX))
+            };
             self.client
                 .send(&ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) })?;
         }

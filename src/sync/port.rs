@@ -5,6 +5,7 @@
 use super::{identity, programs, setup};
 use latido_api::{Client, SyncSettings};
 use latido_config::SYNC_PORT;
+use latido_messages::{Message, msg};
 use latido_platform::connection_limit::{ConnLimiter, ConnPermit, network};
 use latido_platform::process::{Launch, spawn_serving, wait_readable};
 use latido_platform::thread::{self, lock};
@@ -49,11 +50,11 @@ struct PortShared {
     /// When the engine was asked for them again.
     asked: Mutex<Option<Instant>>,
     /// Why nobody can come in.
-    closed: Mutex<Option<String>>,
+    closed: Mutex<Option<Message>>,
     /// Why no sshd can be started.
-    unfit: Mutex<Option<String>>,
+    unfit: Mutex<Option<Message>>,
     /// Why sshd lets nobody in.
-    refuses: Mutex<Option<String>>,
+    refuses: Mutex<Option<Message>>,
     /// The connections that have not authenticated yet.
     strangers: ConnLimiter,
 }
@@ -78,8 +79,8 @@ impl SyncPort {
     }
 
     /// Why the other nodes cannot fetch files here, with the cure.
-    pub(super) fn troubles(&self) -> Vec<String> {
-        let of = |place: &Mutex<Option<String>>| lock(place).clone();
+    pub(super) fn troubles(&self) -> Vec<Message> {
+        let of = |place: &Mutex<Option<Message>>| lock(place).clone();
         let all = [of(&self.0.closed), of(&self.0.unfit), of(&self.0.refuses)];
         all.into_iter().flatten().collect()
     }
@@ -112,10 +113,7 @@ impl SyncPort {
                     self.accept(&listener);
                 }
                 Err(error) => {
-                    let why = format!(
-                        "the other nodes cannot fetch files here: TCP port {SYNC_PORT} cannot be \
-                         opened: {error}; `ss -ltnp sport = :{SYNC_PORT}` shows who has it"
-                    );
+                    let why = msg!(sync_port_taken, port = SYNC_PORT, error);
                     *lock(&self.0.closed) = Some(why);
                     std::thread::sleep(PAUSE);
                 }
@@ -147,7 +145,7 @@ impl SyncPort {
             .and_then(|_| identity::lay_out(&settings))
             .and_then(|()| check(&settings))
             .err();
-        *lock(&self.0.unfit) = unfit.map(|why| format!("no files are sent from here: {why}"));
+        *lock(&self.0.unfit) = unfit.map(|why| msg!(sync_not_sending, why));
     }
 
     fn admit(&self, stream: TcpStream, from: IpAddr) {
@@ -204,9 +202,8 @@ impl SyncPort {
         // It says a word about everybody, except those whom the system's access lists turn away.
         let denied = std::fs::read_to_string("/etc/hosts.deny").unwrap_or_default();
         if silent && denies(&denied) {
-            let why = "no files are sent from here: sshd turns the other nodes away, as \
-                       /etc/hosts.deny says: name them in /etc/hosts.allow: `sshd: 192.0.2.7`";
-            *lock(&self.0.refuses) = Some(why.to_owned());
+            let why = msg!(sync_hosts_deny);
+            *lock(&self.0.refuses) = Some(why);
         }
         drop(pass);
     }
@@ -218,22 +215,22 @@ fn denies(text: &str) -> bool {
 }
 
 /// What an sshd says when it would let nobody in, whoever comes.
-fn obstacle(line: &str) -> Option<String> {
+fn obstacle(line: &str) -> Option<Message> {
     let (_, why) = line.strip_prefix("User root ")?.split_once("not allowed because ")?;
-    let cure = match why {
-        why if why.contains("locked") => "`usermod -p '*' root` unlocks it, without a password",
-        why if why.contains("shell") => "`usermod -s /bin/sh root`",
-        _ => "see sshd_config(5)",
+    let fix = match why {
+        why if why.contains("locked") => msg!(sync_unlock_root),
+        why if why.contains("shell") => "`usermod -s /bin/sh root`".into(),
+        _ => msg!(sync_see_sshd_config),
     };
-    Some(format!("no files are sent from here: sshd does not let root in, as {why}: {cure}"))
+    Some(msg!(sync_root_denied, why, fix))
 }
 
 /// Has sshd read its files. The directory that it wants is there only while the machine's own sshd
 /// runs, on some systems.
-fn check(settings: &SyncSettings) -> Result<(), String> {
-    let missing = programs::missing();
+fn check(settings: &SyncSettings) -> Result<(), Message> {
+    let missing = programs::missing_messages();
     if !missing.is_empty() {
-        return Err(missing.join("; "));
+        return Err(Message::join(missing, "; "));
     }
     shell(&std::fs::read_to_string("/etc/passwd").unwrap_or_default())?;
     let test = || {
@@ -246,17 +243,15 @@ fn check(settings: &SyncSettings) -> Result<(), String> {
     if let Some(dir) = dir {
         let _ = std::fs::DirBuilder::new().recursive(true).mode(0o755).create(dir.trim());
     }
-    test().map(drop).map_err(|why| format!("sshd refuses its configuration: {why}"))
+    test().map(drop).map_err(|why| msg!(sync_sshd_config, why))
 }
 
 /// Why root's shell would not start what sshd wants to start with it (passwd(5)).
-fn shell(accounts: &str) -> Result<(), String> {
+fn shell(accounts: &str) -> Result<(), Message> {
     let root = accounts.lines().find(|line| line.starts_with("root:"));
     let shell = root.and_then(|line| line.rsplit(':').next()).unwrap_or_default();
     match shell.rsplit('/').next() {
-        Some("nologin" | "false") => Err(format!(
-            "root's shell is {shell}, by which sshd can start nothing: `usermod -s /bin/sh root`"
-        )),
+        Some("nologin" | "false") => Err(msg!(sync_root_shell, shell)),
         _ => Ok(()),
     }
 }

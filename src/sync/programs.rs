@@ -1,4 +1,5 @@
 //! The programs by which files are copied: rsync and OpenSSH, as the system has them.
+use latido_messages::{Message, msg};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
@@ -36,14 +37,19 @@ pub(super) fn find(name: &str) -> Option<PathBuf> {
 
 /// Which of them are missing here, each with the cure.
 pub fn missing() -> Vec<String> {
+    missing_messages().into_iter().map(String::from).collect()
+}
+
+/// The same for `latido status`.
+pub(super) fn missing_messages() -> Vec<Message> {
     let manager = MANAGERS.iter().find(|(program, ..)| find(program).is_some());
     let needed = NEEDED.iter().filter(|(name, _)| find(name).is_none());
     needed
         .map(|(name, packages)| match manager {
             Some((_, install, which)) => {
-                format!("{name} is missing here: `{install} {}`", packages[*which])
+                msg!(sync_program_missing, name, install, package = packages[*which])
             }
-            None => format!("{name} is missing here: install {}", packages[3]),
+            None => msg!(sync_package_missing, name, package = packages[3]),
         })
         .collect()
 }

@@ -10,6 +10,7 @@
 use latido_api::replica::ChangeLog;
 use latido_core::generation::Generation;
 use latido_core::replica::Replica;
+use latido_messages::{Message, MessageTable};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::ffi::OsStr;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
@@ -43,6 +44,9 @@ pub(super) struct Hello {
 pub(super) struct Welcome {
     /// Why there will be no files; the connection ends.
     pub(super) refused: Option<String>,
+    /// The id and the arguments of `refused`.
+    #[serde(skip_serializing_if = "MessageTable::is_empty")]
+    pub(super) messages: MessageTable,
     /// The ownership under which it sends.
     pub(super) term: u32,
     /// What its file says: both must name the same directories.
@@ -53,6 +57,14 @@ pub(super) struct Welcome {
     pub(super) log: Option<ChangeLog>,
     /// Its copy; `None`: its release has no generation records.
     pub(super) replica: Option<Replica>,
+}
+
+impl Welcome {
+    /// There will be no files.
+    pub(super) fn refusing(why: &Message) -> Welcome {
+        let mut messages = MessageTable::default();
+        Welcome { refused: Some(messages.add(why)), messages, ..Welcome::default() }
+    }
 }
 
 /// Up to so many bytes, files are compared by their content and not only by size and time.
@@ -129,6 +141,9 @@ pub(super) struct ReceiverReport {
     pub(super) left: Amount,
     /// What stands in the way, with the cure; empty: nothing any more.
     pub(super) trouble: Option<String>,
+    /// The id and the arguments of `trouble`.
+    #[serde(skip_serializing_if = "MessageTable::is_empty")]
+    pub(super) messages: MessageTable,
     /// What it lacks although the news have arrived: big files, and those changed by hand.
     pub(super) deferred: Amount,
     /// Versions of big files that have arrived since.

@@ -20,6 +20,7 @@ use latido_api::replica::{Sample, before_records};
 use latido_config::FileSync;
 use latido_core::generation::Generation;
 use latido_core::replica::Replica;
+use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::changes::FsWatcher;
 use latido_platform::process::Wake;
@@ -57,7 +58,7 @@ pub(super) struct OwnerLink {
 }
 
 /// Finds out anew how the owner is reached; else why it is not.
-type RenewFn = dyn Fn() -> Result<Vec<String>, String> + Send + Sync;
+type RenewFn = dyn Fn() -> Result<Vec<String>, Message> + Send + Sync;
 
 /// Receives until it is stopped.
 pub(super) struct Receiver {
@@ -75,7 +76,7 @@ struct ReceiverShared {
     ssh: Mutex<Vec<String>>,
     renew: Mutex<Option<Arc<RenewFn>>>,
     place: PathBuf,
-    told: Box<dyn Fn(&str) + Send + Sync>,
+    told: Box<dyn Fn(&Message) + Send + Sync>,
     recorder: Arc<RecordWriter>,
     /// The owner may send although this copy is the better one.
     yields: AtomicBool,
@@ -109,7 +110,7 @@ impl Receiver {
         me: String,
         from: OwnerLink,
         (place, recorder): (PathBuf, Arc<RecordWriter>),
-        told: Box<dyn Fn(&str) + Send + Sync>,
+        told: Box<dyn Fn(&Message) + Send + Sync>,
     ) -> io::Result<Receiver> {
         let work = Arc::new(Wake::new()?);
         let shared = Arc::new(ReceiverShared {
@@ -157,7 +158,7 @@ impl Receiver {
     /// have another address by then, or be reached by another of its addresses.
     pub(super) fn renew(
         &self,
-        words: impl Fn() -> Result<Vec<String>, String> + Send + Sync + 'static,
+        words: impl Fn() -> Result<Vec<String>, Message> + Send + Sync + 'static,
     ) {
         *lock(&self.shared.renew) = Some(Arc::new(words));
     }
@@ -189,13 +190,18 @@ impl Receiver {
     }
 
     /// What needs somebody, each with what to do.
-    pub(super) fn troubles(&self) -> Vec<String> {
+    pub(super) fn troubles(&self) -> Vec<Message> {
         lock(&self.shared.standing).troubles(Instant::now())
     }
 
     /// Why the files here are too old, in words; `None`: they are younger than `lag`.
-    pub(super) fn behind(&self, lag: Duration) -> Option<String> {
+    pub(super) fn behind(&self, lag: Duration) -> Option<Message> {
         lock(&self.shared.standing).behind(Instant::now(), lag)
+    }
+
+    /// Whether the files only wait for their first comparison, and are not known to be too old.
+    pub(super) fn is_unverified(&self, lag: Duration) -> bool {
+        lock(&self.shared.standing).is_unverified(Instant::now(), lag)
     }
 
     /// What waits for a person's decision.
@@ -246,9 +252,9 @@ impl ReceiverShared {
                 Err(why) => why,
                 Ok(()) => self.converse().unwrap_or_else(|error| match error.kind() {
                     io::ErrorKind::NotFound => {
-                        "ssh is missing here: apt install openssh-client".to_owned()
+                        msg!(sync_ssh_missing)
                     }
-                    _ => format!("ssh cannot be started: {error}"),
+                    _ => msg!(sync_ssh_not_started, error),
                 }),
             };
             *lock(&self.owner) = None;
@@ -262,7 +268,7 @@ impl ReceiverShared {
     }
 
     /// Finds out how the owner is reached now.
-    fn renewed(&self) -> Result<(), String> {
+    fn renewed(&self) -> Result<(), Message> {
         let renew = lock(&self.renew).clone();
         if let Some(renew) = renew {
             *lock(&self.ssh) = renew()?;
@@ -271,10 +277,10 @@ impl ReceiverShared {
     }
 
     /// Connects, and listens as long as it lasts. Returns why it has ended.
-    fn converse(&self) -> io::Result<String> {
+    fn converse(&self) -> io::Result<Message> {
         let ssh = lock(&self.ssh).clone();
         let Some((program, words)) = ssh.split_first() else {
-            return Ok("there is no way to reach it".to_owned());
+            return Ok(msg!(sync_unreachable));
         };
         let mut command = Command::new(program);
         command.args(words).args([&self.node, "session"]);
@@ -304,31 +310,26 @@ impl ReceiverShared {
         };
         let ended = read_lines(command, Some(input), &self.halt, SILENCE, &mut on_line)?;
         Ok(why.unwrap_or_else(|| match ended {
-            OutputEnd::Stuck => "it has been silent for 20 s".to_owned(),
-            _ if last.is_empty() => "the connection has ended".to_owned(),
+            OutputEnd::Stuck => msg!(sync_silent),
+            _ if last.is_empty() => msg!(sync_connection_ended),
             _ if last.contains("key verification") || last.contains("Permission denied") => {
-                format!(
-                    "{last} (if one of the two was reinstalled, run `latido sync setup` on both)"
-                )
+                msg!(sync_key_rejected, last)
             }
-            _ => last,
+            _ => last.into(),
         }))
     }
 
     /// It must send as the present owner, and both must carry the same.
-    fn welcome(&self, line: &[u8], output: &Arc<OwnedFd>) -> Result<(), String> {
-        let not = |_| format!("it answers something else: {}", String::from_utf8_lossy(line));
+    fn welcome(&self, line: &[u8], output: &Arc<OwnedFd>) -> Result<(), Message> {
+        let not = |_| msg!(sync_unexpected_answer, answer = String::from_utf8_lossy(line));
         let welcome: Welcome = serde_json::from_slice(line).map_err(not)?;
         if let Some(why) = &welcome.refused {
-            return Err(format!("it refuses: {why}"));
+            return Err(msg!(sync_refused, why = welcome.messages.get(why)));
         }
         // A higher one is the present one, of which the engine here is about to hear (rule 12).
         let (term, present) = (welcome.term, self.term);
         if term < present {
-            return Err(format!(
-                "it sends by term {term}, and the present one is {present}: see `latido status` \
-                 there"
-            ));
+            return Err(msg!(sync_old_term, term, present));
         }
         let sorted = |mut words: Vec<String>| {
             words.sort();
@@ -342,10 +343,7 @@ impl ReceiverShared {
         ] {
             let (theirs, ours) = (sorted(theirs), sorted(ours));
             if theirs != ours {
-                return Err(format!(
-                    "its `{key}` of [[sync]] are [{theirs}], here they are [{ours}]: write the \
-                     same into both files, then `latido reload`"
-                ));
+                return Err(msg!(sync_settings_differ, key, theirs, ours));
             }
         }
         let own = self.recorder.replica();
@@ -361,9 +359,9 @@ impl ReceiverShared {
         Ok(())
     }
 
-    fn hear(&self, line: &[u8]) -> Result<(), String> {
+    fn hear(&self, line: &[u8]) -> Result<(), Message> {
         let news: ChangeBatch = serde_json::from_slice(line)
-            .map_err(|error| format!("its news are broken: {error}"))?;
+            .map_err(|error| msg!(sync_bad_changes, error = error.to_string()))?;
         lock(&self.doubt).hear(&news, &self.recorder.replica());
         lock(&self.standing).heard(news, Instant::now());
         self.work.set();

@@ -2,9 +2,10 @@
 use super::local_changes::LocalChanges;
 use super::protocol::{Amount, ChangeBatch, ENTRIES_MAX, ReceiverReport};
 use super::rsync::RsyncError;
-use latido_api::{SyncPeerReport, span};
+use latido_api::{SyncPeerReport, span_message};
 use latido_core::replica::Replica;
 use latido_core::time::Duration as Span;
+use latido_messages::{Message, MessageTable, msg};
 use latido_platform::backoff::Backoff;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -87,8 +88,8 @@ pub(super) struct ReceiverState {
     comparing: Instant,
     compared: Duration,
     /// Since when the owner is not reached, and why.
-    unreached: Option<(Instant, String)>,
-    trouble: Option<String>,
+    unreached: Option<(Instant, Message)>,
+    trouble: Option<Message>,
     /// That was the end of the connection.
     lost: bool,
 }
@@ -156,7 +157,7 @@ impl ReceiverState {
         self.compare_at = self.compare_at.min(at);
     }
 
-    pub(super) fn disconnected(&mut self, why: String, now: Instant) {
+    pub(super) fn disconnected(&mut self, why: Message, now: Instant) {
         self.is_connected = false;
         let since = self.unreached.as_ref().map_or(now, |(since, _)| *since);
         self.unreached = Some((since, why));
@@ -388,11 +389,9 @@ impl ReceiverState {
         self.pause = AGAIN.after(self.pause);
         self.trouble = Some(text.clone());
         self.lost = matches!(fault, RsyncError::Lost(_));
-        ReceiverReport {
-            done: self.arrived,
-            trouble: Some(text.clone()),
-            ..ReceiverReport::default()
-        }
+        let mut messages = MessageTable::default();
+        let trouble = Some(messages.add(text));
+        ReceiverReport { done: self.arrived, trouble, messages, ..ReceiverReport::default() }
     }
 
     /// How old the files here are.
@@ -422,37 +421,57 @@ impl ReceiverState {
         }
     }
 
-    pub(super) fn troubles(&self, now: Instant) -> Vec<String> {
+    pub(super) fn troubles(&self, now: Instant) -> Vec<Message> {
         let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= PATIENCE);
         let owner = &self.owner;
-        let unreached = unreached.map(|(_, why)| format!("no files come from {owner}: {why}"));
+        let unreached = unreached.map(|(_, why)| msg!(sync_not_receiving, owner, why));
         // Without a connection that says why, or will soon.
         let trouble = self.trouble.clone().filter(|_| self.is_connected || !self.lost);
         unreached.into_iter().chain(trouble).collect()
     }
 
-    pub(super) fn behind(&self, now: Instant, lag: Duration) -> Option<String> {
+    pub(super) fn behind(&self, now: Instant, lag: Duration) -> Option<Message> {
         let age = self.age(now);
         if self.is_complete && age < lag {
             return None;
         }
-        let age = span(Span::from_millis(age.as_secs().max(1) * 1000));
+        let age = span_message(Span::from_millis(age.as_secs().max(1) * 1000));
         let owner = &self.owner;
         let report = self.report(now);
         let text = match self.is_complete {
-            true => format!("its files are {age} older than those of {owner}"),
-            false => format!("for {age} its files have not been compared with those of {owner}"),
+            true => msg!(sync_older, age, owner),
+            false => msg!(sync_not_compared, age, owner),
         };
-        Some(match report.files {
-            0 => text,
-            files => format!("{text}: {files} files ({} MiB) are missing", report.bytes >> 20),
-        })
+        Some(msg!(sync_behind, text, files = report.files, mib = report.bytes >> 20))
+    }
+
+    /// Whether the first comparison is still to come or under way, and has found nothing wrong.
+    pub(super) fn is_unverified(&self, now: Instant, lag: Duration) -> bool {
+        let lacks_nothing = self.is_connected && self.report(now).files == 0;
+        !self.is_complete && self.trouble.is_none() && (lacks_nothing || self.age(now) < lag)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_restarted_standby_is_only_unverified_until_something_is_known_to_be_wrong() {
+        let (mut standing, lag) = (ReceiverState::new("pi"), Duration::from_secs(60));
+        let (now, late) = (Instant::now(), Instant::now() + 10 * lag);
+        assert!(standing.behind(now, lag).is_some() && standing.is_unverified(now, lag));
+        assert!(!standing.is_unverified(late, lag), "the owner is not reached");
+        standing.connected(now);
+        standing.comparing(now);
+        assert!(standing.is_unverified(late, lag), "many files take long to compare");
+        standing.progressed(Amount { files: 9, bytes: 9 });
+        assert!(!standing.is_unverified(late, lag));
+        let why = standing.behind(late, lag).expect("behind");
+        assert!(why.contains("9 files") && why.contains("`latido sync status`"), "{why}");
+        standing.failed(&RsyncError::All("full".into()), now);
+        assert!(!standing.is_unverified(now, lag));
+    }
 
     #[test]
     fn a_broken_connection_is_no_trouble_once_files_come_again_but_a_full_disk_is() {

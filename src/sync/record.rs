@@ -5,6 +5,7 @@ use latido_api::replica::{RecordFile, ReplicaRecord};
 use latido_api::{Client, ControlRequest, Order};
 use latido_config::FileSync;
 use latido_core::replica::Replica;
+use latido_messages::{Message, msg};
 use std::path::{Path, PathBuf};
 
 /// Changes the record.
@@ -55,19 +56,11 @@ impl RecordWriter {
     }
 
     /// What needs somebody.
-    pub(super) fn trouble(&self) -> Option<String> {
+    pub(super) fn trouble(&self) -> Option<Message> {
         let Some(why) = self.with(|record| record.live.unsaved.clone()) else {
             let place = self.place.display();
-            return is_full(&self.place).then(|| {
-                format!(
-                    "the disk of {place} is full, so no conflict copy can be saved: make room there"
-                )
-            });
+            return is_full(&self.place).then(|| msg!(sync_state_disk_full, place));
         };
-        Some(format!(
-            "the age of the files of {} cannot be recorded, so that after a reboot older ones may \
-             be served: {why}; make it writable",
-            self.group
-        ))
+        Some(msg!(sync_record_unsaved, group = self.group, why))
     }
 }

@@ -217,7 +217,9 @@ impl RestoreJob<'_> {
         let rsync = Rsync { sync, owner, ssh, halt: &halt, lane, limits: Default::default() };
         let names: Vec<PathBuf> = paths.iter().map(|path| place_in(Path::new(""), path)).collect();
         match rsync.fetch_from(batch, to, &names) {
-            Err(RsyncError::All(why) | RsyncError::Lost(why) | RsyncError::Some(why)) => Err(why),
+            Err(RsyncError::All(why) | RsyncError::Lost(why) | RsyncError::Some(why)) => {
+                Err(why.into())
+            }
             Ok(()) | Err(RsyncError::Halted) => Ok(()),
         }
     }

@@ -6,6 +6,7 @@ use super::error_messages::RsyncErrors;
 use super::protocol::{Amount, BIG};
 use super::subprocess::{Halt, OutputEnd, OutputLine, read_lines};
 use latido_config::FileSync;
+use latido_messages::Message;
 use latido_platform::thread::lock;
 use rustix::fd::OwnedFd;
 use std::cell::RefCell;
@@ -61,11 +62,11 @@ pub(super) enum RsyncError {
     /// Nobody wants it any more.
     Halted,
     /// Nothing can be fetched before something has changed.
-    All(String),
+    All(Message),
     /// The same, because the connection broke.
-    Lost(String),
+    Lost(Message),
     /// Some files could not.
-    Some(String),
+    Some(Message),
 }
 
 /// What of a directory is looked at. Names are relative to it.

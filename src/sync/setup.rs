@@ -125,7 +125,7 @@ fn judge(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
     let own = identity::own_key(settings);
     match own.and_then(|own| Ok((own, identity::learn(settings, &ask.from, &key)?))) {
         Ok((own, new)) => (SetupReply { key: Some(own.as_str().to_owned()), ..reply }, new),
-        Err(why) => refuse(why),
+        Err(why) => refuse(why.into()),
     }
 }
 
@@ -207,7 +207,8 @@ fn begin(settings: &SyncSettings) -> Result<(), String> {
     identity::own_key(settings)?;
     let boot = clock::boot().map_err(|error| format!("{}: {error}", clock::BOOT_ID))?;
     let until = clock::now().micros() / 1_000_000 + OPEN_FOR.as_secs();
-    identity::write(&settings.place.join(OPEN), &format!("{boot} {until}\n"), Durability::Process)
+    identity::write(&settings.place.join(OPEN), &format!("{boot} {until}\n"), Durability::Process)?;
+    Ok(())
 }
 
 /// Whether somebody has said that this node is to take new keys. Counted by a clock that nobody
@@ -225,11 +226,11 @@ fn is_open(settings: &SyncSettings) -> bool {
 fn introduce(settings: &SyncSettings, report: &Report, node: &str) -> Result<(), String> {
     let alive = report.nodes.iter().any(|known| known.name == node && known.is_heard());
     let addresses = addresses(settings, report, node);
-    let mut last = ConnectError::Nowhere.say(node, alive);
+    let mut last = ConnectError::Nowhere.say(node, alive).to_string();
     // Several may answer, and one be the node.
     for address in &addresses {
         let outcome = connect(std::slice::from_ref(address))
-            .map_err(|why| why.say(node, alive))
+            .map_err(|why| why.say(node, alive).to_string())
             .and_then(|stream| exchange(&stream, settings, node, address));
         match outcome {
             Ok(()) => return Ok(()),

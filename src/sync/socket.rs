@@ -134,9 +134,9 @@ fn session(mut stream: UnixStream, node: &str, groups: &Arc<SyncGroups>) -> io::
             outbox.attend(hello, term, stream);
             return Ok(());
         }
-        Err(why) => Some(why),
+        Err(why) => Welcome::refusing(&why),
     };
-    let mut welcome = serde_json::to_vec(&Welcome { refused, ..Welcome::default() })?;
+    let mut welcome = serde_json::to_vec(&refused)?;
     welcome.push(b'\n');
     stream.write_all(&welcome)
 }

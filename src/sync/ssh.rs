@@ -3,6 +3,7 @@ use super::identity;
 use latido_api::SyncSettings;
 use latido_api::report::Report;
 use latido_config::SYNC_PORT;
+use latido_messages::{Message, msg};
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::os::unix::net::UnixStream;
@@ -34,26 +35,19 @@ pub(super) enum ConnectError {
 
 impl ConnectError {
     /// For people; `alive`: heartbeats of that node come in.
-    pub(super) fn say(&self, node: &str, alive: bool) -> String {
+    pub(super) fn say(&self, node: &str, alive: bool) -> Message {
         match self {
-            ConnectError::Nowhere => format!(
-                "no address of {node} is known, as no heartbeats come by UDP: add its address to \
-                 [[sync]]: `hosts = [\"192.0.2.7\"]`"
-            ),
-            ConnectError::Closed(address) if alive => format!(
-                "{node} runs, but nobody listens at {address}, TCP port {SYNC_PORT}: its \
-                 configuration needs the same [[sync]]; then `latido reload` there"
-            ),
-            ConnectError::Closed(address) => {
-                format!("nobody listens at {address}, TCP port {SYNC_PORT}: start Latido on {node}")
+            ConnectError::Nowhere => msg!(sync_no_address, node),
+            ConnectError::Closed(address) if alive => {
+                msg!(sync_port_closed, node, address, port = SYNC_PORT)
             }
-            ConnectError::Silent(address) => format!(
-                "{address} does not answer at TCP port {SYNC_PORT}: if {node} runs, a firewall \
-                 drops it. There: `ufw allow {SYNC_PORT}/tcp`, or `firewall-cmd --permanent \
-                 --add-port={SYNC_PORT}/tcp && firewall-cmd --reload`, or `nft insert rule inet \
-                 filter input tcp dport {SYNC_PORT} accept`"
-            ),
-            ConnectError::Other(why) => format!("no connection to {node} comes about: {why}"),
+            ConnectError::Closed(address) => {
+                msg!(sync_port_closed_stopped, address, port = SYNC_PORT, node)
+            }
+            ConnectError::Silent(address) => {
+                msg!(sync_port_filtered, address, port = SYNC_PORT, node)
+            }
+            ConnectError::Other(why) => msg!(sync_cannot_connect, node, why),
         }
     }
 }
@@ -96,9 +90,9 @@ pub(super) fn is_known(settings: &SyncSettings, node: &str) -> bool {
 }
 
 /// What to do if it was not.
-pub(super) fn unknown(settings: &SyncSettings, node: &str) -> String {
+pub(super) fn unknown(settings: &SyncSettings, node: &str) -> Message {
     let me = &settings.node;
-    format!("{node} and {me} do not know each other's keys: run `latido sync setup` on both")
+    msg!(sync_keys_unknown, node, me)
 }
 
 /// The words of the ssh command that reaches a node. What follows them is the node's name, and
@@ -112,7 +106,7 @@ pub(super) fn words(
     settings: &SyncSettings,
     node: &str,
     addresses: &[String],
-) -> Result<Vec<String>, String> {
+) -> Result<Vec<String>, Message> {
     if !is_known(settings, node) {
         return Err(unknown(settings, node));
     }
@@ -122,7 +116,7 @@ pub(super) fn words(
     let shared = identity::shared_socket(settings, node);
     if shared.is_none_or(|socket| UnixStream::connect(socket).is_err()) {
         let stream = connect(addresses).map_err(|why| why.say(node, true))?;
-        let peer = stream.peer_addr().map_err(|why| format!("{node} has gone: {why}"))?;
+        let peer = stream.peer_addr().map_err(|why| msg!(sync_peer_gone, node, why))?;
         words.extend(["-o".to_owned(), format!("HostName={}", host(peer))]);
     }
     Ok(words)

@@ -22,6 +22,6 @@ pub fn run() -> u8 {
 fn work(client: Client, settings: UplinkSettings) -> CompanionExit {
     match scheduler::UplinkLoop::new(client, settings) {
         Ok(mut round) => companion::repeat(|| round.turn()),
-        Err(error) => CompanionExit::Failed(format!("the ways out cannot be watched: {error}")),
+        Err(error) => CompanionExit::Failed(format!("the uplinks cannot be monitored: {error}")),
     }
 }

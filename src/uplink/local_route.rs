@@ -1,6 +1,7 @@
 //! The local end of an uplink: its interface, its router, and the network between them, as this
 //! machine has them just now.
 use latido_config::Uplink;
+use latido_messages::{Message, msg};
 use latido_platform::netlink::{
     IfAddress, Interface, NetlinkResult, NetlinkSocket, Scope, TableRoute,
 };
@@ -39,21 +40,21 @@ impl NetSnapshot {
         &self,
         socket: &mut NetlinkSocket,
         uplink: &Uplink,
-    ) -> std::result::Result<NextHop, String> {
+    ) -> std::result::Result<NextHop, Message> {
         let name = &uplink.interface;
         let link = socket.link(name).map_err(|error| error.to_string())?;
-        let link = link.ok_or_else(|| format!("there is no interface {name}"))?;
+        let link = link.ok_or_else(|| msg!(uplink_no_interface, name))?;
         if !link.up {
-            return Err(format!("{name} is switched off"));
+            return Err(msg!(uplink_interface_off, name));
         }
         if !link.carrier {
-            return Err(format!("{name} has no carrier: look at its cable"));
+            return Err(msg!(uplink_no_carrier, name));
         }
         let own = self.addresses.iter().filter(|address| address.index == link.index);
         let own = own.filter(|address| address.scope == Scope::Global);
         let networks: Vec<(Ipv4Addr, u8)> = own.filter_map(network).collect();
         let Some(first) = networks.first() else {
-            return Err(format!("{name} has no IPv4 address"));
+            return Err(msg!(uplink_no_address, name));
         };
         let route = self.route(uplink, &link, &networks)?;
         let gateway = match route.gateway() {
@@ -99,7 +100,7 @@ impl NetSnapshot {
         uplink: &Uplink,
         link: &Interface,
         networks: &[(Ipv4Addr, u8)],
-    ) -> std::result::Result<TableRoute, String> {
+    ) -> std::result::Result<TableRoute, Message> {
         let own = self.routes.iter().filter(|route| {
             !route.is_ours() && route.to().1 == 0 && route.index() == Some(link.index)
         });
@@ -112,11 +113,7 @@ impl NetSnapshot {
                 if !networks.iter().any(|network| contains(*network, gateway))
                     && !self.is_at(link, gateway) =>
             {
-                Err(format!(
-                    "{} has no address in the network of the router {gateway}: correct `gateway` \
-                     or `interface`",
-                    link.name
-                ))
+                Err(msg!(uplink_gateway_elsewhere, name = link.name, gateway))
             }
             (None, Some(gateway)) => {
                 let mut route = TableRoute::new(Ipv4Addr::UNSPECIFIED.into(), 0);
@@ -124,10 +121,7 @@ impl NetSnapshot {
                 route.set_gateway(gateway);
                 Ok(route)
             }
-            (None, None) => Err(format!(
-                "{} has no default route of its own that tells its router: write `gateway`",
-                link.name
-            )),
+            (None, None) => Err(msg!(uplink_no_gateway, name = link.name)),
         }
     }
 }

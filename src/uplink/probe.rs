@@ -2,6 +2,7 @@
 use super::local_route::{NextHop, contains};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Egress};
 use latido_config::Uplink;
+use latido_messages::{Message, msg};
 use latido_platform::packet::PacketSocket;
 use latido_platform::process::wait_readable;
 use latido_platform::{neighbour, thread};
@@ -39,9 +40,9 @@ pub(super) enum UplinkResult {
         echoes: bool,
     },
     /// It does not, for this reason.
-    Bad(String),
+    Bad(Message),
     /// It could not be asked from here.
-    NotAsked(String),
+    NotAsked(Message),
 }
 
 impl UplinkCheck {
@@ -62,25 +63,24 @@ impl UplinkCheck {
         let reached = match targets.is_empty() || beyond && others.is_empty() {
             true => None,
             false if others.is_empty() => {
-                let why = "all its `targets` stand on this side of the router: name others";
-                return UplinkResult::NotAsked(why.to_owned());
+                let why = msg!(uplink_targets_near);
+                return UplinkResult::NotAsked(why);
             }
             false => Some(first(&others, *timeout, way, latido_checks::ask_echo)),
         };
         let names = match (&named, &reached) {
             (_, Some(Err(CheckError::Bad(_)))) if beyond && self.echoes => {
-                let why =
-                    "its `targets` are silent, and its router may answer for the name servers";
-                return UplinkResult::Bad(why.to_owned());
+                let why = msg!(uplink_targets_silent);
+                return UplinkResult::Bad(why);
             }
             (Some(Ok(server)), _) if beyond => Some(*server),
             (_, Some(Err(CheckError::NotAsked(why))))
             | (Some(Err(CheckError::NotAsked(why))), _) => {
-                return UplinkResult::NotAsked(why.to_string());
+                return UplinkResult::NotAsked(why.clone());
             }
             (None | Some(Err(_)), None) | (_, Some(Err(_))) => return self.silent(way),
-            (Some(Err(why)), Some(Ok(_))) => {
-                return UplinkResult::Bad(format!("no name server answers ({})", why.text()));
+            (Some(Err(CheckError::Bad(why))), Some(Ok(_))) => {
+                return UplinkResult::Bad(msg!(uplink_no_name_server, why));
             }
             (Some(Ok(server)), _) => Some(*server),
             (None, Some(Ok(_))) => None,
@@ -89,9 +89,11 @@ impl UplinkCheck {
             let limit = CheckLimit::within(*timeout).by(Egress { names, ..way });
             match latido_checks::ask_page(page, self.uplink.http_contains.as_deref(), limit) {
                 Ok(_) => {}
-                Err(CheckError::Bad(why)) => return UplinkResult::Bad(format!("{page}: {why}")),
+                Err(CheckError::Bad(why)) => {
+                    return UplinkResult::Bad(msg!(labelled, label = page, text = why));
+                }
                 Err(CheckError::NotAsked(why)) => {
-                    return UplinkResult::NotAsked(format!("{page}: {why}"));
+                    return UplinkResult::NotAsked(msg!(labelled, label = page, text = why));
                 }
             }
         }
@@ -114,15 +116,15 @@ impl UplinkCheck {
     /// Nothing beyond answers: is it the router, or the line?
     fn silent(&self, way: Egress) -> UplinkResult {
         let Some(router) = self.place.gateway else {
-            return UplinkResult::Bad("nothing answers".to_owned());
+            return UplinkResult::Bad(msg!(uplink_silent));
         };
         let answers = match self.place.mac {
             Some(mac) => is_there(self.place.index, mac, router),
             None => latido_checks::ask_echo(router, CheckLimit::within(ROUTER).by(way)).is_ok(),
         };
         UplinkResult::Bad(match answers {
-            true => "its router answers, nothing beyond does".to_owned(),
-            false => format!("its router {router} does not answer"),
+            true => msg!(uplink_line_dead),
+            false => msg!(uplink_router_silent, router),
         })
     }
 }
@@ -138,7 +140,7 @@ fn first(
     let limit = CheckLimit::within(timeout).by(way);
     let (begun, part) = (Instant::now(), timeout / (machines.len() as u32 + 1));
     let (sender, answers) = channel();
-    let mut last = CheckError::NotAsked("there is nobody to ask".into());
+    let mut last = CheckError::NotAsked(msg!(uplink_no_target));
     let mut under_way = 0;
     for number in 0..=machines.len() {
         if let Some(machine) = machines.get(number).copied() {
@@ -146,9 +148,7 @@ fn first(
             let question = move || _ = sender.send((machine, ask(machine, limit)));
             match thread::start("way", STACK, question) {
                 Ok(_) => under_way += 1,
-                Err(error) => {
-                    last = CheckError::NotAsked(format!("no thread is to be had: {error}").into())
-                }
+                Err(error) => last = CheckError::NotAsked(msg!(uplink_no_thread, error)),
             }
         }
         // After the last one, for as long as there is time; each thread ends by itself.

@@ -8,6 +8,7 @@ use latido_api::history::Record;
 use latido_api::{Client, ClientError, ControlRequest, Order, UplinkSettings, UplinkState};
 use latido_config::{UPLINK_CONDITION, Uplink};
 use latido_core::io::Phase;
+use latido_messages::{Message, MessageTable, msg};
 use latido_platform::netlink::{self, NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
 use latido_platform::{thread, uplink_routes};
@@ -19,8 +20,8 @@ use std::time::{Duration, Instant};
 const LOOK: Duration = Duration::from_secs(1);
 /// Bytes of the stack of a thread that asks a way.
 const STACK: usize = 128 << 10;
-/// What is known of a way before the first answer.
-const UNASKED: &str = "not asked yet";
+/// The engine cuts an event there, in characters.
+const EVENT_MAX: usize = 600;
 /// After a change of an interface, others may follow.
 const MORE: Duration = Duration::from_millis(20);
 
@@ -31,9 +32,9 @@ pub(super) struct UplinkSlot {
     pub(super) place: Option<NextHop>,
     pub(super) standing: UplinkHealth,
     /// What speaks against it, or who has answered.
-    pub(super) why: String,
+    pub(super) why: Message,
     /// It cannot be asked, for this reason.
-    trouble: Option<String>,
+    trouble: Option<Message>,
     /// Answers would not reach this program.
     deaf: bool,
     next: Instant,
@@ -55,14 +56,9 @@ impl UplinkSlot {
         if deaf == std::mem::replace(&mut self.deaf, deaf) {
             return;
         }
-        self.trouble = deaf.then(|| {
-            format!(
-                "a VPN, or another way in the same network, leads elsewhere, and a strict \
-                 rp_filter drops the answers: `sysctl -w net/ipv4/conf/{interface}/rp_filter=2`"
-            )
-        });
+        self.trouble = deaf.then(|| msg!(uplink_rp_filter, interface));
         if let Some(why) = &self.trouble {
-            println!("{name} cannot be asked: {why}");
+            println!("{name} cannot be tested: {why}");
         }
     }
 }
@@ -108,7 +104,7 @@ impl UplinkLoop {
             standing: UplinkHealth::new(&uplink, !adopted, now),
             uplink,
             place: None,
-            why: UNASKED.to_owned(),
+            why: msg!(uplink_untested),
             trouble: None,
             deaf: false,
             next: now,
@@ -211,7 +207,7 @@ impl UplinkLoop {
                 (line.run, line.next, line.trouble) = (line.run + 1, now, None);
                 if line.place.is_none() {
                     // What was missing is here.
-                    line.why = UNASKED.to_owned();
+                    line.why = msg!(uplink_untested);
                 }
                 line.place = place;
             }
@@ -273,7 +269,7 @@ impl UplinkLoop {
             let ask = move || _ = sender.send(UplinkEvent::Answer(number, run, question.ask()));
             match thread::start("way", STACK, ask) {
                 Ok(_) => line.waits = true,
-                Err(error) => line.trouble = Some(format!("no thread is to be had: {error}")),
+                Err(error) => line.trouble = Some(msg!(uplink_no_thread, error)),
             }
         }
     }
@@ -289,12 +285,12 @@ impl UplinkLoop {
             UplinkResult::Well { who, echoes } => {
                 line.liked = who;
                 line.echoes |= echoes;
-                (true, who.map_or(String::new(), |who| format!("{who} answers")))
+                (true, who.map_or(Message::default(), |who| msg!(uplink_answers, who)))
             }
             UplinkResult::Bad(why) => (false, why),
             UplinkResult::NotAsked(why) => {
                 if line.trouble.as_ref() != Some(&why) {
-                    println!("{} cannot be asked: {why}", line.uplink.name);
+                    println!("{} cannot be tested: {why}", line.uplink.name);
                 }
                 line.trouble = Some(why);
                 return false;
@@ -340,7 +336,7 @@ impl UplinkLoop {
         let story = self.story(before, lost);
         let Some(text) = story else { return Ok(()) };
         println!("{text}");
-        let event = Some(Record::new("uplink", "notice", text));
+        let event = Some(Record::saying("uplink", "notice", &text.one_line(EVENT_MAX)));
         match self.client.send(&ControlRequest { event, ..ControlRequest::of(Order::Note) }) {
             Ok(_) | Err(ClientError::Refused(_)) => Ok(()),
             Err(lost) => Err(lost),
@@ -371,13 +367,12 @@ impl UplinkLoop {
 
     /// How everything is, and what follows from it for the groups.
     fn told(&mut self) -> ControlRequest {
-        let (report, client) = (self.report(), &mut self.client);
-        self.verdict.follow(report.none.as_deref(), || serves(client), Instant::now());
-        ControlRequest {
-            uplinks: Some(report),
-            why: self.verdict.bad.clone(),
-            ..ControlRequest::of(Order::Told)
-        }
+        let (lost, client) = (self.none.then(|| self.lost()), &mut self.client);
+        self.verdict.follow(lost.as_ref(), || serves(client), Instant::now());
+        let mut messages = MessageTable::default();
+        let uplinks = Some(self.report(&mut messages));
+        let why = self.verdict.bad.as_ref().map(|why| messages.add(why));
+        ControlRequest { uplinks, why, messages, ..ControlRequest::of(Order::Told) }.fitted()
     }
 
     /// Says how everything is, and hears what somebody wants.
@@ -399,23 +394,22 @@ impl UplinkLoop {
     }
 
     /// What needs somebody.
-    pub(super) fn troubles(&self) -> Vec<String> {
-        let refused = self.refused.iter().flatten().map(|why| {
-            format!("the way out cannot be changed: {why}; until then it stays as it is")
-        });
+    pub(super) fn troubles(&self) -> Vec<Message> {
+        let refused = self.refused.iter().flatten().map(|why| msg!(uplink_cannot_switch, why));
         let asked = self.lines.iter().filter_map(|line| {
             let why = line.trouble.as_ref()?;
-            Some(format!("the way out {} cannot be asked: {why}", line.uplink.name))
+            Some(msg!(uplink_untestable, name = line.uplink.name, why))
         });
         // What is shorter mends itself.
         let lasts = |line: &&UplinkSlot| {
             let UplinkHealth { state, since, .. } = &line.standing;
             *state == UplinkState::Down && since.elapsed() >= line.uplink.hold
         };
-        let failed =
-            self.lines.iter().filter(lasts).map(|line| {
-                format!("the way out {} does not work: {}", line.uplink.name, line.why)
-            });
+        let failed = self
+            .lines
+            .iter()
+            .filter(lasts)
+            .map(|line| msg!(uplink_down, name = line.uplink.name, why = line.why));
         refused.chain(asked).chain(failed).collect()
     }
 }

@@ -2,6 +2,7 @@
 use super::scheduler::{UplinkLoop, UplinkSlot};
 use latido_api::{UplinkReport, UplinkState, UplinksReport};
 use latido_config::format_duration;
+use latido_messages::{Message, MessageTable, msg};
 use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
@@ -15,8 +16,8 @@ impl UplinkSlot {
     }
 
     /// Its name, and what speaks against it.
-    fn against(&self) -> String {
-        format!("{}: {}", self.uplink.name, self.why)
+    fn against(&self) -> Message {
+        msg!(labelled, label = self.uplink.name, text = self.why)
     }
 }
 
@@ -27,41 +28,41 @@ impl UplinkLoop {
     }
 
     /// All that speaks against all of them.
-    fn lost(&self) -> String {
-        self.lines.iter().map(UplinkSlot::against).collect::<Vec<_>>().join("; ")
+    pub(super) fn lost(&self) -> Message {
+        Message::join(self.lines.iter().map(UplinkSlot::against), "; ")
     }
 
     /// What a change comes to, for the history; `None`: it is none. `before`: the way that was
     /// used; `lost`: there was none that works.
-    pub(super) fn story(&self, before: Option<usize>, lost: bool) -> Option<String> {
+    pub(super) fn story(&self, before: Option<usize>, lost: bool) -> Option<Message> {
         if self.none {
-            return (!lost).then(|| format!("no way out: {}", self.lost()));
+            return (!lost).then(|| msg!(uplink_none, why = self.lost()));
         }
         let used = self.used?;
         let name = &self.lines[used].uplink.name;
         if before == Some(used) {
-            return lost.then(|| format!("out by {name} again"));
+            return lost.then(|| msg!(uplink_restored, name));
         }
         let best = self.order().first().copied()?;
         if self.by_hand == Some(used) {
-            return Some(format!("out by {name} now: somebody wants it"));
+            return Some(msg!(uplink_selected, name));
         }
         if best == used {
             // The first choice after the start is no change.
-            return before.map(|_| format!("back to {name}"));
+            return before.map(|_| msg!(uplink_back, name));
         }
-        Some(format!("out by {name} now: {}", self.lines[best].against()))
+        Some(msg!(uplink_switched, name, why = self.lines[best].against()))
     }
 
     /// How everything is.
-    pub(super) fn report(&self) -> UplinksReport {
+    pub(super) fn report(&self, messages: &mut MessageTable) -> UplinksReport {
         let way = |(number, line): (usize, &UplinkSlot)| UplinkReport {
             name: line.uplink.name.clone(),
             interface: line.uplink.interface.clone(),
             gateway: line.place.as_ref().and_then(|place| Some(place.gateway?.to_string())),
             state: line.standing.state.into(),
             used: self.used == Some(number) && !self.none,
-            why: line.why.clone(),
+            why: messages.add(&line.why),
             since_s: line.standing.since.elapsed().as_secs(),
         };
         UplinksReport {
@@ -69,10 +70,10 @@ impl UplinkLoop {
             by_hand: self.by_hand.is_some(),
             wanted: self.by_hand.map(|way| self.lines[way].uplink.name.clone()),
             used_s: self.used_since.elapsed().as_secs(),
-            not_best: self.not_best(),
-            none: self.none.then(|| self.lost()),
+            not_best: self.not_best().map(|why| messages.add(&why)),
+            none: self.none.then(|| messages.add(&self.lost())),
             name_server: self.name_server(),
-            troubles: self.troubles(),
+            troubles: messages.add_all(&self.troubles()),
         }
     }
 
@@ -84,7 +85,7 @@ impl UplinkLoop {
     }
 
     /// Why the best way is not used, and when it will be.
-    fn not_best(&self) -> Option<String> {
+    fn not_best(&self) -> Option<Message> {
         let best = self.order().first().copied().filter(|best| Some(*best) != self.used)?;
         let line = &self.lines[best];
         let name = &line.uplink.name;
@@ -92,6 +93,6 @@ impl UplinkLoop {
             return Some(line.against());
         };
         let whole = Duration::from_secs(left.as_secs() + 1);
-        Some(format!("{name} works again: used in {} if it goes on to", format_duration(whole)))
+        Some(msg!(uplink_recovering, name, time = format_duration(whole)))
     }
 }

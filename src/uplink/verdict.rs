@@ -5,6 +5,7 @@
 //! again when the line is back. So a node that runs such a group is the last to call itself bad,
 //! and one that runs none is the last to call itself good.
 use latido_config::Uplink;
+use latido_messages::Message;
 use std::time::{Duration, Instant};
 
 /// What this node says of itself.
@@ -12,7 +13,7 @@ pub(super) struct UplinkVerdict {
     /// By this time every other node has noticed the same.
     grace: Duration,
     /// Why it is bad.
-    pub(super) bad: Option<String>,
+    pub(super) bad: Option<Message>,
     /// Since when the ways say otherwise.
     differs: Option<Instant>,
 }
@@ -27,7 +28,7 @@ impl UplinkVerdict {
     /// `lost`: why no way leads out now. `serves`: whether a group that needs one runs here.
     pub(super) fn follow(
         &mut self,
-        lost: Option<&str>,
+        lost: Option<&Message>,
         serves: impl FnOnce() -> bool,
         now: Instant,
     ) {
@@ -37,7 +38,7 @@ impl UplinkVerdict {
                 return;
             }
         }
-        (self.bad, self.differs) = (lost.map(str::to_owned), None);
+        (self.bad, self.differs) = (lost.cloned(), None);
     }
 }
 
@@ -48,13 +49,13 @@ mod tests {
     #[test]
     fn a_line_that_all_share_moves_nothing_whoever_notices_first() {
         let way = Uplink::new("fibre", "eth0");
-        let start = Instant::now();
+        let (start, dead) = (Instant::now(), Message::from("dead"));
         for (owner_late, other_late) in [(0, 5), (5, 0)] {
             let [mut owner, mut other] = [(); 2].map(|()| UplinkVerdict::new([&way].into_iter()));
             let mut was_bad = false;
             for second in 0..100 {
                 let now = start + Duration::from_secs(second);
-                let lost = |late: u64| (10 + late..50 + late).contains(&second).then_some("dead");
+                let lost = |late: u64| (10 + late..50 + late).contains(&second).then_some(&dead);
                 owner.follow(lost(owner_late), || true, now);
                 other.follow(lost(other_late), || false, now);
                 assert!(owner.bad.is_none() || other.bad.is_some(), "it moves at {second}");

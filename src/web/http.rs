@@ -7,6 +7,7 @@ use hyper::client::conn::http1;
 use hyper::{Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use latido_config::InlinedFile;
+use latido_messages::{Message, msg};
 use rustls::pki_types::ServerName;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -21,14 +22,14 @@ const ANSWER: usize = 64 << 10;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum HttpError {
     /// It may work in a while: nobody answers.
-    Later(String),
+    Later(Message),
     /// It works only after somebody has changed something.
-    Refused(String),
+    Refused(Message),
 }
 
 impl HttpError {
     /// In words.
-    pub(super) fn why(&self) -> &str {
+    pub(super) fn why(&self) -> &Message {
         let (HttpError::Later(why) | HttpError::Refused(why)) = self;
         why
     }
@@ -105,12 +106,12 @@ async fn ask(
     reads: BodyFilter,
 ) -> Result<HttpReply, HttpError> {
     let url: Uri = call.url.parse().map_err(|_| {
-        let why = "its address is none that a web server has; write odd characters as %20";
-        HttpError::Refused(why.to_owned())
+        let why = msg!(http_bad_url);
+        HttpError::Refused(why)
     })?;
     let (Some(host), Some(scheme)) = (url.host(), url.scheme_str()) else {
-        let why = "its address has no host; it begins with https:// or http://";
-        return Err(HttpError::Refused(why.to_owned()));
+        let why = msg!(http_no_host);
+        return Err(HttpError::Refused(why));
     };
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let is_tls = scheme == "https";
@@ -120,12 +121,12 @@ async fn ask(
     if !is_tls {
         return exchange(stream, request, reads).await;
     }
-    let name = ServerName::try_from(host.to_owned()).map_err(|_| {
-        HttpError::Refused(format!("{host} is no name that a certificate can have"))
-    })?;
+    let name = ServerName::try_from(host.to_owned())
+        .map_err(|_| HttpError::Refused(msg!(http_bad_host, host)))?;
     let connector = tokio_rustls::TlsConnector::from(trust::client(ca)?);
     let stream = connector.connect(name, stream).await.map_err(|error| {
-        trust::refusal(&error).unwrap_or_else(|| HttpError::Later(format!("{host}: {error}")))
+        trust::refusal(&error)
+            .unwrap_or_else(|| HttpError::Later(msg!(labelled, label = host, text = error)))
     })?;
     exchange(stream, request, reads).await
 }
@@ -139,23 +140,23 @@ pub(super) async fn connect(
     port: u16,
     by_ipv6: Option<bool>,
 ) -> Result<TcpStream, HttpError> {
-    let addresses = resolve::addresses(host, port).await.map_err(|error| {
-        HttpError::Later(format!("{host}: {error}; look at this machine's name server"))
-    })?;
+    let addresses = resolve::addresses(host, port)
+        .await
+        .map_err(|error| HttpError::Later(msg!(http_lookup_failed, host, error)))?;
     let mut last = match by_ipv6 {
-        None => "it has no address".to_owned(),
-        Some(ipv6) => format!("{host} has no IPv{} address", if ipv6 { 6 } else { 4 }),
+        None => msg!(http_no_address),
+        Some(ipv6) => msg!(http_no_ip_version, host, version = if ipv6 { 6 } else { 4 }),
     };
     for address in
         addresses.into_iter().filter(|it| by_ipv6.is_none_or(|ipv6| it.is_ipv6() == ipv6))
     {
         match tokio::time::timeout(CONNECT, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => return Ok(stream),
-            Ok(Err(error)) => last = format!("{address}: {error}"),
-            Err(_) => last = format!("{address}: no answer"),
+            Ok(Err(error)) => last = msg!(labelled, label = address, text = error),
+            Err(_) => last = msg!(http_no_answer, address),
         }
     }
-    Err(HttpError::Later(format!("{last}; is it reached from this machine?")))
+    Err(HttpError::Later(msg!(http_unreachable, why = last)))
 }
 
 fn request(call: &HttpCall, url: &Uri) -> Result<Request<Full<Bytes>>, HttpError> {
@@ -177,8 +178,8 @@ fn request(call: &HttpCall, url: &Uri) -> Result<Request<Full<Bytes>>, HttpError
     }
     let body = Bytes::from(call.body.clone().unwrap_or_default());
     request.body(Full::new(body)).map_err(|_| {
-        let why = "a line of its `headers` has a name that none can have";
-        HttpError::Refused(why.to_owned())
+        let why = msg!(http_bad_header);
+        HttpError::Refused(why)
     })
 }
 
@@ -190,9 +191,7 @@ async fn exchange<S>(
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let lost = |error: hyper::Error| {
-        HttpError::Later(format!("it has closed the connection without an answer: {error}"))
-    };
+    let lost = |error: hyper::Error| HttpError::Later(msg!(http_closed, error = error.to_string()));
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(lost)?;
     let connection = tokio::spawn(connection);
     let answer = sender.send_request(request).await.map_err(lost);
@@ -238,21 +237,19 @@ fn judge(answer: &HttpReply) -> Result<(), HttpError> {
         false => clean(text).chars().take(200).collect(),
     };
     let said = if said.is_empty() { String::new() } else { format!(": {said}") };
-    let why = format!("it answers {}{said}", answer.said);
+    let why = msg!(http_answers, status = answer.said, said);
     Err(match answer.status {
         300..400 => match &answer.location {
             // The rest of that address may be a secret.
             Some(to) => {
                 let to = clean(host(to));
-                HttpError::Refused(format!("{why}; write the address it leads to, at {to}"))
+                HttpError::Refused(msg!(http_redirected, why, to))
             }
-            None => HttpError::Refused(format!("{why}; look at the address")),
+            None => HttpError::Refused(msg!(http_check_address, why)),
         },
-        401 | 403 => {
-            HttpError::Refused(format!("{why}; look at the secret and at who may do this"))
-        }
-        408 | 425 | 429 => HttpError::Later(format!("{why}; it is tried again")),
-        400..500 => HttpError::Refused(format!("{why}; look at the address and the template")),
-        _ => HttpError::Later(format!("{why}; look at that server, it is tried again")),
+        401 | 403 => HttpError::Refused(msg!(http_check_secret, why)),
+        408 | 425 | 429 => HttpError::Later(msg!(http_retried, why)),
+        400..500 => HttpError::Refused(msg!(http_check_template, why)),
+        _ => HttpError::Later(msg!(http_check_server, why)),
     })
 }

@@ -3,6 +3,7 @@
 use super::http::HttpError;
 use super::tls::provider;
 use latido_config::InlinedFile;
+use latido_messages::msg;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{CertificateError, ClientConfig, RootCertStore};
@@ -20,16 +21,13 @@ pub(super) fn client(ca: &Option<InlinedFile>) -> Result<Arc<ClientConfig>, Http
         let certificates = CertificateDer::pem_slice_iter(ca.text.as_bytes());
         let (added, _) = roots.add_parsable_certificates(certificates.flatten());
         if added == 0 {
-            let why = format!(
-                "{}: no certificate stands in it: it has to begin with BEGIN CERTIFICATE",
-                ca.file.display()
-            );
+            let why = msg!(tls_no_certificate, file = ca.file);
             return Err(HttpError::Refused(why));
         }
     }
     let config = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()
-        .map_err(|error| HttpError::Refused(error.to_string()))?;
+        .map_err(|error| HttpError::Refused(error.to_string().into()))?;
     Ok(Arc::new(config.with_root_certificates(roots).with_no_client_auth()))
 }
 
@@ -39,27 +37,23 @@ pub(super) fn refusal(error: &(dyn Error + 'static)) -> Option<HttpError> {
     let why = match found {
         rustls::Error::InvalidCertificate(why) => match why {
             CertificateError::UnknownIssuer => {
-                "its certificate was signed by nobody whom this machine trusts; name the \
-                 authority's certificate: `ca = \"/etc/ssl/…\"`"
-                    .to_owned()
+                msg!(tls_unknown_issuer)
             }
             CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
-                "its certificate has expired; renew it, and look at this machine's clock".to_owned()
+                msg!(tls_expired)
             }
             CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
-                "its certificate is not valid yet; look at this machine's clock".to_owned()
+                msg!(tls_not_yet_valid)
             }
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-                format!("{why}; write the name that its certificate has")
+                msg!(tls_wrong_name, why = why.to_string())
             }
             other if format!("{other:?}").contains("CaUsedAsEndEntity") => {
-                "its certificate is that of an authority, not that of a server; make one with \
-                 `basicConstraints=CA:FALSE`"
-                    .to_owned()
+                msg!(tls_authority_as_server)
             }
-            other => format!("its certificate is not accepted: {other}"),
+            other => msg!(tls_rejected, other = other.to_string()),
         },
-        other => format!("no encrypted connection comes about: {other}; does it speak TLS there?"),
+        other => msg!(tls_failed, other = other.to_string()),
     };
     Some(HttpError::Refused(why))
 }

@@ -6,6 +6,7 @@ use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_api::watched::WatchesReport;
 use latido_config::{FileSync, UPLINK_CONDITION};
 use latido_core::time::Duration;
+use latido_messages::MessageTable;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -19,8 +20,10 @@ pub struct CompanionReports(Arc<Mutex<ReportTable>>);
 
 #[derive(Debug, Default)]
 struct ReportTable {
-    syncs: BTreeMap<String, (SyncReport, Instant)>,
-    uplinks: Option<(UplinksReport, Instant)>,
+    syncs: BTreeMap<String, (SyncReport, MessageTable, Instant)>,
+    uplinks: Option<(UplinksReport, MessageTable, Instant)>,
+    /// The companion that has reported them has ended. Its condition is still its own.
+    uplinks_ended: bool,
     /// The way out that somebody wants to be used.
     wanted: Option<String>,
     watches: Option<(WatchesReport, Instant)>,
@@ -60,27 +63,46 @@ impl CompanionReports {
     /// The files of each group.
     pub fn syncs(&self) -> Vec<SyncReport> {
         let table = self.lock();
-        let fresh = table.syncs.values().filter(|(_, at)| at.elapsed() < HOLDS);
-        fresh.map(|(report, _)| report.clone()).collect()
+        let fresh = table.syncs.values().filter(|(.., at)| at.elapsed() < HOLDS);
+        fresh.map(|(report, ..)| report.clone()).collect()
     }
 
     /// The companion `sync` has ended, and its connections with it: what it has said of the other
     /// nodes does not hold any more.
     pub(crate) fn forget_sync_peers(&self) {
-        self.lock().syncs.values_mut().for_each(|(report, _)| report.peers.clear());
+        self.lock().syncs.values_mut().for_each(|(report, ..)| report.peers.clear());
     }
 
     /// The ways out; `None`: nobody asks them.
     pub fn uplinks(&self) -> Option<UplinksReport> {
         let table = self.lock();
-        let fresh = table.uplinks.as_ref().filter(|(_, at)| at.elapsed() < HOLDS);
-        fresh.map(|(report, _)| report.clone())
+        let fresh = table.uplinks.as_ref().filter(|(.., at)| at.elapsed() < HOLDS);
+        fresh.filter(|_| !table.uplinks_ended).map(|(report, ..)| report.clone())
+    }
+
+    /// The companion `uplink` has ended: its report does not hold any more.
+    pub(crate) fn forget_uplinks(&self) {
+        self.lock().uplinks_ended = true;
+    }
+
+    /// The same for the companion `monitor`.
+    pub(crate) fn forget_watches(&self) {
+        self.lock().watches = None;
+    }
+
+    /// Adds the messages behind the texts of the files and the uplinks.
+    pub(super) fn add_messages(&self, to: &mut MessageTable) {
+        let table = self.lock();
+        let syncs = table.syncs.values().map(|(_, messages, _)| messages);
+        let uplinks = table.uplinks.iter().map(|(_, messages, _)| messages);
+        syncs.chain(uplinks).for_each(|messages| to.absorb(&mut messages.clone()));
     }
 
     /// Whether a companion tells this condition.
     pub(super) fn has(&self, condition: &str) -> bool {
         let mut syncs = self.syncs().into_iter().map(|sync| FileSync::condition(&sync.group));
-        let uplinks = || condition == UPLINK_CONDITION && self.uplinks().is_some();
+        let holds = || self.lock().uplinks.as_ref().is_some_and(|(.., at)| at.elapsed() < HOLDS);
+        let uplinks = || condition == UPLINK_CONDITION && holds();
         syncs.any(|known| known == condition) || uplinks()
     }
 
@@ -126,7 +148,7 @@ pub(super) fn tell(
             );
         }
         conditions.push((FileSync::condition(&sync.group), sync.behind.clone()));
-        let told = (sync.clone(), Instant::now());
+        let told = (sync.clone(), request.messages.clone(), Instant::now());
         facts.told.lock().syncs.insert(sync.group.clone(), told);
     }
     let mut wanted = None;
@@ -137,15 +159,33 @@ pub(super) fn tell(
             conditions.push((UPLINK_CONDITION.to_owned(), request.why.clone()));
         }
         let mut told = facts.told.lock();
-        told.uplinks = Some((uplinks.clone(), Instant::now()));
+        told.uplinks = Some((uplinks.clone(), request.messages.clone(), Instant::now()));
+        told.uplinks_ended = false;
         wanted = told.wanted.clone();
     }
     for (name, bad) in conditions {
-        let why = bad.as_deref().unwrap_or_default();
-        if let Err(why) = facts.conditions.tell(&name, bad.is_some(), why, lasts) {
+        let why = request.messages.get(bad.as_deref().unwrap_or_default());
+        if let Err(why) = facts.conditions.set(&name, bad.is_some(), &why, lasts) {
             return ControlReply::no(why, "see `latido status`");
         }
     }
     // For the companion `uplink`: the way out that somebody wants.
     ControlReply::done(wanted)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_report_ends_with_its_companion_and_its_condition_stays_reserved() {
+        let (told, now) = (CompanionReports::default(), Instant::now());
+        told.lock().uplinks = Some((UplinksReport::default(), MessageTable::default(), now));
+        told.lock().watches = Some((WatchesReport::default(), now));
+        assert!(told.uplinks().is_some() && told.watches().is_some());
+        told.forget_uplinks();
+        told.forget_watches();
+        assert!(told.uplinks().is_none() && told.watches().is_none());
+        assert!(told.has(UPLINK_CONDITION));
+    }
 }

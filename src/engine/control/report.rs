@@ -103,6 +103,7 @@ pub fn report(
         messages,
     };
     latido_api::own_links::explain(&mut report);
+    facts.told.add_messages(&mut report.messages);
     latido_api::copies::correct(&mut report);
     let problems = latido_api::problem_messages(&report);
     report.problems = report.messages.add_all(&problems);

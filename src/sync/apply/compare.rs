@@ -7,6 +7,7 @@ use super::super::rsync::{ItemChange, RsyncError, RsyncItem, RsyncScope, forget_
 use super::super::scan::{DiffListReader, DiffListWriter};
 use super::save::SaveReason;
 use super::{Applier, prepare, some};
+use latido_messages::msg;
 use latido_platform::thread::lock;
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
@@ -119,14 +120,8 @@ impl Applier<'_> {
         *lock(self.held) = count.unexplained.clone();
         let (root, owner, here) = (root.display(), self.rsync.owner, count.here);
         Err(RsyncError::All(match count.theirs {
-            0 => format!(
-                "{root} is empty on {owner}, and the files here stay: mount its disk on {owner}, \
-                 or see the choices with `latido sync resolve`"
-            ),
-            _ => format!(
-                "{owner} lacks {files} of the {here} files in {root}, and nobody has seen them \
-                 being deleted: nothing is copied until somebody decides with `latido sync resolve`"
-            ),
+            0 => msg!(sync_root_empty, root, owner),
+            _ => msg!(sync_mass_deletion, owner, files, here, root),
         }))
     }
 

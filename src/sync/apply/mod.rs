@@ -24,6 +24,7 @@ use super::rsync::{
 };
 use super::scan::{DiffListReader, DiffListWriter};
 use latido_api::replica::Sample;
+use latido_messages::{Message, msg};
 use latido_platform::changes::{disks_below, missing_mount, mount_of};
 use latido_platform::thread::lock;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
@@ -46,7 +47,7 @@ pub(super) struct Applier<'a> {
     /// Where lists are written.
     pub(super) place: &'a Path,
     /// Hears of conflict copies.
-    pub(super) told: &'a dyn Fn(&str),
+    pub(super) told: &'a dyn Fn(&Message),
     pub(super) doubt: &'a Mutex<OwnerTrust>,
     /// What waits for a person's decision.
     pub(super) held: &'a Mutex<HeldFiles>,
@@ -72,7 +73,7 @@ struct FetchList {
 }
 
 /// Goes on after files that could not be had, and keeps the first reason.
-fn some(left_out: &mut Option<String>, outcome: Result<(), RsyncError>) -> Result<(), RsyncError> {
+fn some(left_out: &mut Option<Message>, outcome: Result<(), RsyncError>) -> Result<(), RsyncError> {
     match outcome {
         Err(RsyncError::Some(text)) => {
             left_out.get_or_insert(text);
@@ -399,10 +400,7 @@ impl Applier<'_> {
             mount_of(dir).filter(|disk| fs::canonicalize(dir).is_ok_and(|it| it == *disk));
         if let Some(disk) = mounted.or(disks_below(dir).first().cloned()) {
             let (dir, owner, disk) = (dir.display(), self.rsync.owner, disk.display());
-            return Err(RsyncError::Some(format!(
-                "{dir} is no directory on {owner}, and here a disk is mounted in it: `umount \
-                 {disk}`"
-            )));
+            return Err(RsyncError::Some(msg!(sync_mount_in_the_way, dir, owner, disk)));
         }
         let mut done = Ok(());
         walk(dir, &mut |path, meta| {
@@ -468,9 +466,7 @@ impl Applier<'_> {
 fn prepare(root: &Path, lane: Lane) -> Result<(), RsyncError> {
     if let Some(disk) = missing_mount(root) {
         let (root, disk) = (root.display(), disk.display());
-        return Err(RsyncError::All(format!(
-            "{root} gets no files, because a disk of it is not mounted here: `mount {disk}`"
-        )));
+        return Err(RsyncError::All(msg!(sync_target_unmounted, root, disk)));
     }
     make_place(root, lane).map_err(|error| fault_of(&error, root))
 }

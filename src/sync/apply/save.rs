@@ -5,6 +5,7 @@ use super::super::differences::{ChangedSide, FileDifference};
 use super::super::known_versions::version;
 use super::super::rsync::{ItemChange, RsyncError, RsyncItem, RsyncScope, item};
 use super::{Applier, here};
+use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
@@ -23,7 +24,7 @@ pub(super) struct StepCopies<'a> {
     sides: Vec<(PathBuf, ChangedSide)>,
     /// What could not be saved, and why the first of it could not.
     stays: BTreeSet<PathBuf>,
-    pub(super) trouble: Option<String>,
+    pub(super) trouble: Option<Message>,
 }
 
 impl StepCopies<'_> {
@@ -63,18 +64,12 @@ impl<'a> Applier<'a> {
         let done = work(&mut saving);
         let given_up = || self.rsync.halt.is_said();
         if let Some((count, first)) = saving.own.settle(&given_up) {
-            let (files, first) = (files(count), first.display());
-            (self.told)(&format!(
-                "{group}: {files} that {owner} has never received saved as conflict copies, such \
-                 as {first}: see `latido sync kept`"
-            ));
+            let (files, first) = (count, first.display());
+            (self.told)(&msg!(sync_saved_own, group, files, owner, first));
         }
         if let Some((count, first)) = saving.lost.settle(&given_up) {
-            let (files, first) = (files(count), first.display());
-            (self.told)(&format!(
-                "{group}: {files} that {owner} may have lost saved as conflict copies, such as \
-                 {first}: see `latido sync kept`"
-            ));
+            let (files, first) = (count, first.display());
+            (self.told)(&msg!(sync_saved_lost, group, files, owner, first));
         }
         saving.undo.settle(&given_up);
         done.and(saving.trouble.map_or(Ok(()), |text| Err(RsyncError::Some(text))))
@@ -189,19 +184,12 @@ impl<'a> Applier<'a> {
             Err(SaveError::Failed(error)) if error.kind() == ErrorKind::Interrupted => {
                 return Err(RsyncError::Halted);
             }
-            Err(SaveError::Failed(error)) => format!(
-                "{} cannot be saved as a conflict copy, so it is not overwritten: {error}; make \
-                 room in {}",
-                path.display(),
-                self.place.display()
-            ),
-            Err(SaveError::Full) => format!(
-                "{} differs from the file on {owner} and is not overwritten, because the conflict \
-                 copies of {group} would exceed kept_mib = {}: raise that, or see the choices with \
-                 `latido sync resolve`",
-                path.display(),
-                self.rsync.sync.kept_mib
-            ),
+            Err(SaveError::Failed(error)) => {
+                msg!(sync_conflict_unsaved, path, error, place = self.place)
+            }
+            Err(SaveError::Full) => {
+                msg!(sync_conflicts_limit, path, owner, group, limit = self.rsync.sync.kept_mib)
+            }
         };
         lock(self.held).add(path);
         saving.stays.insert(path.to_owned());
@@ -214,10 +202,10 @@ impl<'a> Applier<'a> {
         if let Err(error) =
             saving.own.flush().and(saving.lost.flush()).map_err(std::io::Error::from)
         {
-            return Err(RsyncError::All(format!(
-                "conflict copies cannot be written, so nothing is overwritten: {error}; make room \
-                 in {}",
-                self.place.display()
+            return Err(RsyncError::All(msg!(
+                sync_conflicts_unwritable,
+                error,
+                place = self.place
             )));
         }
         // The disk may have taken long, and the group may have started here meanwhile.
@@ -245,15 +233,8 @@ impl<'a> Applier<'a> {
         let deleted = || differences.iter().filter(|one| one.side == ChangedSide::DeletedHere);
         if let Some(first) = deleted().next() {
             let (group, owner) = (&self.rsync.sync.group, self.rsync.owner);
-            let (files, first) = (files(deleted().count()), first.path.0.display());
-            (self.told)(&format!(
-                "{group}: {files} deleted here came back from {owner}, such as {first}: see \
-                 `latido sync resolve`"
-            ));
+            let (files, first) = (deleted().count(), first.path.0.display());
+            (self.told)(&msg!(sync_undeleted, group, files, owner, first));
         }
     }
-}
-
-fn files(count: usize) -> String {
-    if count == 1 { "1 file".into() } else { format!("{count} files") }
 }

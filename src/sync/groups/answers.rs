@@ -30,7 +30,7 @@ impl SyncGroups {
         let (me, group) = (&self.settings.node, &question.group);
         let may = |part: &&SyncGroup| node == me || part.others.iter().any(|other| other == node);
         let Some(part) = self.part(group).filter(may) else {
-            return Err(format!("by the file of {me}, {node} gets no files of {group}"));
+            return Err(format!("by the configuration of {me}, {node} gets no files of {group}"));
         };
         let not_owner = || format!("{me} does not own {group} any more: try again");
         match &question.what {

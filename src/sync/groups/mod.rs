@@ -20,6 +20,7 @@ use latido_api::{Client, SyncSettings};
 use latido_config::{Durability, FileSync, replace_file};
 use latido_core::io::Phase;
 use latido_core::replica::Integrity;
+use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -37,7 +38,7 @@ const CONFLICT: &str = "conflict";
 pub(super) struct SyncNotice {
     pub(super) group: String,
     pub(super) cause: Option<&'static str>,
-    pub(super) text: String,
+    pub(super) text: Message,
 }
 
 /// All groups whose files are copied.
@@ -74,7 +75,7 @@ struct SyncGroupState {
     owns: bool,
     /// People were told that files wait for their decision.
     told_held: bool,
-    troubles: Vec<String>,
+    troubles: Vec<Message>,
 }
 
 /// What is done with the files.
@@ -84,7 +85,7 @@ enum SyncMode {
     #[default]
     Nothing,
     /// Another node owns it, and receiving cannot begin: why, in words.
-    Hindered(String),
+    Hindered(Message),
     /// This node owns it in this term, or has the best copy while nobody does.
     Sends(Arc<SyncOutbox>, u32),
     /// That one does, in this term.
@@ -132,10 +133,7 @@ impl SyncGroup {
         let (sync, others, place) = (self.sync.clone(), self.others.clone(), self.place.clone());
         match SyncOutbox::open(sync, others, place, self.recorder.clone(), watch) {
             Ok(outbox) => state.work = SyncMode::Sends(outbox, term),
-            Err(error) => state.troubles.push(format!(
-                "the files of {} are not watched: {error}: see `latido sync status`",
-                self.sync.group
-            )),
+            Err(error) => state.troubles.push(msg!(sync_unwatched, group = self.sync.group, error)),
         }
         state.sends_since = Some(Instant::now());
         let _ = std::fs::remove_file(self.copies());
@@ -174,7 +172,7 @@ impl SyncGroups {
         self.parts.iter().find(|part| part.sync.group == group)
     }
 
-    fn note(&self, group: &str, cause: Option<&'static str>, text: String) {
+    fn note(&self, group: &str, cause: Option<&'static str>, text: Message) {
         let mut notes = lock(&self.notes);
         // Nobody takes them if the engine hangs.
         if notes.len() < 100 {
@@ -200,7 +198,7 @@ impl SyncGroups {
             SyncMode::Sends(..) => None,
         };
         if let Some(why) = old {
-            self.note(group, None, format!("{group} starts here: {why}"));
+            self.note(group, None, msg!(sync_starts_on_old_files, group, why));
         }
         state.owns = false;
         part.send(&mut state, 0, true);
@@ -218,7 +216,7 @@ impl SyncGroups {
     pub(super) fn copy_first(&self, group: &str, node: &str) -> Result<(), String> {
         let Some(part) = self.part(group) else { return Ok(()) };
         if !ssh::is_known(&self.settings, node) {
-            return Err(ssh::unknown(&self.settings, node));
+            return Err(ssh::unknown(&self.settings, node).into());
         }
         let not_yet = || format!("{} does not own {group}", self.settings.node);
         part.outbox().ok_or_else(not_yet)?.copy_first(node)
@@ -263,19 +261,19 @@ impl SyncGroups {
         &self,
         hello: &Hello,
         node: &str,
-    ) -> Result<(Arc<SyncOutbox>, u32), String> {
+    ) -> Result<(Arc<SyncOutbox>, u32), Message> {
         let me = &self.settings.node;
         if hello.node != node {
-            return Err(format!("{node} calls itself {}", hello.node));
+            return Err(msg!(sync_wrong_name, node, name = hello.node));
         }
         let part = self.part(&hello.group).filter(|part| part.others.iter().any(|it| it == node));
         let Some(part) = part else {
             let group = &hello.group;
-            return Err(format!("by the file of {me}, {node} gets no files of {group}"));
+            return Err(msg!(sync_not_a_receiver, me, node, group));
         };
         match &part.lock().work {
             SyncMode::Sends(outbox, term) => Ok((outbox.clone(), *term)),
-            _ => Err(format!("{me} does not own {}", hello.group)),
+            _ => Err(msg!(sync_not_owner, me, group = hello.group)),
         }
     }
 
@@ -302,14 +300,14 @@ impl SyncGroups {
         let part = self.parts.iter().find(of);
         let part = part.filter(|part| part.others.iter().any(|it| it == node));
         let Some(part) = part else {
-            return Err(format!("by the file of {me}, {node} gets no files of {shown}"));
+            return Err(format!("by the configuration of {me}, {node} gets no files of {shown}"));
         };
         let outbox = match &part.lock().work {
             SyncMode::Sends(outbox, _) => outbox.clone(),
             _ => return Err(format!("{me} does not own the group whose files {shown} has")),
         };
         // Where a disk is not mounted the other node would remove its files.
-        outbox.unfit().map_or(Ok(()), Err)
+        outbox.unfit().map_or(Ok(()), |why| Err(why.into()))
     }
 
     /// Whether something may change any moment of which no event tells: what stands in the way may
@@ -403,36 +401,36 @@ impl SyncGroups {
         {
             Ok(receiver) => state.work = SyncMode::Receives(source.clone(), term, receiver),
             Err(why) => {
-                state.work = SyncMode::Hindered(format!("no files come from {source}: {why}"));
+                state.work = SyncMode::Hindered(msg!(sync_not_receiving, owner = source, why));
                 state.troubles = vec![why];
             }
         }
     }
 
     /// Begins to receive from the owner; else what is in the way, with the cure.
-    fn receive(self: &Arc<Self>, part: &SyncGroup, link: OwnerLink) -> Result<Receiver, String> {
+    fn receive(self: &Arc<Self>, part: &SyncGroup, link: OwnerLink) -> Result<Receiver, Message> {
         let owner = &link.node.clone();
         if !ssh::is_known(&self.settings, owner) {
             return Err(ssh::unknown(&self.settings, owner));
         }
-        let copies = format!("its files are copies of those on {owner}");
+        let copies = FileSync::copies_note(owner);
         let noted = std::fs::create_dir_all(&part.place).and_then(|()| {
             replace_file(&part.copies(), copies.as_bytes(), 0o600, Durability::PowerCut)
         });
-        noted.map_err(|error| format!("{}: {error}: make it writable", part.place.display()))?;
+        noted.map_err(|error| msg!(sync_make_writable, place = part.place, error))?;
         let (name, teller) = (part.sync.group.clone(), self.clone());
-        let tell = Box::new(move |text: &str| teller.note(&name, Some(CONFLICT), text.to_owned()));
+        let tell = Box::new(move |text: &Message| teller.note(&name, Some(CONFLICT), text.clone()));
         let (sync, me) = (part.sync.clone(), self.settings.node.clone());
         let receiver =
             Receiver::start(sync, me, link, (part.place.clone(), part.recorder.clone()), tell)
-                .map_err(|error| format!("no thread is to be had: {error}"))?;
+                .map_err(|error| msg!(sync_no_thread, error))?;
         // From the first attempt on: where the owner is may take long to find out.
         receiver.renew(self.way_to(owner.to_owned()));
         Ok(receiver)
     }
 
     /// Finds out how a node is reached, by what the engine knows of it then.
-    fn way_to(self: &Arc<Self>, node: String) -> impl Fn() -> Result<Vec<String>, String> + use<> {
+    fn way_to(self: &Arc<Self>, node: String) -> impl Fn() -> Result<Vec<String>, Message> + use<> {
         let groups = self.clone();
         move || {
             let settings = &groups.settings;
@@ -452,9 +450,9 @@ impl SyncGroup {
     }
 
     /// Why its files may be older than those of a node that is not there.
-    fn old(&self) -> Option<String> {
-        let noted = std::fs::read_to_string(self.copies()).ok()?;
-        Some(format!("{noted}, and may be older"))
+    fn old(&self) -> Option<Message> {
+        let owner = FileSync::copied_from(&self.place, &self.sync.group)?;
+        Some(msg!(sync_may_be_older, owner))
     }
 }
 

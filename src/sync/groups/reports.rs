@@ -4,9 +4,10 @@ use super::super::differences::Differences;
 use super::super::receive::Receiver;
 use super::{CONFLICT, SyncGroup, SyncGroupState, SyncGroups, SyncMode};
 use latido_api::replica::SampleResult;
-use latido_api::{CopyReport, SyncPeerReport, SyncReport, SyncRole};
+use latido_api::{ControlRequest, CopyReport, Order, SyncPeerReport, SyncReport, SyncRole};
 use latido_config::format_duration;
 use latido_core::replica::{Integrity, Replica};
+use latido_messages::{Message, MessageTable, msg};
 use latido_platform::thread::lock;
 
 impl SyncGroups {
@@ -33,14 +34,14 @@ impl SyncGroups {
             state.told_held &= !follows;
             if let Some(trouble) = trouble.filter(|_| !state.told_held) {
                 let group = &part.sync.group;
-                self.note(group, Some(CONFLICT), format!("{group}: {trouble}"));
+                self.note(group, Some(CONFLICT), msg!(labelled, label = group, text = trouble));
                 state.told_held = true;
             }
         }
     }
 
-    /// How the files of each group are.
-    pub(in super::super) fn reports(&self) -> Vec<SyncReport> {
+    /// How the files of each group are. `shared`: the troubles that concern all groups.
+    pub(in super::super) fn reports(&self, shared: &[Message]) -> Vec<ControlRequest> {
         let report = |part: &SyncGroup| {
             let state = part.lock();
             let (role, peers, mut troubles, behind) = match &state.work {
@@ -62,14 +63,22 @@ impl SyncGroups {
                 }
             };
             troubles.extend(state.troubles.iter().cloned().chain(part.recorder.trouble()));
-            SyncReport {
+            let unverified = match &state.work {
+                SyncMode::Nothing => true,
+                SyncMode::Receives(.., receiver) => receiver.is_unverified(part.sync.lag),
+                SyncMode::Hindered(_) | SyncMode::Sends(..) => false,
+            };
+            let mut messages = MessageTable::default();
+            let sync = Some(SyncReport {
                 group: part.sync.group.clone(),
                 role: role.into(),
                 peers,
                 kept: ConflictStore::of(&part.place, &part.sync).files(),
-                troubles,
-                behind,
-            }
+                troubles: messages.add_all(troubles.iter().chain(shared)),
+                unverified: unverified && behind.is_some(),
+                behind: behind.map(|why| messages.add(&why)),
+            });
+            ControlRequest { sync, messages, ..ControlRequest::of(Order::Told) }.fitted()
         };
         self.parts.iter().map(report).collect()
     }
@@ -129,35 +138,26 @@ impl SyncGroup {
     }
 
     /// The problem with a node that lives, and lags more than it may.
-    fn lags(&self, state: &SyncGroupState, peer: &SyncPeerReport) -> Option<String> {
+    fn lags(&self, state: &SyncGroupState, peer: &SyncPeerReport) -> Option<Message> {
         let (group, node, lag) = (&self.sync.group, &peer.node, self.sync.lag);
         let waited = state.sends_since.is_some_and(|since| since.elapsed() > lag);
         let lags = peer.lag_s > lag.as_secs() || !peer.complete && waited;
-        (lags && state.heard.contains(node)).then(|| {
-            format!(
-                "the files of {group} on {node} are more than {} behind, and a takeover would lose \
-                 what it lacks: `latido sync pending` lists it, `latido status` on {node} says why",
-                format_duration(lag)
-            )
-        })
+        (lags && state.heard.contains(node))
+            .then(|| msg!(sync_peer_lags, group, node, lag = format_duration(lag)))
     }
 }
 
 /// What was still missing here when the owner went.
-pub(super) fn lacks(receiver: &Receiver, node: &str) -> Option<String> {
+pub(super) fn lacks(receiver: &Receiver, node: &str) -> Option<Message> {
     let known = receiver.state();
     if !known.complete {
-        return Some(format!(
-            "its files may be older than those on {node}: they were not compared with them yet"
-        ));
+        return Some(msg!(sync_started_uncompared, node));
     }
     match (known.lag_s, known.files) {
         (0, 0) => None,
-        (lag, 0) => Some(format!("its files are those that {node} had {lag} s ago")),
-        (lag, files) => Some(format!(
-            "what {node} wrote in its last {lag} s is missing: {files} files, {} KiB. It is saved \
-             as conflict copies when {node} is back (`latido sync kept`)",
-            known.bytes.div_ceil(1024)
-        )),
+        (lag, 0) => Some(msg!(sync_started_lagging, node, lag)),
+        (lag, files) => {
+            Some(msg!(sync_started_lacking, node, lag, files, kib = known.bytes.div_ceil(1024)))
+        }
     }
 }

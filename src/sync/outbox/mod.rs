@@ -24,6 +24,7 @@ use latido_api::replica::{FileTime, SampleResult};
 use latido_config::FileSync;
 use latido_core::generation::Generation;
 use latido_core::replica::{Integrity, Replica};
+use latido_messages::{Message, msg};
 use latido_platform::changes::{Coverage, FsChange, FsChangeKind, FsChanges, FsWatcher};
 use latido_platform::process::Wake;
 use latido_platform::thread::{self, lock};
@@ -75,7 +76,7 @@ struct OutboxState {
     waker: Option<Arc<Wake>>,
     coverage: Option<Coverage>,
     /// Why nothing is watched.
-    trouble: Option<String>,
+    trouble: Option<Message>,
     /// Counts the changes.
     sequence: u64,
     /// Changes up to this one are sent at once.
@@ -104,7 +105,7 @@ struct OutboxState {
 struct OutboxPeer {
     lacks: Backlog,
     complete: bool,
-    trouble: Option<String>,
+    trouble: Option<Message>,
     /// Its connection, with that one's number and beginning; `None`: it is gone.
     session: Option<(u64, UnixStream, Instant)>,
     /// Its release keeps a generation record, and what that has said last.
@@ -193,7 +194,7 @@ impl SyncOutbox {
 
     /// Why nobody may fetch anything now; `None`: all that is to be sent is there. It waits
     /// for the few seconds in which that is not known.
-    pub(super) fn unfit(&self) -> Option<String> {
+    pub(super) fn unfit(&self) -> Option<Message> {
         let mut state = self.lock();
         while state.filling && !state.closed {
             state = self.wait(state, LOOK);
@@ -202,18 +203,14 @@ impl SyncOutbox {
         self.known_unfit()
     }
 
-    fn known_unfit(&self) -> Option<String> {
+    fn known_unfit(&self) -> Option<Message> {
         let group = &self.sync.group;
         self.ground.trouble().or_else(|| {
             if self.lock().suspect_since.is_some() {
-                return Some(format!("nothing is sent, because most files of {group} are missing"));
+                return Some(msg!(sync_source_emptied, group));
             }
-            (self.recorder.replica().integrity == Integrity::Altered).then(|| {
-                format!(
-                    "some files of {group} are missing here or older than they were: start a node \
-                     that has them, or accept that with `latido sync resolve`"
-                )
-            })
+            (self.recorder.replica().integrity == Integrity::Altered)
+                .then(|| msg!(sync_source_altered, group))
         })
     }
 
@@ -260,30 +257,26 @@ impl SyncOutbox {
     }
 
     /// What needs somebody, each with what to do.
-    pub(super) fn troubles(&self) -> Vec<String> {
+    pub(super) fn troubles(&self) -> Vec<Message> {
         let unfit = self.known_unfit().filter(|_| !self.lock().filling);
-        let mut troubles: Vec<String> = unfit.into_iter().chain(self.ground.full()).collect();
+        let mut troubles: Vec<Message> = unfit.into_iter().chain(self.ground.full()).collect();
         let state = self.lock();
         troubles.extend(state.trouble.clone());
         if let Some(coverage) = state.coverage.filter(|coverage| coverage.unwatched > 0) {
             troubles.push(self.unwatched(coverage));
         }
         let told = |(node, peer): (&String, &OutboxPeer)| {
-            Some(format!("{node}: {}", peer.trouble.as_ref()?))
+            Some(msg!(labelled, label = node, text = peer.trouble.as_ref()?))
         };
         troubles.extend(state.peers.iter().filter_map(told));
         troubles
     }
 
-    fn unwatched(&self, Coverage { directories, unwatched, .. }: Coverage) -> String {
+    fn unwatched(&self, Coverage { directories, unwatched, .. }: Coverage) -> Message {
         let paths: Vec<String> =
             self.sync.paths.iter().map(|path| path.display().to_string()).collect();
         let enough = (directories * 2).next_power_of_two();
-        format!(
-            "{unwatched} of {directories} directories below {} are not watched, so that their \
-             changes are sent late; allow more with `sysctl fs.inotify.max_user_watches={enough}`",
-            paths.join(", ")
-        )
+        msg!(sync_directories_unwatched, unwatched, directories, paths, enough)
     }
 
     fn lock(&self) -> MutexGuard<'_, OutboxState> {
@@ -312,13 +305,7 @@ impl SyncOutbox {
             });
             let mut state = self.lock();
             (state.waker, state.filling) = (None, false);
-            state.trouble = failed.err().map(|error| {
-                format!(
-                    "the files cannot be watched, so that their changes are not sent: {error}; if \
-                     too many files are open, allow more with \
-                     `sysctl fs.inotify.max_user_instances=1024`"
-                )
-            });
+            state.trouble = failed.err().map(|error| msg!(sync_cannot_watch, error));
             let end = Instant::now() + AGAIN;
             while !state.closed && Instant::now() < end {
                 state = self.wait(state, AGAIN);

@@ -7,6 +7,7 @@ use super::backlog::{InFlightBatch, InFlightPath, NextUpdate, StartTime};
 use super::{OutboxState, STACK, SyncOutbox};
 use latido_api::replica::{ChangeLog, new_epoch};
 use latido_core::replica::{Integrity, Replica};
+use latido_messages::{Message, msg};
 use latido_platform::thread;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -39,10 +40,10 @@ impl SyncOutbox {
     }
 
     /// Why a receiver gets nothing. One that has no better files gets these, whatever they are.
-    fn refusal(&self, hello: &Hello) -> Option<String> {
+    fn refusal(&self, hello: &Hello) -> Option<Message> {
         let own = self.recorder.replica();
         if hello.replica.is_some_and(|theirs| theirs.is_better_than(&own)) && !hello.yields {
-            return Some(format!("{} has better files than the owner, and keeps them", hello.node));
+            return Some(msg!(sync_receiver_is_better, node = hello.node));
         }
         // A release without records may have better ones.
         let compared = hello.replica.is_some() || own.integrity != Integrity::Damaged;
@@ -62,9 +63,8 @@ impl SyncOutbox {
         let node = hello.node.as_str();
         stream.set_read_timeout(None)?;
         stream.set_write_timeout(Some(STUCK))?;
-        let refused = self.refusal(hello);
-        if refused.is_some() {
-            return say(stream, &Welcome { refused, term, ..Welcome::default() });
+        if let Some(why) = self.refusal(hello) {
+            return say(stream, &Welcome { term, ..Welcome::refusing(&why) });
         }
         let end = Instant::now() + READY;
         let mut state = self.lock();
@@ -78,7 +78,7 @@ impl SyncOutbox {
         let exclude = self.sync.exclude.clone();
         let (log, replica) = (self.unseen_by(node), Some(self.recorder.replica()));
         let unseen = log.is_some();
-        say(stream, &Welcome { refused: None, term, paths, exclude, unseen, log, replica })?;
+        say(stream, &Welcome { term, paths, exclude, unseen, log, replica, ..Welcome::default() })?;
         let (ears, mouth) = (stream.try_clone()?, self.clone());
         let name = node.to_owned();
         let hears = thread::start("sync-hears", STACK, move || mouth.hear(&name, session, &ears))?;
@@ -224,7 +224,7 @@ impl SyncOutbox {
         let mut state = self.lock();
         let Some(peer) = state.current(node, session) else { return false };
         if let Some(trouble) = report.trouble {
-            let trouble: String = trouble.chars().take(TROUBLE_MAX).collect();
+            let trouble = report.messages.get(&trouble).one_line(TROUBLE_MAX);
             peer.trouble = Some(trouble).filter(|trouble| !trouble.is_empty());
         }
         peer.lacks.progressed(report.left);

@@ -2,6 +2,7 @@
 //!
 //! Where a disk is not mounted its directory is empty, and all other nodes would remove their
 //! files.
+use latido_messages::{Message, msg};
 use latido_platform::changes::{disks_below, missing_mount, mount_of};
 use latido_platform::thread::lock;
 use rustix::fs::{StatVfsMountFlags, statvfs};
@@ -27,21 +28,18 @@ impl SourceDirs {
     }
 
     /// Why nothing may be sent, with the cure; `None`: all is there.
-    pub(super) fn trouble(&self) -> Option<String> {
+    pub(super) fn trouble(&self) -> Option<Message> {
         let mut places = lock(&self.0);
         places.iter_mut().find_map(SourceDir::trouble)
     }
 
     /// Which disk takes nothing more, with the cure. What it has is sent all the same.
-    pub(super) fn full(&self) -> Option<String> {
+    pub(super) fn full(&self) -> Option<Message> {
         let places = lock(&self.0);
         let mut disks =
             places.iter().flat_map(|place| [&place.path].into_iter().chain(&place.below));
         let disk = disks.find(|disk| is_full(disk))?.display();
-        Some(format!(
-            "the disk of {disk} is full: make room there; files that were cut short by it are \
-             copied as they are"
-        ))
+        Some(msg!(sync_source_full, disk))
     }
 }
 
@@ -58,8 +56,9 @@ impl SourceDir {
         SourceDir { path: path.to_owned(), mount: mount_of(path), below: disks_below(path) }
     }
 
-    fn trouble(&mut self) -> Option<String> {
+    fn trouble(&mut self) -> Option<Message> {
         let SourceDir { path, mount, below } = self;
+        let path = path.as_path();
         let now = mount_of(path);
         let is_gone = match (&*mount, &now) {
             (Some(mount), Some(now)) => mount != now && mount.starts_with(now),
@@ -69,31 +68,21 @@ impl SourceDir {
         // Whoever removes the directory, too, does not want its files on any node.
         let lost = || below.iter().find(|disk| !found.contains(*disk) && disk.is_dir()).cloned();
         let disk = mount.clone().filter(|_| is_gone).or_else(lost).or_else(|| missing_mount(path));
-        let shown = path.display();
         if let Some(disk) = disk {
             let is_below = !path.starts_with(&disk);
             let disk = disk.display();
             return Some(if is_below {
-                format!(
-                    "{shown} is not sent, because a disk in it is not mounted: `mount {disk}`, or \
-                     remove that directory if no node needs its files"
-                )
+                msg!(sync_source_part_unmounted, path, disk)
             } else {
-                format!("{shown} is not sent, because its disk is not mounted: `mount {disk}`")
+                msg!(sync_source_unmounted, path, disk)
             });
         }
         // Disks may be mounted later, with the group.
         (*mount, *below) = (now, found);
-        match std::fs::metadata(&*path) {
+        match std::fs::metadata(path) {
             Ok(found) if found.is_dir() => None,
-            Ok(_) => Some(format!(
-                "none of the `paths` is sent, because {shown} is no directory: name the one in \
-                 which it lies"
-            )),
-            Err(_) => Some(format!(
-                "none of the `paths` is sent, because {shown} is not there: create it, or mount \
-                 its disk"
-            )),
+            Ok(_) => Some(msg!(sync_source_not_directory, path)),
+            Err(_) => Some(msg!(sync_source_missing, path)),
         }
     }
 }

@@ -372,7 +372,7 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         let (_, welcome) = Receiver::connect(&outbox, "pi");
         let refused = welcome.refused.expect("refused");
         assert!(refused.contains("is not there"), "{refused}");
-        assert_eq!(outbox.troubles(), [refused]);
+        assert_eq!(outbox.troubles(), [&*refused]);
         fs::rename(ground.path("away"), ground.path("www")).expect("renamed");
         until(|| outbox.troubles().is_empty());
         Receiver::new(&outbox, "pi");
@@ -616,7 +616,7 @@ mod as_root {
             let (_, welcome) = Receiver::connect(&outbox, "pi");
             let refused = welcome.refused.expect("refused");
             assert!(refused.contains(&format!("`mount {}`", disk.display())), "{refused}");
-            assert_eq!(outbox.troubles(), [refused]);
+            assert_eq!(outbox.troubles(), [&*refused]);
             // Without its directory, and with a person's word, it is gone on purpose.
             fs::remove_dir(&disk).expect("removed");
             outbox.accept(|replica| replica.choose(2, 0));

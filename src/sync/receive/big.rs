@@ -6,6 +6,7 @@ use super::super::receiver_state::ReceiverState;
 use super::super::rsync::{Lane, RsyncError};
 use super::super::subprocess::Halt;
 use super::{ReceiverShared, STACK};
+use latido_messages::msg;
 use latido_platform::thread::lock;
 use rustix::fd::AsFd;
 use std::collections::BTreeSet;
@@ -66,7 +67,7 @@ impl ReceiverShared {
         paths: &BTreeSet<&Path>,
         fetch: FetchFn<'_>,
     ) -> (Result<(), RsyncError>, Option<ChangeBatch>) {
-        let failed = |error| RsyncError::All(format!("a thread cannot be started: {error}"));
+        let failed = |error: std::io::Error| RsyncError::All(msg!(sync_no_thread, error));
         let halt = match Halt::new() {
             Ok(halt) => Arc::new(halt),
             Err(error) => return (Err(failed(error)), None),

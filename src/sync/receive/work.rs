@@ -9,6 +9,7 @@ use super::super::subprocess::Halt;
 use super::ReceiverShared;
 use latido_api::replica::{ChangeLog, SampleResult};
 use latido_core::replica::{Integrity, Replica};
+use latido_messages::msg;
 use latido_platform::thread::lock;
 use rustix::fd::AsFd;
 use std::cell::{Cell, RefCell};
@@ -212,8 +213,7 @@ impl ReceiverShared {
             return Err(RsyncError::Halted);
         }
         *flushing = false;
-        flushed
-            .map_err(|error| RsyncError::All(format!("the disk does not take the files: {error}")))
+        flushed.map_err(|error| RsyncError::All(msg!(sync_flush_failed, error)))
     }
 
     /// Takes the news that wait. Files that fail keep no others from coming.
@@ -254,10 +254,7 @@ impl CompareHooks for Comparison<'_, '_> {
         let is_newer = owner.is_some_and(|owner| !owner.generation.contains(&own.generation));
         if is_newer && own.integrity == Integrity::Damaged {
             let (group, node) = (&shared.sync.group, &shared.node);
-            (shared.told)(&format!(
-                "{group}: the files that have disappeared here were newer than those that {node} \
-                 serves. If their disk can be mounted again, do it: they become conflict copies"
-            ));
+            (shared.told)(&msg!(sync_newer_files_gone, group, node));
         }
         shared.recorder.update(|record| {
             let own = record.replica();

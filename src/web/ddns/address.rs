@@ -2,6 +2,7 @@
 use super::super::http::{HttpCall, fetch, host};
 use super::provider::line;
 use latido_config::{Ddns, DdnsFamily};
+use latido_messages::{Message, msg};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 /// One address of each family that is wanted, as far as it is found; and if one is missing why, and
 /// what to do.
-pub(super) async fn find(ddns: &Ddns) -> (Vec<IpAddr>, Option<String>) {
+pub(super) async fn find(ddns: &Ddns) -> (Vec<IpAddr>, Option<Message>) {
     let wanted: &[bool] = match ddns.family {
         DdnsFamily::V4 => &[false],
         DdnsFamily::V6 => &[true],
@@ -26,25 +27,23 @@ pub(super) async fn find(ddns: &Ddns) -> (Vec<IpAddr>, Option<String>) {
     (found, missing)
 }
 
-async fn one(ddns: &Ddns, ipv6: bool) -> Result<IpAddr, String> {
+async fn one(ddns: &Ddns, ipv6: bool) -> Result<IpAddr, Message> {
     let version = if ipv6 { 6 } else { 4 };
     let Some(own) = own(ipv6) else {
-        return Err(format!("no IPv{version} way leads out of this node; look at its routes"));
+        return Err(msg!(ddns_no_route, version));
     };
     if is_public(own) {
         return Ok(own);
     }
-    let mut last = "`ask` names no page that says which one".to_owned();
+    let mut last = msg!(ddns_no_page);
     for page in &ddns.ask {
         match tokio::time::timeout(PATIENCE, ask(ddns, page, ipv6)).await {
             Ok(Ok(address)) => return Ok(address),
             Ok(Err(why)) => last = why,
-            Err(_) => last = format!("{}: no answer", host(page)),
+            Err(_) => last = msg!(http_no_answer, address = host(page)),
         }
     }
-    Err(format!(
-        "the address that others see is not known: {last}; look at the way out, or at `ask`"
-    ))
+    Err(msg!(ddns_address_unknown, last))
 }
 
 /// The address that the packets of this node have when they leave it. Nothing is sent for that.
@@ -63,20 +62,18 @@ fn own(ipv6: bool) -> Option<IpAddr> {
 }
 
 /// The address from which a page is asked, as it says.
-async fn ask(ddns: &Ddns, page: &str, ipv6: bool) -> Result<IpAddr, String> {
+async fn ask(ddns: &Ddns, page: &str, ipv6: bool) -> Result<IpAddr, Message> {
     let call = HttpCall { url: page.to_owned(), by_ipv6: Some(ipv6), ..HttpCall::default() };
     let server = host(page);
     let answer = fetch(&call, &ddns.ca).await;
-    let answer = answer.map_err(|failure| format!("{server}: {}", failure.why()))?;
+    let answer = answer.map_err(|failure| msg!(labelled, label = server, text = failure.why()))?;
     if answer.status != 200 {
-        return Err(format!("{server} answers {}", answer.said));
+        return Err(msg!(ddns_answers, server, status = answer.said));
     }
     let address: Option<IpAddr> = answer.text.trim().parse().ok();
     match address.filter(|address| address.is_ipv6() == ipv6 && is_public(*address)) {
         Some(address) => Ok(address),
-        None => {
-            Err(format!("{server} answers `{}`, which is no public address", line(&answer.text)))
-        }
+        None => Err(msg!(ddns_not_public, server, said = line(&answer.text))),
     }
 }
 

@@ -2,6 +2,7 @@
 use super::super::http::{HttpCall, HttpReply, host};
 use super::provider::{DdnsError, ask, line};
 use latido_config::Ddns;
+use latido_messages::msg;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::net::IpAddr;
@@ -60,8 +61,7 @@ pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Resul
                 say(ddns, "PATCH", &format!("{records}/{}", id(&only.id)?), Some(change)).await?;
             }
             _ => {
-                let why = format!("it has several {kind} records at Cloudflare");
-                return Err(DdnsError::Refused(format!("{why}; leave one")));
+                return Err(DdnsError::Refused(msg!(ddns_several_records, kind)));
             }
         }
     }
@@ -77,23 +77,19 @@ async fn zone(ddns: &Ddns, name: &str) -> Result<String, DdnsError> {
         }
         rest = rest.split_once('.').map_or("", |(_, rest)| rest);
     }
-    let why = "the token opens no zone at Cloudflare that has it";
-    Err(DdnsError::Refused(format!(
-        "{why}; make one with the rights Zone:Read and DNS:Edit for it"
-    )))
+    Err(DdnsError::Refused(msg!(ddns_no_zone)))
 }
 
 /// It becomes a part of an address.
 fn id(id: &str) -> Result<&str, DdnsError> {
     let plain = !id.is_empty() && id.len() <= 64 && id.chars().all(|c| c.is_ascii_alphanumeric());
-    plain.then_some(id).ok_or_else(|| DdnsError::after(10, "Cloudflare's answer cannot be read"))
+    plain.then_some(id).ok_or_else(|| DdnsError::after(10, msg!(ddns_bad_id)))
 }
 
 async fn things(ddns: &Ddns, path: &str) -> Result<Vec<ApiObject>, DdnsError> {
     let result = say(ddns, "GET", path, None).await?;
-    serde_json::from_value(result).map_err(|error| {
-        DdnsError::after(10, format!("Cloudflare's answer cannot be read: {error}"))
-    })
+    serde_json::from_value(result)
+        .map_err(|error| DdnsError::after(10, msg!(ddns_bad_result, error = error.to_string())))
 }
 
 async fn say(
@@ -115,8 +111,7 @@ async fn say(
 fn judge(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
     let server = host(&ddns.server);
     let Ok(said) = serde_json::from_str::<ApiResponse>(&answer.text) else {
-        let why = format!("{server} answers {} and nothing that can be read", answer.said);
-        return Err(DdnsError::after(10, format!("{why}; look at `server`")));
+        return Err(DdnsError::after(10, msg!(ddns_unreadable, server, status = answer.said)));
     };
     if said.success {
         return Ok(said.result);
@@ -126,13 +121,9 @@ fn judge(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
         .iter()
         .map(|fault| format!("{} ({})", line(&fault.message), fault.code))
         .collect();
-    let why = format!("{server} refuses: {}", faults.join(", "));
-    let file = ddns.login.password_file.display();
-    let cure = match answer.status {
-        400 | 401 | 403 => {
-            format!("put a token with the rights Zone:Read and DNS:Edit into {file}")
-        }
-        _ => "look at the record on Cloudflare's pages".to_owned(),
-    };
-    Err(DdnsError::Refused(format!("{why}; {cure}")))
+    let (faults, file) = (faults.join(", "), &ddns.login.password_file);
+    Err(DdnsError::Refused(match answer.status {
+        400 | 401 | 403 => msg!(ddns_bad_token, server, faults, file),
+        _ => msg!(ddns_record_refused, server, faults),
+    }))
 }

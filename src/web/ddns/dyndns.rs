@@ -6,6 +6,7 @@ use super::super::http::{HttpCall, HttpReply, host};
 use super::provider::{DdnsError, ask, line};
 use domain::utils::base64;
 use latido_config::{Ddns, DdnsProvider};
+use latido_messages::{Message, msg};
 use std::net::IpAddr;
 
 /// Tells the addresses of names; what has come of each.
@@ -60,10 +61,9 @@ fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
 fn duck(ddns: &Ddns, answer: &HttpReply) -> Result<(), DdnsError> {
     match answer.text.trim() {
         "OK" => Ok(()),
-        text if text.starts_with("KO") => Err(DdnsError::Refused(format!(
-            "Duck DNS refuses: the token in {} or the name is wrong; correct it",
-            ddns.login.password_file.display()
-        ))),
+        text if text.starts_with("KO") => {
+            Err(DdnsError::Refused(msg!(ddns_duck_refused, file = ddns.login.password_file)))
+        }
         _ => Err(strange(ddns, answer)),
     }
 }
@@ -80,58 +80,41 @@ fn judge(ddns: &Ddns, names: &[&str], answer: &HttpReply) -> Vec<Result<(), Ddns
 
 fn read(ddns: &Ddns, said: &str, answer: &HttpReply) -> Result<(), DdnsError> {
     let (server, file) = (host(&ddns.server), ddns.login.password_file.display());
-    let refused = |why: &str, cure: &str| {
-        Err(DdnsError::Refused(format!("{server} answers `{}`: {why}; {cure}", line(said))))
-    };
+    let refused =
+        |why: Message| Err(DdnsError::Refused(msg!(ddns_refused, server, said = line(said), why)));
+    let status = &answer.said;
     let mut words = said.split_whitespace();
     match words.next().unwrap_or_default() {
         // So it answers whoever it does not want to hear.
-        "good" if words.next() == Some("127.0.0.1") => {
-            refused("it does not take what this program says", "ask the provider why")
-        }
+        "good" if words.next() == Some("127.0.0.1") => refused(msg!(ddns_ignored)),
         "good" | "nochg" if answer.status == 200 => Ok(()),
-        "badauth" => {
-            refused("the name or the password is wrong", &format!("correct `user` or {file}"))
-        }
+        "badauth" => refused(msg!(ddns_bad_login, file)),
         _ if answer.status == 401 => {
-            let why =
-                format!("{server} answers {}: the name or the password is wrong", answer.said);
-            Err(DdnsError::Refused(format!("{why}; correct `user` or {file}")))
+            Err(DdnsError::Refused(msg!(ddns_unauthorized, server, status, file)))
         }
-        "badagent" => refused("it has shut this program out", "ask the provider why"),
-        "!donator" => refused("that is only for those who pay", "leave it out, or pay for it"),
-        "abuse" => refused(
-            "the name was blocked, because it was told too often",
-            "have it unblocked on the provider's pages",
-        ),
-        "nohost" | "!yours" => refused(
-            "your account there has no such name",
-            "make it on the provider's pages, or correct `names`",
-        ),
-        "notfqdn" => refused("it wants a full name", "correct `names`"),
-        "numhost" => refused("these are too many names at once", "write several [[ddns]]"),
-        "dnserr" | "911" => Err(DdnsError::after(
-            30,
-            format!("{server} has a trouble of its own (`{}`); it is tried again", line(said)),
-        )),
-        _ if answer.status == 404 => {
-            let why =
-                format!("{server} answers {}: it has no such name, or no such page", answer.said);
-            Err(DdnsError::Refused(format!("{why}; correct `names` or `server`")))
+        "badagent" => refused(msg!(ddns_agent_blocked)),
+        "!donator" => refused(msg!(ddns_paid_feature)),
+        "abuse" => refused(msg!(ddns_abuse)),
+        "nohost" | "!yours" => refused(msg!(ddns_no_host)),
+        "notfqdn" => refused(msg!(ddns_not_fqdn)),
+        "numhost" => refused(msg!(ddns_too_many)),
+        "dnserr" | "911" => {
+            Err(DdnsError::after(30, msg!(ddns_server_error, server, said = line(said))))
         }
+        _ if answer.status == 404 => Err(DdnsError::Refused(msg!(ddns_not_found, server, status))),
         _ => Err(strange(ddns, answer)),
     }
 }
 
 /// An answer that no such server gives.
 fn strange(ddns: &Ddns, answer: &HttpReply) -> DdnsError {
-    let said = match answer.text.trim_start().starts_with('<') {
-        true => "a page for people".to_owned(),
-        false => format!("`{}`", line(&answer.text)),
+    let (server, status) = (host(&ddns.server), &answer.said);
+    let (page, said) = (answer.text.trim_start().starts_with('<'), line(&answer.text));
+    let why = match page {
+        true => msg!(ddns_unexpected_page, server, status),
+        false => msg!(ddns_unexpected, server, status, said),
     };
-    let server = host(&ddns.server);
-    let why = format!("{server} answers {} and {said}, which means nothing here", answer.said);
-    DdnsError::after(30, format!("{why}; look at `provider` and `server`"))
+    DdnsError::after(30, why)
 }
 
 #[cfg(test)]

@@ -22,6 +22,7 @@ use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest, DeskReport, Order};
 use latido_config::Ddns;
 use latido_core::io::Phase;
+use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
 use state::{DdnsLedger, DdnsName};
 use std::collections::BTreeMap;
@@ -42,6 +43,8 @@ const PATIENCE: Duration = Duration::from_secs(120);
 
 /// What is said of all troubles at once, in bytes.
 const TROUBLES_MAX: usize = 560;
+/// The engine cuts an event there, in characters.
+const EVENT_MAX: usize = 600;
 /// Who was refused may have corrected his password: the files are read again after so long.
 const READ_AGAIN: Duration = Duration::from_secs(10);
 /// What `latido ddns again` notes in the history.
@@ -51,7 +54,7 @@ pub const ASKED_AGAIN: &str = "ddns again";
 pub(super) struct DdnsState {
     tables: Mutex<Vec<Arc<DdnsTable>>>,
     /// By the place of their table: why the own address is not known.
-    unknown: Mutex<BTreeMap<usize, String>>,
+    unknown: Mutex<BTreeMap<usize, Message>>,
     place: PathBuf,
     /// This desk's clock: what it read at its start, and when that was.
     clock: (f64, Instant),
@@ -59,7 +62,7 @@ pub(super) struct DdnsState {
     /// Whoever writes the book to the disk.
     keeper: tokio::sync::Mutex<()>,
     /// What the engine knows of troubles.
-    said: tokio::sync::Mutex<String>,
+    said: tokio::sync::Mutex<Message>,
 }
 
 /// What is known of a name.
@@ -150,7 +153,7 @@ impl DdnsState {
         let written = tokio::task::spawn_blocking(move || state::file(&place).write(&book)).await;
         if let Ok(Err(error)) = written {
             println!(
-                "{}: {error}: after a restart names are told again; make it writable for this \
+                "{}: {error}: after a restart names are updated again; make it writable for this \
                  user, or use --state-dir",
                 self.place.display()
             );
@@ -158,22 +161,21 @@ impl DdnsState {
     }
 
     /// What needs somebody, all in one line.
-    fn troubles(&self) -> String {
+    fn troubles(&self) -> Message {
         let tables = self.tables();
-        let mut all: Vec<String> = lock(&self.unknown).values().cloned().collect();
+        let mut all: Vec<Message> = lock(&self.unknown).values().cloned().collect();
         let book = lock(&self.book);
         let names = tables.iter().flat_map(|table| &table.names);
         all.extend(names.filter_map(|name| book.trouble(name)));
-        // Whole sentences: each ends with the cure.
-        let mut text = all.first().cloned().unwrap_or_default();
-        for (place, one) in all.iter().enumerate().skip(1) {
-            if text.len() + one.len() > TROUBLES_MAX {
-                let more = all.len() - place;
-                return format!("{text}; and {more} more: `latido ddns list`");
-            }
-            text = format!("{text}; {one}");
-        }
-        text
+        // Whole sentences: each ends with the remedy.
+        let mut length = 0;
+        let too_long = all.iter().position(|one| {
+            length += one.len() + "; ".len();
+            length > TROUBLES_MAX
+        });
+        let more = all.split_off(too_long.map_or(all.len(), |place| place.max(1))).len();
+        all.extend((more > 0).then(|| msg!(ddns_more, more)));
+        Message::join(all, "; ")
     }
 }
 
@@ -275,7 +277,10 @@ async fn follow(desk: Arc<WebState>, place: usize) {
             let why = missing.filter(|_| lasts);
             let about = table.ddns.names.join(", ");
             match why {
-                Some(why) => _ = lock(&names.unknown).insert(place, format!("{about}: {why}")),
+                Some(why) => {
+                    _ = lock(&names.unknown)
+                        .insert(place, msg!(labelled, label = about, text = why))
+                }
                 None => _ = lock(&names.unknown).remove(&place),
             }
             found = Some(OwnAddresses { way, at: Instant::now(), addresses, is_part });
@@ -305,13 +310,11 @@ async fn tell(desk: &WebState, table: &DdnsTable, found: &OwnAddresses) {
     }
     let asked: Vec<&str> = due.iter().map(|name| &*name.name).collect();
     let outcomes = provider::tell(&table.ddns, &asked, addresses).await;
-    let address: Vec<String> = addresses.iter().map(IpAddr::to_string).collect();
-    let address = address.join(" and ");
     for (name, outcome) in due.iter().zip(outcomes) {
         let told = outcome.is_ok();
         lock(&names.book).fared(name, addresses, outcome, names.now());
         if told {
-            let text = format!("{} leads to {address} now", name.name);
+            let text = msg!(ddns_updated, name = name.name, addresses);
             note(desk, Some(&table.ddns.group), "told", text).await;
         }
     }
@@ -373,7 +376,7 @@ async fn say_troubles(desk: &WebState) {
         return;
     }
     let (cause, text) = match troubles.is_empty() {
-        true => ("working", "all names can be kept right again".to_owned()),
+        true => ("working", msg!(ddns_working)),
         false => ("failing", troubles.clone()),
     };
     note(desk, None, cause, text).await;
@@ -381,9 +384,10 @@ async fn say_troubles(desk: &WebState) {
 }
 
 /// Notes in the history what has come of it.
-async fn note(desk: &WebState, group: Option<&str>, cause: &str, text: String) {
+async fn note(desk: &WebState, group: Option<&str>, cause: &str, text: Message) {
     let (cause, group) = (Some(cause.to_owned()), group.map(str::to_owned));
-    let event = Some(Record { cause, group, ..Record::new("name", "info", clean(&text)) });
+    let event =
+        Some(Record { cause, group, ..Record::saying("name", "info", &text.one_line(EVENT_MAX)) });
     // Without an engine this process ends, too.
     let _ = desk
         .engine

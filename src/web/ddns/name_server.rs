@@ -8,6 +8,7 @@ use domain::rdata::{A, Aaaa};
 use domain::tsig::{Algorithm, ClientTransaction, Key, ValidationError};
 use domain::utils::base64;
 use latido_config::{Ddns, TsigAlgorithm};
+use latido_messages::msg;
 use latido_platform::seal::random;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -27,9 +28,10 @@ type UpdateBuilder = AdditionalBuilder<Vec<u8>>;
 /// Why not, and what to do.
 pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
     let key = Arc::new(key(ddns)?);
-    let name: OwnedName = name
-        .parse()
-        .map_err(|error| DdnsError::Refused(format!("it is no name: {error}; correct `names`")))?;
+    let name: OwnedName =
+        name.parse().map_err(|error: <OwnedName as std::str::FromStr>::Err| {
+            DdnsError::Refused(msg!(ddns_bad_name, error = error.to_string()))
+        })?;
     let mut server = NameServer { stream: connect(&ddns.server).await?, key, ddns };
     let zone = server.zone(&name).await?;
     let update = update(&zone, &name, addresses).map_err(|_| too_long())?;
@@ -83,9 +85,7 @@ async fn connect(server: &str) -> Result<TcpStream, DdnsError> {
         let found = super::super::resolve::addresses(host, port.parse().unwrap_or(53)).await?;
         TcpStream::connect(&found[..]).await
     };
-    connected.await.map_err(|error| {
-        DdnsError::later(format!("{place}: {error}; is the name server reached from this machine?"))
-    })
+    connected.await.map_err(|error| DdnsError::later(msg!(ddns_unreachable, place, error)))
 }
 
 /// The key, from its text alone or from a file as `tsig-keygen` prints it.
@@ -94,16 +94,14 @@ fn key(ddns: &Ddns) -> Result<Key, DdnsError> {
     let text = login.password.split_once("secret").map_or(&*login.password, |(_, rest)| {
         rest.trim_start().trim_start_matches('"').split(['"', ';']).next().unwrap_or_default()
     });
-    let secret: Vec<u8> = base64::decode(text.trim()).map_err(|_| {
-        let cure = "put there what `tsig-keygen` prints";
-        DdnsError::Refused(format!("no key of a name server stands in {file}; {cure}"))
-    })?;
+    let secret: Vec<u8> =
+        base64::decode(text.trim()).map_err(|_| DdnsError::Refused(msg!(ddns_no_key, file)))?;
     let algorithm = match ddns.algorithm {
         TsigAlgorithm::Sha256 => Algorithm::Sha256,
         TsigAlgorithm::Sha512 => Algorithm::Sha512,
     };
     let wrong = |why: &dyn std::fmt::Display| {
-        DdnsError::Refused(format!("`{}` is no key's name: {why}; correct `user`", login.user))
+        DdnsError::Refused(msg!(ddns_bad_key_name, user = login.user, why = why.to_string()))
     };
     let name = login.user.parse().map_err(|error| wrong(&error))?;
     Key::new(algorithm, &secret, name, None, None).map_err(|error| wrong(&error))
@@ -143,16 +141,14 @@ impl NameServer<'_> {
         let sealed = sealed.map_err(|_| too_long())?;
         let message = message.finish();
         let server = &self.ddns.server;
-        let lost = |error: std::io::Error| {
-            DdnsError::later(format!("{server} has closed the connection: {error}; see its log"))
-        };
+        let lost = |error: std::io::Error| DdnsError::later(msg!(ddns_closed, server, error));
         let length = u16::try_from(message.len()).map_err(|_| too_long())?;
         let framed = [&length.to_be_bytes(), &message[..]].concat();
         self.stream.write_all(&framed).await.map_err(lost)?;
         let length = self.stream.read_u16().await.map_err(lost)?;
         let mut text = vec![0; length.into()];
         self.stream.read_exact(&mut text).await.map_err(lost)?;
-        let strange = || DdnsError::after(30, format!("{server} does not answer as a name server"));
+        let strange = || DdnsError::after(30, msg!(ddns_not_dns, server));
         let mut answer = Message::from_octets(text).map_err(|_| strange())?;
         if answer.header().id() != u16::from_be_bytes([message[0], message[1]]) {
             return Err(strange());
@@ -169,22 +165,18 @@ impl NameServer<'_> {
             (self.ddns, self.ddns.login.password_file.display());
         match error {
             ValidationError::ServerBadTime { .. } | ValidationError::BadTime => {
-                let cure = "set the clocks (`timedatectl`): they may differ by five minutes";
-                DdnsError::after(5, format!("{server} refuses (BADTIME): clocks differ; {cure}"))
+                DdnsError::after(5, msg!(ddns_bad_time, server))
             }
-            ValidationError::ServerBadKey => DdnsError::Refused(format!(
-                "{server} refuses (BADKEY): it has no key `{}` of this kind; correct `user` or \
-                 `algorithm`, or give it the key",
-                login.user
-            )),
-            ValidationError::ServerBadSig | ValidationError::BadSig => DdnsError::Refused(format!(
-                "{server} refuses (BADSIG): its key `{}` is another one; correct {file}",
-                login.user
-            )),
+            ValidationError::ServerBadKey => {
+                DdnsError::Refused(msg!(ddns_unknown_key, server, user = login.user))
+            }
+            ValidationError::ServerBadSig | ValidationError::BadSig => {
+                DdnsError::Refused(msg!(ddns_wrong_key, server, user = login.user, file))
+            }
             ValidationError::ServerUnsigned if code != Rcode::NOERROR => {
                 refusal(self.ddns, code, &login.user)
             }
-            other => DdnsError::after(30, format!("{server} answers without our key: {other}")),
+            other => DdnsError::after(30, msg!(ddns_unsigned, server, other = other.to_string())),
         }
     }
 }
@@ -192,29 +184,24 @@ impl NameServer<'_> {
 /// Why a name server does not do it, and what to do. `what`: the zone, or the name.
 fn refusal(ddns: &Ddns, code: Rcode, what: &dyn std::fmt::Display) -> DdnsError {
     let server = &ddns.server;
-    let say = |why: String| DdnsError::Refused(format!("{server} refuses ({code}): {why}"));
+    let say = |why: latido_messages::Message| {
+        DdnsError::Refused(msg!(ddns_rcode, server, code = code.to_string(), why))
+    };
     match code {
-        Rcode::REFUSED => say(format!(
-            "the key `{}` may not change it; permit it there (BIND: `update-policy`)",
-            ddns.login.user
-        )),
-        Rcode::NOTAUTH | Rcode::NOTZONE | Rcode::NXDOMAIN => say(format!(
-            "it is not the name server that has {what}; name the zone's first one in `server`"
-        )),
-        Rcode::NOTIMP | Rcode::FORMERR => {
-            say("it does not know updates; name the zone's first name server in `server`"
-                .to_owned())
+        Rcode::REFUSED => say(msg!(ddns_not_permitted, user = ddns.login.user)),
+        Rcode::NOTAUTH | Rcode::NOTZONE | Rcode::NXDOMAIN => {
+            say(msg!(ddns_not_authoritative, what = what.to_string()))
         }
+        Rcode::NOTIMP | Rcode::FORMERR => say(msg!(ddns_no_updates)),
         Rcode::SERVFAIL => {
-            let cure = "see its log: mostly it may not write the zone's file";
-            DdnsError::after(10, format!("{server} cannot do it ({code}); {cure}"))
+            DdnsError::after(10, msg!(ddns_servfail, server, code = code.to_string()))
         }
-        _ => DdnsError::after(30, format!("{server} refuses ({code}); see its log")),
+        _ => DdnsError::after(30, msg!(ddns_other_rcode, server, code = code.to_string())),
     }
 }
 
 fn too_long() -> DdnsError {
-    DdnsError::Refused("it does not fit into a message; use shorter names".to_owned())
+    DdnsError::Refused(msg!(ddns_too_long))
 }
 
 fn now() -> Time48 {

@@ -2,6 +2,7 @@
 use super::super::http::{HttpCall, HttpError, HttpReply, fetch, host};
 use super::{clean, cloudflare, dyndns, name_server};
 use latido_config::{Ddns, DdnsProvider};
+use latido_messages::{Message, msg};
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -13,21 +14,21 @@ const PATIENCE: Duration = Duration::from_secs(30);
 pub(super) enum DdnsError {
     /// It may work later.
     Later {
-        why: String,
+        why: Message,
         /// Whoever refused wants to be left alone for so long.
         pause: Option<Duration>,
     },
     /// It works only after somebody has changed something.
-    Refused(String),
+    Refused(Message),
 }
 
 impl DdnsError {
-    pub(super) fn later(why: impl Into<String>) -> DdnsError {
+    pub(super) fn later(why: impl Into<Message>) -> DdnsError {
         DdnsError::Later { why: why.into(), pause: None }
     }
 
     /// It may work after this pause.
-    pub(super) fn after(minutes: u64, why: impl Into<String>) -> DdnsError {
+    pub(super) fn after(minutes: u64, why: impl Into<Message>) -> DdnsError {
         DdnsError::Later { why: why.into(), pause: Some(Duration::from_secs(minutes * 60)) }
     }
 }
@@ -50,7 +51,7 @@ pub(super) async fn tell(
 ) -> Vec<Result<(), DdnsError>> {
     if ddns.login.password.is_empty() {
         let file = ddns.login.password_file.display();
-        let why = format!("no secret stands in {file}; write it there");
+        let why = msg!(http_no_secret, file);
         return names.iter().map(|_| Err(DdnsError::Refused(why.clone()))).collect();
     }
     let told = async {
@@ -67,8 +68,8 @@ pub(super) async fn tell(
         outcomes
     };
     let limit = PATIENCE * u32::try_from(names.len()).unwrap_or(1);
-    let why = "it did not answer within 30 s: is it reached from this machine?";
-    let late = || names.iter().map(|_| Err(DdnsError::later(why))).collect();
+    let why = msg!(http_timeout);
+    let late = || names.iter().map(|_| Err(DdnsError::later(why.clone()))).collect();
     tokio::time::timeout(limit, told).await.unwrap_or_else(|_| late())
 }
 
@@ -99,14 +100,14 @@ fn without(secret: &str, text: &str) -> String {
 fn busy(server: &str, answer: &HttpReply) -> Option<DdnsError> {
     match answer.status {
         429 | 500.. => {
-            let why = format!("{server} answers {}; it is tried again later", answer.said);
+            let why = msg!(ddns_busy, server, status = answer.said);
             let pause = answer.wait.unwrap_or(Duration::from_secs(600));
             Some(DdnsError::Later { why, pause: Some(pause.max(Duration::from_secs(60))) })
         }
         // So answers a line, too, that shows everybody a login page or a bill: that passes.
         300..400 => {
             let to = answer.location.as_deref().map(|to| clean(host(to))).unwrap_or_default();
-            let why = format!("{server} sends us on to {to}; write the address it leads to");
+            let why = msg!(ddns_redirected, server, to);
             Some(DdnsError::after(10, why))
         }
         _ => None,

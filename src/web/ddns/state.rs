@@ -3,6 +3,7 @@
 use super::NameReport;
 use super::provider::DdnsError;
 use latido_config::{Ddns, Durability, StateFile};
+use latido_messages::{Message, MessageSource, msg};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -79,6 +80,8 @@ struct DdnsEntry {
     refused: Option<(String, f64)>,
     /// What needs somebody.
     trouble: Option<String>,
+    /// Its id and arguments.
+    message: Option<MessageSource>,
     /// What it is to have, as soon as it may be told; or why that is not known.
     wanted: Vec<IpAddr>,
     unknown: Option<String>,
@@ -99,6 +102,9 @@ pub(in super::super) struct SentUpdate {
     /// Who was refused, and so many seconds ago.
     refused: Option<(String, f64)>,
     why: Option<String>,
+    /// Its id and arguments.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<MessageSource>,
 }
 
 impl DdnsLedger {
@@ -169,19 +175,18 @@ impl DdnsLedger {
             Err(DdnsError::Later { why, pause }) => {
                 // It may have done it all the same.
                 entry.doubted = Some(now);
-                entry.last = Some(why.clone());
+                entry.last = Some(why.to_string());
                 let usual = PAUSES[entry.failures.min(PAUSES.len() - 1)];
                 entry.failures = entry.failures.saturating_add(1);
                 entry.next = now + pause.map_or(usual, |pause| pause.as_secs_f64().min(LONGEST));
                 // One that does not answer once is no trouble yet.
                 if pause.is_some() || entry.failures > 2 {
-                    entry.trouble = Some(format!("{}: {why}", name.name));
+                    entry.set_trouble(msg!(labelled, label = name.name, text = why));
                 }
             }
             Err(DdnsError::Refused(why)) => {
                 entry.refused = Some((name.seal.clone(), now));
-                let then = "when that is done: `latido ddns again`";
-                entry.trouble = Some(format!("{}: {why}; {then}", name.name));
+                entry.set_trouble(msg!(ddns_needs_fix, name = name.name, why));
             }
         }
     }
@@ -213,24 +218,25 @@ impl DdnsLedger {
     }
 
     /// What needs somebody.
-    pub(super) fn trouble(&self, name: &DdnsName) -> Option<String> {
-        self.names.get(&name.id)?.trouble.clone()
+    pub(super) fn trouble(&self, name: &DdnsName) -> Option<Message> {
+        let entry = self.names.get(&name.id)?;
+        Some(Message::from_parts(entry.trouble.as_ref()?, entry.message.as_ref()))
     }
 
     /// What the other desks must know of a name.
     pub(super) fn told(&self, name: &DdnsName, now: f64) -> Option<SentUpdate> {
         let entry = self.names.get(&name.id)?;
         let refused = entry.refused.as_ref();
+        let is_refused = refused.is_some_and(|(seal, _)| !seal.is_empty());
+        let why = entry.trouble.clone().filter(|_| is_refused);
         Some(SentUpdate {
             id: name.id.clone(),
             addresses: entry.addresses.clone(),
             ago: now - entry.at,
             doubted: entry.doubted.map(|at| now - at),
             refused: refused.map(|(seal, at)| (seal.clone(), now - at)),
-            why: entry
-                .trouble
-                .clone()
-                .filter(|_| refused.is_some_and(|(seal, _)| !seal.is_empty())),
+            message: why.as_ref().and(entry.message.clone()),
+            why,
         })
     }
 
@@ -260,6 +266,7 @@ impl DdnsLedger {
             if is_newer(at, known) {
                 entry.refused = Some((seal.clone(), at));
                 (entry.trouble, changed) = (told.why.clone(), true);
+                entry.message.clone_from(&told.message);
             }
         }
         changed
@@ -267,6 +274,10 @@ impl DdnsLedger {
 }
 
 impl DdnsEntry {
+    fn set_trouble(&mut self, why: Message) {
+        (self.message, self.trouble) = (why.source().cloned(), Some(why.into()));
+    }
+
     /// For so many seconds it is not asked again.
     fn waits(&self, now: f64) -> f64 {
         let pause = Some(self.next - now).filter(|pause| *pause <= LONGEST).unwrap_or(0.0);

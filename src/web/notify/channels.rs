@@ -3,6 +3,7 @@ use super::super::http::{self, HttpError};
 use super::message::Notification;
 use super::{mail, mqtt, program, webhook};
 use latido_config::{Notify, NotifyMethod};
+use latido_messages::{Message, msg};
 use sha2::{Digest, Sha256};
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -16,7 +17,7 @@ pub(super) struct NotifyChannel {
     /// The same on all nodes that have the same one.
     pub(super) id: String,
     /// For people. Without secrets: the address of a webhook may be one.
-    pub(super) label: String,
+    pub(super) label: Message,
     pub(super) notify: Notify,
 }
 
@@ -40,7 +41,7 @@ impl NotifyChannel {
             let (mut shown, mut count) = (label.clone(), 1);
             while ways.iter().any(|way| way.id == id || way.label == shown) {
                 count += 1;
-                shown = format!("{label} ({count})");
+                shown = msg!(channel_numbered, label, count);
                 if ways.iter().any(|way| way.id == id) {
                     id = digest(&format!("{id} {count}"));
                 }
@@ -70,37 +71,37 @@ impl NotifyChannel {
             }
         };
         let late = || {
-            let why = "it did not answer within 30 s: is it reached from this machine?";
-            Err(HttpError::Later(why.to_owned()))
+            let why = msg!(http_timeout);
+            Err(HttpError::Later(why))
         };
         tokio::time::timeout(PATIENCE, told).await.unwrap_or_else(|_| late())
     }
 }
 
 /// What it leads to, and how people call it.
-fn name(way: &NotifyMethod) -> (String, String) {
+fn name(way: &NotifyMethod) -> (String, Message) {
     match way {
         NotifyMethod::Mail(mail) => {
             let to = mail.to.join(", ");
-            (format!("mail {to}"), format!("mail to {to}"))
+            (format!("mail {to}"), msg!(channel_mail, to))
         }
         NotifyMethod::Webhook(hook) => {
             let host = http::host(&hook.url);
             // With another secret it leads to somebody else.
             let secret = hook.secret.as_ref().map_or("", |secret| &secret.text);
             let target = format!("webhook {} {}", hook.url, digest(secret));
-            (target, format!("webhook to {host}"))
+            (target, msg!(channel_webhook, host))
         }
         NotifyMethod::Mqtt(mqtt) => {
             let target = format!("mqtt {} {}", mqtt.broker, mqtt.topic);
-            (target, format!("mqtt to {}", mqtt.broker))
+            (target, msg!(channel_mqtt, broker = mqtt.broker))
         }
         NotifyMethod::Exec { command } => {
             let program = command.first().cloned().unwrap_or_default();
-            (format!("exec {}", command.join(" ")), format!("exec {program}"))
+            (format!("exec {}", command.join(" ")), format!("exec {program}").into())
         }
         NotifyMethod::Ping { url, .. } => {
-            (format!("ping {url}"), format!("ping of {}", http::host(url)))
+            (format!("ping {url}"), msg!(channel_ping, host = http::host(url)))
         }
     }
 }

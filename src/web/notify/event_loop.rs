@@ -94,7 +94,7 @@ fn test_all(desk: &Arc<WebState>) {
             let outcome = way.tell(&message).await;
             let (cause, text) = match &outcome {
                 Ok(()) => ("test-passed", "it works".to_owned()),
-                Err(failure) => ("test-failed", failure.why().to_owned()),
+                Err(failure) => ("test-failed", failure.why().to_string()),
             };
             desk.notices.fared(&desk, &way, outcome).await;
             note(&desk, cause, format!("{}: {text}", way.label)).await;
@@ -178,6 +178,7 @@ impl Notifier {
         }
         if let Some((report, _)) = desk.status() {
             let bad = report.conditions.iter().filter(|one| one.state == Quality::Bad);
+            let bad = bad.filter(|one| !report.awaits_comparison(&one.name));
             let bad = bad
                 .filter(|one| !one.needed_by.is_empty() || FEELINGS.contains(&one.name.as_str()));
             let bad: Vec<(String, String)> =

@@ -1,8 +1,9 @@
 //! The MQTT topics for Home Assistant: one device for the cluster, with its groups and nodes.
 //! <https://www.home-assistant.io/integrations/mqtt/>
+use latido_api::health::HealthState;
 use latido_api::report::Report;
 use latido_config::Mqtt;
-use latido_core::io::Phase;
+use latido_messages::Language;
 use serde_json::{Value, json};
 
 /// A topic, and what it holds.
@@ -95,12 +96,18 @@ impl<'a> Topics<'a> {
             let more =
                 json!({ "device_class": "running", "state_topic": format!("{topic}/running") });
             all.push(one("binary_sensor", format!("group_{id}_running"), name, more));
+            let more = json!({
+                "state_topic": format!("{topic}/health"),
+                "json_attributes_topic": format!("{topic}/health/details"),
+                "icon": "mdi:heart-pulse",
+            });
+            all.push(one("sensor", format!("health_{id}"), &format!("{name} health"), more));
         }
         all
     }
 
     /// How everything is.
-    pub(super) fn states(&self, report: &Report) -> Vec<RetainedTopic> {
+    pub(super) fn states(&self, report: &Report, language: Language) -> Vec<RetainedTopic> {
         let on = |on: bool| if on { "ON" } else { "OFF" }.to_owned();
         let base = &self.base;
         let mut all = vec![
@@ -115,11 +122,15 @@ impl<'a> Topics<'a> {
             all.push((format!("{base}/node/{}", part(&node.name)), on(heard(&node.name))));
         }
         for group in &report.groups {
+            let health = &group.health;
             let owner = group.owner.as_deref().filter(|owner| heard(owner));
-            let runs = owner.is_some() && group.state == Phase::Running;
             let topic = format!("{base}/group/{}", part(&group.name));
             all.push((format!("{topic}/node"), owner.unwrap_or("nobody").to_owned()));
-            all.push((format!("{topic}/running"), on(runs)));
+            all.push((format!("{topic}/running"), on(health.state == HealthState::Serving)));
+            let why = report.messages.get(&health.why).render(language);
+            let details = json!({ "reason": health.reason, "why": why, "planned": health.planned });
+            all.push((format!("{topic}/health/details"), details.to_string()));
+            all.push((format!("{topic}/health"), health.state.to_string()));
         }
         all
     }
@@ -128,6 +139,29 @@ impl<'a> Topics<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_group_that_runs_and_fails_is_not_served() {
+        let mqtt = Mqtt {
+            broker: String::new(),
+            tls: false,
+            login: None,
+            ca: None,
+            topic: "latido".into(),
+            discovery: String::new(),
+        };
+        for (state, running) in [("serving", "ON"), ("failing", "OFF"), ("starting", "OFF")] {
+            let health = json!({ "state": state, "reason": "check" });
+            let web = json!({ "name": "web", "owner": "pi", "state": "running", "health": health });
+            let report = json!({ "nodes": [{ "name": "pi", "me": true }], "groups": [web] });
+            let report: Report = serde_json::from_value(report).expect("a report");
+            let all = Topics::new(&mqtt, "home").states(&report, Language::English);
+            let all = std::collections::BTreeMap::from_iter(all);
+            let topic = |name: &str| all[&format!("latido/home/group/web/{name}")].as_str();
+            assert_eq!(["node", "running", "health"].map(topic), ["pi", running, state]);
+            assert!(topic("health/details").contains(r#""reason":"check""#));
+        }
+    }
 
     #[test]
     fn names_stay_apart_and_mean_nothing_in_a_topic() {

@@ -3,6 +3,7 @@ use super::super::http::HttpError;
 use super::super::{resolve, trust};
 use super::message::{Importance, Notification};
 use latido_config::{Mail, Security};
+use latido_messages::msg;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MessageBuilder};
 use lettre::transport::smtp::authentication::Credentials;
@@ -27,8 +28,7 @@ pub(super) async fn send(mail: &Mail, message: &Notification) -> Result<(), Http
 }
 
 fn letter(mail: &Mail, message: &Notification) -> Result<lettre::Message, HttpError> {
-    let refused =
-        |text: &str| HttpError::Refused(format!("`{text}` is no mail address; correct it"));
+    let refused = |text: &str| HttpError::Refused(msg!(mail_bad_address, text));
     let mailbox = |text: &str| text.parse().map(|one| Mailbox::new(None, one));
     let login = mail.login.as_ref().map(|login| login.user.clone());
     // Most servers take mail only from the address that belongs to the name.
@@ -54,7 +54,7 @@ fn letter(mail: &Mail, message: &Notification) -> Result<lettre::Message, HttpEr
     }
     let text = format!("{}\n\n{}\n", message.title, message.text);
     let letter = builder.header(ContentType::TEXT_PLAIN).body(text);
-    letter.map_err(|error| HttpError::Refused(format!("no mail can be made of it: {error}")))
+    letter.map_err(|error| HttpError::Refused(msg!(mail_not_built, error = error.to_string())))
 }
 
 fn host() -> String {
@@ -75,12 +75,11 @@ async fn transport(
     let encrypted = || {
         let mut parameters = TlsParameters::builder(host.to_owned());
         if let Some(ca) = &mail.ca {
-            let certificate = Certificate::from_pem(ca.text.as_bytes()).map_err(|_| {
-                HttpError::Refused(format!("{}: no certificate stands in it", ca.file.display()))
-            })?;
+            let certificate = Certificate::from_pem(ca.text.as_bytes())
+                .map_err(|_| HttpError::Refused(msg!(tls_no_certificate, file = ca.file)))?;
             parameters = parameters.add_root_certificate(certificate);
         }
-        parameters.build().map_err(|error| HttpError::Refused(error.to_string()))
+        parameters.build().map_err(|error| HttpError::Refused(error.to_string().into()))
     };
     let tls = match mail.security {
         Security::StartTls => Tls::Required(encrypted()?),
@@ -118,26 +117,24 @@ fn explain(error: &lettre::transport::smtp::Error, mail: &Mail) -> HttpError {
     let code = error.status().map(|code| code.to_string());
     if code.as_deref().is_some_and(|code| ["530", "534", "535", "538"].contains(&code)) {
         let file = mail.login.as_ref().map(|login| login.password_file.display().to_string());
-        let cure = match file {
-            Some(file) => format!("look at `user` and at the password in {file}"),
-            None => "it wants a name: write `user` and `password_file`".to_owned(),
-        };
-        return HttpError::Refused(format!("{why}; {cure}"));
+        return HttpError::Refused(match file {
+            Some(file) => msg!(mail_check_password, why, file),
+            None => msg!(mail_needs_login, why),
+        });
     }
     if error.is_permanent() {
-        return HttpError::Refused(format!("{why}; look at `mail` and `from`"));
+        return HttpError::Refused(msg!(mail_check_addresses, why));
     }
     if error.is_client() || error.is_tls() {
-        return HttpError::Refused(format!("{why}; look at `security` and the port of `server`"));
+        return HttpError::Refused(msg!(mail_check_security, why));
     }
-    HttpError::Later(format!("{why}; is it reached from this machine?"))
+    HttpError::Later(msg!(http_unreachable, why))
 }
 
 async fn by_sendmail(letter: &lettre::Message) -> Result<(), HttpError> {
     let Some(program) = Mail::SENDMAIL.iter().find(|path| Path::new(path).exists()) else {
-        let why = "this machine has no `sendmail`; install a mail server, or name one: \
-                   `server = \"smtp.example.org\"`";
-        return Err(HttpError::Refused(why.to_owned()));
+        let why = msg!(mail_no_sendmail);
+        return Err(HttpError::Refused(why));
     };
     let mut command = Command::new(program);
     // A line with one dot ends nothing.

@@ -262,7 +262,7 @@ impl Notifier {
                 course.failures = course.failures.saturating_add(1);
                 course.next = now + pauses[at];
                 let since = course.failing.as_ref().map_or(now, |(since, _)| *since);
-                course.failing = Some((since, failure.why().to_owned()));
+                course.failing = Some((since, failure.why().to_string()));
                 let bad = refused || now - since >= TROUBLE;
                 bad && !std::mem::replace(&mut course.complained, bad)
             }
@@ -314,7 +314,7 @@ pub fn open_notices(place: &Path, report: &Report) -> Vec<OpenIncident> {
 
 /// How the ways are called in the history and in the log, in the order of the configuration.
 pub fn way_labels(notify: &[latido_config::Notify]) -> Vec<String> {
-    NotifyChannel::all(notify).into_iter().map(|way| way.label).collect()
+    NotifyChannel::all(notify).into_iter().map(|way| way.label.into()).collect()
 }
 
 /// Notes in the history what has come of telling people, or of serving them.

@@ -6,6 +6,7 @@ use super::home_assistant::Topics;
 use super::message::Notification;
 use crate::state::WebState;
 use latido_config::Mqtt;
+use latido_messages::{Language, msg};
 use rumqttc::{
     AsyncClient, ConnectReturnCode, ConnectionError, Event, EventLoop, LastWill, MqttOptions,
     Outgoing, Packet, QoS, TlsConfiguration, Transport,
@@ -46,11 +47,8 @@ fn explain(error: &ConnectionError) -> HttpError {
     match error {
         ConnectionError::ConnectionRefused(
             why @ (ConnectReturnCode::BadUserNamePassword | ConnectReturnCode::NotAuthorized),
-        ) => HttpError::Refused(format!(
-            "it refuses this client ({why:?}); look at `user` and `password_file`, and at what the \
-             broker permits"
-        )),
-        error => HttpError::Later(format!("{error}; is the broker reached from this machine?")),
+        ) => HttpError::Refused(msg!(mqtt_refused, why = format!("{why:?}"))),
+        error => HttpError::Later(msg!(mqtt_unreachable, error = error.to_string())),
     }
 }
 
@@ -63,7 +61,7 @@ pub(super) async fn tell(mqtt: &Mqtt, message: &Notification) -> Result<(), Http
     let (client, mut events) = AsyncClient::new(options(mqtt, &id)?, 4);
     let topic = Topics::new(mqtt, &message.cluster).message();
     let text = super::program::json(message).to_string();
-    let lost = |_| HttpError::Refused(format!("{topic} is no topic; correct `topic`"));
+    let lost = |_| HttpError::Refused(msg!(mqtt_bad_topic, topic));
     loop {
         match events.poll().await.map_err(|error| explain(&error))? {
             Event::Incoming(Packet::ConnAck(_)) => {
@@ -96,6 +94,7 @@ pub(super) async fn keep(desk: Arc<WebState>, way: NotifyChannel, mqtt: Mqtt) {
     let publish = |topic: String, text: String| {
         client.try_publish(topic, QoS::AtLeastOnce, true, text).is_ok()
     };
+    let language = Language::of(&way.notify.language).unwrap_or_default();
     let (mut last, mut seen, mut held) = (0, None, BTreeMap::new());
     loop {
         tokio::time::sleep(LOOK).await;
@@ -121,7 +120,7 @@ pub(super) async fn keep(desk: Arc<WebState>, way: NotifyChannel, mqtt: Mqtt) {
         if seen.as_ref().is_some_and(|seen| Arc::ptr_eq(seen, &report)) {
             continue;
         }
-        for (topic, text) in topics.states(&report) {
+        for (topic, text) in topics.states(&report, language) {
             if held.get(&topic) != Some(&text) && publish(topic.clone(), text.clone()) {
                 held.insert(topic, text);
             }

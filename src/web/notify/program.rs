@@ -2,6 +2,7 @@
 //! unprivileged, like the web companion.
 use super::super::http::HttpError;
 use super::message::Notification;
+use latido_messages::msg;
 use latido_platform::process::{self, ChildExit, Launch};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::user_program;
@@ -30,7 +31,7 @@ pub(super) fn json(message: &Notification) -> Value {
 /// It could not be run, or did not end with 0.
 pub(super) async fn run(command: &[String], message: &Notification) -> Result<(), HttpError> {
     let Some((program, arguments)) = command.split_first() else {
-        return Err(HttpError::Refused("no program is named".to_owned()));
+        return Err(HttpError::Refused(msg!(exec_unnamed)));
     };
     let mut call = user_program::command(program);
     call.args(arguments);
@@ -53,16 +54,14 @@ pub(super) async fn run(command: &[String], message: &Notification) -> Result<()
 pub(super) async fn feed(command: Command, input: Vec<u8>) -> Result<(), HttpError> {
     // A thread of its own: the program ends with the thread that has started it.
     let done = tokio::task::spawn_blocking(move || wait(command, &input)).await;
-    done.unwrap_or_else(|error| Err(HttpError::Later(error.to_string())))
+    done.unwrap_or_else(|error| Err(HttpError::Later(error.to_string().into())))
 }
 
 fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
     let name = user_program::program_of(&command).to_string_lossy().into_owned();
-    let refused = |error: std::io::Error| {
-        let cure = "is it there, and may everybody run it?";
-        HttpError::Refused(format!("{name} cannot be run: {error}; {cure}"))
-    };
-    let input = process::file_of(input).map_err(|error| HttpError::Later(error.to_string()))?;
+    let refused = |error: std::io::Error| HttpError::Refused(msg!(exec_cannot_run, name, error));
+    let input =
+        process::file_of(input).map_err(|error| HttpError::Later(error.to_string().into()))?;
     let (mut child, pipe) =
         process::spawn_connected(command, input, &Launch::default()).map_err(refused)?;
     // Its last line says why it failed.
@@ -74,15 +73,12 @@ fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {
     let last = if last.is_empty() { last } else { format!(": {last}") };
     match how {
         Some(ChildExit::Exited(0)) => Ok(()),
-        Some(ChildExit::Exited(code)) => Err(HttpError::Later(format!(
-            "{name} ended with exit code {code}{last}; try it by hand, as the user that Latido's \
-             desk runs as"
-        ))),
+        Some(ChildExit::Exited(code)) => {
+            Err(HttpError::Later(msg!(exec_exit_code, name, code, last)))
+        }
         Some(ChildExit::Signalled(signal)) => {
-            Err(HttpError::Later(format!("{name} was killed by signal {signal}{last}")))
+            Err(HttpError::Later(msg!(exec_killed, name, signal, last)))
         }
-        None => {
-            Err(HttpError::Later(format!("{name} was not done after 25 s and was killed{last}")))
-        }
+        None => Err(HttpError::Later(msg!(exec_timeout, name, last))),
     }
 }

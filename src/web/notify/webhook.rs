@@ -2,6 +2,7 @@
 use super::super::http::{self, HttpCall, HttpError};
 use super::message::{Importance, Notification};
 use latido_config::Webhook;
+use latido_messages::msg;
 use serde_json::{Value, json};
 
 /// The characters of one message that each takes, with room for the first line.
@@ -24,7 +25,7 @@ pub(super) async fn call(hook: &Webhook, message: &Notification) -> Result<(), H
 fn request(hook: &Webhook, message: &Notification) -> Result<HttpCall, HttpError> {
     let secret = hook.secret.as_ref().map(|secret| secret.text.as_str()).unwrap_or_default();
     if let Some(file) = hook.secret.as_ref().filter(|secret| secret.text.is_empty()) {
-        let why = format!("no secret stands in {}; write it there", file.file.display());
+        let why = msg!(http_no_secret, file = file.file);
         return Err(HttpError::Refused(why));
     }
     let fill = TemplateVars { message, secret };

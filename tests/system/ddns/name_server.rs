@@ -87,7 +87,7 @@ fn a_name_server_takes_what_the_right_key_has_sealed() {
     scene.write("pi", "key", &key);
     scene.wait("the new address", || (ask(&scene, "A") == "203.0.113.1").then_some(()));
     assert_eq!(ask(&scene, "TXT"), "\"stays\"", "nothing else has changed");
-    let text = "office.example.org leads to 203.0.113.1 now";
+    let text = "office.example.org points to 203.0.113.1 now";
     scene.wait("the history to say so", || {
         events(&scene, "pi").contains(&text.to_owned()).then_some(())
     });

@@ -46,7 +46,7 @@ fn the_owner_tells_its_address_once_and_after_a_takeover_the_next_one_does() {
     assert_eq!(first.head("authorization"), "Basic YW5hOm9wZW4gc2VzYW1l");
     let agent = first.head("user-agent");
     assert!(agent.starts_with("Latido latido/Linux-"), "{agent}");
-    let text = "office.example.org leads to 203.0.113.1 now";
+    let text = "office.example.org points to 203.0.113.1 now";
     scene.wait("the history to say so", || (events(&scene, "pi") == [text]).then_some(()));
 
     // It goes on looking, and says nothing as long as nothing is new.
@@ -139,8 +139,8 @@ fn each_answer_of_a_provider_is_told_in_words_and_none_is_insisted_on() {
     });
     let page = Web::start(&scene, 8001, |_| (200, "203.0.113.1\n".to_owned()));
     scene.start_all();
-    problem(&scene, "pi", "the name was blocked, because it was told too often");
-    problem(&scene, "pi", "has a trouble of its own (`911`)");
+    problem(&scene, "pi", "the name was blocked, because it was updated too often");
+    problem(&scene, "pi", "has an internal error (`911`)");
     let looked = page.got().len() + answers.len();
     scene.wait("each to look again", || (page.got().len() >= looked).then_some(()));
     let (_, text) = scene.latido("pi", &["ddns", "list"]);
@@ -225,8 +225,8 @@ ask = ["http://{outside}:8001/broken", "http://{outside}:8001/ip"]
     assert!(text.contains("Zone:Read and DNS:Edit"), "{text}");
     scene.write("pi", "password", "open sesame\n");
     let expected = [
-        "www.office.example.org leads to 203.0.113.1 now",
-        "new.example.org leads to 203.0.113.1 now",
+        "www.office.example.org points to 203.0.113.1 now",
+        "new.example.org points to 203.0.113.1 now",
     ];
     scene.wait("both to be told", || {
         let events = events(&scene, "pi");

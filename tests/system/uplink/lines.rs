@@ -34,7 +34,7 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
     assert_eq!(code, 0, "{text}");
     let why = "not the best one: fibre: its router answers, nothing beyond does";
-    assert!(text.starts_with("out by lte for ") && text.contains(why), "{text}");
+    assert!(text.starts_with("using lte for ") && text.contains(why), "{text}");
     let own = "default via 192.168.1.1 dev eth0 \n";
     assert!(office.routing("pi").contains(own), "the machine's own route stays");
 
@@ -57,7 +57,7 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     assert_eq!(office.routing("pi"), before, "everything is as it was");
     let told = office.history("pi");
     let changes =
-        ["out by lte now: fibre: its router answers, nothing beyond does", "back to fibre"];
+        ["switched to uplink lte: fibre: its router answers, nothing beyond does", "back to fibre"];
     assert!(told.len() == 3 && told[..2] == changes, "{told:?}");
 }
 
@@ -127,10 +127,10 @@ fn a_line_that_both_nodes_share_moves_no_group() {
 fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
     let office = running("1m");
     let latido = |args: &[&str]| office.scene.latido("pi", args);
-    assert_eq!(latido(&["uplink", "use", "lte"]), (0, "uplink use: out by lte\n".to_owned()));
+    assert_eq!(latido(&["uplink", "use", "lte"]), (0, "uplink use: using lte\n".to_owned()));
     assert_eq!(office.way("pi"), Some("lte"));
     let (code, text) = latido(&["uplink", "use", "dsl"]);
-    assert!(code == 1 && text.contains("the ways out of pi are: fibre, lte"), "{text}");
+    assert!(code == 1 && text.contains("the uplinks of pi are: fibre, lte"), "{text}");
 
     let node = office.scene.lab.node("pi");
     node.power_cut().expect("it is off");
@@ -140,7 +140,7 @@ fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
     office.leaves_by("pi", "lte");
     office.both_work("pi");
     let (code, text) = latido(&["uplink", "status"]);
-    assert!(code == 0 && text.contains("out by lte") && text.contains(", by hand"), "{text}");
+    assert!(code == 0 && text.contains("using lte") && text.contains(", by hand"), "{text}");
 
     let engine = node.engine().expect("it runs");
     node.signal(engine.pid, Signal::KILL).expect("it is killed");
@@ -150,7 +150,7 @@ fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
     }
     assert_ne!(node.engine().map(|engine| engine.pid), Some(engine.pid));
     office.both_work("pi");
-    assert_eq!(latido(&["uplink", "auto"]), (0, "uplink auto: out by fibre\n".to_owned()));
+    assert_eq!(latido(&["uplink", "auto"]), (0, "uplink auto: using fibre\n".to_owned()));
     assert_eq!(office.way("pi"), Some("fibre"));
 
     // Without ways out in the file nothing of them is left.
@@ -188,7 +188,7 @@ fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
     office.scene.settled("web", "laptop");
     visited("laptop");
     let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
-    assert!(code == 1 && text.contains("no way out: fibre: its router answers"), "{text}");
+    assert!(code == 1 && text.contains("no uplink works: fibre: its router answers"), "{text}");
     assert_eq!(office.way("laptop"), Some("fibre"));
     office.mend("router-b");
     office.leaves_by("pi", "lte");

@@ -289,7 +289,7 @@ fn a_disk_that_takes_nothing_is_told_and_made_up_for() {
     rustix::fs::setxattr(&small, "user.note", b"mine", flags).expect("attributes");
     let receiver = rig.receive();
     until("all is compared", || rig.reports().iter().any(|report| report.compared));
-    assert_eq!(receiver.troubles(), Vec::<String>::new());
+    assert_eq!(receiver.troubles(), Vec::<&str>::new());
     receiver.stop();
     assert_eq!(fs::read(rig.here.join("small")).expect("there"), b"y");
     unmount();

@@ -138,7 +138,9 @@ impl Rig {
     pub(super) fn receive_from(&self, from: OwnerLink) -> Receiver {
         self.reports.lock().expect("no panic").clear();
         let told = Arc::clone(&self.told);
-        let told = Box::new(move |text: &str| told.lock().expect("no panic").push(text.to_owned()));
+        let told = Box::new(move |text: &latido_messages::Message| {
+            told.lock().expect("no panic").push(text.to_string())
+        });
         let place = self.dir.join("state");
         let recorder = Arc::new(RecordWriter::open(&self.sync, &place, &self.dir));
         Receiver::start(self.sync.clone(), "debian".into(), from, (place, recorder), told)

@@ -1,0 +1,193 @@
+### Archivos que se copian entre nodos.
+
+sync-root-missing-on = { $root } no está en { $owner }: móntelo allí, o créelo
+sync-owner-cannot-read = { $owner } no puede leer { $path }: { $error }; revíselo allí con `ls -ld` y
+    `dmesg`
+sync-rsync-missing = aquí falta rsync: apt install rsync
+sync-rsync-missing-on = falta rsync en { $owner }: allí, apt install rsync
+sync-no-common-protocol = no hay ningún protocolo común
+sync-rsync-incompatible = el rsync de { $owner } y el de aquí son incompatibles: { $why }; actualícelos
+sync-owner-stalled = { $owner } lleva una hora sin enviar nada: revise su disco
+sync-rsync-killed = rsync terminó por la señal { $signal }
+sync-rsync-code = código { $code } de rsync
+sync-connection-broke = la conexión con { $owner } se cortó: { $why }
+sync-disk-full = el disco de { $place } está lleno ({ $none ->
+        [true] no quedan inodos
+       *[other] { $mib } MiB libres
+    }): libere espacio allí
+sync-quota = la cuota de { $place } está agotada: auméntela, o libere espacio
+sync-read-only = { $place } es de solo lectura: el núcleo hace eso cuando el disco falla; vea `dmesg`, y
+    vuelva a montarlo
+sync-disk-fails = el disco de { $place } falla: vea `dmesg`
+sync-unwritable-immutable = no se puede escribir { $path }: { $why }; `lsattr` muestra si es inmutable
+sync-unwritable = no se puede escribir { $path }: { $why }
+sync-state-disk-full = el disco de { $place } está lleno, así que no se pueden guardar copias de
+    conflicto: libere espacio allí
+sync-record-unsaved = no se puede registrar la antigüedad de los archivos de { $group }, así que tras un
+    reinicio podrían servirse otros más viejos: { $why }; permita la escritura
+sync-root-empty = { $root } está vacío en { $owner }, y los archivos de aquí se conservan: monte su disco
+    en { $owner }, o vea las opciones con `latido sync resolve`
+sync-mass-deletion = a { $owner } le faltan { $files } de los { $here } archivos de { $root }, y no consta
+    que se hayan borrado: no se copia nada hasta que usted decida con `latido sync resolve`
+sync-mount-in-the-way = { $dir } no es un directorio en { $owner }, y aquí tiene un disco montado dentro:
+    `umount { $disk }`
+sync-target-unmounted = { $root } no recibe archivos, porque un disco suyo no está montado aquí: `mount
+    { $disk }`
+sync-saved-own = { $group }: hay copias de conflicto de { $files ->
+        [one] 1 archivo
+       *[other] { $files } archivos
+    } que { $owner } nunca recibió, como { $first }: vea `latido sync kept`
+sync-saved-lost = { $group }: hay copias de conflicto de { $files ->
+        [one] 1 archivo
+       *[other] { $files } archivos
+    } que { $owner } puede haber perdido, como { $first }: vea `latido sync kept`
+sync-undeleted = { $group }: { $files ->
+        [one] 1 archivo borrado aquí ha vuelto
+       *[other] { $files } archivos borrados aquí han vuelto
+    } desde { $owner }, como { $first }: vea `latido sync resolve`
+sync-conflict-unsaved = { $path } no se puede guardar como copia de conflicto, así que no se sobrescribe:
+    { $error }; libere espacio en { $place }
+sync-conflicts-limit = { $path } difiere del archivo de { $owner } y no se sobrescribe, porque las copias
+    de conflicto de { $group } superarían kept_mib = { $limit }: auméntelo, o vea las opciones con `latido
+    sync resolve`
+sync-conflicts-unwritable = no se pueden escribir las copias de conflicto, así que no se sobrescribe nada:
+    { $error }; libere espacio en { $place }
+sync-no-thread = no se puede iniciar un hilo: { $error }
+sync-flush-failed = los archivos no se pueden escribir en el disco: { $error }
+sync-newer-files-gone = { $group }: los archivos que han desaparecido aquí eran más recientes que los que
+    sirve { $node }. Si su disco se puede volver a montar, hágalo: pasarán a ser copias de conflicto
+sync-ssh-missing = aquí falta ssh: apt install openssh-client
+sync-ssh-not-started = no se puede iniciar ssh: { $error }
+sync-unreachable = no hay forma de llegar a él
+sync-silent = lleva 20 s sin responder
+sync-connection-ended = la conexión ha terminado
+sync-key-rejected = { $last } (si se reinstaló uno de los dos, ejecute `latido sync setup` en ambos)
+sync-unexpected-answer = responde otra cosa: { $answer }
+sync-refused = se niega: { $why }
+sync-old-term = envía con el mandato { $term }, y el actual es { $present }: vea `latido status` allí
+sync-settings-differ = sus `{ $key }` de [[sync]] son [{ $theirs }], y aquí son [{ $ours }]: escriba lo
+    mismo en ambos archivos, y después `latido reload`
+sync-bad-changes = su lista de cambios no se puede leer: { $error }
+sync-behind = { $text }{ $files ->
+        [0] {""}
+        [one] : falta 1 archivo ({ $mib } MiB)
+       *[other] : faltan { $files } archivos ({ $mib } MiB)
+    }; vea `latido sync status`
+sync-not-receiving = de { $owner } no llegan archivos: { $why }
+sync-older = sus archivos son { $age } más viejos que los de { $owner }
+sync-not-compared = hace { $age } que sus archivos no se comparan con los de { $owner }
+sync-no-address = no se conoce ninguna dirección de { $node }, porque no llegan latidos por UDP: añada su
+    dirección a [[sync]]: `hosts = ["192.0.2.7"]`
+sync-port-closed = { $node } funciona, pero nada escucha en { $address }, puerto TCP { $port }: su
+    configuración necesita el mismo [[sync]]; después, `latido reload` allí
+sync-port-closed-stopped = nada escucha en { $address }, puerto TCP { $port }: arranque Latido en
+    { $node }
+sync-port-filtered = { $address } no responde en el puerto TCP { $port }: si { $node } funciona, lo
+    bloquea un cortafuegos. Allí: `ufw allow { $port }/tcp`, o `firewall-cmd --permanent
+    --add-port={ $port }/tcp && firewall-cmd --reload`, o `nft insert rule inet filter input tcp dport
+    { $port } accept`
+sync-cannot-connect = no se puede conectar con { $node }: { $why }
+sync-keys-unknown = { $node } y { $me } no conocen la clave del otro: ejecute `latido sync setup` en ambos
+sync-peer-gone = { $node } ha cerrado la conexión: { $why }
+sync-program-missing = aquí falta { $name }: `{ $install } { $package }`
+sync-package-missing = aquí falta { $name }: instale { $package }
+sync-bad-key = { $file } no es una clave pública: borre { $dir }, y ejecute `latido sync setup` en todos
+    los nodos
+sync-bad-path = { $path }: ssh no puede leer una ruta así: no use comillas, `\`, `%` ni `$` en el nombre
+    del clúster ni en --state-dir
+sync-keygen-failed = ssh-keygen no puede crear una clave: { $why }
+sync-state-unwritable = { $path }: { $error }: no se pueden copiar archivos hasta que se pueda escribir en
+    { $dir }
+sync-port-taken = los otros nodos no pueden obtener archivos de aquí: no se puede abrir el puerto TCP
+    { $port }: { $error }; `ss -ltnp sport = :{ $port }` muestra quién lo tiene
+sync-not-sending = desde aquí no se envían archivos: { $why }
+sync-hosts-deny = desde aquí no se envían archivos: sshd rechaza a los otros nodos, como indica
+    /etc/hosts.deny: añádalos a /etc/hosts.allow: `sshd: 192.0.2.7`
+sync-unlock-root = `usermod -p '*' root` lo desbloquea, sin contraseña
+sync-see-sshd-config = vea sshd_config(5)
+sync-root-denied = desde aquí no se envían archivos: sshd no deja entrar a root ({ $why }): { $fix }
+sync-sshd-config = sshd rechaza su configuración: { $why }
+sync-root-shell = el shell de root es { $shell }, con el que sshd no puede iniciar nada: `usermod -s
+    /bin/sh root`
+sync-source-full = el disco de { $disk } está lleno: libere espacio allí; los archivos que hayan quedado
+    truncados se copian tal cual
+sync-source-part-unmounted = { $path } no se envía, porque un disco que contiene no está montado: `mount
+    { $disk }`, o borre ese directorio si ningún nodo necesita sus archivos
+sync-source-unmounted = { $path } no se envía, porque su disco no está montado: `mount { $disk }`
+sync-source-not-directory = no se envía ninguno de los `paths`, porque { $path } no es un directorio:
+    indique el que lo contiene
+sync-source-missing = no se envía ninguno de los `paths`, porque { $path } no existe: créelo o monte su
+    disco
+sync-receiver-is-better = { $node } tiene mejores archivos que el dueño, y los conserva
+sync-may-be-older = sus archivos son copias de los de { $owner }, y pueden ser más viejos
+sync-unverified = sus archivos son copias de los de { $owner }, y no se han comparado desde el arranque
+sync-not-a-receiver = según la configuración de { $me }, { $node } no recibe archivos de { $group }
+sync-unwatched = los archivos de { $group } no se vigilan: { $error }: vea `latido sync status`
+sync-starts-on-old-files = { $group } arranca aquí: { $why }
+sync-wrong-name = { $node } dice llamarse { $name }
+sync-not-owner = { $me } no es el dueño de { $group }
+sync-make-writable = { $place }: { $error }: permita la escritura
+sync-peer-lags = los archivos de { $group } en { $node } llevan más de { $lag } de retraso, y si tomara el
+    grupo se perdería lo que le falta: `latido sync pending` lo enumera, `latido status` en { $node } dice
+    por qué
+sync-started-uncompared = sus archivos pueden ser más viejos que los de { $node }: todavía no se habían
+    comparado
+sync-started-lagging = sus archivos son los que { $node } tenía hace { $lag } s
+sync-started-lacking = falta lo que { $node } escribió en sus últimos { $lag } s: { $files } archivos,
+    { $kib } KiB. Se guardará como copias de conflicto cuando vuelva { $node } (`latido sync kept`)
+copies-better-elsewhere = { $name } no funciona en ningún nodo: { $node } tiene mejores archivos que
+    { $me }, y no lo arranca. Vea `latido status` en { $node }; mientras tanto sus archivos se copian
+    aquí.
+copies-unsure-waits = { $name } no funciona en ningún nodo: puede haber archivos más recientes en
+    { $away }, y `when_unsure` indica esperar. Encienda { $away } y arranque Latido allí. Si no es
+    posible: latido sync resolve --group { $name } --keep { $me }
+copies-incomplete-waits = { $name } no funciona en ningún nodo: { $me } no tiene todos sus archivos, y no
+    se oye a { $away }. Encienda { $away } y arranque Latido allí. Si sus archivos se han perdido para
+    siempre, restaure aquí una copia de seguridad, y después: latido sync resolve --group { $name } --keep
+    { $me }
+copies-conflicts = { $node } tiene copias de conflicto de archivos de { $name } que nadie ha revisado:
+    `latido sync kept --all-nodes` las enumera, `latido sync resolve` muestra las opciones.
+copies-owner-damaged = { $name } funciona en { $node }, donde han desaparecido casi todos sus archivos:
+    monte su disco, o arranque un nodo que los tenga. Si se borraron a propósito: latido sync resolve
+    --group { $name } --keep { $node }
+copies-standby-damaged = casi todos los archivos de { $name } han desaparecido en { $node }, así que no
+    puede hacerse cargo: revise su disco. Se vuelven a copiar desde el dueño.
+copies-standby-incomplete = { $node } todavía no ha recibido todos los archivos de { $name }, así que no
+    puede hacerse cargo: `latido sync status` muestra el progreso.
+copies-unsure-serves = { $name } funciona en { $me } con archivos que no se han comparado desde que
+    arrancó Latido: puede haber otros más recientes en { $away }. Encienda { $away } y arranque Latido
+    allí. Si no es posible: latido sync resolve --group { $name } --keep { $me }
+sync-column-group = ARCHIVOS DE
+sync-column-state = ESTADO
+sync-line = { $sends ->
+        [true] hacia
+       *[other] desde
+    } { $node }{ $connected ->
+        [true] {""}
+       *[other] , sin conexión
+    }: { $missing }
+sync-line-left = { $files ->
+        [one] 1 archivo
+       *[other] { $files } archivos
+    } por copiar{ $size }
+sync-line-no-receiver = ningún otro nodo los recibe
+sync-line-no-sender = ningún nodo envía: los archivos quedan como están
+sync-line-conflicts = copias de conflicto de { $files ->
+        [one] 1 archivo
+       *[other] { $files } archivos
+    }: latido sync kept
+sync-line-complete = todo copiado
+sync-line-no-change = no hay cambios pendientes
+sync-line-behind = { $lag } de retraso, { $left }
+sync-line-comparing = se está comparando todo
+sync-line-comparing-left = comparando, { $left }
+sync-line-uncompared = todavía no se ha comparado nada
+sync-line-behind-at-least = al menos { $lag } de retraso, { $left }
+sync-source-emptied = no se envía nada, porque faltan casi todos los archivos de { $group }
+sync-source-altered = algunos archivos de { $group } faltan aquí o son más viejos de lo que eran: arranque
+    un nodo que los tenga, o acéptelo con `latido sync resolve`
+sync-directories-unwatched = { $unwatched } de { $directories } directorios por debajo de { $paths } no se
+    vigilan, así que sus cambios se envían tarde; permita más con `sysctl
+    fs.inotify.max_user_watches={ $enough }`
+sync-cannot-watch = los archivos no se pueden vigilar, así que sus cambios no se envían: { $error }; si
+    hay demasiados archivos abiertos, permita más con `sysctl fs.inotify.max_user_instances=1024`
