@@ -3,6 +3,7 @@ use super::report::{NodeReport, Report};
 use super::states::{Mismatch, PowerState, SelfTest, StateWord};
 use latido_core::Rule;
 use latido_core::io::{self, Proof};
+use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
 /// What is known of the fencing of one node.
@@ -61,71 +62,61 @@ impl FenceReport {
 }
 
 /// What needs somebody about a node's fencing.
-pub(super) fn problems(node: &NodeReport, report: &Report) -> Vec<String> {
+pub(super) fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     let (name, fence) = (&node.name, &node.fence);
     let rule = report.quorum.rule == Rule::Fencing;
     let majority = report.quorum.rule == Rule::Majority;
     let mut problems = Vec::new();
     let silent = matches!(node.state.known(), Some(io::NodeState::Dead | io::NodeState::Unknown));
     let open = rule && silent && fence.proof.is_none() && report.ready;
-    let word = match node.refused.as_ref().map(StateWord::known) {
-        _ if super::own_links::deaf(report) => format!(
-            "This node hears nobody: look at its own links first. If {name} is certainly off: \
-             latido confirm-dead {name}"
-        ),
+    let advice = match node.refused.as_ref().map(StateWord::known) {
+        _ if super::own_links::deaf(report) => msg!(fence_advice_deaf, name),
         None | Some(Some(Mismatch::Nodes)) => {
-            format!("If {name} is certainly off: latido confirm-dead {name}")
+            msg!(fence_advice_confirm, name)
         }
-        Some(_) => format!("It is not off, for its frames come: see what is said of {name} here"),
+        Some(_) => msg!(fence_advice_heard, name),
     };
     match &fence.last {
-        _ if fence.under_way => problems.push(format!("{name} is being fenced now.")),
-        Some(last) if open && !last.confirmed => problems.push(format!(
-            "{name} is silent and could not be fenced, so nothing is taken over from it: {}. Mend \
-             the device: it is tried again and again. {word}",
-            last.text
+        _ if fence.under_way => problems.push(msg!(fence_problem_under_way, name)),
+        Some(last) if open && !last.confirmed => problems.push(msg!(
+            fence_problem_blocks_takeover,
+            name,
+            why = report.messages.get(&last.text),
+            advice
         )),
         Some(last) if majority && silent && fence.proof.is_none() && !last.confirmed => {
-            problems.push(format!(
-                "{name} is silent and could not be fenced: {}. Groups of which something may still \
-                 run there are not started before that. Mend the device: it is tried again and \
-                 again; or take [[fence]] out of the configuration, then: latido reload",
-                last.text
+            problems.push(msg!(
+                fence_problem_blocks_groups,
+                name,
+                why = report.messages.get(&last.text)
             ));
         }
-        _ if open && !fence.seen => problems.push(format!(
-            "{name} was not seen since this node started, so it is not fenced and nothing is taken \
-             over from it. If it was stopped, start it. To switch it off: latido fence {name}. \
-             {word}"
-        )),
+        _ if open && !fence.seen => problems.push(msg!(fence_problem_never_seen, name, advice)),
         _ => {}
     }
     if let Some(why) = fence.last.as_ref().and_then(|last| last.stays_off.as_ref())
         && silent
     {
-        problems.push(format!("{name} was fenced and stays off: {why}. Switch it on by hand."));
+        problems.push(msg!(fence_problem_stays_off, name, why = report.messages.get(why)));
     }
     for device in fence.devices.iter().filter(|device| device.test == SelfTest::Failed) {
-        let error = device.error.as_deref().unwrap_or("its self-test failed");
+        let error = device
+            .error
+            .as_ref()
+            .map(|why| report.messages.get(why))
+            .unwrap_or_else(|| msg!(fence_self_test_failed));
         let cost = match (fence.usable(), rule) {
-            (true, _) => "another device could",
-            (false, true) => "nobody would take over from it",
-            (false, false) => "no device could",
+            (true, _) => msg!(fence_other_device_works),
+            (false, true) => msg!(fence_no_takeover),
+            (false, false) => msg!(fence_no_device_works),
         };
-        problems.push(format!(
-            "{} could not fence {name} if it were needed: {error}; {cost}. Mend it now.",
-            device.name
-        ));
+        problems.push(msg!(fence_problem_self_test, device = device.name, name, error, cost));
     }
     let alive = node.is_heard();
     for device in fence.devices.iter().filter(|device| alive && device.test == SelfTest::Passed) {
         let off = device.power.as_ref().is_some_and(|power| *power == PowerState::Off);
         if off && !fence.under_way && fence.last.is_none() {
-            problems.push(format!(
-                "{} says that {name} is without power, but it is alive: the device switches \
-                 another machine. Look at its plug or address.",
-                device.name
-            ));
+            problems.push(msg!(fence_problem_wrong_outlet, device = device.name, name));
         }
     }
     problems
@@ -154,12 +145,12 @@ mod tests {
     fn problems_say_what_does_not_happen_and_what_to_do() {
         let told = |node: NodeReport| {
             let report = of(node);
-            problems(&report.nodes[0], &report).join("\n")
+            Message::join(problems(&report.nodes[0], &report), "\n").to_string()
         };
         assert_eq!(told(node("alive", "passed")), "");
         let text = told(node("alive", "failed"));
         assert!(text.contains("could not fence laptop if it were needed: no route"), "{text}");
-        assert!(text.contains("nobody would take over from it"), "{text}");
+        assert!(text.contains("no node would take over from it"), "{text}");
         let mut silent = node("dead", "passed");
         let text = "plug: timed out".to_owned();
         silent.fence.last = Some(LastReport { text, ..Default::default() });

@@ -6,7 +6,7 @@ use crate::Names;
 use crate::history::Record;
 use latido_core::id::{GroupId, GroupSet};
 use latido_core::io::{Command, Refusal};
-use latido_messages::{Message, MessageTable};
+use latido_messages::{Message, MessageTable, msg};
 use serde::{Deserialize, Serialize};
 
 /// Longest request, in bytes.
@@ -293,11 +293,11 @@ pub fn parse(line: &[u8]) -> Result<ControlRequest, ControlReply> {
 pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command>, ControlReply> {
     let groups = group_set(&request.groups, &names.groups).map_err(|unknown| {
         let known = if names.groups.is_empty() {
-            "no group is configured".to_owned()
+            msg!(refusal_no_groups)
         } else {
-            format!("the groups are: {}", names.groups.join(", "))
+            msg!(refusal_groups, groups = names.groups.join(", "))
         };
-        ControlReply::no(format!("there is no group {unknown}"), known)
+        ControlReply::refused(msg!(refusal_unknown_group, unknown), known)
     })?;
     Ok(match request.command {
         Order::Status | Order::Advise | Order::Reload | Order::Fence | Order::ConfirmDead => None,
@@ -350,76 +350,63 @@ fn group_set(names: &[String], known: &[String]) -> Result<GroupSet, String> {
 /// Why the core refused, and what to do.
 pub fn refusal(refusal: Refusal, names: &Names) -> ControlReply {
     match refusal {
-        Refusal::Starting => ControlReply::no(
-            "this node has just started and has not heard its peers yet",
-            "wait until it is ready (at the latest after `initial dead`), then try again",
-        ),
-        Refusal::ShuttingDown => {
-            ControlReply::no("this node is ending", "start it again, or ask the other node")
+        Refusal::Starting => {
+            ControlReply::refused(msg!(refusal_starting), msg!(refusal_starting_fix))
         }
-        Refusal::NobodyToTake(group) => ControlReply::no(
-            format!("no other node can take {}", names.group(group)),
-            "see `latido status`: another node must be alive (not late), not in standby, and \
-             able to run it",
+        Refusal::ShuttingDown => {
+            ControlReply::refused(msg!(refusal_stopping), msg!(refusal_stopping_fix))
+        }
+        Refusal::NobodyToTake(group) => ControlReply::refused(
+            msg!(refusal_no_taker, group = names.group(group)),
+            msg!(refusal_no_taker_fix),
         ),
         Refusal::NotAble(group) => {
             let name = names.group(group);
-            ControlReply::no(
-                format!("this node cannot run {name}"),
-                format!(
-                    "see `latido status`: after a failed start mend it and `latido failback \
-                     --group {name}`; without carrier look at the cable; not in `prefer`: add it"
-                ),
-            )
+            ControlReply::refused(msg!(refusal_not_able, name), msg!(refusal_not_able_fix, name))
         }
-        Refusal::PreferredAway(group) => ControlReply::no(
-            format!("no node that {} prefers is alive, willing and able", names.group(group)),
-            "see `latido status`; end its standby with `latido failback` there",
+        Refusal::PreferredAway(group) => ControlReply::refused(
+            msg!(refusal_preferred_away, group = names.group(group)),
+            msg!(refusal_preferred_away_fix),
         ),
         Refusal::StoppedByHand(group) => {
             let name = names.group(group);
-            ControlReply::no(
-                format!("{name} was stopped by hand, on purpose"),
-                format!("start it again, on any node: `latido start --group {name}`"),
+            ControlReply::refused(
+                msg!(refusal_stopped_by_hand, name),
+                msg!(refusal_stopped_by_hand_fix, name),
             )
         }
         Refusal::OlderVersion(node) => {
             let name = names.node(node);
-            ControlReply::no(
-                format!("{name} runs an older version, which would start the group again"),
-                format!("restart Latido on {name} with the version that runs here, then try again"),
+            ControlReply::refused(
+                msg!(refusal_older_version, name),
+                msg!(refusal_older_version_fix, name),
             )
         }
-        Refusal::ConfigurationsDiffer => ControlReply::no(
-            "the nodes' configurations differ",
-            "copy the same file to every node and run `latido reload` there",
+        Refusal::ConfigurationsDiffer => ControlReply::refused(
+            msg!(refusal_configurations_differ),
+            msg!(refusal_configurations_differ_fix),
         ),
-        Refusal::NoSuchKey(key) => ControlReply::no(
-            format!("the running daemon has no key {key}"),
-            "add it to the key file (`latido key add`), then `latido reload`",
+        Refusal::NoSuchKey(key) => {
+            ControlReply::refused(msg!(refusal_no_key, key), msg!(refusal_no_key_fix))
+        }
+        Refusal::NoSuchNode(node) => ControlReply::refused(
+            msg!(refusal_not_a_peer, node = names.node(node)),
+            msg!(refusal_not_a_peer_fix),
         ),
-        Refusal::NoSuchNode(node) => ControlReply::no(
-            format!("{} is this node, or owns no groups", names.node(node)),
-            "name another node of the cluster",
+        Refusal::Fencing(node) => ControlReply::refused(
+            msg!(refusal_fencing, node = names.node(node)),
+            msg!(refusal_see_status),
         ),
-        Refusal::Fencing(node) => ControlReply::no(
-            format!("node {} is being fenced already", names.node(node)),
-            "see `latido status`",
+        Refusal::NodeIsThere(node) => ControlReply::refused(
+            msg!(refusal_node_alive, node = names.node(node)),
+            msg!(refusal_node_alive_fix),
         ),
-        Refusal::NodeIsThere(node) => ControlReply::no(
-            format!("node {} was heard just now: it is not dead", names.node(node)),
-            "switch it off first, or use `latido standby` there",
-        ),
-        Refusal::WordDoesNotCount => ControlReply::no(
-            "under the rule majority nobody's word counts for a node's",
-            "wait: its lease ends by itself, and the majority takes over",
-        ),
+        Refusal::WordDoesNotCount => {
+            ControlReply::refused(msg!(refusal_majority), msg!(refusal_majority_fix))
+        }
         Refusal::Blocked(group) => {
             let name = names.group(group);
-            ControlReply::no(
-                format!("{name} is blocked: a resource could not be stopped on its owner"),
-                format!("stop it there by hand, then `latido failback --group {name}` there"),
-            )
+            ControlReply::refused(msg!(refusal_blocked, name), msg!(refusal_blocked_fix, name))
         }
     }
 }
@@ -479,5 +466,10 @@ mod tests {
         assert_eq!(answer.why.as_deref(), Some("no other node can take ftp"));
         let answer = refusal(Refusal::Blocked(GroupId::default()), &names());
         assert!(answer.cure.is_some_and(|cure| cure.contains("failback --group ftp")));
+    }
+
+    #[test]
+    fn clients_recognise_the_refusal_of_a_full_server() {
+        assert_eq!(msg!(refusal_too_many), TOO_MANY);
     }
 }

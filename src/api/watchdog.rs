@@ -1,8 +1,9 @@
 //! The part of `status` on the watchdog, and its test.
 use super::report::Report;
 use super::states::{StateWord, WatchdogKind};
-use crate::span;
+use crate::span_message;
 use latido_core::time::Duration;
+use latido_messages::{Message, MessageTable, msg};
 use latido_platform::watchdog::{Applies, WatchdogStatus};
 use serde::{Deserialize, Serialize};
 
@@ -77,26 +78,26 @@ impl WatchdogReport {
 
     /// In one line; nothing where nothing is configured.
     pub fn line(&self) -> Option<String> {
-        let bound = self.bound_ms.map(|ms| span(Duration::from_millis(ms)));
-        let bound = bound.unwrap_or_else(|| "-".into());
-        let name = self.identity.as_deref().map(|name| format!(" ({name})")).unwrap_or_default();
-        let device = format!("{}{name}", self.device.as_deref().unwrap_or_default());
-        let measured = self.measured_ms.map(|ms| span(Duration::from_millis(ms)));
-        let measured = measured.map_or(String::new(), |time| format!(" (its test took {time})"));
-        let ends =
-            format!("ends this machine {bound} after the engine last vouched for it{measured}");
+        self.summary(&MessageTable::default()).map(String::from)
+    }
+
+    /// The same as a message; `messages` is the report's table.
+    pub fn summary(&self, messages: &MessageTable) -> Option<Message> {
+        let time = |ms| span_message(Duration::from_millis(ms));
+        let (bound, measured) =
+            (self.bound_ms.map_or("-".into(), time), self.measured_ms.map(time));
+        let device = self.device.as_deref().unwrap_or_default();
+        let device = match &self.identity {
+            Some(identity) => msg!(watchdog_named, device, identity = messages.get(identity)),
+            None => device.into(),
+        };
+        let line = msg!(watchdog_device, device, bound, measured);
         Some(match self.kind.known()? {
-            WatchdogKind::Device => format!("{device} {ends}"),
-            WatchdogKind::Software => {
-                format!("{device} {ends}; it is a timer of the kernel, not hardware")
-            }
-            WatchdogKind::Manager => format!(
-                "none; the service manager {ends}, if nothing of the service resists being killed"
-            ),
+            WatchdogKind::Device => line,
+            WatchdogKind::Software => msg!(watchdog_software, line),
+            WatchdogKind::Manager => msg!(watchdog_manager, bound, measured),
             WatchdogKind::Reboot => {
-                "none; this machine reboots itself when a stop hangs, but nothing ends it \
-                         when Latido itself hangs or is killed"
-                    .to_owned()
+                msg!(watchdog_none)
             }
             WatchdogKind::None => return None,
         })
@@ -105,43 +106,48 @@ impl WatchdogReport {
     /// What there is, each in one line after its name.
     pub fn lines(&self) -> impl Iterator<Item = (&'static str, String)> {
         let watchdog = self.line().map(|line| ("watchdog: ", line));
-        watchdog.into_iter().chain(self.service_line().map(|line| ("service manager: ", line)))
+        watchdog
+            .into_iter()
+            .chain(self.service_line().map(|line| ("service manager: ", line.into())))
+    }
+
+    /// The same as whole lines; `messages` is the report's table.
+    pub fn summaries(&self, messages: &MessageTable) -> impl Iterator<Item = Message> {
+        let watchdog = self.summary(messages).map(|line| msg!(watchdog_line, line));
+        watchdog
+            .into_iter()
+            .chain(self.service_line().map(|line| msg!(watchdog_service_line, line)))
     }
 
     /// What the service manager does besides.
-    fn service_line(&self) -> Option<String> {
-        let after = span(Duration::from_millis(self.restarts_after_ms?));
-        Some(format!(
-            "an engine that is silent for {after} is killed and started again; that resets no \
-             machine, and no lease counts with it"
-        ))
+    fn service_line(&self) -> Option<Message> {
+        let after = span_message(Duration::from_millis(self.restarts_after_ms?));
+        Some(msg!(watchdog_service_restarts, after))
     }
 }
 
 /// What needs somebody.
-pub(super) fn problems(report: &Report) -> Vec<String> {
+pub(super) fn problems(report: &Report) -> Vec<Message> {
     let watchdog = &report.watchdog;
     let mut problems = Vec::new();
     if watchdog.held_back {
-        problems.push("the watchdog is being tested: this machine is about to be reset.".into());
+        problems.push(msg!(watchdog_problem_test));
     }
     if let Some(error) = &watchdog.error {
-        problems.push(format!(
-            "the watchdog could not be petted ({error}): it is about to reset this machine. Look \
-             at its driver."
-        ));
+        problems.push(msg!(watchdog_problem_keepalive, error));
     }
     let kind = watchdog.kind.known();
     use WatchdogKind::{Device, Manager, Reboot, Software};
     if matches!(kind, Some(Reboot | Manager | Software)) {
-        problems.extend(watchdog.remarks.first().map(|why| format!("no watchdog device: {why}.")));
+        problems.extend(
+            watchdog
+                .remarks
+                .first()
+                .map(|why| msg!(watchdog_problem_no_device, why = report.messages.get(why))),
+        );
     }
     if matches!(kind, Some(Device | Software)) && !watchdog.stoppable {
-        problems.push(
-            "the watchdog cannot be stopped (nowayout): `latido stop` ends in a reset of this \
-             machine unless Latido is started again in time. Load its driver with nowayout=0."
-                .to_owned(),
-        );
+        problems.push(msg!(watchdog_problem_nowayout));
     }
     problems
 }
@@ -187,7 +193,7 @@ mod tests {
     fn problems_name_the_holder_the_error_and_the_way_out_that_is_not_there() {
         let told = |board: &WatchdogStatus| {
             let watchdog = WatchdogReport::of(board);
-            problems(&Report { watchdog, ..Report::default() }).join("\n")
+            Message::join(problems(&Report { watchdog, ..Report::default() }), "\n").to_string()
         };
         assert_eq!(told(&board(device(true), Some(10))), "");
         assert!(told(&board(device(false), Some(10))).contains("nowayout=0"));

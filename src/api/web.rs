@@ -1,6 +1,7 @@
 //! The settings that the web companion needs and may not read itself: it is unprivileged, and faces
 //! the network.
 use latido_config::WebConfig;
+use latido_messages::MessageTable;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -31,6 +32,8 @@ pub struct DeskReport {
     pub watches: bool,
     /// What could not be read, each with what to do.
     pub troubles: Vec<String>,
+    /// The messages of `troubles`.
+    pub messages: MessageTable,
 }
 
 impl std::fmt::Debug for DeskReport {

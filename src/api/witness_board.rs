@@ -1,5 +1,6 @@
 //! The part of `status` on a witness on a board of its own.
-use latido_core::witness::health::Health;
+use latido_core::witness::health::{Cause, Health};
+use latido_messages::{MessageTable, msg};
 use serde::{Deserialize, Serialize};
 
 /// What a witness's board says of itself.
@@ -20,11 +21,24 @@ pub struct BoardReport {
 
 impl From<Health> for BoardReport {
     fn from(health: Health) -> BoardReport {
+        BoardReport::of(health, &mut MessageTable::default())
+    }
+}
+
+impl BoardReport {
+    /// The report of a board; the message of `cause` is added to `messages`.
+    pub fn of(health: Health, messages: &mut MessageTable) -> BoardReport {
+        let cause = match health.cause {
+            Cause::Power => msg!(board_start_power),
+            Cause::Watchdog => msg!(board_start_watchdog),
+            Cause::Asked => msg!(board_start_requested),
+            Cause::Pin => msg!(board_start_pin),
+        };
         BoardReport {
             firmware: health.version.to_string(),
             uptime_s: health.uptime,
             starts: health.starts,
-            cause: health.cause.words().to_owned(),
+            cause: messages.add(&cause),
             millivolts: health.millivolts,
         }
     }

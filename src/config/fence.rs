@@ -4,6 +4,7 @@ use super::raw::Raw;
 use super::suggest::did_you_mean;
 use super::{GroupConfig, NodeConfig, Rule, StopFailure, fence_agents, format_duration};
 use latido_core::witness::power::RELAYS;
+use latido_messages::Message;
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -221,7 +222,13 @@ impl FenceDevice {
 
     /// Why its word proves nothing, if it is a device of that kind.
     pub fn proves_nothing(&self) -> Option<&'static str> {
-        self.program().and_then(fence_agents::no_proof)
+        self.program().and_then(fence_agents::no_proof).map(|why| why.english())
+    }
+
+    /// The same as a message.
+    pub fn why_no_proof(&self) -> Option<Message> {
+        let why = self.program().and_then(fence_agents::no_proof)?;
+        Some(Message::new(why.id(), why.english(), &[]))
     }
 
     /// Whether what it confirms lets a group start elsewhere: not where it switches no power.
@@ -365,7 +372,7 @@ fn check_device(raw: &RawDevice, known: &[&str], witnesses: &[&str], report: &mu
     }
     if let Some(what) = raw.device.proves_nothing() {
         let then = if raw.device.counts() { "" } else { ". Nobody takes over on its word" };
-        report.warning(raw.at, format!("{name} proves nothing: it {what}{then}"), power);
+        report.warning(raw.at, format!("{name} proves nothing: {what}{then}"), power);
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! Complete for fence-agents 4.7 to 4.16 and cluster-glue 1.0.12, which Debian 11 to 13 ship. Taken
 //! from the programs themselves: what their `off` does, and what their `status` looks at.
+use latido_messages::{Template, ids};
 
 /// Agents of fence-agents that leave the machine running, and what they do instead. A configuration
 /// with one of them is refused.
@@ -17,20 +18,20 @@ const NOT_POWER: [(&str, &str); 9] = [
     ("fence_ack_manual", "only asks: that is `latido confirm-dead`"),
 ];
 /// Devices that answer "done" although nothing is proven: their word does not count.
-const NO_PROOF: [(&str, &str); 10] = [
-    ("fence_dummy", "switches nothing: it is made for tests"),
-    ("null", "switches nothing: it is made for tests"),
-    ("fence_crosslink", "switches nothing: it takes a cut cable for a dead node"),
-    ("fence_compute", "tells OpenStack that a node is down, and leaves it running"),
-    ("fence_evacuate", "tells OpenStack to move what runs on a node, and leaves it running"),
-    ("fence_ssh", "asks a machine that may not answer any more to restart itself"),
-    ("ssh", "asks a machine that may not answer any more to restart itself"),
-    ("external/ssh", "asks a machine that may not answer any more to restart itself"),
-    ("external/kdumpcheck", "only waits for a crash"),
-    ("suicide", "restarts the machine that runs it, not the other one"),
+const NO_PROOF: [(&str, Template); 10] = [
+    ("fence_dummy", ids::fence_agent_for_tests),
+    ("null", ids::fence_agent_for_tests),
+    ("fence_crosslink", ids::fence_agent_cable),
+    ("fence_compute", ids::fence_agent_marks_down),
+    ("fence_evacuate", ids::fence_agent_evacuates),
+    ("fence_ssh", ids::fence_agent_ssh),
+    ("ssh", ids::fence_agent_ssh),
+    ("external/ssh", ids::fence_agent_ssh),
+    ("external/kdumpcheck", ids::fence_agent_kdump),
+    ("suicide", ids::fence_agent_suicide),
 ];
 /// It proves as much as the person who answers it: that counts as `latido confirm-dead` does.
-const ASKS: (&str, &str) = ("meatware", "asks a person: use `latido confirm-dead`");
+const ASKS: (&str, Template) = ("meatware", ids::fence_agent_person);
 
 /// Agents that switch power, a virtual machine's too; `fence_` stands before each.
 const AGENTS: &str = "\
@@ -57,7 +58,7 @@ fn plain(name: &str) -> &str {
     }
 }
 
-fn find(list: &[(&str, &'static str)], name: &str) -> Option<&'static str> {
+fn find<T: Copy>(list: &[(&str, T)], name: &str) -> Option<T> {
     list.iter().find(|(known, _)| *known == plain(name)).map(|(_, what)| *what)
 }
 
@@ -67,7 +68,7 @@ pub(super) fn not_power(name: &str) -> Option<&'static str> {
 }
 
 /// Why its "off" proves nothing.
-pub(super) fn no_proof(name: &str) -> Option<&'static str> {
+pub(super) fn no_proof(name: &str) -> Option<Template> {
     find(&NO_PROOF, name).or_else(|| find(&[ASKS], name))
 }
 

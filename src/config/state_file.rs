@@ -1,5 +1,6 @@
 //! A small file that holds one value, which is read and replaced as a whole.
 use crate::{Durability, directory, replace_file};
+use latido_messages::msg;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::fmt::Display;
@@ -58,7 +59,7 @@ impl<T> StateFile<T> {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             file => file?.take(self.limit).read_to_end(&mut bytes)?,
         };
-        let why = "it is damaged, or of a later version";
+        let why = msg!(state_file_damaged);
         (self.decode)(&bytes).map(Some).ok_or_else(|| io::Error::new(ErrorKind::InvalidData, why))
     }
 

@@ -5,6 +5,7 @@ use crate::control::Defects;
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::Wishes;
+use latido_messages::msg;
 use latido_node::logging::Logger;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -64,13 +65,8 @@ impl AdminStopFile {
         defects: Defects,
     ) -> io::Result<AdminStopWriter> {
         let write = move |wishes: &Wishes| {
-            self.write(wishes).map_err(|error| {
-                format!(
-                    "cannot note standby and stopped groups in {}: {error}; a reboot forgets them: \
-                     make that place writable, or choose another one with --state-dir",
-                    self.file.path().display()
-                )
-            })
+            self.write(wishes)
+                .map_err(|error| msg!(standby_unsaved, path = self.file.path().display(), error))
         };
         let orders =
             super::state_writer::start(("wishes", Level::Warning), teller, defects, write)?;

@@ -9,6 +9,7 @@ use super::uplinks::{UplinkRouting, ways_of};
 use crate::control::{CompanionReports, Defects};
 use latido_api::{Client, Order, UNNAMED, UNSERVED, UNTOLD, watched};
 use latido_config::{NodeConfig, Question, format_duration};
+use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
 use latido_platform::thread;
@@ -51,7 +52,7 @@ struct CompanionSpec {
     /// The subcommand of this program.
     command: &'static str,
     /// What is missing without it.
-    missing: &'static str,
+    missing: fn() -> Message,
     /// The log level of what it prints.
     level: Level,
     /// It runs as the engine's user, not as one without rights.
@@ -68,7 +69,7 @@ struct CompanionSpec {
 const CHECKS: CompanionSpec = CompanionSpec {
     name: "checks",
     command: "watch",
-    missing: "the checks are not asked",
+    missing: || msg!(companion_no_checks),
     level: Level::Warn,
     privileged: false,
     raw_sockets: true,
@@ -80,7 +81,7 @@ const CHECKS: CompanionSpec = CompanionSpec {
 const DESK: CompanionSpec = CompanionSpec {
     name: "desk",
     command: "desk",
-    missing: "page, metrics and notifications are missing",
+    missing: || msg!(companion_no_desk),
     level: Level::Warn,
     privileged: false,
     raw_sockets: false,
@@ -97,7 +98,7 @@ const DESK: CompanionSpec = CompanionSpec {
 const SYNC: CompanionSpec = CompanionSpec {
     name: "sync",
     command: "sync run",
-    missing: "files are not copied between the nodes",
+    missing: || msg!(companion_no_sync),
     // It prints its everyday work; what needs attention is in the status.
     level: Level::Info,
     // It reads and writes everybody's files.
@@ -111,7 +112,7 @@ const SYNC: CompanionSpec = CompanionSpec {
 const UPLINK: CompanionSpec = CompanionSpec {
     name: "uplink",
     command: "uplink run",
-    missing: "the ways out are not watched, and stay as they are",
+    missing: || msg!(companion_no_uplink),
     level: Level::Info,
     privileged: false,
     raw_sockets: true,
@@ -123,7 +124,7 @@ const UPLINK: CompanionSpec = CompanionSpec {
 const MONITOR: CompanionSpec = CompanionSpec {
     name: "monitor",
     command: "monitor run",
-    missing: "no service is watched from this node",
+    missing: || msg!(companion_no_monitor),
     level: Level::Warn,
     // It runs programs as several users, and starts a process without rights for the rest.
     privileged: true,
@@ -183,10 +184,10 @@ pub(super) fn start(
             }
             for spec in SPECS {
                 let those = companions.iter().filter(|companion| companion.is(spec));
-                let wrong: Vec<&str> = those.filter_map(|one| one.wrong.as_deref()).collect();
+                let wrong: Vec<&Message> = those.filter_map(|one| one.wrong.as_ref()).collect();
                 match wrong.is_empty() {
                     true => defects.remove(spec.name),
-                    false => _ = defects.add(spec.name, wrong.join("; ")),
+                    false => _ = defects.add(spec.name, Message::join(wrong, "; ")),
                 }
             }
             // It says so again if it is still so.
@@ -226,7 +227,7 @@ struct Companion {
     /// Since when the control socket has been out of reach.
     knocking: Option<Instant>,
     /// Why it does nothing, and what follows.
-    wrong: Option<String>,
+    wrong: Option<Message>,
 }
 
 struct CompanionProcess {
@@ -264,17 +265,18 @@ impl Companion {
             (self.process, self.next) = (None, Instant::now() + LONGEST_PAUSE);
             return;
         }
+        let command = self.spec.command;
         let why = match end {
             Some(ChildExit::Exited(0)) => None,
             Some(ChildExit::Exited(code)) => {
                 let last = process.output.last();
-                let colon = if last.is_empty() { "" } else { ": " };
-                Some(format!("has ended with exit code {code}{colon}{last}"))
+                let how = msg!(companion_exit_code, command, code);
+                Some(if last.is_empty() { how } else { msg!(labelled, label = how, text = last) })
             }
-            Some(ChildExit::Signalled(signal)) => Some(format!("was killed by signal {signal}")),
+            Some(ChildExit::Signalled(signal)) => Some(msg!(companion_signal, command, signal)),
             None if silent && process.heard.elapsed() >= SILENT => {
                 process.child.kill(Duration::ZERO);
-                Some(format!("did not answer for {} and was killed", format_duration(SILENT)))
+                Some(msg!(companion_silent, command, time = format_duration(SILENT)))
             }
             None => return,
         };
@@ -283,7 +285,7 @@ impl Companion {
     }
 
     /// Schedules the next start. `failure` is `None` after exit code 0.
-    fn ended(&mut self, failure: Option<String>, lived: Duration) {
+    fn ended(&mut self, failure: Option<Message>, lived: Duration) {
         self.process = None;
         if lived >= SETTLED {
             (self.pause, self.clean_exits) = (FIRST_PAUSE, 0);
@@ -292,20 +294,18 @@ impl Companion {
             (self.clean_exits, self.next) = (self.clean_exits + 1, Instant::now() + KNOCK);
             return;
         }
-        let why =
-            failure.as_deref().unwrap_or("keeps ending, or losing its connection to the engine");
-        self.fail(&format!("its process (`latido {}`) {why}", self.spec.command));
+        let command = self.spec.command;
+        self.fail(&failure.unwrap_or_else(|| msg!(companion_keeps_ending, command)));
     }
 
     /// It does nothing until the next start.
-    fn fail(&mut self, why: &str) {
+    fn fail(&mut self, why: &Message) {
         let missing = match &self.user {
-            Some(user) => &format!("the checks by {user}'s programs are not asked"),
-            None => self.spec.missing,
+            Some(user) => msg!(companion_no_user_checks, user),
+            None => (self.spec.missing)(),
         };
         let pause = format_duration(self.pause);
-        let wrong =
-            format!("{missing}: {why}; what runs goes on, and a new try follows within {pause}");
+        let wrong = msg!(companion_failed, missing, why, pause);
         warn!("{wrong}");
         (self.wrong, self.next) = (Some(wrong), Instant::now() + self.pause);
         self.pause = (self.pause * 2).min(LONGEST_PAUSE);
@@ -319,7 +319,7 @@ impl Companion {
                 let since = *self.knocking.get_or_insert_with(Instant::now);
                 self.next = Instant::now() + KNOCK;
                 if since.elapsed() >= PATIENCE {
-                    self.fail(&error.to_string());
+                    self.fail(&error.to_string().into());
                 }
                 return;
             }
@@ -337,13 +337,13 @@ impl Companion {
         }
     }
 
-    fn spawn(&self, connection: rustix::fd::OwnedFd) -> Result<CompanionProcess, String> {
+    fn spawn(&self, connection: rustix::fd::OwnedFd) -> Result<CompanionProcess, Message> {
         let CompanionSpec { command: name, level, routes, limits, outlives, .. } = *self.spec;
         let user = match &self.user {
-            Some(name) => Some(User::find(name, None)?),
+            Some(name) => Some(User::lookup(name, None)?),
             // An engine that is not root, in a trial by hand, cannot change the user.
             None if self.spec.privileged || !rustix::process::geteuid().is_root() => None,
-            None => Some(User::without_rights()?),
+            None => Some(User::unprivileged()?),
         };
         if let Some(place) = &self.place {
             // Without it it forgets what people were told when it is started anew.
@@ -359,8 +359,8 @@ impl Companion {
         let (user, raw_sockets) = (user.as_ref(), self.spec.raw_sockets && self.user.is_none());
         let launch = Launch { user, raw_sockets, routes, limits, outlives, ..Launch::default() };
         let (child, pipe) = spawn_connected(command, connection, &launch).map_err(|error| {
-            let user = user.map_or("this user", |user| &user.name);
-            format!("`latido {name}` cannot be started as {user}: {error}")
+            let user = user.map(|user| &user.name);
+            msg!(companion_cannot_start, command = name, user, error)
         })?;
         let output = ScriptOutput::new(pipe, self.spec.name, format!("latido {name}"), level);
         let now = Instant::now();

@@ -5,6 +5,7 @@
 //! last of these files is not far from the truth.
 use crate::supervisor;
 use latido_api::history::{Journal, Record};
+use latido_messages::msg;
 use latido_node::run_dir::SharedDeadlines;
 use latido_platform::{calendar, clock};
 use std::fs;
@@ -39,7 +40,7 @@ pub(super) fn note_start(journal: &Journal, vouch: &Path) {
     journal.note(Record {
         cause: Some(cause.to_owned()),
         lost_ms: away.map(|away| away.as_millis() as f64),
-        ..Record::new("started", "notice", format!("latido {version} has started"))
+        ..Record::saying("started", "notice", &msg!(daemon_started, version))
     });
 }
 

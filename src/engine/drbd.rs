@@ -17,6 +17,7 @@ use latido_api::report::Report;
 use latido_api::{Client, Level, groups_with};
 use latido_config::{NodeConfig, ResourceSpec, drbd_condition};
 use latido_core::io::Phase;
+use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_node::resource::drbd::{self, DrbdResource, DrbdState};
 use latido_platform::backoff::Backoff;
@@ -104,7 +105,7 @@ struct DrbdFacts {
     /// Nodes that may work with it.
     nodes: Vec<String>,
     /// What was told last: what speaks against this node, if anything does. `None`: nothing yet.
-    flaw: Option<Option<String>>,
+    flaw: Option<Option<Message>>,
     /// Since when no peer was connected.
     apart: Option<Instant>,
 }
@@ -222,8 +223,8 @@ impl DrbdWatcher {
         for (name, known) in &mut self.names {
             let data = picture.of(name);
             let flaw = match &data {
-                Some(data) => data.flaw(),
-                None => Some(format!("{name} is down here: drbdadm up {name}")),
+                Some(data) => data.flaw().map(Message::from),
+                None => Some(msg!(drbd_watch_down, name)),
             };
             let apart = data.as_ref().is_some_and(is_cut_off);
             known.apart = apart.then(|| known.apart.unwrap_or_else(Instant::now));
@@ -231,8 +232,8 @@ impl DrbdWatcher {
             if known.flaw.as_ref() == Some(&flaw) {
                 continue;
             }
-            let why = flaw.as_deref().unwrap_or_default();
-            if let Err(why) = self.conditions.tell(&drbd_condition(name), flaw.is_some(), why, None)
+            let why = flaw.clone().unwrap_or_default();
+            if let Err(why) = self.conditions.set(&drbd_condition(name), flaw.is_some(), &why, None)
             {
                 self.teller.say(Level::Warning, format!("DRBD resource {name}: {why}"));
             }
@@ -248,7 +249,7 @@ impl DrbdWatcher {
         }
         match split.is_empty() {
             true => self.defects.remove("drbd"),
-            false => _ = self.defects.add("drbd", split.join(". ")),
+            false => _ = self.defects.add("drbd", Message::join(split, ". ")),
         }
         let _ = self.told.try_send(());
         self.board.wake.set();
@@ -313,26 +314,17 @@ fn writer(report: &Report, name: &str, since: Instant) -> Option<String> {
 }
 
 /// What to do where DRBD keeps both sides apart: one sentence for each decision that there is.
-fn separation(name: &str, data: &DrbdResource, nodes: &[String]) -> Option<String> {
+fn separation(name: &str, data: &DrbdResource, nodes: &[String]) -> Option<Message> {
     // DRBD does not look for a peer, either, when it could not take the disk.
     let apart = data.split || data.is_alone() && data.has_disk();
     if !apart || data.is_connected() {
         return None;
     }
     let begin = match data.split {
-        true => format!("the data of {name} is split: both nodes were written without each other"),
-        false => format!(
-            "{name} is copied to no other node, because DRBD has given up the connection. If \
-             somebody did that by hand: `drbdadm connect {name}`. Else both nodes were written \
-             without each other"
-        ),
+        true => msg!(drbd_watch_split, name),
+        false => msg!(drbd_watch_standalone, name),
     };
-    let keep = |node: &String| {
-        format!("to keep the data of {node}: `latido drbd resolve {name} --keep {node}`")
-    };
-    let choices: Vec<String> = nodes.iter().map(keep).collect();
-    Some(format!(
-        "{begin}. Choose one; what only the other one has is lost. On each node, {}",
-        choices.join("; ")
-    ))
+    let keep = |node: &String| msg!(drbd_watch_keep, node, name);
+    let choices = Message::join(nodes.iter().map(keep), "; ");
+    Some(msg!(drbd_watch_choose, begin, choices))
 }

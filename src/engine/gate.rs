@@ -5,6 +5,7 @@ use latido_api::Level;
 use latido_config::lease::{KERNEL_LIFETIME, Silencer};
 use latido_config::{AddressConfig, NodeConfig, ResourceSpec, Rule};
 use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, MessageTable, msg};
 use latido_node::logging::Logger;
 use latido_platform::gate::{Gate, Others, Tag, look_after_others};
 use latido_platform::netlink::{Interface, NetlinkSocket};
@@ -18,6 +19,8 @@ pub(super) struct LeaseGate {
     silencer: Silencer,
     /// So long before the end of a group's right its addresses are no longer renewed.
     lifetime: Duration,
+    /// The messages of the texts in `fact`.
+    messages: MessageTable,
 }
 
 impl LeaseGate {
@@ -30,6 +33,7 @@ impl LeaseGate {
         defects: &Defects,
     ) -> Self {
         let groups: Vec<Vec<IpAddr>> = config.groups.iter().map(addresses).collect();
+        let mut messages = MessageTable::default();
         let (gate, fact) = if groups.iter().all(Vec::is_empty) {
             (None, GateFact::Unneeded)
         } else {
@@ -37,9 +41,10 @@ impl LeaseGate {
             match Gate::open_in(runtime_dir, &groups) {
                 Ok(gate) => {
                     let outside = outside(config);
-                    for place in gate.ungated().list().iter().chain(&outside) {
+                    for place in gate.ungated().places().iter().chain(&outside) {
                         teller.say(Level::Warning, format!("lease gate: not on {place}"));
                     }
+                    let outside = messages.add_all(&outside);
                     let fact = GateFact::On { ungated: gate.ungated().clone(), outside };
                     let (teller, defects) = (teller.clone(), defects.clone());
                     gate.watch_others(move |others| tell_others(&others, &teller, &defects));
@@ -55,7 +60,7 @@ impl LeaseGate {
                          lifetime ends, about a second"
                     );
                     teller.say(Level::Warning, text);
-                    (None, GateFact::Off(why.to_string()))
+                    (None, GateFact::Off(messages.add(why.message())))
                 }
             }
         };
@@ -71,7 +76,7 @@ impl LeaseGate {
         // The other rules have no lease that could be made longer for it.
         let waits = silencer == Silencer::Lifetime && config.rule == Rule::Majority;
         let lifetime = if waits { latido_config::span(KERNEL_LIFETIME) } else { Duration::ZERO };
-        LeaseGate { gate, fact, silencer, lifetime }
+        LeaseGate { gate, fact, silencer, lifetime, messages }
     }
 
     /// Lets the resources' threads wait until the gate covers an interface that has just come. If
@@ -100,6 +105,11 @@ impl LeaseGate {
     /// For the status report.
     pub(super) fn fact(&self) -> GateFact {
         self.fact.clone()
+    }
+
+    /// The messages of the texts in [`LeaseGate::fact`].
+    pub(super) fn messages(&self) -> MessageTable {
+        self.messages.clone()
     }
 
     /// Lets a group's addresses speak until then; `None`: they are silent from now on.
@@ -134,17 +144,12 @@ fn tell_others(others: &Others, teller: &Logger, defects: &Defects) {
         teller.say(Level::Notice, text);
     }
     let Some(other) = others.in_the_way.first() else { return defects.remove(WHAT) };
-    let who =
-        other.pid.map_or("which cannot be seen from here".into(), |pid| format!("process {pid}"));
-    let cure = match &other.dir {
-        Some(dir) => format!("`latido stop --runtime-dir {}`", dir.display()),
-        None => "end that process (in its container, if it has one)".to_owned(),
+    let who = other.pid.map_or(msg!(gate_other_hidden), |pid| msg!(gate_other_process, pid));
+    let fix = match &other.dir {
+        Some(dir) => format!("`latido stop --runtime-dir {}`", dir.display()).into(),
+        None => msg!(gate_other_fix),
     };
-    let text = format!(
-        "another Latido runs on this machine ({who}) and has {} in its configuration, too: its \
-         lease gate silences that address here. End one of the two: {cure}",
-        other.address
-    );
+    let text = msg!(gate_other_daemon, who, address = other.address, fix);
     if defects.block(WHAT, text.clone()) {
         teller.say(Level::Error, text);
     }
@@ -163,7 +168,7 @@ fn address(resource: &latido_config::Resource) -> Option<&AddressConfig> {
 
 /// Addresses that are served where the gate does not stand: through interfaces without Ethernet
 /// addresses. (What is on the loopback is served through the other interfaces.)
-fn outside(config: &NodeConfig) -> Vec<String> {
+fn outside(config: &NodeConfig) -> Vec<Message> {
     let links = NetlinkSocket::open().and_then(|mut socket| {
         let links = socket.links()?;
         Ok((socket, links))
@@ -171,7 +176,7 @@ fn outside(config: &NodeConfig) -> Vec<String> {
     let (mut socket, links) = match links {
         Ok(found) => found,
         Err(error) => {
-            return vec![format!("some interfaces, perhaps: they cannot be listed: {error}")];
+            return vec![msg!(gate_interfaces_unknown, error = error.to_string())];
         }
     };
     let resources = config.groups.iter().flat_map(|group| &group.resources);
@@ -179,7 +184,7 @@ fn outside(config: &NodeConfig) -> Vec<String> {
     for wanted in resources.filter_map(address) {
         let link = place(&mut socket, &links, wanted);
         if let Some(link) = link.filter(|link| !link.loopback && link.mac.is_none()) {
-            let place = format!("{} of {}: it has no Ethernet address", link.name, wanted.address);
+            let place = msg!(gate_no_ethernet, interface = link.name, address = wanted.address);
             outside.push(place);
         }
     }

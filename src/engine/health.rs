@@ -5,6 +5,7 @@ use super::external_inputs::HEALTH;
 use crate::control::Conditions;
 use latido_api::{Client, Level, Order};
 use latido_config::HealthLimits;
+use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::health::{HealthSample, HealthSensors, Unfit};
 use latido_platform::thread;
@@ -26,12 +27,12 @@ const STACK: usize = 128 << 10;
 struct HealthAlarm {
     since: Option<Instant>,
     well: Option<Instant>,
-    unfit: Option<String>,
+    unfit: Option<Message>,
 }
 
 impl HealthAlarm {
     /// `bad`: why, if it is; `well`: it certainly is not. In between nothing changes.
-    fn look(&mut self, bad: Option<String>, well: bool, settings: &HealthLimits, now: Instant) {
+    fn look(&mut self, bad: Option<Message>, well: bool, settings: &HealthLimits, now: Instant) {
         let lasted = |since: Instant, span| now.saturating_duration_since(since) >= span;
         if let Some(why) = bad {
             self.well = None;
@@ -65,23 +66,20 @@ struct HealthAlarms {
 
 impl HealthAlarms {
     /// Why this machine is not fit.
-    fn look(&mut self, felt: &HealthSample, settings: &HealthLimits, now: Instant) -> Vec<String> {
+    fn look(&mut self, felt: &HealthSample, settings: &HealthLimits, now: Instant) -> Vec<Message> {
         if let (Some(limit), Some(heat)) = (settings.temperature, felt.temperature) {
             let limit = i64::from(limit) * 1000;
-            let why = format!("it is {} °C hot", heat / 1000);
+            let why = msg!(unfit_hot, degrees = heat / 1000);
             let cool = heat <= limit - COOL * 1000;
             self.heat.look((heat >= limit).then_some(why), cool, settings, now);
         }
         let weak = felt.under_voltage == Some(true) && settings.under_voltage;
-        let why = "its supply is too weak (under-voltage): look at the adapter and its cable";
-        self.voltage.look(weak.then(|| why.to_owned()), !weak, settings, now);
+        let why = msg!(unfit_under_voltage);
+        self.voltage.look(weak.then_some(why), !weak, settings, now);
         let slow = felt.throttled == Some(true) && settings.throttled;
-        let why = "its processor is slowed down, for heat or voltage";
-        self.throttled.look(slow.then(|| why.to_owned()), !slow, settings, now);
-        let locked = felt
-            .read_only
-            .first()
-            .map(|path| format!("{path} is mounted read-only: look at its disk or card (`dmesg`)"));
+        let why = msg!(unfit_throttled);
+        self.throttled.look(slow.then_some(why), !slow, settings, now);
+        let locked = felt.read_only.first().map(|path| msg!(unfit_read_only, path));
         let well = locked.is_none();
         self.read_only.look(locked, well, settings, now);
         if let (Some(limit), Some(errors)) = (settings.disk_errors, felt.disk_errors) {
@@ -89,7 +87,7 @@ impl HealthAlarms {
             let new = errors.saturating_sub(before);
             // They do not go away: only a restart of the daemon, after a look, forgets them.
             let bad = new >= u64::from(limit);
-            let why = format!("its file systems met {new} errors: look at its disk or card");
+            let why = msg!(unfit_disk_errors, new);
             self.disk.look(bad.then_some(why), !bad, settings, now);
         }
         let all = [&self.heat, &self.voltage, &self.throttled, &self.read_only, &self.disk];
@@ -100,12 +98,12 @@ impl HealthAlarms {
 struct HealthWatcher {
     settings: HealthLimits,
     judges: HealthAlarms,
-    told: Vec<String>,
+    told: Vec<Message>,
 }
 
 impl HealthWatcher {
     /// One look; why this machine is not fit, and what there is to say.
-    fn turn(&mut self, felt: &HealthSample, now: Instant) -> (Vec<String>, Vec<(Level, String)>) {
+    fn turn(&mut self, felt: &HealthSample, now: Instant) -> (Vec<Message>, Vec<(Level, String)>) {
         let reasons = self.judges.look(felt, &self.settings, now);
         let mut lines = Vec::new();
         for new in reasons.iter().filter(|why| !self.told.contains(why)) {
@@ -159,8 +157,8 @@ pub(super) fn start(
         settings.temperature = settings.temperature.map(|usual| senses.bearable(usual));
     }
     if settings.throttled && senses.throttled().is_none() {
-        let text = "[health] throttled: this machine does not tell whether its processor is slowed \
-                    down (a Raspberry Pi does, by /dev/vcio)";
+        let text = "[health] throttled: this machine does not report whether its processor is \
+                    slowed down (a Raspberry Pi does, by /dev/vcio)";
         teller.say(Level::Warning, text.to_owned());
     }
     let writable = settings.writable.clone();
@@ -172,7 +170,8 @@ pub(super) fn start(
             let (reasons, lines) = watch.turn(&senses.feel(&writable), Instant::now());
             if told.as_ref() != Some(&reasons) {
                 // It cannot be refused: it is one of few.
-                let _ = conditions.tell(HEALTH, !reasons.is_empty(), &reasons.join("; "), None);
+                let why = Message::join(&reasons, "; ");
+                let _ = conditions.set(HEALTH, !reasons.is_empty(), &why, None);
                 told = Some(reasons.clone());
             }
             unfit.note(reasons);
@@ -210,7 +209,7 @@ mod tests {
             reasons = watch.turn(felt, *now).0;
             *now += LOOK;
         }
-        reasons
+        reasons.into_iter().map(String::from).collect()
     }
 
     #[test]

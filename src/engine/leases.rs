@@ -10,6 +10,7 @@ use latido_core::Cluster;
 use latido_core::id::{GroupId, JobId};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Duration;
+use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use std::collections::BTreeMap;
 use std::io;
@@ -116,7 +117,7 @@ impl LeaseNote {
     ///
     /// # Errors
     /// The note cannot be written: nothing to end for, but to be told.
-    fn recall(&mut self, cluster: &mut Cluster, waited: Duration) -> Result<(), String> {
+    fn recall(&mut self, cluster: &mut Cluster, waited: Duration) -> Result<(), Message> {
         if !self.matters {
             return Ok(());
         }
@@ -157,16 +158,11 @@ impl LeaseNote {
         Ok((sender, done))
     }
 
-    fn trouble(&self, error: &io::Error) -> String {
-        format!(
-            "cannot note the longest leases in {}: {error}; until that works this node grants no \
-             leases longer than those noted before, and must not be rebooted with shorter times in \
-             its configuration: make that place writable, or choose another one with --state-dir",
-            self.file.path().display()
-        )
+    fn trouble(&self, error: &io::Error) -> Message {
+        msg!(leases_unsaved, path = self.file.path().display(), error)
     }
 
-    fn write(&self) -> Result<(), String> {
+    fn write(&self) -> Result<(), Message> {
         self.file.write(&self.known).map_err(|error| self.trouble(&error))
     }
 }

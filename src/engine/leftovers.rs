@@ -10,6 +10,7 @@ use crate::control::Defects;
 use latido_config::{ClusterKeys, ConfigSource, GroupConfig, NodeConfig, Resource, ResourceSpec};
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
+use latido_messages::msg;
 use latido_node::resource::{JobResult, Leftovers, NodeContext, Resources, is_same};
 use latido_node::run_dir::{BootId, RuntimeDir};
 use latido_platform::thread;
@@ -116,14 +117,8 @@ impl Orphans {
     fn insist(mut self, defects: &Defects) {
         while !self.stop() {
             let names: Vec<&str> = self.groups.iter().map(|(_, group)| &*group.name).collect();
-            let names = names.join(" and ");
-            defects.add(
-                "leftover",
-                format!(
-                    "{names}: not in the file any more, and could not be stopped here: it may run \
-                     on two nodes; the log names the resource: stop it by hand"
-                ),
-            );
+
+            defects.add("leftover", msg!(leftover_not_stopped, names));
             std::thread::sleep(AGAIN);
         }
         defects.remove("leftover");

@@ -52,6 +52,7 @@ use latido_config::lease::Silencer;
 use latido_config::{ConfigSource, NodeConfig};
 use latido_core::id::GroupId;
 use latido_core::time::Instant;
+use latido_messages::Message;
 use latido_node::logging;
 use latido_node::logging::Logger;
 use latido_node::logging::systemd::SdNotify;
@@ -298,11 +299,11 @@ fn keep_history(
     let node = config.nodes.get(me).map_or("", String::as_str);
     let place = history::place(&options.state_dir, &config.cluster, node);
     let defects = defects.clone();
-    let tell = move |trouble: Option<&str>| match trouble {
-        Some(why) => _ = defects.add("history", why.to_owned()),
+    let tell = move |trouble: Option<&Message>| match trouble {
+        Some(why) => _ = defects.add("history", why.clone()),
         None => defects.remove("history"),
     };
-    let journal = Journal::start(&place, node, tell)?;
+    let journal = Journal::open(&place, node, tell)?;
     downtime::note_start(&journal, &options.runtime_dir);
     teller.keep_history(journal);
     Ok(())

@@ -5,6 +5,7 @@
 use crate::control::Defects;
 use latido_api::report::Report;
 use latido_api::{Client, Level, Order};
+use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use latido_platform::thread;
@@ -149,19 +150,20 @@ impl<S: PanelBackend> PanelDriver<S> {
     }
 
     /// Takes the pin of one key of `[panel]`.
-    fn connect(&mut self, key: &str, pin: &str, now: Instant) -> Result<(), String> {
-        let pin = Pin::parse(pin).ok_or_else(|| format!("`{pin}` is no pin"))?;
+    fn connect(&mut self, key: &str, pin: &str, now: Instant) -> Result<(), Message> {
+        let pin = pin.parse::<Pin>()?;
         let lamp = match key {
             "owner" => &mut self.owner,
             "standby" => &mut self.standby,
             "alarm" => &mut self.alarm,
             _ => {
-                let pin = gpio::input(&pin, Rest::Inactive).map_err(|error| error.to_string())?;
+                let pin =
+                    gpio::input(&pin, Rest::Inactive).map_err(|error| Message::from(&error))?;
                 self.button = Some(Button::new(pin, now));
                 return Ok(());
             }
         };
-        let pin = gpio::output(&pin).map_err(|error| error.to_string())?;
+        let pin = gpio::output(&pin).map_err(|error| Message::from(&error))?;
         *lamp = Some(Lamp { pin, lit: None });
         Ok(())
     }
@@ -232,7 +234,7 @@ pub(super) fn start(
                         false
                     }
                     Err(why) => {
-                        let text = format!("panel, {key}: {why}");
+                        let text = msg!(panel_pin_error, key, why);
                         if defects.add(key, text.clone()) {
                             teller.say(Level::Warning, text);
                         }

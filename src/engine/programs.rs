@@ -6,6 +6,7 @@
 //! starts them anew.
 use crate::control::{Conditions, Defects};
 use latido_config::{NodeConfig, Program};
+use latido_messages::{Message, msg};
 use latido_node::logging::{HookSettings, Logger};
 use latido_platform::backoff::Backoff;
 use latido_platform::gate::Tag;
@@ -180,7 +181,7 @@ enum ProgramState {
     /// It did not want to be started again.
     Done,
     /// It died too often, for this reason; its file was like this.
-    GivenUp(String, Option<FileState>),
+    GivenUp(Message, Option<FileState>),
 }
 
 /// What changes when somebody mends a program, or installs it.
@@ -228,9 +229,9 @@ impl ProgramJob {
         Some((meta.ino(), meta.ctime(), meta.ctime_nsec()))
     }
 
-    fn spawn(&self, environment: &[(String, String)]) -> Result<(Child, ScriptOutput), String> {
+    fn spawn(&self, environment: &[(String, String)]) -> Result<(Child, ScriptOutput), Message> {
         let path = self.path();
-        let user = self.program.user.as_deref().map(|user| User::find(user, None)).transpose()?;
+        let user = self.program.user.as_deref().map(|user| User::lookup(user, None)).transpose()?;
         if user.as_ref().is_none_or(|user| user.uid == 0) {
             latido_platform::permissions::reject_world_writable(Path::new(path))?;
         }
@@ -243,12 +244,12 @@ impl ProgramJob {
         let family = Some(&self.family);
         let launch = Launch { family, user: user.as_ref(), asked: true, ..Launch::default() };
         let started = spawn_as(command, &launch);
-        let (child, pipe) = started.map_err(|error| format!("it cannot be run: {error}"))?;
+        let (child, pipe) = started.map_err(|error| msg!(program_cannot_run, error))?;
         Ok((child, ScriptOutput::new(pipe, "program", path.to_owned(), Level::Info)))
     }
 
     /// Starts it when it is due. Why it may have died, if it has.
-    fn begin(&mut self, environment: &[(String, String)]) -> Option<String> {
+    fn begin(&mut self, environment: &[(String, String)]) -> Option<Message> {
         match &self.state {
             ProgramState::Due(at) if *at <= Instant::now() => {}
             ProgramState::GivenUp(_, file) if self.file() != *file => {
@@ -268,23 +269,23 @@ impl ProgramJob {
     }
 
     /// Reads what it prints, and looks whether it has ended. Why, if it has died.
-    fn look(&mut self) -> Option<String> {
+    fn look(&mut self) -> Option<Message> {
         let (child, output) = self.main.as_mut()?;
         output.read();
         let end = child.ended()?;
         output.read();
         output.finish();
         let how = match end {
-            ChildExit::Exited(code) => format!("it ended with exit code {code}"),
-            ChildExit::Signalled(signal) => format!("it was killed by signal {signal}"),
+            ChildExit::Exited(code) => msg!(program_exit_code, code),
+            ChildExit::Signalled(signal) => msg!(program_exit_signal, signal),
         };
         let last = output.last();
-        let mut how = if last.is_empty() { how } else { format!("{how}: {last}") };
+        let mut how = if last.is_empty() { how } else { msg!(labelled, label = how, text = last) };
         self.main = None;
         if !self.family.is_empty() {
             // The next one would be the second.
             self.family.kill();
-            how.push_str("; it had gone into the background: tell it to stay in the foreground");
+            how = msg!(program_daemonized, how);
         }
         let lived = match self.state {
             ProgramState::Runs(since) => since.elapsed(),
@@ -293,7 +294,7 @@ impl ProgramJob {
         self.judge(Some(end), lived, &how)
     }
 
-    fn judge(&mut self, end: Option<ChildExit>, lived: Duration, how: &str) -> Option<String> {
+    fn judge(&mut self, end: Option<ChildExit>, lived: Duration, how: &Message) -> Option<Message> {
         let path = self.path().to_owned();
         self.state = match self.deaths.next(end, lived) {
             RestartDecision::Never => {
@@ -309,10 +310,10 @@ impl ProgramJob {
             }
             RestartDecision::TooFast => {
                 error!("program {path}: respawning too fast: {how}; it is not started again");
-                ProgramState::GivenUp(how.to_owned(), self.file())
+                ProgramState::GivenUp(how.clone(), self.file())
             }
         };
-        Some(format!("{path}: {how}"))
+        Some(msg!(labelled, label = path, text = how))
     }
 
     /// When to look at it again, whatever happens.
@@ -345,7 +346,7 @@ struct ProgramRunner {
     defects: Defects,
     conditions: Conditions,
     /// Which `failfast` program has died lately, and how.
-    died: Option<String>,
+    died: Option<Message>,
     end: Arc<(Wake, AtomicBool)>,
 }
 
@@ -361,7 +362,7 @@ impl ProgramRunner {
                 let job = &mut self.jobs[index];
                 let died = job.look().or_else(|| job.begin(&self.environment));
                 if let Some(why) = died.filter(|_| self.jobs[index].program.failfast) {
-                    let _ = self.conditions.tell(FAILFAST, true, &why, None);
+                    let _ = self.conditions.set(FAILFAST, true, &why, None);
                     self.died = Some(why);
                 }
             }
@@ -401,24 +402,16 @@ impl ProgramRunner {
         let given_up = self.jobs.iter().filter_map(|job| match &job.state {
             ProgramState::GivenUp(why, _) => {
                 let path = job.path();
-                Some(format!(
-                    "program {path} is not started any more (respawning too fast): {why}. Mend it; \
-                     once its file has changed (`touch {path}`), it is started again"
-                ))
+                Some(msg!(program_given_up, path, why))
             }
             _ => None,
         });
-        let handed = self.died.iter().map(|why| {
-            format!(
-                "failfast: {why}. Another node takes this node's groups over, if one can; they may \
-                 come back once it has run for {} s",
-                QUICK.as_secs()
-            )
-        });
-        let all: Vec<String> = given_up.chain(handed).collect();
+        let handed =
+            self.died.iter().map(|why| msg!(program_failfast, why, seconds = QUICK.as_secs()));
+        let all: Vec<Message> = given_up.chain(handed).collect();
         match all.is_empty() {
             true => self.defects.remove(NOTE),
-            false => _ = self.defects.add(NOTE, all.join(". ")),
+            false => _ = self.defects.add(NOTE, Message::join(all, ". ")),
         }
     }
 

@@ -20,6 +20,7 @@ use latido_config::NodeConfig;
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
 use latido_core::{Cluster, Identity};
+use latido_messages::MessageTable;
 use latido_node::fence::{FenceResult, Fences, SelfFencer};
 use latido_node::link::{Opener, Ports};
 use latido_node::link_stats::StatsRecorder;
@@ -411,15 +412,16 @@ fn control(
 }
 
 fn facts(config: &NodeConfig, teller: &Logger, gate: &LeaseGate, started: Instant) -> Facts {
-    let realtime = become_real_time(config, teller);
+    let mut messages = gate.messages();
+    let realtime = become_real_time(config, teller, &mut messages);
     let mut facts = Facts::of(config, gate.silencer(), realtime, started);
     facts.supervisor = supervisor::guardian_pid();
-    facts.gate = gate.fact();
+    (facts.gate, facts.messages) = (gate.fact(), messages);
     facts
 }
 
 /// Real-time priority and locked memory, as far as they are permitted.
-fn become_real_time(config: &NodeConfig, teller: &Logger) -> Realtime {
+fn become_real_time(config: &NodeConfig, teller: &Logger, messages: &mut MessageTable) -> Realtime {
     let mut realtime = Realtime::default();
     let lend = |priority| supervisor::guardian_pid().map(|pid| sched::lend(pid, priority));
     let Some(priority) = config.realtime else {
@@ -434,12 +436,12 @@ fn become_real_time(config: &NodeConfig, teller: &Logger) -> Realtime {
             // Whoever has to start the next engine must not wait for its turn either.
             lend(Some(priority));
         }
-        Err(error) => realtime.warnings.push(error.to_string()),
+        Err(error) => realtime.warnings.push(messages.add(error.message())),
     }
     sched::prefault_stack();
     match sched::lock_memory() {
         Ok(()) => realtime.locked = true,
-        Err(error) => realtime.warnings.push(error.to_string()),
+        Err(error) => realtime.warnings.push(messages.add(error.message())),
     }
     for warning in &realtime.warnings {
         teller.say(Level::Warning, warning.clone());

@@ -1,6 +1,7 @@
 //! A thread that writes a state file for the engine, which must not wait for a disk.
 use crate::control::Defects;
 use latido_api::Level;
+use latido_messages::Message;
 use latido_node::logging::Logger;
 use latido_platform::thread;
 use std::sync::mpsc::{SyncSender, sync_channel};
@@ -16,7 +17,7 @@ pub(super) fn start<T: Send + 'static>(
     (name, level): (&'static str, Level),
     logger: Logger,
     defects: Defects,
-    mut write: impl FnMut(&T) -> Result<(), String> + Send + 'static,
+    mut write: impl FnMut(&T) -> Result<(), Message> + Send + 'static,
 ) -> std::io::Result<SyncSender<T>> {
     let (sender, values) = sync_channel(1);
     thread::start(name, STACK, move || {

@@ -4,6 +4,7 @@
 use crate::control::Defects;
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
+use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
 use std::collections::BTreeSet;
 use std::io;
@@ -76,13 +77,8 @@ impl VoterListFile {
         super::state_writer::start(("voters", Level::Warning), teller, defects, write)
     }
 
-    fn trouble(&self, error: &io::Error) -> String {
-        format!(
-            "cannot note the list of voters in {}: {error}; after the next start this node claims \
-             nothing before it has heard every node: make that place writable, or choose another \
-             one with --state-dir",
-            self.file.path().display()
-        )
+    fn trouble(&self, error: &io::Error) -> Message {
+        msg!(voters_unsaved, path = self.file.path().display(), error)
     }
 
     fn note(&self) -> io::Result<()> {

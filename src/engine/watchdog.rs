@@ -4,6 +4,7 @@ use latido_api::Level;
 use latido_config::{NodeConfig, format_duration};
 use latido_core::id::GroupSet;
 use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, MessageTable, msg};
 use latido_node::logging::Logger;
 use latido_node::logging::systemd::SdNotify;
 use latido_platform::clock;
@@ -177,14 +178,12 @@ fn wanted(watchdog: &latido_config::WatchdogConfig) -> WatchdogRequest {
 }
 
 /// Opens a device, and counts with what its last test has shown.
-fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Armed, String> {
+fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Armed, Message> {
     let device = wanted.device.display();
     let lame = |identity: &str| match measured(state, identity) {
-        Some(ResetResult::Never(file)) => Some(format!(
-            "{device} ({identity}) has not reset this machine when it was tested: mend that, stop \
-             Latido here and repeat `latido watchdog test --device {device}`, or remove {}",
-            file.display()
-        )),
+        Some(ResetResult::Never(file)) => {
+            Some(msg!(watchdog_failed_test, device, identity, file = file.display()))
+        }
         _ => None,
     };
     // Before it is opened, which starts it: some cannot be stopped again. One that a predecessor
@@ -193,7 +192,7 @@ fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Ar
     if let Some(why) = known(&wanted.device).identity.as_deref().filter(|_| !runs).and_then(lame) {
         return Err(why);
     }
-    let mut armed = open(wanted).map_err(|refused| refused.to_string())?;
+    let mut armed = open(wanted).map_err(|refused| refused.message().clone())?;
     let identity = armed.info().identity.clone();
     if armed.info().stoppable
         && let Some(why) = lame(&identity)
@@ -214,21 +213,14 @@ fn find(
     (runtime, state): (&Path, &Path),
 ) -> (WatchdogBackend, Fact) {
     let wanted = &wanted(watchdog);
-    let device = |armed: Armed, passed_over: Vec<String>| {
-        let info = armed.info().clone();
-        let bound = Some(info.timeout);
-        (
-            WatchdogBackend::Device(armed),
-            Fact { applies: Applies::Device(info), bound, passed_over, ..Fact::default() },
-        )
+    let device = |armed: Armed, passed_over: Vec<Message>| {
+        let fact = device_fact(armed.info().clone(), &passed_over);
+        (WatchdogBackend::Device(armed), fact)
     };
     let mut passed_over = Vec::new();
     let chip = watchdog.gpio.as_deref().map(|pin| take_chip(pin, watchdog));
     match chip {
-        Some(Ok((resetter, info))) => {
-            let bound = Some(info.timeout);
-            return (resetter, Fact { applies: Applies::Device(info), bound, ..Fact::default() });
-        }
+        Some(Ok((resetter, info))) => return (resetter, device_fact(info, &[])),
         Some(Err(why)) => passed_over.push(why),
         None => match take(wanted, (runtime, state)) {
             Ok(armed) => return device(armed, passed_over),
@@ -238,12 +230,10 @@ fn find(
     let reboots = std::env::var(MANAGER_REBOOTS).is_ok_and(|action| action.starts_with("reboot-"));
     let manager = SdNotify::from_env().watchdog_interval().filter(|_| reboots).map(|half| half * 2);
     if let Some(service) = manager.filter(|service| *service <= interval * 2) {
-        passed_over.push(format!(
-            "the service manager (WatchdogSec={}) would reset a healthy machine: the engine \
-             reports to it only with its heartbeats, once in {}; set WatchdogSec= to more than \
-             twice that",
-            format_duration(service),
-            format_duration(interval)
+        passed_over.push(msg!(
+            watchdog_manager_too_short,
+            limit = format_duration(service),
+            interval = format_duration(interval)
         ));
     } else if let Some(service) = manager {
         // The init system's own hang is ended by its device.
@@ -252,8 +242,8 @@ fn find(
             known(&wanted.device).bound().unwrap_or_else(|| kept_by_init(runtime))
         });
         let bound = Some(service + machine);
-        let applies = Applies::Manager(service);
-        return (WatchdogBackend::Manager, Fact { applies, bound, passed_over, ..Fact::default() });
+
+        return (WatchdogBackend::Manager, fact(Applies::Manager(service), bound, &passed_over));
     }
     let softdog = software().filter(|device| *device != wanted.device);
     match softdog
@@ -263,26 +253,39 @@ fn find(
         Some(Err(refused)) => passed_over.push(refused),
         None => {}
     }
-    (WatchdogBackend::Nothing, Fact { applies: Applies::Reboot, passed_over, ..Fact::default() })
+    (WatchdogBackend::Nothing, fact(Applies::Reboot, None, &passed_over))
+}
+
+fn fact(applies: Applies, bound: Option<std::time::Duration>, passed_over: &[Message]) -> Fact {
+    let mut messages = MessageTable::default();
+    let passed_over = messages.add_all(passed_over);
+    Fact { applies, bound, passed_over, messages, ..Fact::default() }
+}
+
+fn device_fact(info: ArmedInfo, passed_over: &[Message]) -> Fact {
+    let (bound, mut messages) = (Some(info.timeout), info.messages.clone());
+    let mut fact = fact(Applies::Device(info), bound, passed_over);
+    fact.messages.absorb(&mut messages);
+    fact
 }
 
 /// A chip on a pin: it cannot be asked anything.
 fn take_chip(
     pin: &str,
     watchdog: &latido_config::WatchdogConfig,
-) -> Result<(WatchdogBackend, ArmedInfo), String> {
-    let take = |text: &str| {
-        let pin = Pin::parse(text).ok_or_else(|| format!("`{text}` is no pin"))?;
-        gpio::output(&pin).map_err(|error| error.to_string())
-    };
+) -> Result<(WatchdogBackend, ArmedInfo), Message> {
+    let take =
+        |text: &str| gpio::output(&text.parse::<Pin>()?).map_err(|error| Message::from(&error));
     let watched = take(pin)?;
     let mut enable = watchdog.enable.as_deref().map(take).transpose()?;
     if let Some(enable) = &mut enable {
-        enable.set(true).map_err(|error| error.to_string())?;
+        enable.set(true).map_err(|error| Message::from(&error))?;
     }
+    let mut messages = MessageTable::default();
     let info = ArmedInfo {
         device: format!("pin {pin}").into(),
-        identity: "a chip".to_owned(),
+        identity: messages.add(&msg!(watchdog_chip)),
+        messages,
         timeout: watchdog.timeout,
         said: watchdog.timeout,
         stoppable: enable.is_some(),
@@ -314,7 +317,7 @@ fn told(fact: &Fact) -> Vec<(Level, String)> {
             if !info.stoppable {
                 let text = "the watchdog cannot be stopped any more (nowayout, or a chip without \
                             `enable`): `latido stop` ends in a reset of this machine unless Latido \
-                            is started again in time";
+                            is restarted in time";
                 lines.push((Level::Warning, text.to_owned()));
             }
         }

@@ -3,6 +3,7 @@
 use super::last_good;
 use latido_api::{ControlReply, DeskReport};
 use latido_config::{ConfigSource, NodeConfig, NotifyMethod, Tls, WebConfig, desk_key};
+use latido_messages::{Message, MessageTable, msg};
 use latido_node::run_dir::RuntimeDir;
 use latido_platform::user::User;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
@@ -50,7 +51,10 @@ pub(super) fn hook(
 ) -> Box<dyn FnMut() -> Result<DeskReport, ControlReply> + Send> {
     Box::new(move || {
         let config = last_good::recall(&source, &runtime).ok_or_else(|| {
-            ControlReply::no("no copy of the configuration is left", "start Latido anew")
+            ControlReply::refused(
+                msg!(desk_no_configuration_copy),
+                msg!(desk_no_configuration_copy_fix),
+            )
         })?;
         Ok(gather(&config, me, place(&state_dir, &config, me)))
     })
@@ -60,6 +64,7 @@ fn gather(config: &NodeConfig, me: usize, place: PathBuf) -> DeskReport {
     let mut troubles = Vec::new();
     let mut desk = config.desk.clone();
     complete(&mut desk, &mut troubles);
+    let mut messages = MessageTable::default();
     DeskReport {
         ok: true,
         cluster: config.cluster.clone(),
@@ -71,12 +76,13 @@ fn gather(config: &NodeConfig, me: usize, place: PathBuf) -> DeskReport {
         desk,
         place,
         watches: config.monitor.is_wanted(),
-        troubles,
+        troubles: messages.add_all(&troubles),
+        messages,
     }
 }
 
 /// Fills in passwords and certificates.
-fn complete(desk: &mut WebConfig, troubles: &mut Vec<String>) {
+fn complete(desk: &mut WebConfig, troubles: &mut Vec<Message>) {
     for ddns in &mut desk.ddns {
         ddns.login.password = read_secret(&ddns.login.password_file, troubles);
         if let Some(ca) = &mut ddns.ca {
@@ -102,16 +108,16 @@ fn complete(desk: &mut WebConfig, troubles: &mut Vec<String>) {
     }
 }
 
-fn read_secret(path: &Path, troubles: &mut Vec<String>) -> String {
+fn read_secret(path: &Path, troubles: &mut Vec<Message>) -> String {
     read(path, troubles).trim().to_owned()
 }
 
-fn read(path: &Path, troubles: &mut Vec<String>) -> String {
+fn read(path: &Path, troubles: &mut Vec<Message>) -> String {
     use std::io::Read;
     let mut text = String::new();
     let file = std::fs::File::open(path);
     if let Err(error) = file.and_then(|file| file.take(FILE_MAX).read_to_string(&mut text)) {
-        troubles.push(format!("{}: {error}: make it, or name another file", path.display()));
+        troubles.push(msg!(desk_file_unreadable, path = path.display(), error));
     }
     text
 }
@@ -128,7 +134,7 @@ fn users(desk: &WebConfig) -> Vec<(String, String)> {
     text.lines().filter(|line| !line.starts_with('#')).filter_map(user).collect()
 }
 
-fn certificate(desk: &WebConfig, troubles: &mut Vec<String>) -> Option<(String, String)> {
+fn certificate(desk: &WebConfig, troubles: &mut Vec<Message>) -> Option<(String, String)> {
     match desk.page.as_ref()?.tls.as_ref()? {
         Tls::Own => None,
         Tls::Given { certificate, key } => Some((read(certificate, troubles), read(key, troubles))),

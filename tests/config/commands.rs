@@ -147,7 +147,7 @@ fn check_shows_where_each_part_of_a_lease_comes_from() {
         "takeover  ftp: at most 10.618s after a power cut, and what its services need to start",
         "slow clock  ",
         "safety    NOT SAFE: 1 reason",
-        "nothing ends vsftpd where the daemon was killed or hangs",
+        "nothing ends vsftpd when the lease is over, if the daemon was killed or hangs",
         "taken for granted; it was not tried here",
     ] {
         assert!(text.contains(line), "`{line}` is missing:\n{text}");

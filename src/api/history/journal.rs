@@ -1,5 +1,6 @@
 //! The event journal, written on a thread of its own so that no caller waits for the disk.
 use super::{Record, Ring, rings};
+use latido_messages::{Message, msg};
 use latido_platform::process::{Wake, wait_readable};
 use latido_platform::{clock, thread};
 use rustix::fd::{AsFd, OwnedFd};
@@ -56,7 +57,7 @@ struct JournalState {
     /// Whom to wake when there is a new one.
     listeners: Vec<Arc<Wake>>,
     /// Why it is not written.
-    trouble: Option<String>,
+    trouble: Option<Message>,
     /// Nothing more comes: what waits is written at once.
     ending: bool,
 }
@@ -71,6 +72,15 @@ impl Journal {
         place: &Path,
         node: &str,
         tell: impl Fn(Option<&str>) + Send + 'static,
+    ) -> io::Result<Journal> {
+        Journal::open(place, node, move |trouble| tell(trouble.map(Message::as_str)))
+    }
+
+    /// The same, with the trouble as a message.
+    pub fn open(
+        place: &Path,
+        node: &str,
+        tell: impl Fn(Option<&Message>) + Send + 'static,
     ) -> io::Result<Journal> {
         let last: Vec<(u64, bool)> = rings(place).iter().filter_map(Ring::last).collect();
         // After a power cut the last ones may be missing here, while others have heard of them:
@@ -221,7 +231,7 @@ fn watch_clock(timer: &OwnedFd) -> Option<()> {
 }
 
 /// Is told what stands in the way of writing, and when nothing does any more.
-type WriteErrorFn = Box<dyn Fn(Option<&str>) + Send>;
+type WriteErrorFn = Box<dyn Fn(Option<&Message>) + Send>;
 
 struct JournalWriter {
     rings: [Ring; 2],
@@ -262,7 +272,7 @@ impl JournalWriter {
         if watch_clock(timer).is_none() {
             self.clock = None;
         }
-        self.journal.note(Record::new("clock", "info", "this machine's clock was set"));
+        self.journal.note(Record::saying("clock", "info", &msg!(history_clock_set)));
     }
 
     /// How long what waits may still wait; `None`: nothing does.
@@ -294,10 +304,7 @@ impl JournalWriter {
         });
         let trouble = written.err().map(|error| {
             let place = self.journal.place().display();
-            format!(
-                "the history cannot be written to {place}: {error}; make that place writable, or \
-                 choose another one with --state-dir"
-            )
+            msg!(history_unwritable, place, error)
         });
         let mut table = self.journal.0.lock();
         if trouble.is_none() || waiting.len() == WAITING_MAX || table.ending {
@@ -308,7 +315,7 @@ impl JournalWriter {
         drop(table);
         self.journal.0.written.notify_all();
         if news {
-            (self.tell)(trouble.as_deref());
+            (self.tell)(trouble.as_ref());
         }
     }
 }

@@ -34,17 +34,18 @@ impl Defects {
 
     /// All of it, but for what blocks.
     pub fn list(&self) -> Vec<String> {
-        self.all(false)
+        self.messages(false).into_iter().map(String::from).collect()
     }
 
     /// What clients are without service for.
     pub fn blocking(&self) -> Vec<String> {
-        self.all(true)
+        self.messages(true).into_iter().map(String::from).collect()
     }
 
-    fn all(&self, blocks: bool) -> Vec<String> {
+    /// Those that block, or the others.
+    pub(super) fn messages(&self, blocks: bool) -> Vec<Message> {
         let defects = self.lock();
-        defects.values().filter(|it| it.blocks == blocks).map(|it| it.why.to_string()).collect()
+        defects.values().filter(|it| it.blocks == blocks).map(|it| it.why.clone()).collect()
     }
 
     fn put(&self, what: &'static str, defect: Defect) -> bool {

@@ -12,6 +12,7 @@ use latido_config::lease::Silencer;
 use latido_config::{NodeConfig, ResourceSpec, rule_name};
 use latido_core::Rule;
 use latido_core::time::Instant;
+use latido_messages::{Message, MessageTable, msg};
 use latido_node::{fence as devices, reachability, resource};
 use latido_platform::gate::Ungated;
 use latido_platform::health::Unfit;
@@ -91,6 +92,8 @@ pub struct Facts {
     pub copy: CopySender,
     /// What the companions `sync` and `uplink` tell.
     pub told: CompanionReports,
+    /// The messages of the texts in `gate` and `realtime`.
+    pub messages: MessageTable,
 }
 
 /// What is known of the lease gate.
@@ -112,38 +115,37 @@ pub enum GateFact {
 
 impl GateFact {
     /// The places that it does not guard at this moment.
-    fn gaps(&self) -> Vec<String> {
+    fn gaps(&self, messages: &MessageTable) -> Vec<Message> {
         match self {
             GateFact::Unneeded | GateFact::Off(_) => Vec::new(),
             GateFact::On { ungated, outside } => {
-                let mut places = ungated.list();
-                places.extend(outside.iter().cloned());
+                let mut places = ungated.places();
+                places.extend(outside.iter().map(|place| messages.get(place)));
                 places
             }
         }
     }
 
     /// What it guards at this moment.
-    pub(super) fn stands(&self) -> GateCoverage {
+    pub(super) fn stands(&self, messages: &mut MessageTable) -> GateCoverage {
         match self {
             GateFact::Unneeded => GateCoverage::Unneeded,
             GateFact::Off(why) => GateCoverage::Missing(why.clone()),
-            GateFact::On { .. } => match self.gaps() {
+            GateFact::On { .. } => match self.gaps(messages) {
                 gaps if gaps.is_empty() => GateCoverage::Everywhere,
-                gaps => GateCoverage::Gaps(gaps),
+                gaps => GateCoverage::Gaps(messages.add_all(&gaps)),
             },
         }
     }
 
-    pub(super) fn report(&self) -> GateReport {
+    pub(super) fn report(&self, messages: &mut MessageTable) -> GateReport {
         match self {
             GateFact::Unneeded => GateReport::default(),
             GateFact::Off(why) => GateReport { active: false, why: why.clone() },
             GateFact::On { .. } => {
-                let places = self.gaps();
-                let places: Vec<String> =
-                    places.iter().map(|place| format!("not on {place}")).collect();
-                GateReport { active: true, why: places.join("; ") }
+                let places = self.gaps(messages);
+                let places = places.iter().map(|place| msg!(gate_not_on, place));
+                GateReport { active: true, why: messages.add(&Message::join(places, "; ")) }
             }
         }
     }
@@ -224,6 +226,7 @@ impl Facts {
             files: OtherFiles::default(),
             copy: CopySender::default(),
             told: CompanionReports::default(),
+            messages: MessageTable::default(),
         }
     }
 }

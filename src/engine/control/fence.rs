@@ -8,17 +8,24 @@ use latido_core::Rule;
 use latido_core::id::NodeId;
 use latido_core::io::Command;
 use latido_core::time::Instant;
+use latido_messages::{MessageTable, msg};
 use latido_node::fence::{NodeFencing, Test};
 
 /// The report about one node.
-pub(super) fn report(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> FenceReport {
+pub(super) fn report(
+    node: NodeId,
+    snapshot: &Snapshot,
+    facts: &Facts,
+    messages: &mut MessageTable,
+) -> FenceReport {
     let known = &snapshot.status.nodes[node.index()];
     let NodeFencing { devices, last, count, since } = facts.fences.of(node);
     let ago = |at: Instant| snapshot.at.since(at).millis();
     FenceReport {
         devices: devices
             .into_iter()
-            .map(|device| {
+            .map(|mut device| {
+                messages.absorb(&mut device.messages);
                 let (test, error) = match device.test {
                     Test::Pending => (SelfTest::Pending, None),
                     Test::Good => (SelfTest::Passed, None),
@@ -34,7 +41,8 @@ pub(super) fn report(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> FenceR
         proof: known.proof.map(StateWord::Known),
         seen: known.seen,
         count,
-        last: last.map(|last| {
+        last: last.map(|mut last| {
+            messages.absorb(&mut last.messages);
             let (confirmed, text) = match last.outcome {
                 Ok(device) => (true, device),
                 Err(why) => (false, why),
@@ -49,59 +57,40 @@ pub(super) fn report(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> FenceR
 pub(super) fn command(request: &ControlRequest, facts: &Facts) -> Result<Command, ControlReply> {
     let nodes = &facts.names.nodes;
     let Some(name) = request.node.as_deref().map(str::to_ascii_lowercase) else {
-        return Err(ControlReply::no(
-            "no node is named",
-            format!("name one: {}", nodes.join(", ")),
+        return Err(ControlReply::refused(
+            msg!(fence_command_no_node),
+            msg!(fence_command_name_one, nodes = nodes.join(", ")),
         ));
     };
     let found = nodes.iter().position(|node| *node == name).and_then(NodeId::new);
     let Some(node) = found else {
-        let known = format!("the nodes are: {}", nodes.join(", "));
-        return Err(ControlReply::no(format!("there is no node {name}"), known));
+        let known = msg!(fence_command_nodes, nodes = nodes.join(", "));
+        return Err(ControlReply::refused(msg!(fence_command_unknown_node, name), known));
     };
     if request.command == Order::Fence {
         if facts.fences.of(node).devices.is_empty() && name != facts.node {
-            return Err(ControlReply::no(
-                format!("nothing here can switch {name} off: no [[fence]] device names it"),
+            return Err(ControlReply::refused(
+                msg!(fence_command_no_device, name),
                 match facts.rule.known() {
                     Some(Rule::Majority) => {
-                        "add one (docs/fencing.md); or pull its plug: what it owns is \
-                                   taken over when its lease has ended, without a word"
-                            .to_owned()
+                        msg!(fence_command_no_device_majority)
                     }
-                    _ => format!(
-                        "add one (docs/fencing.md); or pull its plug, then: latido confirm-dead \
-                         {name}"
-                    ),
+                    _ => msg!(fence_command_no_device_fix, name),
                 },
             ));
         }
         if !request.sure {
-            return Err(ControlReply::no(
-                format!(
-                    "this would switch the power of {name} off and on, now: all that runs there \
-                     ends without being stopped, and what is not saved is lost"
-                ),
-                format!(
-                    "if that is what you want: latido fence {name} --yes-really; to move its \
-                     groups in order, there: latido standby"
-                ),
+            return Err(ControlReply::refused(
+                msg!(fence_command_unsure, name),
+                msg!(fence_command_unsure_fix, name),
             ));
         }
         return Ok(Command::Fence(node));
     }
     if !request.sure {
-        return Err(ControlReply::no(
-            format!(
-                "with this you vouch that {name} is off, or that nothing of the cluster's runs \
-                 there any more, nor will before it hears this node again. That it is silent is \
-                 not enough: a node whose cables are cut goes on writing. Its groups start here at \
-                 once; if you are wrong, they run twice"
-            ),
-            format!(
-                "pull its plug or look at the machine itself, then: latido confirm-dead {name} \
-                 --yes-really"
-            ),
+        return Err(ControlReply::refused(
+            msg!(fence_confirm_unsure, name),
+            msg!(fence_confirm_unsure_fix, name),
         ));
     }
     Ok(Command::ConfirmDead(node))
@@ -130,7 +119,7 @@ mod tests {
     fn without_the_word_one_is_told_what_it_means() {
         let answer = ask(Order::ConfirmDead, Some("laptop"), false).expect_err("not sure");
         let why = answer.why.expect("why");
-        assert!(why.contains("you vouch that laptop is off"), "{why}");
+        assert!(why.contains("you confirm that laptop is off"), "{why}");
         assert!(answer.cure.expect("cure").contains("confirm-dead laptop --yes-really"));
         let node = NodeId::new(0).expect("in range");
         assert_eq!(

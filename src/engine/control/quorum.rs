@@ -5,10 +5,11 @@ use super::safety::{Basis, Doubts, Evidence, Judgement, Power, VoterFacts, judge
 use latido_api::quorum::Quorum;
 use latido_core::Config;
 use latido_core::id::NodeId;
+use latido_messages::MessageTable;
 use latido_platform::slew;
 
 /// Whether two nodes can never own one group at once, as far as this node knows now.
-pub(super) fn report(snapshot: &Snapshot, facts: &Facts) -> Quorum {
+pub(super) fn report(snapshot: &Snapshot, facts: &Facts, messages: &mut MessageTable) -> Quorum {
     let status = &snapshot.status;
     let named = |(index, name)| Some((NodeId::new(index)?, name, false));
     let nodes = || facts.names.nodes.iter().enumerate().filter_map(named);
@@ -32,15 +33,18 @@ pub(super) fn report(snapshot: &Snapshot, facts: &Facts) -> Quorum {
         devices: facts.fences.of(node).devices,
     };
     let basis = Basis { watchdog: facts.watchdog.works(), ..facts.basis.clone() };
-    let Judgement { safe, why, warnings, urgent } = judge(&Evidence {
+    let mut known = facts.messages.clone();
+    let Judgement { safe, why, warnings, urgent, messages: mut said } = judge(&Evidence {
         basis: &basis,
-        gate: facts.gate.stands(),
+        gate: facts.gate.stands(&mut known),
+        messages: known,
         slew: slew::look().map_err(|error| error.to_string()),
         voters: others.map(voter).collect(),
         power: nodes().map(|(node, name, _)| power(node, name)).collect(),
         in_force: status.in_force,
         unsaved: status.unsaved,
     });
+    messages.absorb(&mut said);
     let rule = facts.rule.clone();
     Quorum { rule, safe, why, warnings, urgent, in_force: status.in_force }
 }

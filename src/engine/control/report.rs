@@ -38,10 +38,11 @@ pub fn report(
     let links = (0..facts.names.links.len()).filter_map(LinkId::new);
     let groups = (0..facts.names.groups.len()).filter_map(GroupId::new);
     let older = events.len().saturating_sub(EVENTS);
-    let mut messages = MessageTable::default();
-    let node = |node| node_report(node, me, snapshot, facts);
+    let mut messages = facts.messages.clone();
+    messages.absorb(&mut facts.watchdog.fact().messages);
+    let mut node = |node| node_report(node, me, snapshot, facts, &mut messages);
     let (nodes, witnesses): (Vec<_>, Vec<_>) =
-        (nodes.map(node).collect(), witnesses.map(node).collect());
+        (nodes.map(&mut node).collect(), witnesses.map(node).collect());
     let rivals = address_conflicts::known(&nodes, snapshot, facts);
     let mut report = Report {
         ok: true,
@@ -65,7 +66,7 @@ pub fn report(
             digest: facts.digest.clone(),
             heartbeat: facts.heartbeat,
         },
-        quorum: quorum::report(snapshot, facts),
+        quorum: quorum::report(snapshot, facts, &mut messages),
         authenticated: facts.authenticated,
         key: status.key,
         trial: status.trial.map(|trial| TrialReport {
@@ -83,7 +84,7 @@ pub fn report(
             .map(|group| group_report(group, &status.groups[group.index()], facts))
             .collect(),
         counters: counters(status.counters),
-        gate: facts.gate.report(),
+        gate: facts.gate.report(&mut messages),
         watchdog: WatchdogReport::of(&facts.watchdog),
         unfit: messages.add_all(&facts.unfit.reasons()),
         conditions: direct_requests::conditions(facts, &mut messages),
@@ -95,8 +96,9 @@ pub fn report(
         syncs: facts.told.syncs(),
         uplinks: facts.told.uplinks(),
         watches: facts.told.watches(),
-        blocking: facts.defects.blocking(),
-        defects: [facts.defects.list(), facts.references.warnings()].concat(),
+        blocking: messages.add_all(&facts.defects.messages(true)),
+        defects: [messages.add_all(&facts.defects.messages(false)), facts.references.warnings()]
+            .concat(),
         rivals,
         realtime: facts.realtime.clone(),
         events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
@@ -146,7 +148,13 @@ fn namesake(snapshot: &Snapshot) -> Option<String> {
     lately.then(|| latido_node::logging::stamp_at(last, snapshot.at))
 }
 
-fn node_report(node: NodeId, me: NodeId, snapshot: &Snapshot, facts: &Facts) -> NodeReport {
+fn node_report(
+    node: NodeId,
+    me: NodeId,
+    snapshot: &Snapshot,
+    facts: &Facts,
+    messages: &mut MessageTable,
+) -> NodeReport {
     let known = &snapshot.status.nodes[node.index()];
     let is_me = node == me;
     let heard = !is_me && known.state != NodeState::Unknown;
@@ -169,8 +177,8 @@ fn node_report(node: NodeId, me: NodeId, snapshot: &Snapshot, facts: &Facts) -> 
         runs_besides: config_differences::besides(&known.besides, &differences),
         differences,
         other_voters: known.other_voters,
-        fence: fence::report(node, snapshot, facts),
-        board: known.board.map(BoardReport::from),
+        fence: fence::report(node, snapshot, facts, messages),
+        board: known.board.map(|health| BoardReport::of(health, messages)),
         address: snapshot.sources[node.index()].map(address),
         references: if is_me { snapshot.status.references } else { known.references },
         key: known.key,

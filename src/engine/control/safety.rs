@@ -7,6 +7,7 @@ use latido_config::lease::{KERNEL_LIFETIME, Silencer};
 use latido_config::{NodeConfig, StopFailure, format_duration};
 use latido_core::Rule;
 use latido_core::io::NodeState;
+use latido_messages::{Message, MessageTable, msg};
 use latido_node::fence::{DeviceState, Test};
 use latido_platform::slew::Slew;
 
@@ -36,6 +37,8 @@ pub struct Basis {
     pub cycled: bool,
     /// Fence devices whose word proves nothing, and why.
     pub hollow: Vec<(String, &'static str)>,
+    /// The messages of `hollow`.
+    pub messages: MessageTable,
 }
 
 impl Default for Basis {
@@ -50,6 +53,7 @@ impl Default for Basis {
             watchdog: false,
             cycled: false,
             hollow: Vec::new(),
+            messages: MessageTable::default(),
         }
     }
 }
@@ -59,7 +63,11 @@ impl Basis {
     pub fn of(config: &NodeConfig, silencer: Silencer) -> Basis {
         let resources = || config.groups.iter().flat_map(|group| &group.resources);
         let others = resources().filter(|resource| !resource.is_address());
+        let reasons = config.fencing.devices.iter().filter_map(|device| device.why_no_proof());
+        let mut messages = MessageTable::default();
+        reasons.for_each(|why| _ = messages.add(&why));
         Basis {
+            messages,
             rule: config.rule,
             silencer,
             sealed: config.keys.authenticated,
@@ -106,6 +114,7 @@ impl Basis {
             power: others().map(power).collect(),
             in_force: true,
             unsaved: false,
+            messages: MessageTable::default(),
         };
         judge(&evidence)
     }
@@ -178,6 +187,8 @@ pub struct Evidence<'a> {
     pub in_force: bool,
     /// What must not be forgotten could not be written down.
     pub unsaved: bool,
+    /// The messages of `gate`.
+    pub messages: MessageTable,
 }
 
 /// Whether two nodes can never own one group at once.
@@ -191,18 +202,20 @@ pub struct Judgement {
     pub warnings: Vec<String>,
     /// Those of them that ask for somebody now.
     pub urgent: Vec<String>,
+    /// The messages of these texts.
+    pub messages: MessageTable,
 }
 
 /// What stands against it.
 struct SafetyIssue {
-    what: String,
-    cure: String,
+    what: Message,
+    fix: Message,
     urgent: bool,
 }
 
 impl SafetyIssue {
-    fn new(what: impl Into<String>, cure: impl Into<String>) -> SafetyIssue {
-        SafetyIssue { what: what.into(), cure: cure.into(), urgent: false }
+    fn new(what: Message, fix: Message) -> SafetyIssue {
+        SafetyIssue { what, fix, urgent: false }
     }
 
     fn urgent(self) -> SafetyIssue {
@@ -216,11 +229,10 @@ pub fn judge(evidence: &Evidence<'_>) -> Judgement {
     let mut reasons = names(evidence);
     match basis.rule {
         Rule::AssumeDead => {
-            let what = "when every path between the nodes is cut, both take all groups";
-            reasons
-                .push(SafetyIssue::new(what, "a third voter and the rule majority would end that"));
+            let what = msg!(safety_assume_dead);
+            reasons.push(SafetyIssue::new(what, msg!(safety_assume_dead_fix)));
             reasons.extend(memory(evidence));
-            return judgement(reasons, String::new());
+            return judgement(reasons, Message::default());
         }
         Rule::Majority => {
             reasons.extend(voters(evidence));
@@ -235,38 +247,28 @@ pub fn judge(evidence: &Evidence<'_>) -> Judgement {
     reasons.extend(addresses(evidence));
     reasons.extend(services(basis));
     if !basis.sealed {
-        let what = "frames are not sealed: anybody on a link can take the groups away";
-        reasons.push(SafetyIssue::new(what, "make a key with `latido keygen` for all nodes"));
+        let what = msg!(safety_unsealed);
+        reasons.push(SafetyIssue::new(what, msg!(safety_unsealed_fix)));
     }
     reasons.extend(clock(evidence));
-    let silent = match basis.silencer {
-        _ if !basis.addresses => "",
-        Silencer::Gate => "every address falls silent with its lease, ",
-        Silencer::Lifetime => "every lease waits until the kernel has dropped the addresses, ",
-    };
-    let own = "each node vouches for its own gate and clock";
-    let why = match basis.rule {
-        Rule::Majority => format!(
-            "one owner in every partition: all {} voters are heard and agree, {silent}frames are \
-             sealed; {own}",
-            evidence.voters.len() + 1
-        ),
-        Rule::AssumeDead | Rule::Fencing => format!(
-            "nobody takes over from a silent node before its power is proven to be off: a device \
-             for it has passed its self-test, frames are sealed; {own}"
-        ),
+    let count = evidence.voters.len() + 1;
+    let why = match (basis.rule, basis.silencer) {
+        (Rule::Majority, _) if !basis.addresses => msg!(safety_majority, count),
+        (Rule::Majority, Silencer::Gate) => msg!(safety_majority_gate, count),
+        (Rule::Majority, Silencer::Lifetime) => msg!(safety_majority_lifetime, count),
+        (Rule::AssumeDead | Rule::Fencing, _) => msg!(safety_fencing),
     };
     judgement(reasons, why)
 }
 
-fn judgement(reasons: Vec<SafetyIssue>, why: String) -> Judgement {
-    let text = |reason: &SafetyIssue| format!("{}: {}", reason.what, reason.cure);
-    Judgement {
-        safe: reasons.is_empty(),
-        why: reasons.first().map_or(why, |reason| reason.what.clone()),
-        warnings: reasons.iter().map(text).collect(),
-        urgent: reasons.iter().filter(|reason| reason.urgent).map(text).collect(),
-    }
+fn judgement(reasons: Vec<SafetyIssue>, why: Message) -> Judgement {
+    let mut messages = MessageTable::default();
+    let why = messages.add(reasons.first().map_or(&why, |reason| &reason.what));
+    let mut text =
+        |reason: &SafetyIssue| messages.add(&Message::join([&reason.what, &reason.fix], ": "));
+    let warnings = reasons.iter().map(&mut text).collect();
+    let urgent = reasons.iter().filter(|reason| reason.urgent).map(text).collect();
+    Judgement { safe: reasons.is_empty(), why, warnings, urgent, messages }
 }
 
 /// At least three, all heard, lists agreed.
@@ -274,37 +276,29 @@ fn voters(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     let all = evidence.voters.len() + 1;
     if all < 3 {
-        let what = format!("{all} voters have no majority without both");
-        reasons.push(SafetyIssue::new(what, "add a third one"));
+        let what = msg!(safety_two_voters, all);
+        reasons.push(SafetyIssue::new(what, msg!(safety_two_voters_fix)));
     }
-    let unheard: Vec<String> = evidence
+    let unheard: Vec<Message> = evidence
         .voters
         .iter()
         .filter(|voter| !matches!(voter.state, NodeState::Alive | NodeState::Late))
-        .map(|voter| {
-            let kind = if voter.witness { "witness " } else { "" };
-            format!("{kind}{} {}", voter.name, unheard(voter.state))
-        })
+        .map(unheard)
         .collect();
     if !unheard.is_empty() {
         let heard = all - unheard.len();
-        let what = format!("{heard} of {all} voters are heard: {}", unheard.join(", "));
-        reasons.push(SafetyIssue::new(what, "look at its power, its cables and its key"));
+        let what = msg!(safety_unheard, heard, all, who = Message::join(&unheard, ", "));
+        reasons.push(SafetyIssue::new(what, msg!(safety_unheard_fix)));
     }
     for voter in evidence.voters.iter().filter(|voter| voter.other_voters) {
-        let what = format!(
-            "{} has another list of voters (`nodes`, witnesses): its vote does not count here, nor \
-             ours there, and neither starts a group before the other one has agreed",
-            voter.name
-        );
-        let cure = "write the same list into every file, and start Latido anew where you changed \
-                    it (`latido reload` refuses that)";
-        reasons.push(SafetyIssue::new(what, cure).urgent());
+        let what = msg!(safety_other_voters, name = voter.name);
+        let fix = msg!(safety_other_voters_fix);
+        reasons.push(SafetyIssue::new(what, fix).urgent());
     }
     if !evidence.in_force {
-        let what = "not every voter was heard with this list of voters since it is new";
-        let cure = "nothing is claimed until all were heard: start Latido on all of them";
-        reasons.push(SafetyIssue::new(what, cure).urgent());
+        let what = msg!(safety_new_voters);
+        let fix = msg!(safety_new_voters_fix);
+        reasons.push(SafetyIssue::new(what, fix).urgent());
     }
     reasons
 }
@@ -315,34 +309,32 @@ fn names(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     for voter in &evidence.voters {
         let (name, doubts) = (&voter.name, voter.doubts);
         if doubts.lied {
-            let what = format!("{name} was said to be off, and was not: its fence device lied");
-            let cure = format!(
-                "find out what the device switches (docs/fencing.md); it is trusted again after \
-                 `latido fence {name}`, or a restart here"
-            );
-            reasons.push(SafetyIssue::new(what, cure).urgent());
+            let what = msg!(safety_fence_lied, name);
+            let fix = msg!(safety_fence_lied_fix, name);
+            reasons.push(SafetyIssue::new(what, fix).urgent());
         }
         if doubts.elsewhere {
-            let what = format!("{name} hears another machine under this node's name");
-            let cure = "stop the other one, or give it a name of its own (--node)";
-            reasons.push(SafetyIssue::new(what, cure).urgent());
+            let what = msg!(safety_namesake, name);
+            let fix = msg!(safety_namesake_fix);
+            reasons.push(SafetyIssue::new(what, fix).urgent());
         }
         if doubts.twins {
-            let what = format!("two machines send under the name {name}");
-            let cure = "stop one of them, or give it a name of its own";
-            reasons.push(SafetyIssue::new(what, cure).urgent());
+            let what = msg!(safety_twins, name);
+            let fix = msg!(safety_twins_fix);
+            reasons.push(SafetyIssue::new(what, fix).urgent());
         }
     }
     reasons
 }
 
-fn unheard(state: NodeState) -> &'static str {
-    match state {
-        NodeState::Unknown => "was never heard",
-        NodeState::Seen => "does not hear us",
-        NodeState::Dead => "is silent",
-        NodeState::Left => "was stopped",
-        NodeState::Alive | NodeState::Late => "is heard",
+fn unheard(voter: &VoterFacts) -> Message {
+    let name = &voter.name;
+    let who = if voter.witness { msg!(safety_witness, name) } else { name.into() };
+    match voter.state {
+        NodeState::Unknown => msg!(safety_voter_never_heard, who),
+        NodeState::Seen => msg!(safety_voter_deaf, who),
+        NodeState::Left => msg!(safety_voter_stopped, who),
+        NodeState::Dead | NodeState::Alive | NodeState::Late => msg!(safety_voter_silent, who),
     }
 }
 
@@ -351,8 +343,8 @@ fn power(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     for (device, what) in &evidence.basis.hollow {
         reasons.push(SafetyIssue::new(
-            format!("{device} proves nothing: it {what}"),
-            "use an outlet, a relay or a management board (docs/fencing.md)",
+            msg!(safety_no_proof, device, what = evidence.basis.messages.get(what)),
+            msg!(safety_no_proof_fix),
         ));
     }
     for voter in evidence.voters.iter().filter(|voter| !voter.witness) {
@@ -363,18 +355,19 @@ fn power(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
         if devices.iter().any(|device| device.test == Test::Good) {
             continue;
         }
-        let told = |device: &DeviceState| match &device.test {
-            Test::Failed(why) => format!("{}: {why}", device.name),
-            Test::Pending => format!("{}: its self-test has not ended yet", device.name),
-            Test::Good => device.name.clone(),
+        let state = |device: &DeviceState| match &device.test {
+            Test::Failed(why) => {
+                msg!(labelled, label = device.name, text = device.messages.get(why))
+            }
+            Test::Pending => msg!(safety_test_pending, device = device.name),
+            Test::Good => Message::from(&device.name),
         };
-        let told: Vec<String> = devices.iter().map(told).collect();
-        let what = format!(
-            "two nodes never own a group, but if {name} fell silent now nobody would take over: no \
-             device could fence it ({})",
-            if told.is_empty() { "none is configured".to_owned() } else { told.join("; ") }
-        );
-        reasons.push(SafetyIssue::new(what, "look at the device; it is tested again and again"));
+        let states = match devices.is_empty() {
+            true => msg!(safety_no_device),
+            false => Message::join(devices.iter().map(state), "; "),
+        };
+        let what = msg!(safety_cannot_fence, name, states);
+        reasons.push(SafetyIssue::new(what, msg!(safety_cannot_fence_fix)));
     }
     reasons
 }
@@ -382,20 +375,16 @@ fn power(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
 fn configurations(evidence: &Evidence<'_>) -> Vec<SafetyIssue> {
     let differ = evidence.voters.iter().filter(|voter| voter.differs && !voter.other_voters);
     let reason = |voter: &VoterFacts| {
-        let what = format!(
-            "{} has another configuration: what belongs to one group here may belong to another \
-             there",
-            voter.name
-        );
-        SafetyIssue::new(what, "copy the file and `latido reload`")
+        let what = msg!(safety_other_configuration, name = voter.name);
+        SafetyIssue::new(what, msg!(safety_other_configuration_fix))
     };
     differ.map(reason).collect()
 }
 
 fn memory(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
-    let what = "what this node must not forget cannot be written to its runtime directory";
-    let cure = "it grants nothing new until that works: make room there";
-    evidence.unsaved.then(|| SafetyIssue::new(what, cure).urgent())
+    let what = msg!(safety_unsaved);
+    let fix = msg!(safety_unsaved_fix);
+    evidence.unsaved.then(|| SafetyIssue::new(what, fix).urgent())
 }
 
 fn addresses(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
@@ -409,23 +398,21 @@ fn addresses(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
     match &evidence.gate {
         GateCoverage::Everywhere => None,
         GateCoverage::Unneeded => {
-            Some(SafetyIssue::new("it is not known where the lease gate is", "ask again"))
+            Some(SafetyIssue::new(msg!(safety_gate_unknown), msg!(safety_gate_unknown_fix)))
         }
         GateCoverage::Gaps(places) => {
-            let what = format!(
-                "the lease gate is not on {}: an address of a stopped daemon answers there for up \
-                 to {lifetime}",
-                places.join("; ")
+            let what = msg!(
+                safety_gate_gaps,
+                places =
+                    Message::join(places.iter().map(|place| evidence.messages.get(place)), "; "),
+                lifetime
             );
-            let cure = "mend that; or restart Latido here at a quiet moment: then its leases wait";
-            Some(SafetyIssue::new(what, cure).urgent())
+            let fix = msg!(safety_gate_gaps_fix);
+            Some(SafetyIssue::new(what, fix).urgent())
         }
         GateCoverage::Missing(why) => {
-            let what = format!(
-                "there is no lease gate ({why}): an address of a stopped daemon answers for up to \
-                 {lifetime}"
-            );
-            Some(SafetyIssue::new(what, "see docs/gate.md for what it takes"))
+            let what = msg!(safety_gate_missing, why = evidence.messages.get(why), lifetime);
+            Some(SafetyIssue::new(what, msg!(safety_gate_missing_fix)))
         }
     }
 }
@@ -435,21 +422,18 @@ fn services(basis: &Basis) -> Vec<SafetyIssue> {
     let mut reasons = Vec::new();
     let Some(first) = basis.others.first() else { return reasons };
     let name = match basis.others.len() {
-        1 => first.clone(),
-        more => format!("{first} and {} more", more - 1),
+        1 => Message::from(first),
+        more => msg!(safety_and_more, first, count = more - 1),
     };
     // Under `fencing` nothing is taken from a node that still has power.
     if basis.rule == Rule::Majority && !basis.watchdog && !basis.cycled {
-        let what = format!(
-            "nothing ends {name} where the daemon was killed or hangs, or a stop does, when the \
-             lease is over"
-        );
-        let cure = "a watchdog does; or a fence device for every node (docs/fencing.md)";
-        reasons.push(SafetyIssue::new(what, cure));
+        let what = msg!(safety_no_watchdog, name);
+        let fix = msg!(safety_no_watchdog_fix);
+        reasons.push(SafetyIssue::new(what, fix));
     }
     if basis.releases {
-        let what = format!("what cannot be stopped is released all the same: {name} may run twice");
-        reasons.push(SafetyIssue::new(what, "leave stop_failure = \"release\" out"));
+        let what = msg!(safety_releases, name);
+        reasons.push(SafetyIssue::new(what, msg!(safety_releases_fix)));
     }
     reasons
 }
@@ -458,17 +442,14 @@ fn clock(evidence: &Evidence<'_>) -> Option<SafetyIssue> {
     match &evidence.slew {
         Ok(Slew { ppm }) if *ppm <= SLEW_MAX_PPM => None,
         Ok(Slew { ppm }) => {
-            let what = format!(
-                "this machine's clock is made to run {}.{} % wrong; the leases allow for 1 %",
-                ppm / 10_000,
-                ppm / 1000 % 10
-            );
-            let cure = "limit it (chrony: `maxslewrate 5000`), or wait until the time is right";
-            Some(SafetyIssue::new(what, cure).urgent())
+            let percent = format!("{}.{}", ppm / 10_000, ppm / 1000 % 10);
+            let what = msg!(safety_clock_slewed, percent);
+            let fix = msg!(safety_clock_slewed_fix);
+            Some(SafetyIssue::new(what, fix).urgent())
         }
         Err(why) => {
-            let what = format!("how fast this machine's clock is made to run is not known ({why})");
-            Some(SafetyIssue::new(what, "allow adjtimex(2), which changes nothing here"))
+            let what = msg!(safety_clock_unknown, why);
+            Some(SafetyIssue::new(what, msg!(safety_clock_unknown_fix)))
         }
     }
 }

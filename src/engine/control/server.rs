@@ -7,10 +7,11 @@ use latido_api::Level;
 use latido_api::companions::{SyncSettings, UplinkSettings};
 use latido_api::history::Journal;
 use latido_api::protocol::{
-    ControlReply, ControlRequest, Order, REQUEST_MAX, TOO_MANY, command, parse, refusal,
+    ControlReply, ControlRequest, Order, REQUEST_MAX, command, parse, refusal,
 };
 use latido_api::watched::MonitorSettings;
 use latido_api::web::DeskReport;
+use latido_messages::msg;
 use latido_node::logging::Logger;
 use latido_platform::process::Wake;
 use latido_platform::{clock, thread};
@@ -389,7 +390,10 @@ impl ServerLoop {
             if self.clients.len() < CLIENTS {
                 self.clients.push(client);
             } else {
-                client.reply(&ControlReply::no(TOO_MANY, "end some of them, try again"));
+                client.reply(&ControlReply::refused(
+                    msg!(refusal_too_many),
+                    msg!(refusal_too_many_fix),
+                ));
             }
         }
     }
@@ -406,9 +410,9 @@ impl ServerLoop {
             ClientWait::Snapshot(since) | ClientWait::Reply(_, since) => now - since > ENGINE,
         };
         if overdue {
-            client.reply(&ControlReply::no(
-                format!("the engine has not answered for {} s", ENGINE.as_secs()),
-                "it hangs or the machine is overloaded: see its log, `latido status` again",
+            client.reply(&ControlReply::refused(
+                msg!(refusal_engine_silent, seconds = ENGINE.as_secs()),
+                msg!(refusal_engine_silent_fix),
             ));
         }
         // At most one request of each client in a turn, so that none keeps the others waiting.
@@ -429,9 +433,8 @@ impl ServerLoop {
     fn request(&mut self, index: usize, request: &ControlRequest, now: Instant) {
         let client = &mut self.clients[index];
         if client.may.is_some_and(|may| !may.contains(&request.command)) {
-            let cure = "ask by a connection of your own";
-            return client
-                .reply(&ControlReply::no("this connection may not give that command", cure));
+            let fix = msg!(refusal_restricted_fix);
+            return client.reply(&ControlReply::refused(msg!(refusal_restricted), fix));
         }
         if matches!(request.command, Order::WatchdogTest | Order::WatchdogResume) {
             let begin = request.command == Order::WatchdogTest;
@@ -479,7 +482,10 @@ impl ServerLoop {
                 let id = self.next;
                 self.next = self.next.wrapping_add(1);
                 if self.peer.commands.enqueue((id, command)).is_err() {
-                    let answer = ControlReply::no("the engine is busy", "try again in a moment");
+                    let answer = ControlReply::refused(
+                        msg!(refusal_engine_busy),
+                        msg!(refusal_engine_busy_fix),
+                    );
                     return self.clients[index].reply(&answer);
                 }
                 self.clients[index].waiting = ClientWait::Reply(id, now);
@@ -559,7 +565,7 @@ impl ServerLoop {
             Ok(Reloaded::Rest(rest)) => match self.change(rest) {
                 Ok(()) => return None,
                 Err(error) => ControlReply::no(
-                    format!("nothing was changed: no thread is to be had: {error}"),
+                    format!("nothing was changed: cannot start a thread: {error}"),
                     "see `ulimit -u` and the free memory",
                 ),
             },

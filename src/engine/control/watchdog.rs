@@ -1,29 +1,28 @@
 //! The `watchdog test` request.
 use latido_api::protocol::ControlReply;
 use latido_api::watchdog::WatchdogReport;
+use latido_messages::msg;
 use latido_platform::watchdog::WatchdogStatus;
 
 /// Begins or ends the test: nobody pets the watchdog any more, or again.
 pub(super) fn test(board: &WatchdogStatus, begin: bool, sure: bool) -> ControlReply {
     let report = WatchdogReport::of(board);
-    let Some(line) = report.line().filter(|_| report.bound_ms.is_some()) else {
-        return ControlReply::no(
-            "this daemon keeps no watchdog",
-            "add [watchdog] to its configuration (docs/hardware.md), then `latido reload`",
-        );
+    let Some(line) = report.summary(&board.fact().messages).filter(|_| report.bound_ms.is_some())
+    else {
+        return ControlReply::refused(msg!(watchdog_test_none), msg!(watchdog_test_none_fix));
     };
     if !begin {
         board.hold_back(false);
-        return ControlReply::done(Some("petted again".into()));
+        return ControlReply::noted(&msg!(watchdog_test_ended));
     }
     if !sure {
-        return ControlReply::no(
-            format!("this resets this machine: what runs here ends without being stopped. {line}"),
-            "move its groups first (`latido standby`), then: latido watchdog test --yes-really",
+        return ControlReply::refused(
+            msg!(watchdog_test_unsure, line),
+            msg!(watchdog_test_unsure_fix),
         );
     }
     board.hold_back(true);
-    ControlReply::done(Some(line))
+    ControlReply::noted(&line)
 }
 
 #[cfg(test)]

@@ -20,3 +20,11 @@ gate-bad-jump = cannot load the lease gate's program: a jump in it goes nowhere
 gate-foreign-clock = the clock of this process is not the kernel's: a program loaded between { $from } and
     { $to } s was loaded at { $at } s; run outside of time namespaces
 gate-no-priority = every priority is taken by a filter
+gate-not-on = not on { $place }
+gate-other-hidden = which cannot be seen from here
+gate-other-process = process { $pid }
+gate-other-fix = end that process (in its container, if it has one)
+gate-other-daemon = another Latido runs on this machine ({ $who }) and has { $address } in its
+    configuration, too: its lease gate silences that address here. End one of the two: { $fix }
+gate-interfaces-unknown = some interfaces, perhaps: they cannot be listed: { $error }
+gate-no-ethernet = { $interface } of { $address }: it has no Ethernet address

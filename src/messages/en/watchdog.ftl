@@ -24,3 +24,40 @@ watchdog-not-opened = { $device } cannot be opened ({ $error })
 watchdog-see-dmesg = see the kernel's log (`dmesg`)
 watchdog-missing-fix = load the driver of this machine's watchdog (bcm2835_wdt on a Raspberry Pi, iTCO_wdt
     or sp5100_tco on a PC), or `modprobe softdog`
+watchdog-named = { $device } ({ $identity })
+watchdog-device = { $measured ->
+        [none] { $device } ends this machine { $bound } after the engine last vouched for it
+       *[other] { $device } ends this machine { $bound } after the engine last vouched for it (its test took
+            { $measured })
+    }
+watchdog-manager = { $measured ->
+        [none] none; the service manager ends this machine { $bound } after the engine last vouched for it,
+            if nothing of the service resists being killed
+       *[other] none; the service manager ends this machine { $bound } after the engine last vouched for it
+            (its test took { $measured }), if nothing of the service resists being killed
+    }
+watchdog-software = { $line }; it is a timer of the kernel, not hardware
+watchdog-line = watchdog: { $line }
+watchdog-service-line = service manager: { $line }
+watchdog-none = none; this machine reboots itself when a stop hangs, but nothing ends it when Latido itself
+    hangs or is killed
+watchdog-service-restarts = an engine that is silent for { $after } is killed and restarted; that resets no
+    machine, and no lease counts with it
+watchdog-problem-test = the watchdog is being tested: this machine is about to be reset.
+watchdog-problem-keepalive = the watchdog could not be petted ({ $error }): it is about to reset this
+    machine. Look at its driver.
+watchdog-problem-no-device = no watchdog device: { $why }.
+watchdog-problem-nowayout = the watchdog cannot be stopped (nowayout): `latido stop` ends in a reset of this
+    machine unless Latido is restarted in time. Load its driver with nowayout=0.
+watchdog-test-none = this daemon keeps no watchdog
+watchdog-test-none-fix = add [watchdog] to its configuration (docs/hardware.md), then `latido reload`
+watchdog-test-ended = petted again
+watchdog-test-unsure = this resets this machine: what runs here ends without being stopped. { $line }
+watchdog-test-unsure-fix = move its groups first (`latido standby`), then: `latido watchdog test
+    --yes-really`
+watchdog-failed-test = { $device } ({ $identity }) has not reset this machine when it was tested: fix that,
+    stop Latido here and repeat `latido watchdog test --device { $device }`, or remove { $file }
+watchdog-manager-too-short = the service manager (WatchdogSec={ $limit }) would reset a healthy machine: the
+    engine reports to it only with its heartbeats, once in { $interval }; set WatchdogSec= to more than
+    twice that
+watchdog-chip = a chip

@@ -20,3 +20,11 @@ gate-bad-jump = no se puede cargar el programa de la compuerta: un salto suyo no
 gate-foreign-clock = el reloj de este proceso no es el del núcleo: un programa cargado entre { $from } y
     { $to } s se cargó a los { $at } s; ejecútelo fuera de los espacios de tiempo
 gate-no-priority = todas las prioridades las tiene un filtro
+gate-not-on = no está en { $place }
+gate-other-hidden = no se ve desde aquí
+gate-other-process = proceso { $pid }
+gate-other-fix = termine ese proceso (en su contenedor, si lo tiene)
+gate-other-daemon = otro Latido funciona en esta máquina ({ $who }) y también tiene { $address } en su
+    configuración: su compuerta silencia aquí esa dirección. Termine uno de los dos: { $fix }
+gate-interfaces-unknown = quizá algunas interfaces: no se pueden enumerar: { $error }
+gate-no-ethernet = { $interface }, de { $address }: no tiene dirección Ethernet

@@ -20,6 +20,7 @@ pub use witness::PowerMailbox;
 use latido_config::NodeConfig;
 use latido_core::id::{JobId, NodeId};
 use latido_core::limits::VOTERS_MAX;
+use latido_messages::Message;
 use latido_platform::process::Wake;
 use std::io;
 use std::sync::Arc;
@@ -33,7 +34,7 @@ pub fn missing(config: &NodeConfig) -> Vec<&str> {
 
 /// The programs of devices and of `self_fence` that are not run because everybody can change them,
 /// each with a sentence that says so.
-pub fn rejected(config: &NodeConfig) -> Vec<(&str, String)> {
+pub fn rejected(config: &NodeConfig) -> Vec<(&str, Message)> {
     let own = config.fencing.own.iter().filter_map(|own| own.command.first());
     let names = programs(config).chain(own.map(String::as_str));
     names.filter_map(|name| Some((name, program::rejection(name)?))).collect()

@@ -2,6 +2,7 @@
 use super::relay::{ActionResult, GpioRelay};
 use super::witness::WitnessRelay;
 use latido_config::{DeviceKind, DeviceOptions, FenceDevice, Method, Parameters};
+use latido_messages::{Message, msg};
 use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::ChildExit;
 use latido_platform::user_program;
@@ -38,13 +39,13 @@ pub(super) fn locate(name: &str) -> Option<PathBuf> {
 
 /// Why a program must not be run: everybody can change it, or it is empty. A shell would run an
 /// empty one with success, and a node would count as fenced.
-pub(super) fn rejection(name: &str) -> Option<String> {
+pub(super) fn rejection(name: &str) -> Option<Message> {
     let path = locate(name)?;
     if path.metadata().is_ok_and(|file| file.len() == 0) {
-        return Some(format!("{name} is an empty file and cannot fence: restore it"));
+        return Some(msg!(fence_program_empty, name));
     }
     let why = reject_world_writable(&path).err()?;
-    Some(format!("{name} {why}"))
+    Some(Message::join([name.into(), why], " "))
 }
 
 /// The command for the file that [`rejection`] has judged.
@@ -203,7 +204,7 @@ impl FenceProgram {
     }
 
     /// What is wrong with a `monitor` that ended with 0: a plug-in that does not know the node.
-    pub(super) fn unknown(&self, printed: &[u8]) -> Option<String> {
+    pub(super) fn unknown(&self, printed: &[u8]) -> Option<Message> {
         if !matches!(self.device.kind, DeviceKind::Stonith { .. }) {
             return None;
         }
@@ -212,7 +213,7 @@ impl FenceProgram {
         let known = hosts.any(|word| word.eq_ignore_ascii_case(&self.node));
         (!known).then(|| {
             let hosts: Vec<&str> = text.split_whitespace().take(8).collect();
-            format!("it does not switch {}; it named: {}", self.node, hosts.join(", "))
+            msg!(fence_program_other_hosts, node = self.node, hosts = hosts.join(", "))
         })
     }
 }

@@ -1,6 +1,7 @@
 //! A relay on a pin of this machine, in another node's power line.
 use super::program::FenceAction;
 use latido_config::Relay as Settings;
+use latido_messages::{Message, msg};
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use std::time::{Duration, Instant};
 
@@ -12,7 +13,7 @@ pub(super) enum ActionResult {
     /// It is done; what the sense line says of the power, if there is one.
     Done(Option<bool>),
     /// It is not: why.
-    Failed(String),
+    Failed(Message),
     /// It was broken off.
     Aborted,
 }
@@ -41,12 +42,12 @@ impl GpioRelay {
         GpioRelay { settings, pins: Some((coil, sense)) }
     }
 
-    fn take(&mut self) -> Result<(), String> {
+    fn take(&mut self) -> Result<(), Message> {
         if self.pins.is_some() {
             return Ok(());
         }
-        let pin = |text: &str| Pin::parse(text).ok_or_else(|| format!("`{text}` is no pin"));
-        let say = |error: std::io::Error| error.to_string();
+        let pin = str::parse::<Pin>;
+        let say = |error: std::io::Error| Message::from(&error);
         let coil = gpio::output(&pin(&self.settings.pin)?).map_err(say)?;
         // A broken wire must read as power: it proves nothing.
         let sense = self.settings.sense.as_deref();
@@ -80,15 +81,15 @@ impl GpioRelay {
         outcome.unwrap_or_else(ActionResult::Failed)
     }
 
-    fn drive(&mut self, active: bool) -> Result<(), String> {
-        let Some((coil, _)) = &mut self.pins else { return Err("no pin".into()) };
-        coil.set(active).map_err(|error| format!("the relay cannot be switched: {error}"))
+    fn drive(&mut self, active: bool) -> Result<(), Message> {
+        let Some((coil, _)) = &mut self.pins else { return Err(msg!(fence_relay_no_pin)) };
+        coil.set(active).map_err(|error| msg!(fence_relay_not_switched, error))
     }
 
-    fn power(&mut self) -> Result<Option<bool>, String> {
+    fn power(&mut self) -> Result<Option<bool>, Message> {
         let Some((_, Some(sense))) = &mut self.pins else { return Ok(None) };
         let power = sense.is_active();
-        power.map(Some).map_err(|error| format!("the sense line cannot be read: {error}"))
+        power.map(Some).map_err(|error| msg!(fence_relay_sense_unreadable, error))
     }
 
     /// Cuts the power, and sees that it is gone: for as long as what is stored in the node lasts.
@@ -96,7 +97,7 @@ impl GpioRelay {
         &mut self,
         deadline: Instant,
         aborts: &dyn Fn() -> bool,
-    ) -> Result<ActionResult, String> {
+    ) -> Result<ActionResult, Message> {
         self.drive(true)?;
         let mut since = Instant::now();
         loop {
@@ -112,10 +113,8 @@ impl GpioRelay {
             }
             if Instant::now() >= deadline {
                 return Err(match power {
-                    Some(true) => "the relay is switched, but the sense line still says power: is \
-                                   it wired to this node?"
-                        .into(),
-                    _ => "the time limit is shorter than `settle`".into(),
+                    Some(true) => msg!(fence_relay_still_on),
+                    _ => msg!(fence_relay_settle),
                 });
             }
             std::thread::sleep(LOOK);

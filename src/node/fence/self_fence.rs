@@ -1,10 +1,13 @@
 //! Self-fencing of this machine: by a command that was prepared at the start, or without one by a
 //! reset.
+use crate::logging::log_node_event;
+use latido_api::Level;
 use latido_config::SelfFence;
+use latido_messages::msg;
 use latido_platform::prepared_command::Prepared;
 use latido_platform::process::{ChildExit, Wake, wait_readable};
 use latido_platform::{reset, thread};
-use log::error;
+
 use rustix::fd::AsFd;
 use std::io;
 use std::sync::Arc;
@@ -77,21 +80,14 @@ pub(super) fn is_permitted(own: &SelfFence) -> bool {
     let Some(why) = own.command.first().and_then(|name| super::program::rejection(name)) else {
         return true;
     };
-    error!(
-        target: "event",
-        "the self_fence command is replaced by a reset until Latido is restarted: {why}"
-    );
+    log_node_event(Level::Error, msg!(self_fence_replaced, why));
     false
 }
 
 /// One try. It returns only if that was in vain.
 fn reset_machine() {
     let why = reset::now();
-    error!(
-        target: "event",
-        "this machine must reset itself (a resource could not be stopped), and cannot: {why}; it \
-         is tried again: pull the plug"
-    );
+    log_node_event(Level::Error, msg!(self_fence_cannot_reset, why));
     std::thread::sleep(PAUSE);
 }
 
@@ -100,7 +96,7 @@ fn end_machine(prepared: &Prepared, takes: Duration) {
     let begun = Instant::now();
     // First the command, then words.
     let running = prepared.run();
-    error!(target: "event", "this machine resets itself: a resource could not be stopped");
+    log_node_event(Level::Error, msg!(self_fence_resets));
     match running {
         Ok(running) => {
             let mut end = None;
@@ -109,27 +105,22 @@ fn end_machine(prepared: &Prepared, takes: Duration) {
                 end = running.ended();
             }
             let how = match end {
-                Some(ChildExit::Exited(0)) => "it ended as if all were well".to_owned(),
-                Some(ChildExit::Exited(code)) => format!("it ended with exit code {code}"),
-                Some(ChildExit::Signalled(signal)) => format!("it was killed by signal {signal}"),
-                None => "it still runs".to_owned(),
+                Some(ChildExit::Exited(0)) => msg!(self_fence_exited_0),
+                Some(ChildExit::Exited(code)) => msg!(program_exit_code, code),
+                Some(ChildExit::Signalled(signal)) => msg!(program_exit_signal, signal),
+                None => msg!(self_fence_still_runs),
             };
             std::thread::sleep(takes.saturating_sub(begun.elapsed()));
-            error!(
-                target: "event",
-                "the self_fence command has not ended this machine after {}: {how}; it is tried \
-                 again: pull the plug",
-                latido_config::format_duration(takes)
+            log_node_event(
+                Level::Error,
+                msg!(self_fence_failed, time = latido_config::format_duration(takes), how),
             );
             if end.is_none() {
                 running.kill();
                 let _ = running.ended();
             }
         }
-        Err(why) => error!(
-            target: "event",
-            "the self_fence command cannot be run: {why}; it is tried again: pull the plug"
-        ),
+        Err(why) => log_node_event(Level::Error, msg!(self_fence_cannot_run, why)),
     }
     std::thread::sleep(PAUSE.saturating_sub(begun.elapsed()));
 }

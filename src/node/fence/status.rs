@@ -3,6 +3,7 @@
 use latido_config::NodeConfig;
 use latido_core::id::NodeId;
 use latido_core::time::Instant;
+use latido_messages::{Message, MessageTable};
 use latido_platform::clock;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -34,6 +35,8 @@ pub struct DeviceState {
     pub tested: Option<Instant>,
     /// Whether the node has power, as far as the device tells.
     pub power: Option<bool>,
+    /// The message of a failed `test`.
+    pub messages: MessageTable,
 }
 
 /// What a self-test came to.
@@ -57,6 +60,8 @@ pub struct LastFence {
     pub outcome: Result<String, String>,
     /// Why the node could not be switched on again.
     pub dark: Option<String>,
+    /// The messages of `outcome` and `dark`.
+    pub messages: MessageTable,
 }
 
 impl FenceStatus {
@@ -84,18 +89,19 @@ impl FenceStatus {
         &self,
         node: NodeId,
         device: usize,
-        result: Result<Option<bool>, String>,
+        result: Result<Option<bool>, Message>,
     ) -> Test {
         let mut nodes = self.lock();
         let device = nodes.get_mut(node.index()).and_then(|node| node.devices.get_mut(device));
         let Some(device) = device else { return Test::Pending };
         device.tested = Some(clock::now());
+        device.messages = MessageTable::default();
         let test = match result {
             Ok(power) => {
                 device.power = power;
                 Test::Good
             }
-            Err(why) => Test::Failed(why),
+            Err(why) => Test::Failed(device.messages.add(&why)),
         };
         std::mem::replace(&mut device.test, test)
     }
@@ -106,17 +112,19 @@ impl FenceStatus {
         }
     }
 
-    pub(super) fn ended(&self, node: NodeId, outcome: Result<String, String>) {
+    pub(super) fn ended(&self, node: NodeId, outcome: Result<String, Message>) {
+        let mut messages = MessageTable::default();
+        let outcome = outcome.map_err(|why| messages.add(&why));
         if let Some(node) = self.lock().get_mut(node.index()) {
             node.since = None;
             node.count = node.count.saturating_add(1);
-            node.last = Some(LastFence { at: clock::now(), outcome, dark: None });
+            node.last = Some(LastFence { at: clock::now(), outcome, dark: None, messages });
         }
     }
 
-    pub(super) fn dark(&self, node: NodeId, why: String) {
+    pub(super) fn dark(&self, node: NodeId, why: &Message) {
         if let Some(last) = self.lock().get_mut(node.index()).and_then(|node| node.last.as_mut()) {
-            last.dark = Some(why);
+            last.dark = Some(last.messages.add(why));
         }
     }
 }

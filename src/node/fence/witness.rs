@@ -4,6 +4,7 @@ use super::program::FenceAction;
 use super::relay::ActionResult;
 use latido_core::id::NodeId;
 use latido_core::witness::power::{SwitchOutcome, SwitchRequest};
+use latido_messages::{Message, msg};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -94,11 +95,11 @@ impl WitnessRelay {
                     break ActionResult::Done(None);
                 }
                 Some(SwitchOutcome::StillOn | SwitchOutcome::NoRelay | SwitchOutcome::Yourself) => {
-                    break ActionResult::Failed(why(latest).into());
+                    break ActionResult::Failed(why(latest));
                 }
                 // The others may end by themselves.
                 _ if aborts() => break ActionResult::Aborted,
-                _ if Instant::now() >= deadline => break ActionResult::Failed(why(latest).into()),
+                _ if Instant::now() >= deadline => break ActionResult::Failed(why(latest)),
                 _ => std::thread::sleep(LOOK),
             }
         };
@@ -109,24 +110,23 @@ impl WitnessRelay {
 }
 
 /// What people read behind the witness's name.
-fn why(outcome: Option<SwitchOutcome>) -> &'static str {
+fn why(outcome: Option<SwitchOutcome>) -> Message {
     match outcome {
-        None => "it has not answered: it is not heard, or it has no relays (only a board has)",
+        None => msg!(fence_witness_silent),
         Some(SwitchOutcome::StillOn) => {
-            "the relay was switched, but its sense input still says power: is it wired to \
-                 this node?"
+            msg!(fence_witness_still_on)
         }
-        Some(SwitchOutcome::NoRelay) => "it has no relay for this node",
-        Some(SwitchOutcome::NotHolder) => "it obeys only who holds a lease by its vote",
-        Some(SwitchOutcome::Lately) => "it has cut a node's power just now",
-        Some(SwitchOutcome::Young) => "it has started just now, and may have cut a node before",
+        Some(SwitchOutcome::NoRelay) => msg!(fence_witness_no_relay),
+        Some(SwitchOutcome::NotHolder) => msg!(fence_witness_not_holder),
+        Some(SwitchOutcome::Lately) => msg!(fence_witness_recently_cut),
+        Some(SwitchOutcome::Young) => msg!(fence_witness_just_started),
         Some(
             SwitchOutcome::Yourself
             | SwitchOutcome::Cutting
             | SwitchOutcome::Ready
             | SwitchOutcome::Off
             | SwitchOutcome::On,
-        ) => "it was not done in time",
+        ) => msg!(fence_witness_late),
     }
 }
 
@@ -188,7 +188,7 @@ mod tests {
     fn what_is_refused_to_the_end_says_why() {
         for (answers, why) in [
             (&[][..], "has not answered"),
-            (&[SwitchOutcome::NotHolder], "obeys only who holds a lease"),
+            (&[SwitchOutcome::NotHolder], "obeys only a node that holds a lease"),
             (&[SwitchOutcome::Cutting, SwitchOutcome::StillOn], "still says power"),
             (&[SwitchOutcome::NoRelay], "no relay for this node"),
         ] {

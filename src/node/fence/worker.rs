@@ -4,11 +4,14 @@ use super::relay::{ActionResult, GpioRelay};
 use super::status::{FenceStatus, Test};
 use super::witness::{PowerMailbox, WitnessRelay};
 use super::{FenceResult, FenceSlot};
+use crate::logging::{log_event, log_node_event};
+use latido_api::Level;
 use latido_config::{DeviceKind, NodeConfig, Rule};
 use latido_core::id::{JobId, NodeId};
+use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{ChildExit, spawn, spawn_told, wait_readable};
-use log::{Level, error, info, warn};
+
 use rustix::fd::AsFd;
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -37,7 +40,7 @@ enum FenceAbort {
 /// Why a program did not do what it should.
 enum AgentError {
     /// In words.
-    Because(String),
+    Because(Message),
     /// It was broken off.
     Aborted,
 }
@@ -56,7 +59,7 @@ pub(super) struct FenceWorker<R> {
     /// When each is to be tested.
     due: Vec<Instant>,
     /// Why the word of a device proves nothing: it does not know the node.
-    strange: Vec<Option<String>>,
+    strange: Vec<Option<Message>>,
     /// Groups start elsewhere on its word.
     proves: bool,
     slot: Arc<FenceSlot>,
@@ -138,13 +141,13 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
     fn fence(&mut self, request: JobId) {
         let (node, name) = (self.node, self.name.clone());
         self.board.begun(node);
-        let mut last = String::new();
+        let mut last = Message::default();
         for index in 0..self.programs.len() {
             let device = self.programs[index].device.name();
             let tries = self.programs[index].device.tries;
             if let Some(why) = self.useless(index) {
-                warn!(target: "event", "{device}: not used to fence node {name}: {why}");
-                last = format!("{device}: {why}");
+                log_event(Level::Warning, &device, &msg!(fence_device_skipped, name, why));
+                last = msg!(labelled, label = device, text = why);
                 continue;
             }
             for attempt in 1..=tries {
@@ -152,19 +155,19 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
                 match self.off(&self.programs[index], deadline) {
                     Ok(()) => {
                         (self.report)(FenceResult { node, request, confirmed: true });
-                        info!(target: "event", "{device}: node {name} is off: confirmed");
+                        log_event(Level::Info, &device, &msg!(fence_confirmed, name));
                         self.board.ended(node, Ok(device));
                         self.on(index);
                         return;
                     }
                     Err(AgentError::Aborted) => return,
                     Err(AgentError::Because(why)) => {
-                        warn!(
-                            target: "event",
-                            "{device}: node {name} is not proven to be off, try {attempt} of \
-                             {tries}: {why}"
+                        log_event(
+                            Level::Warning,
+                            &device,
+                            &msg!(fence_try_failed, name, attempt, tries, why),
                         );
-                        last = format!("{device}: {why}");
+                        last = msg!(labelled, label = device, text = why);
                     }
                 }
                 if attempt < tries {
@@ -177,17 +180,17 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
             // What failed is tested soon, so that it shows when it works again.
             self.due[index] = Instant::now();
         }
-        error!(target: "event", "node {name} could not be fenced: every device failed; {last}");
+        log_node_event(Level::Error, msg!(fence_failed, name, last));
         self.board.ended(node, Err(last));
         (self.report)(FenceResult { node, request, confirmed: false });
     }
 
     /// Why a device is not asked at all: its word would prove nothing, and it would be asked again
     /// and again. By hand, which is all there is under assume-dead, it does what it can.
-    fn useless(&self, index: usize) -> Option<String> {
+    fn useless(&self, index: usize) -> Option<Message> {
         let device = &self.programs[index].device;
-        let hollow = device.proves_nothing().filter(|_| self.proves && !device.counts());
-        hollow.map(|what| format!("it {what}")).or_else(|| self.strange[index].clone())
+        let hollow = device.why_no_proof().filter(|_| self.proves && !device.counts());
+        hollow.or_else(|| self.strange[index].clone())
     }
 
     /// Switches the node off, and makes sure that it is.
@@ -197,15 +200,15 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         if !program.asks_status() {
             return match ran? {
                 AgentOutput { end: ChildExit::Exited(0), .. } => Ok(()),
-                ran => Err(AgentError::Because(told(action, &ran))),
+                ran => Err(AgentError::Because(failure(action, &ran))),
             };
         }
         // What counts is what the device says afterwards, whatever the order came to.
         let mut why = match ran {
             Ok(AgentOutput { end: ChildExit::Exited(0), .. }) => {
-                "the device still says that it is on".to_owned()
+                msg!(fence_still_on)
             }
-            Ok(ran) => told(action, &ran),
+            Ok(ran) => failure(action, &ran),
             Err(AgentError::Because(why)) => why,
             Err(AgentError::Aborted) => return Err(AgentError::Aborted),
         };
@@ -217,7 +220,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
             match FenceProgram::power(ran.end) {
                 Some(false) => return Ok(()),
                 Some(true) => {}
-                None => why = format!("{why}; {}", told(FenceAction::Status, &ran)),
+                None => why = Message::join([why, failure(FenceAction::Status, &ran)], "; "),
             }
             self.pause((Instant::now() + LOOK).min(deadline));
             if self.slot.quits() {
@@ -237,16 +240,16 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
             return;
         }
         let (device, name) = (program.device.name(), &self.name);
-        let mut why = String::new();
+        let mut why = Message::default();
         for _ in 0..program.device.tries {
             let deadline = Instant::now() + program.device.timeout;
             match self.act(program, FenceAction::On, deadline, FenceAbort::OnRequest) {
                 Ok(AgentOutput { end: ChildExit::Exited(0), .. }) => {
-                    info!(target: "event", "{device}: node {name} is switched on again");
+                    log_event(Level::Info, &device, &msg!(fence_switched_on, name));
                     self.due[index] = Instant::now() + program.device.test_every;
                     return;
                 }
-                Ok(ran) => why = told(FenceAction::On, &ran),
+                Ok(ran) => why = failure(FenceAction::On, &ran),
                 Err(AgentError::Because(because)) => why = because,
                 Err(AgentError::Aborted) => return,
             }
@@ -255,8 +258,8 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
             }
             self.pause((Instant::now() + PAUSE).min(deadline));
         }
-        warn!(target: "event", "{device}: node {name} stays off: {why}; switch it on by hand");
-        self.board.dark(self.node, why);
+        log_event(Level::Warning, &device, &msg!(fence_stays_off, name, why));
+        self.board.dark(self.node, &why);
     }
 
     fn test(&mut self, index: usize) {
@@ -273,17 +276,13 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         let before = self.board.tested(self.node, index, result.clone());
         match (&result, before) {
             (Ok(_), Test::Pending) => {
-                info!(target: "event", "{device}: could fence node {name}: self-test passed");
+                log_event(Level::Info, &device, &msg!(fence_test_passed, name));
             }
             (Ok(_), Test::Failed(_)) => {
-                info!(target: "event", "{device}: could fence node {name} again: self-test passed");
+                log_event(Level::Info, &device, &msg!(fence_test_passed_again, name));
             }
             (Err(_), Test::Failed(_)) | (Ok(_), Test::Good) => {}
-            (Err(why), _) => error!(
-                target: "event",
-                "{device}: could not fence node {name} if it were needed: the self-test failed: \
-                 {why}; mend it now"
-            ),
+            (Err(why), _) => log_event(Level::Error, &device, &msg!(fence_test_failed, name, why)),
         }
         self.due[index] = Instant::now() + next;
     }
@@ -294,7 +293,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         let deadline = Instant::now() + program.device.timeout;
         let ran = self.act(program, FenceAction::Monitor, deadline, FenceAbort::Any)?;
         if ran.end != ChildExit::Exited(0) {
-            return Err(AgentError::Because(told(FenceAction::Monitor, &ran)));
+            return Err(AgentError::Because(failure(FenceAction::Monitor, &ran)));
         }
         let unknown = program.unknown(&ran.head);
         self.strange[index].clone_from(&unknown);
@@ -307,7 +306,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         }
         let ran = self.act(program, FenceAction::Status, deadline, FenceAbort::Any)?;
         match FenceProgram::power(ran.end) {
-            None => Err(AgentError::Because(told(FenceAction::Status, &ran))),
+            None => Err(AgentError::Because(failure(FenceAction::Status, &ran))),
             power => Ok(power),
         }
     }
@@ -341,11 +340,11 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         let (command, told) = program.command(action, left);
         let started = if told.is_empty() { spawn(command) } else { spawn_told(command, &told) };
         let (mut child, pipe) = started.map_err(|error| {
-            AgentError::Because(format!("`{}` could not be run: {error}", action.word()))
+            AgentError::Because(msg!(fence_action_cannot_run, action = action.word(), error))
         })?;
         let label = format!("fence {} {}", self.name, action.word());
         let quiet = matches!(action, FenceAction::Monitor | FenceAction::Status);
-        let level = if quiet { Level::Debug } else { Level::Info };
+        let level = if quiet { log::Level::Debug } else { log::Level::Info };
         let mut output = ScriptOutput::new(pipe, "fence", label, level);
         let end = child.supervise(&mut output, Some(self.slot.wake.as_fd()), |_, _| {
             self.slot.wake.clear();
@@ -363,9 +362,9 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
             Some(end) => Ok(AgentOutput { end, head: output.head().to_vec(), last }),
             None => {
                 let limit = latido_config::format_duration(program.device.timeout);
-                let said = if last.is_empty() { "it had printed nothing" } else { &last };
+                let said = if last.is_empty() { msg!(fence_action_no_output) } else { last.into() };
                 let word = action.word();
-                Err(AgentError::Because(format!("`{word}` was not done within {limit}: {said}")))
+                Err(AgentError::Because(msg!(fence_action_timeout, word, limit, said)))
             }
         }
     }
@@ -380,11 +379,11 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
 }
 
 /// What a program that did not end with 0 has said.
-fn told(action: FenceAction, ran: &AgentOutput) -> String {
+fn failure(action: FenceAction, ran: &AgentOutput) -> Message {
     let word = action.word();
     let how = match ran.end {
-        ChildExit::Exited(code) => format!("`{word}` ended with exit code {code}"),
-        ChildExit::Signalled(signal) => format!("`{word}` was killed by signal {signal}"),
+        ChildExit::Exited(code) => msg!(fence_action_exit_code, word, code),
+        ChildExit::Signalled(signal) => msg!(fence_action_signal, word, signal),
     };
-    if ran.last.is_empty() { how } else { format!("{how}: {}", ran.last) }
+    if ran.last.is_empty() { how } else { msg!(labelled, label = how, text = ran.last) }
 }

@@ -138,7 +138,7 @@ fn a_device_without_a_bound_is_let_go_again() {
     for present in [0, u32::MAX] {
         *shim.present.lock().expect("present") = present;
         let why = Armed::arm(shim.clone(), None, &wanted(10, None)).err().expect("refused");
-        assert!(why.to_string().contains("does not say when it resets"), "{why}");
+        assert!(why.to_string().contains("does not report its timeout"), "{why}");
         assert_eq!(shim.said().last(), Some(&"V"), "stopped again");
     }
 }
@@ -211,5 +211,5 @@ fn what_is_no_watchdog_says_what_it_takes() {
     // A terminal takes no part in this protocol, and is not harmed.
     let (_ours, device) = terminal();
     let why = open(&WatchdogRequest { device, ..wanted }).err().expect("refused").to_string();
-    assert!(why.contains("does not say when it resets"), "{why}");
+    assert!(why.contains("does not report its timeout"), "{why}");
 }

@@ -16,7 +16,7 @@ fn a_device_that_fails_its_self_test_shows_before_it_is_needed() {
     pair.break_strip(true);
     let text = pair.problem("laptop", &["could not fence pi if it were needed"]);
     assert!(text.contains("the strip does not answer"), "{text}");
-    assert!(text.contains("nobody would take over from it"), "{text}");
+    assert!(text.contains("no node would take over from it"), "{text}");
     let why = safe(false).to_string();
     assert!(why.contains("the strip does not answer"), "{why}");
     pair.logged("laptop", 0, &["could not fence node pi", "the self-test failed"]);
@@ -43,7 +43,7 @@ fn nobody_takes_over_while_the_device_fails_until_somebody_vouches() {
     wait::never(Duration::from_secs(3), "a takeover without proof", taken).unwrap();
     let (code, said) = pair.latido("laptop", &["confirm-dead", "pi"]);
     assert_eq!(code, 1, "{said}");
-    assert!(said.contains("you vouch that pi is off"), "{said}");
+    assert!(said.contains("you confirm that pi is off"), "{said}");
     assert!(pair.holders(VIRTUAL).is_empty(), "it only told what that means");
     let (code, said) = pair.latido("laptop", &["confirm-dead", "pi", "--yes-really"]);
     assert_eq!(code, 0, "{said}");

@@ -15,6 +15,7 @@ fn voter(name: &str) -> VoterFacts {
 /// Three nodes, one address, all is well.
 fn basis() -> Basis {
     Basis {
+        messages: MessageTable::default(),
         rule: Rule::Majority,
         silencer: Silencer::Gate,
         sealed: true,
@@ -29,6 +30,7 @@ fn basis() -> Basis {
 
 fn well(basis: &Basis) -> Evidence<'_> {
     Evidence {
+        messages: MessageTable::default(),
         basis,
         gate: GateCoverage::Everywhere,
         slew: Ok(Slew { ppm: 23 }),
@@ -61,6 +63,9 @@ fn unsafe_because(evidence: &Evidence<'_>, what: &str, cure: &str, urgent: bool)
     assert!(judged.warnings[0].starts_with(&judged.why), "{judged:?}");
     assert!(judged.warnings[0].contains(cure), "{cure}: {judged:?}");
     assert_eq!(!judged.urgent.is_empty(), urgent, "{judged:?}");
+    for text in [&judged.why, &judged.warnings[0]] {
+        assert!(judged.messages.get(text).source().is_some(), "{text}");
+    }
 }
 
 #[test]
@@ -86,7 +91,12 @@ fn every_single_thing_that_is_not_well_counts() {
             false,
         ),
         (|it| it.voters[0].state = NodeState::Unknown, "laptop was never heard", "its key", false),
-        (|it| it.voters[0].state = NodeState::Seen, "laptop does not hear us", "cables", false),
+        (
+            |it| it.voters[0].state = NodeState::Seen,
+            "laptop does not hear this node",
+            "cables",
+            false,
+        ),
         (|it| it.voters[0].state = NodeState::Left, "laptop was stopped", "power", false),
         (
             |it| {
@@ -102,8 +112,8 @@ fn every_single_thing_that_is_not_well_counts() {
         (|it| it.voters[0].doubts.lied = true, "its fence device lied", "latido fence", true),
         (|it| it.voters[0].doubts.elsewhere = true, "another machine", "--node", true),
         (|it| it.voters[0].doubts.twins = true, "two machines", "stop one", true),
-        (|it| it.in_force = false, "not every voter was heard", "start Latido on all", true),
-        (|it| it.unsaved = true, "must not forget", "make room", true),
+        (|it| it.in_force = false, "not every voter has been heard", "start Latido on all", true),
+        (|it| it.unsaved = true, "state cannot be written", "make room", true),
         (|it| it.slew = Ok(Slew { ppm: 83_300 }), "8.3 % wrong", "maxslewrate", true),
         (|it| it.slew = Err("EPERM".into()), "is not known (EPERM)", "adjtimex", false),
     ];
@@ -189,7 +199,7 @@ fn fencing_is_as_safe_as_its_devices() {
     let mut second = power(failed);
     second[0].devices.push(device("board", Test::Good));
     assert!(judge(&with(second)).safe, "one that works is enough");
-    let hollow = vec![("stonith null".to_owned(), "switches nothing: it is made for tests")];
+    let hollow = vec![("stonith null".to_owned(), "it switches nothing: it is made for tests")];
     let dummy = Basis { hollow, ..basis.clone() };
     unsafe_because(&fenced(&dummy), "stonith null proves nothing", "an outlet", false);
     // A silent node is what the devices are for.
