@@ -8,6 +8,8 @@ use std::path::PathBuf;
 pub const UNTOLD: &str = "notify";
 /// The name of a defect: the page is not where it is to be.
 pub const UNSERVED: &str = "page";
+/// The name of a defect: the page's certificate expires soon, or has expired.
+pub const EXPIRING: &str = "page certificate";
 
 /// The name of a defect: names in the Internet lead elsewhere.
 pub const UNNAMED: &str = "names";

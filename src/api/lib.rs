@@ -49,7 +49,7 @@ pub use conditions::{ConditionReport, Quality};
 pub use config_differences::DifferenceReport;
 pub use copies::{CopyReport, file_problems};
 pub use drbd::groups_with;
-pub use events::{EventsReport, UNNAMED, UNSERVED, UNTOLD};
+pub use events::{EXPIRING, EventsReport, UNNAMED, UNSERVED, UNTOLD};
 pub use fence::{DeviceReport, FenceReport, LastReport};
 pub use level::Level;
 pub use measured::MeasuredReport;

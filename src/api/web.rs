@@ -1,7 +1,7 @@
 //! The settings that the web companion needs and may not read itself: it is unprivileged, and faces
 //! the network.
 use latido_config::WebConfig;
-use latido_messages::MessageTable;
+use latido_messages::{Message, MessageTable};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -32,7 +32,9 @@ pub struct DeskReport {
     pub watches: bool,
     /// What could not be read, each with what to do.
     pub troubles: Vec<String>,
-    /// The messages of `troubles`.
+    /// Why the page's certificate or its key could not be read.
+    pub certificate_error: Option<Message>,
+    /// The ids and arguments of its texts.
     pub messages: MessageTable,
 }
 

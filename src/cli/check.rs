@@ -19,6 +19,8 @@ mod uplink;
 mod watchdog;
 mod witness;
 
+pub(super) use page::page_obstacles;
+
 pub use times::Tried;
 
 pub use crate::released::program::cli_check::*;

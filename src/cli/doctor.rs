@@ -65,6 +65,11 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
         source => load(source),
     };
     let mut findings = look(&args.root, profile.as_ref(), config.as_ref());
+    if let Some(config) = config.as_ref().filter(|_| args.root == Path::new("/")) {
+        for (what, cure) in super::check::page_obstacles(config) {
+            findings.push(Finding { topic: "page", level: FindingLevel::Warning, what, cure });
+        }
+    }
     if written && config.is_none() {
         let error = diagnostics.iter().find(|found| found.is_error());
         findings.push(Finding {

@@ -7,7 +7,7 @@
 //! not ask for is not started. A thread of its own looks after them, and nothing waits for it.
 use super::uplinks::{UplinkRouting, ways_of};
 use crate::control::{CompanionReports, Defects};
-use latido_api::{Client, Order, UNNAMED, UNSERVED, UNTOLD, watched};
+use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
 use latido_config::{NodeConfig, Question, format_duration};
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
@@ -92,7 +92,18 @@ const DESK: CompanionSpec = CompanionSpec {
     // What its page offers to those who have logged in.
     requests: {
         use Order::*;
-        &[Status, Events, Desk, Note, Standby, Takeover, Failback, Maintenance]
+        &[
+            Status,
+            Events,
+            Desk,
+            Note,
+            Standby,
+            Takeover,
+            Failback,
+            Maintenance,
+            RestartResource,
+            ClearResource,
+        ]
     },
 };
 const SYNC: CompanionSpec = CompanionSpec {
@@ -192,7 +203,9 @@ pub(super) fn start(
             }
             // It says so again if it is still so.
             if !companions.iter().any(|one| one.is(&DESK) && one.process.is_some()) {
-                [UNTOLD, UNSERVED, UNNAMED].iter().for_each(|defect| defects.remove(defect));
+                [UNTOLD, UNSERVED, UNNAMED, EXPIRING]
+                    .iter()
+                    .for_each(|defect| defects.remove(defect));
             }
             let due = companions.iter().map(Companion::due).min().unwrap_or(LONGEST_PAUSE);
             let fds: Vec<_> = companions.iter().flat_map(Companion::fds).collect();

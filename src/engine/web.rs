@@ -64,7 +64,7 @@ fn gather(config: &NodeConfig, me: usize, place: PathBuf) -> DeskReport {
     let mut troubles = Vec::new();
     let mut desk = config.desk.clone();
     complete(&mut desk, &mut troubles);
-    let mut messages = MessageTable::default();
+    let (mut unread, mut messages) = (Vec::new(), MessageTable::default());
     DeskReport {
         ok: true,
         cluster: config.cluster.clone(),
@@ -72,7 +72,8 @@ fn gather(config: &NodeConfig, me: usize, place: PathBuf) -> DeskReport {
         nodes: config.nodes.clone(),
         keys: config.keys.derived(desk_key),
         users: users(&desk),
-        certificate: certificate(&desk, &mut troubles),
+        certificate: certificate(&desk, &mut unread),
+        certificate_error: unread.into_iter().next(),
         desk,
         place,
         watches: config.monitor.is_wanted(),

@@ -3,7 +3,8 @@ use super::exchange;
 use super::page::FormAction;
 use super::state::WebState;
 use latido_api::history::Record;
-use latido_api::{ControlReply, ControlRequest, Order};
+use latido_api::{ControlRequest, Order};
+use latido_messages::{Message, msg};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,8 +12,8 @@ use std::time::Duration;
 /// that moves.
 const FIRST: Duration = Duration::from_millis(200);
 
-/// Does it, on the node that is meant. What moves a group is done a moment later; if it is refused,
-/// the page says so.
+/// Does it, on the node that is meant. What interrupts a group is done a moment later; if it is
+/// refused, the page says so.
 ///
 /// # Errors
 /// Why not, and what to do.
@@ -20,33 +21,38 @@ pub(super) async fn carry_out(
     desk: &Arc<WebState>,
     user: &str,
     action: &FormAction,
-) -> Result<(), String> {
+) -> Result<(), Message> {
     let request = request(user, action)?;
-    if !matches!(request.command, Order::Takeover | Order::Standby | Order::Failback) {
+    if ![Order::Takeover, Order::Standby, Order::Failback, Order::RestartResource]
+        .contains(&request.command)
+    {
         return send(desk, action, request).await;
     }
     let (desk, action) = (desk.clone(), action.clone());
     tokio::spawn(async move {
         tokio::time::sleep(FIRST).await;
         if let Err(why) = send(&desk, &action, request).await {
-            desk.refuse(format!("{} {}: {why}", action.what, action.group));
+            let label = format!("{} {}", action.what, action.group);
+            desk.refuse(msg!(labelled, label, text = why));
         }
     });
     Ok(())
 }
 
-async fn send(desk: &WebState, action: &FormAction, request: ControlRequest) -> Result<(), String> {
+async fn send(
+    desk: &WebState,
+    action: &FormAction,
+    request: ControlRequest,
+) -> Result<(), Message> {
     let answer = match action.node.as_str() {
         "" => desk.order(&request).await,
         node if node == desk.node() => desk.order(&request).await,
         node => exchange::order(desk, node, request).await,
     };
-    let ControlReply { ok, why, cure, .. } = answer;
-    let text = |part: Option<String>| part.unwrap_or_default();
-    if ok { Ok(()) } else { Err(format!("{}; {}", text(why), text(cure))) }
+    if answer.ok { Ok(()) } else { Err(answer.refusal()) }
 }
 
-fn request(user: &str, action: &FormAction) -> Result<ControlRequest, String> {
+fn request(user: &str, action: &FormAction) -> Result<ControlRequest, Message> {
     let by = Some(format!("{user} (page)"));
     let groups: Vec<String> =
         Some(action.group.clone()).filter(|group| !group.is_empty()).into_iter().collect();
@@ -55,6 +61,11 @@ fn request(user: &str, action: &FormAction) -> Result<ControlRequest, String> {
         "takeover" => Order::Takeover,
         "standby" => Order::Standby,
         "failback" => Order::Failback,
+        what @ ("restart" | "clear") => {
+            let order = if what == "clear" { Order::ClearResource } else { Order::RestartResource };
+            let name = Some(format!("{}/{}", action.group, action.resource));
+            return Ok(ControlRequest { by, name, ..ControlRequest::of(order) });
+        }
         "maintenance" => {
             let state = Some(action.state.clone());
             let for_ms = minutes.map(|minutes| minutes.saturating_mul(60_000));
@@ -66,13 +77,13 @@ fn request(user: &str, action: &FormAction) -> Result<ControlRequest, String> {
             });
         }
         "acknowledge" => {
-            let text = format!("{user} takes care of {}", action.subject);
+            let text = msg!(web_acknowledged, user, subject = action.subject);
             let cause = Some(action.subject.clone());
             let by = Some(user.to_owned());
-            let event = Record { cause, by, ..Record::new("acknowledged", "info", text) };
+            let event = Record { cause, by, ..Record::saying("acknowledged", "info", &text) };
             return Ok(ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) });
         }
-        other => return Err(format!("`{other}` cannot be done here; use the page's buttons")),
+        other => return Err(msg!(web_unknown_action, action = other)),
     };
     Ok(ControlRequest { by, groups, ..ControlRequest::of(order) })
 }

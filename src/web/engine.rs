@@ -1,6 +1,7 @@
 //! The connection to the engine's control socket: requests and their answers, and events in
 //! between.
 use latido_api::{ControlReply, ControlRequest, EventsReport};
+use latido_messages::{Message, msg};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::io;
@@ -61,30 +62,27 @@ impl EngineClient {
     pub(super) async fn ask<T: DeserializeOwned>(
         &self,
         request: &ControlRequest,
-    ) -> Result<T, String> {
+    ) -> Result<T, Message> {
         let line = self.send(request).await?;
-        let line = match line {
-            Some(line) => line,
-            None => return Err("the engine does not answer: see its log".to_owned()),
-        };
-        let answer: ControlReply =
-            serde_json::from_str(&line).map_err(|error| error.to_string())?;
-        if !answer.ok {
-            let (why, cure) = (answer.why.unwrap_or_default(), answer.cure.unwrap_or_default());
-            return Err(format!("{why}; {cure}"));
-        }
-        serde_json::from_str(&line).map_err(|error| error.to_string())
+        let answer: ControlReply = read_json(&line)?;
+        if answer.ok { read_json(&line) } else { Err(answer.refusal()) }
+    }
+
+    /// Has it do something; what it answers.
+    pub(super) async fn order(&self, request: &ControlRequest) -> ControlReply {
+        let answer = self.send(request).await.and_then(|line| read_json(&line));
+        answer.unwrap_or_else(|why| ControlReply::refused(why, Message::default()))
     }
 
     /// Has events told from now on.
     ///
     /// # Errors
     /// The engine has ended.
-    pub(super) async fn follow(&self, request: &ControlRequest) -> Result<(), String> {
+    pub(super) async fn follow(&self, request: &ControlRequest) -> Result<(), Message> {
         write(&mut self.connection.lock().await.writer, request).await
     }
 
-    async fn send(&self, request: &ControlRequest) -> Result<Option<String>, String> {
+    async fn send(&self, request: &ControlRequest) -> Result<String, Message> {
         let mut talk = self.connection.lock().await;
         write(&mut talk.writer, request).await?;
         talk.owed += 1;
@@ -97,18 +95,23 @@ impl EngineClient {
                 }
             }
         };
-        Ok(tokio::time::timeout(PATIENCE, answer).await.ok().flatten())
+        let line = tokio::time::timeout(PATIENCE, answer).await.ok().flatten();
+        line.ok_or_else(|| msg!(web_engine_silent))
     }
 }
 
-async fn write(writer: &mut OwnedWriteHalf, request: &ControlRequest) -> Result<(), String> {
+fn read_json<T: DeserializeOwned>(line: &str) -> Result<T, Message> {
+    serde_json::from_str(line).map_err(|error| error.to_string().into())
+}
+
+async fn write(writer: &mut OwnedWriteHalf, request: &ControlRequest) -> Result<(), Message> {
     let mut line = serde_json::to_vec(request).map_err(|error| error.to_string())?;
     line.push(b'\n');
     if line.len() > latido_api::protocol::REQUEST_MAX {
-        return Err("that is too long; use shorter names".to_owned());
+        return Err(msg!(web_request_too_long));
     }
     let written = writer.write_all(&line).await;
-    written.map_err(|_| "the engine has ended".to_owned())
+    written.map_err(|_| msg!(web_engine_ended))
 }
 
 /// Ends with the connection, and with it both channels.

@@ -16,6 +16,7 @@ use latido_api::history::{self, Record, Ring};
 use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest};
 use latido_config::PAGE_PORT;
+use latido_messages::{Message, msg};
 use latido_platform::seal::{random, seal, to_hex};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -80,6 +81,8 @@ pub(super) struct PeerUpdate {
     pub(super) told: Vec<ChannelReport>,
     /// What those who answer for names were told by it.
     pub(super) names: Vec<ddns::SentUpdate>,
+    /// Its own addresses of the page.
+    pub(super) pages: Vec<SocketAddr>,
     /// Permits one order.
     pub(super) ticket: String,
     /// What came of an order.
@@ -116,7 +119,7 @@ pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8
     if let Some((ticket, order)) = &question.order {
         words.done = Some(match desk.tickets.take(ticket) {
             true => desk.order(order).await,
-            false => ControlReply::no("the order came too late, or twice", "try again"),
+            false => ControlReply::refused(msg!(web_order_stale), msg!(web_try_again)),
         });
     } else {
         let mut news = desk.own_news();
@@ -135,6 +138,7 @@ pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8
     }
     words.told = desk.notices.told();
     words.names = desk.names.told();
+    words.pages.clone_from(&latido_platform::thread::lock(&desk.own_pages));
     words.ticket = desk.tickets.give();
     words.time = now();
     // Bound to the question: nobody can send an older answer in its place.
@@ -166,11 +170,8 @@ async fn ask(desk: Arc<WebState>, node: String) {
     let (writes, waiting) = mpsc::channel(16);
     tokio::spawn(keep(ring, kept(&desk, &node), waiting));
     loop {
-        let why = match talk(&desk, &node, &writes).await {
-            Ok(()) => String::new(),
-            Err(why) => why,
-        };
-        desk.with_other(&node, |other| other.trouble = Some(why));
+        let why = talk(&desk, &node, &writes).await.err();
+        desk.with_other(&node, |other| other.trouble = why);
         sleep(AGAIN).await;
     }
 }
@@ -196,8 +197,8 @@ async fn keep(ring: Ring, place: PathBuf, mut waiting: mpsc::Receiver<Vec<Record
 
 type PeerConn = SendRequest<Full<Bytes>>;
 
-async fn connect(desk: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), String> {
-    let mut why = "its address is not known: name it in `nodes` of [page]".to_owned();
+async fn connect(desk: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), Message> {
+    let mut why = msg!(web_peer_no_address);
     for address in addresses(desk, node).await {
         match timeout(Duration::from_secs(2), TcpStream::connect(address)).await {
             Ok(Ok(stream)) => {
@@ -207,10 +208,8 @@ async fn connect(desk: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), 
                 tokio::spawn(connection);
                 return Ok((sender, address));
             }
-            Ok(Err(error)) => why = format!("{address}: {error}"),
-            Err(_) => {
-                why = format!("{address}: no answer: does a firewall drop TCP port {PAGE_PORT}?")
-            }
+            Ok(Err(error)) => why = format!("{address}: {error}").into(),
+            Err(_) => why = msg!(web_peer_no_answer, address, port = PAGE_PORT),
         }
     }
     Err(why)
@@ -251,7 +250,7 @@ async fn talk(
     desk: &Arc<WebState>,
     node: &str,
     writes: &mpsc::Sender<Vec<Record>>,
-) -> Result<(), String> {
+) -> Result<(), Message> {
     let (mut connection, address) = connect(desk, node).await?;
     loop {
         let (since, seen) = desk
@@ -273,7 +272,7 @@ async fn talk(
             }
         });
         if !right {
-            return Err(format!("the desk at {address} is that of {}", words.node));
+            return Err(msg!(web_peer_other_node, address, other = words.node));
         }
         take(desk, node, words, writes);
     }
@@ -283,14 +282,14 @@ async fn send(
     desk: &WebState,
     connection: &mut PeerConn,
     question: &PeerRequest,
-) -> Result<PeerUpdate, String> {
+) -> Result<PeerUpdate, Message> {
     let text = serde_json::to_vec(question).map_err(|error| error.to_string())?;
     let sealed = seal(&desk.keys(), b"question", &text);
     let purpose = purpose(&sealed);
     let request = hyper::Request::post(PATH).header("host", "desk");
     let request =
         request.body(Full::new(Bytes::from(sealed))).map_err(|error| error.to_string())?;
-    let say = |error: &dyn std::fmt::Display| error.to_string();
+    let say = |error: &dyn std::fmt::Display| Message::from(error.to_string());
     connection.ready().await.map_err(|error| say(&error))?;
     let work = async {
         let response = connection.send_request(request).await.map_err(|error| say(&error))?;
@@ -299,12 +298,12 @@ async fn send(
         let body = body.map_err(|error| say(&error))?.to_bytes();
         let text = desk.open(&purpose, &body).await;
         let text = text.ok_or_else(|| match status.is_success() {
-            true => "its answer is not sealed by a key of this cluster".to_owned(),
-            false => format!("it refuses our questions ({status}): is the key file the same?"),
+            true => msg!(web_peer_unsealed),
+            false => msg!(web_peer_refuses, status = status.to_string()),
         })?;
         serde_json::from_slice(&text).map_err(|error| say(&error))
     };
-    timeout(SILENT, work).await.map_err(|_| "it has stopped answering".to_owned())?
+    timeout(SILENT, work).await.map_err(|_| msg!(web_peer_silent))?
 }
 
 /// Notes what another desk has said.
@@ -352,13 +351,8 @@ fn take(
 pub(super) async fn order(desk: &WebState, node: &str, order: ControlRequest) -> ControlReply {
     let ticket =
         desk.with_other(node, |other| other.said.as_ref().map(|(words, _)| words.ticket.clone()));
-    let Some(Some(ticket)) = ticket else {
-        return ControlReply::no(
-            format!("the desk of {node} is not reached"),
-            "give the command there",
-        );
-    };
     let sent = async {
+        let ticket = ticket.flatten().ok_or_else(|| msg!(web_peer_never_answered))?;
         let (mut connection, _) = connect(desk, node).await?;
         let order = Some((ticket, order));
         let question =
@@ -367,7 +361,9 @@ pub(super) async fn order(desk: &WebState, node: &str, order: ControlRequest) ->
     };
     match sent.await {
         Ok(words) => words.done.unwrap_or_default(),
-        Err(why) => ControlReply::no(format!("{node}: {why}"), "give the command there"),
+        Err(why) => {
+            ControlReply::refused(msg!(web_peer_unreachable, node, why), msg!(web_command_there))
+        }
     }
 }
 

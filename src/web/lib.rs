@@ -25,6 +25,7 @@ mod http;
 mod login;
 mod metrics;
 mod notify;
+mod own_addresses;
 mod page;
 mod resolve;
 mod routes;
@@ -39,6 +40,7 @@ mod watches;
 pub use ddns::{ASKED_AGAIN, NameReport, names_told};
 pub use login::hash;
 pub use notify::{OpenIncident, open_notices, way_labels};
+pub use tls::certificate_problem;
 
 use engine::EngineClient;
 use latido_api::companion::{self, AfterEngine, CompanionExit};
@@ -62,7 +64,7 @@ pub fn run() -> u8 {
     companion::main(c"latido-desk", AfterEngine::Killed, Client::desk, |client, known| {
         match tokio::runtime::Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => runtime.block_on(serve(client.into_stream(), known)),
-            Err(error) => CompanionExit::Failed(format!("no event loop is to be had: {error}")),
+            Err(error) => CompanionExit::Failed(format!("cannot create an event loop: {error}")),
         }
     })
 }

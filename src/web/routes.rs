@@ -1,17 +1,19 @@
 //! Routing of HTTP requests.
 use super::body::ResponseBody;
 use super::login::{LoginError, Session};
-use super::page::{self, FormAction, Language, WatchFilter, WatchesPage};
+use super::page::{self, FormAction, WatchFilter, WatchesPage};
 use super::state::WebState;
 use super::view::View;
 use super::{commands, exchange, metrics, watches};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{
-    ACCEPT, ACCEPT_LANGUAGE, CACHE_CONTROL, CONNECTION, CONTENT_TYPE, COOKIE, ETAG, HOST,
-    HeaderMap, HeaderName, HeaderValue, IF_NONE_MATCH, LOCATION, ORIGIN, SET_COOKIE,
+    ACCEPT, ACCEPT_LANGUAGE, CACHE_CONTROL, CONNECTION, CONTENT_SECURITY_POLICY, CONTENT_TYPE,
+    COOKIE, ETAG, HOST, HeaderMap, HeaderName, HeaderValue, IF_NONE_MATCH, LOCATION, ORIGIN,
+    SET_COOKIE,
 };
 use hyper::{Method, Request, Response, StatusCode};
+use latido_messages::{Language, Message, msg};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -35,17 +37,21 @@ const USERS_KNOWN: Duration = Duration::from_secs(30);
 const USERS_RENEWED: Duration = Duration::from_secs(1);
 /// Who logs in finds the users as they are; strangers have them read no more often than this.
 const USERS_ASKED: Duration = Duration::from_millis(10);
+/// A status that is older than this after a refresh is that of an engine that does not answer.
+const UNANSWERED: Duration = Duration::from_secs(2);
 const SESSION: &str = "latido";
 /// What a page of ours may load, and where it may send forms.
-const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; \
+const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; \
                       img-src 'self' data:; form-action 'self'; base-uri 'none'; \
-                      frame-ancestors 'none'";
+                      frame-ancestors 'none'; connect-src 'self'";
 const HTML: &str = "text/html; charset=utf-8";
 
 /// What is served at one address.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RouteScope {
     pub(super) page: bool,
+    /// `/health`: at the page's addresses, even if the page cannot be served.
+    pub(super) health: bool,
     pub(super) metrics: bool,
     pub(super) exchange: bool,
 }
@@ -53,7 +59,7 @@ pub(super) struct RouteScope {
 impl RouteScope {
     /// Where people expect TLS, and somebody comes without.
     pub(super) fn without_tls(self) -> RouteScope {
-        RouteScope { page: false, metrics: false, ..self }
+        RouteScope { page: false, health: false, metrics: false, ..self }
     }
 }
 
@@ -116,7 +122,7 @@ pub(super) async fn answer(
         None => None,
     };
     let accepted = head.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
-    let language = Language::choose(query.get("lang").map(String::as_str), accepted);
+    let language = page::choose_language(query.get("lang").map(String::as_str), accepted);
     if path == "/login" {
         // Its page says so if nobody can log in.
         desk.users(USERS_RENEWED).await;
@@ -124,15 +130,17 @@ pub(super) async fn answer(
     let asked = WebRequest { desk, visitor, head: head.headers, query, session, language };
     match (head.method, path.as_str()) {
         (Method::GET | Method::HEAD, "/metrics") if scope.metrics && !asked.is_kept_out() => {
+            desk.refresh().await;
             asked.metrics()
         }
+        (Method::GET | Method::HEAD, "/health") if scope.health => asked.health().await,
         _ if !scope.page => asked.nothing(&path),
         (Method::GET | Method::HEAD, path) => asked.look(path).await,
         (Method::POST, path) => match read(body, FORM_MAX).await {
             Some(body) => asked.post(path, form(&body)).await,
-            None => asked.refuse(StatusCode::PAYLOAD_TOO_LARGE, "that is too much, or too slow"),
+            None => asked.refuse(StatusCode::PAYLOAD_TOO_LARGE, &msg!(web_too_large)),
         },
-        _ => asked.refuse(StatusCode::METHOD_NOT_ALLOWED, "only GET and POST"),
+        _ => asked.refuse(StatusCode::METHOD_NOT_ALLOWED, &msg!(web_wrong_method)),
     }
 }
 
@@ -146,16 +154,18 @@ impl WebRequest<'_> {
             "/style.css" => self.file("text/css; charset=utf-8", page::STYLE),
             "/page.js" => self.file("text/javascript; charset=utf-8", page::SCRIPT),
             "/login" => self.html(StatusCode::OK, page::login(&self.view(), self.language, None)),
-            "/health" => self.health(),
             _ if self.must_log_in() => self.go("/login"),
-            "/" => self.html(StatusCode::OK, page::whole(&self.view(), self.language)),
+            "/" => {
+                self.desk.refresh().await;
+                self.html(StatusCode::OK, page::whole(&self.view(), self.language))
+            }
             "/watches" if self.desk.known.watches => {
                 let (view, known) = (self.view(), watches::look(self.desk).await);
                 let page = WatchesPage { view: &view, known: &known, filter: &self.filter() };
                 self.html(StatusCode::OK, page.whole(self.language))
             }
             "/follow" => self.follow(),
-            _ => self.refuse(StatusCode::NOT_FOUND, "there is no such page"),
+            _ => self.refuse(StatusCode::NOT_FOUND, &msg!(web_no_such_page)),
         }
     }
 
@@ -171,14 +181,14 @@ impl WebRequest<'_> {
     /// Figures say what the page says: where that needs a login, only this machine's own programs
     /// get them there.
     fn is_kept_out(&self) -> bool {
-        self.visitor.scope.page && self.must_log_in() && !self.visitor.from.is_loopback()
+        self.visitor.scope.health && self.must_log_in() && !self.visitor.from.is_loopback()
     }
 
     /// For programs that watch pages: the status says whether all is well, the text what is wrong.
-    fn health(&self) -> WebResponse {
-        let view = self.view();
-        let problems = match &view.status {
-            Some(report) => report.problems.clone(),
+    async fn health(&self) -> WebResponse {
+        self.desk.refresh().await;
+        let problems = match self.desk.status().filter(|(_, age)| *age < UNANSWERED) {
+            Some((report, _)) => page::health_problems(&report),
             None => vec!["the engine does not answer".to_owned()],
         };
         let (status, text) = match problems.is_empty() {
@@ -245,7 +255,7 @@ impl WebRequest<'_> {
 
     async fn post(&self, path: &str, form: FormFields) -> WebResponse {
         if !self.is_ours() {
-            return self.refuse(StatusCode::FORBIDDEN, "that form stands on another page");
+            return self.refuse(StatusCode::FORBIDDEN, &msg!(web_foreign_form));
         }
         let get = |name: &str| form.get(name).cloned().unwrap_or_default();
         if path == "/login" {
@@ -253,11 +263,12 @@ impl WebRequest<'_> {
         }
         let Some(session) = &self.session else { return self.go("/login") };
         if get("token") != session.token {
-            return self.refuse(StatusCode::FORBIDDEN, "that form is too old: load the page again");
+            return self.refuse(StatusCode::FORBIDDEN, &msg!(web_old_form));
         }
         let action = FormAction {
             what: get("do"),
             group: get("group"),
+            resource: get("resource"),
             node: get("node"),
             state: get("state"),
             minutes: get("for"),
@@ -296,7 +307,7 @@ impl WebRequest<'_> {
                 }
                 Err(why) => self.refuse(StatusCode::CONFLICT, &why),
             },
-            _ => self.refuse(StatusCode::NOT_FOUND, "there is no such page"),
+            _ => self.refuse(StatusCode::NOT_FOUND, &msg!(web_no_such_page)),
         }
     }
 
@@ -317,10 +328,11 @@ impl WebRequest<'_> {
                 put(&mut answer, SET_COOKIE, &cookie);
                 return answer;
             }
-            Err(LoginError::Wrong) => (StatusCode::FORBIDDEN, "wrong".to_owned()),
-            Err(LoginError::Wait(left)) => {
-                (StatusCode::TOO_MANY_REQUESTS, left.as_secs().max(1).to_string())
-            }
+            Err(LoginError::Wrong) => (StatusCode::FORBIDDEN, msg!(page_login_wrong)),
+            Err(LoginError::Wait(left)) => (
+                StatusCode::TOO_MANY_REQUESTS,
+                msg!(page_login_too_many, seconds = left.as_secs().max(1)),
+            ),
         };
         self.html(status, page::login(&self.view(), self.language, Some(&why)))
     }
@@ -350,7 +362,12 @@ impl WebRequest<'_> {
     }
 
     fn html(&self, status: StatusCode, text: String) -> WebResponse {
-        plain(status, HTML, text)
+        let mut answer = plain(status, HTML, text);
+        // An open page looks for the other nodes' pages when its own address stops answering.
+        let listen = self.desk.known.desk.page.iter().flat_map(|page| &page.listen);
+        let ports: String = listen.map(|at| format!(" *:{}", at.port())).collect();
+        put(&mut answer, CONTENT_SECURITY_POLICY, &format!("{POLICY}{ports}"));
+        answer
     }
 
     fn go(&self, path: &str) -> WebResponse {
@@ -363,13 +380,17 @@ impl WebRequest<'_> {
         answer
     }
 
-    fn refuse(&self, status: StatusCode, why: &str) -> WebResponse {
-        let title = status.canonical_reason().unwrap_or("refused");
+    fn refuse(&self, status: StatusCode, why: &Message) -> WebResponse {
+        let title = &msg!(web_refused, status = status.as_u16());
         self.html(status, page::message(self.language, title, why))
     }
 
     /// Nothing is served here, or not in this way.
     fn nothing(&self, path: &str) -> WebResponse {
+        if self.visitor.scope.health {
+            let text = "the page's certificate cannot be used: see `latido status`\n";
+            return plain(StatusCode::SERVICE_UNAVAILABLE, "text/plain", text);
+        }
         let page = self.desk.known.desk.page.as_ref();
         let secure = page.is_some_and(|page| page.tls.is_some()) && !self.visitor.secure;
         let host = self.head.get(HOST).and_then(|value| value.to_str().ok());
@@ -405,7 +426,7 @@ fn plain(status: StatusCode, kind: &str, text: impl Into<Bytes>) -> WebResponse 
     for (name, value) in [
         (CONTENT_TYPE, kind),
         (CACHE_CONTROL, "no-store"),
-        (HeaderName::from_static("content-security-policy"), POLICY),
+        (CONTENT_SECURITY_POLICY, POLICY),
         (HeaderName::from_static("x-content-type-options"), "nosniff"),
         (HeaderName::from_static("referrer-policy"), "same-origin"),
     ] {

@@ -1,12 +1,12 @@
 //! The HTTP server for browsers, Prometheus and the other nodes' web companions.
-use super::notify::note;
 use super::routes::{self, RouteScope};
 use super::state::WebState;
-use super::tls;
+use super::{own_addresses, tls};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use latido_config::{PAGE_PORT, Page};
+use latido_messages::msg;
 use latido_platform::connection_limit::{ConnLimiter, ConnPermit, network};
 use socket2::{Domain, Socket, Type};
 use std::collections::BTreeSet;
@@ -19,7 +19,6 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
-use tokio_rustls::TlsAcceptor;
 
 /// Connections at once: in total, and from one address (of IPv6: one network).
 const CONNECTIONS: usize = 256;
@@ -38,31 +37,25 @@ const HANDSHAKE: u8 = 22;
 struct ServerState {
     desk: Arc<WebState>,
     guests: ConnLimiter,
-    tls: Option<TlsAcceptor>,
 }
 
 /// Serves until the end.
 pub(super) async fn run(desk: Arc<WebState>) {
-    let tls = match tls::acceptor(&desk) {
-        Ok(tls) => tls,
-        Err(why) => {
-            // Without encryption it would show passwords.
-            let why = format!("the page is not served: {why}");
-            println!("{why}");
-            note(&desk, "unserved", why.clone()).await;
-            desk.note_trouble(why);
-            return;
-        }
-    };
+    tls::start(&desk);
     let settings = &desk.known.desk;
     // Figures are where they are wanted, else where the page is.
     let figures = settings.metrics.as_ref().map(|metrics| &metrics.listen);
     let here = |at: &SocketAddr| figures.is_some_and(|own| own.is_empty() || own.contains(at));
-    let page = |at: &SocketAddr| RouteScope { page: true, metrics: here(at), exchange: true };
+    let page = |at: &SocketAddr| RouteScope {
+        page: true,
+        health: true,
+        metrics: here(at),
+        exchange: true,
+    };
     let places: Vec<SocketAddr> =
         settings.page.iter().flat_map(|page| page.listen.clone()).collect();
     let pages = places.iter().map(|at| (*at, page(at)));
-    let alone = RouteScope { page: false, metrics: true, exchange: true };
+    let alone = RouteScope { page: false, health: false, metrics: true, exchange: true };
     let own = figures.into_iter().flat_map(|own| match &own[..] {
         [] if settings.page.is_none() => Page::usual_listen(),
         own => own.to_vec(),
@@ -70,18 +63,19 @@ pub(super) async fn run(desk: Arc<WebState>) {
     let own = own.filter(|at| !places.contains(at));
     let wanted: Vec<(SocketAddr, RouteScope)> = pages.chain(own.map(|at| (at, alone))).collect();
     let guests = ConnLimiter::new(CONNECTIONS, PER_SOURCE);
-    let house = ServerState { desk: desk.clone(), guests, tls };
+    let house = ServerState { desk: desk.clone(), guests };
     for (address, scope) in &wanted {
         let both =
             wanted.iter().any(|(other, _)| other.is_ipv4() && other.port() == address.port());
         tokio::spawn(listen(house.clone(), *address, *scope, both));
     }
+    tokio::spawn(own_addresses::follow(desk.clone(), places));
     meet(house).await;
 }
 
 /// Listens for the other desks where their nodes send heartbeats to.
 async fn meet(house: ServerState) {
-    let scope = RouteScope { page: false, metrics: false, exchange: true };
+    let scope = RouteScope { page: false, health: false, metrics: false, exchange: true };
     let mut known: BTreeSet<IpAddr> = BTreeSet::new();
     loop {
         let status = house.desk.status();
@@ -112,26 +106,12 @@ fn towards(peer: &str) -> Option<IpAddr> {
 }
 
 async fn listen(house: ServerState, address: SocketAddr, scope: RouteScope, only_v6: bool) {
-    let mut told = false;
     loop {
-        match bind(address, only_v6) {
-            Ok(listener) => {
-                if told {
-                    note(&house.desk, "served", format!("{address} is served now")).await;
-                }
-                return serve(house, listener, scope).await;
-            }
-            Err(error) if !told => {
-                told = true;
-                let why = format!(
-                    "nothing is served on {address}: {error}; it is tried again and again. Does \
-                     another program listen there (`ss -ltnp`), or is it no address of this \
-                     machine?"
-                );
-                println!("{why}");
-                note(&house.desk, "unserved", why).await;
-            }
-            Err(_) => {}
+        let bound = bind(address, only_v6);
+        let why = bound.as_ref().err().map(|error| msg!(web_cannot_listen, address, error));
+        house.desk.set_unserved(&address.to_string(), why).await;
+        if let Ok(listener) = bound {
+            return serve(house, listener, scope).await;
         }
         sleep(AGAIN).await;
     }
@@ -182,14 +162,18 @@ async fn attend(
             return;
         }
         let desk = house.desk;
-        match house.tls.filter(|_| scope.page || scope.metrics) {
+        let by_tls = desk.known.desk.page.as_ref().is_some_and(|page| page.tls.is_some());
+        // Without its certificate the page would expose passwords; everything else goes on.
+        let usable = !by_tls || desk.certificate.is_usable();
+        let scope = RouteScope { page: scope.page && usable, ..scope };
+        match desk.certificate.acceptor().filter(|_| scope.health || scope.metrics) {
             Some(tls) if first[0] == HANDSHAKE => {
                 if let Ok(Ok(stream)) = timeout(PATIENCE, tls.accept(stream)).await {
                     answer(desk, stream, guest, scope, true).await;
                 }
             }
             // The other desks seal what they say by themselves.
-            Some(_) if scope.page => {
+            _ if by_tls && scope.page => {
                 answer(desk, stream, guest, scope.without_tls(), false).await;
             }
             _ => answer(desk, stream, guest, scope, false).await,

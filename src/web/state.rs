@@ -7,10 +7,13 @@ use super::exchange::{OneTimeTokens, PeerUpdate};
 use super::history::StatsCache;
 use super::login::Authenticator;
 use super::notify::Notifier;
+use super::tls::{PageCertificate, PemFiles};
 use super::watches::OverviewCache;
+use latido_api::health::HealthState;
 use latido_api::history::{self, Record};
 use latido_api::report::Report;
-use latido_api::{ControlReply, ControlRequest, DeskReport, EventsReport};
+use latido_api::{ControlReply, ControlRequest, DeskReport, EventsReport, Order};
+use latido_messages::{Message, msg};
 use latido_platform::seal::open;
 use latido_platform::thread::lock;
 use std::collections::BTreeMap;
@@ -21,8 +24,10 @@ use tokio::sync::{broadcast, mpsc, watch};
 
 /// While nobody looks, the state is asked for as seldom as this, if nothing happens.
 const IDLE: Duration = Duration::from_secs(10);
-/// While somebody does.
+/// While somebody does, or a group is not served.
 const WATCHED: Duration = Duration::from_secs(1);
+/// A status of this age is the present.
+const FRESH: Duration = Duration::from_millis(500);
 /// So long the page shows what could not be done.
 const REFUSED: Duration = Duration::from_secs(60);
 /// Records of one node that are kept in memory.
@@ -63,10 +68,18 @@ pub(super) struct WebState {
     users: Mutex<(Users, Instant)>,
     /// They change without a new process, and are asked for together with the users.
     keys: Mutex<Vec<(u8, [u8; 32])>>,
-    /// What is wrong with the desk itself.
-    troubles: Mutex<Vec<String>>,
+    /// The files of the page's certificate, which are asked for with them, too.
+    pem: Mutex<PemFiles>,
+    /// The certificate in use.
+    pub(super) certificate: PageCertificate,
+    /// This node's own addresses of the page.
+    pub(super) own_pages: Mutex<Vec<SocketAddr>>,
+    /// What is not served, by address or subject, and why.
+    unserved: Mutex<BTreeMap<String, Message>>,
+    /// When [`WebState::refresh`] has asked last.
+    refreshed: tokio::sync::Mutex<Option<Instant>>,
     /// What could not be done, and when.
-    refused: Mutex<Option<(String, Instant)>>,
+    refused: Mutex<Option<(Message, Instant)>>,
     counts: Mutex<EventCounts>,
     pub(super) counted: StatsCache,
 }
@@ -88,7 +101,7 @@ pub(super) struct PeerState {
     /// What it has noted, by our clock, oldest first.
     pub(super) records: Vec<Record>,
     /// Why its desk is not reached.
-    pub(super) trouble: Option<String>,
+    pub(super) trouble: Option<Message>,
     /// Where it has answered.
     pub(super) place: Option<SocketAddr>,
     /// Where another one has answered in its place.
@@ -109,10 +122,10 @@ impl WebState {
         let others = names.map(|node| (node.clone(), PeerState::default())).collect();
         let (notices, door) = (Notifier::new(&known), Authenticator::default());
         let names = DdnsState::new(&known);
-        let troubles = Mutex::new(known.troubles.clone());
         let users = Mutex::new((known.users.clone().into(), Instant::now()));
         WebState {
             keys: Mutex::new(known.keys.clone()),
+            pem: Mutex::new(PemFiles::of(&known)),
             known,
             engine,
             status: Mutex::default(),
@@ -129,7 +142,10 @@ impl WebState {
             watches: OverviewCache::default(),
             door,
             users,
-            troubles,
+            certificate: PageCertificate::default(),
+            own_pages: Mutex::default(),
+            unserved: Mutex::default(),
+            refreshed: tokio::sync::Mutex::default(),
             refused: Mutex::default(),
             counts: Mutex::default(),
             counted: StatsCache::default(),
@@ -164,13 +180,34 @@ impl WebState {
 
     /// Has the engine do something; what it answers.
     pub(super) async fn order(&self, order: &ControlRequest) -> ControlReply {
-        let answer = self.engine.ask::<ControlReply>(order).await;
+        let answer = self.engine.order(order).await;
         // What has changed is on the page at once.
         self.look().await;
-        answer.unwrap_or_else(|refusal| {
-            let (why, cure) = refusal.split_once("; ").unwrap_or((&refusal, ""));
-            ControlReply::no(why, cure)
-        })
+        answer
+    }
+
+    /// Adds an event `notified` with this cause to the history.
+    pub(super) async fn note(&self, cause: &str, message: &Message) {
+        let cause = Some(cause.to_owned());
+        let event = Some(Record { cause, ..Record::saying("notified", "info", message) });
+        self.order(&ControlRequest { event, ..ControlRequest::of(Order::Note) }).await;
+    }
+
+    /// The files of the page's certificate, as they were at most so long ago.
+    pub(super) async fn pem(&self, oldest: Duration) -> PemFiles {
+        self.users(oldest).await;
+        lock(&self.pem).clone()
+    }
+
+    /// Each node's own addresses of the page, as far as they were ever known.
+    pub(super) fn pages(&self) -> Vec<(String, SocketAddr)> {
+        let mut all: Vec<_> =
+            lock(&self.own_pages).iter().map(|at| (self.node().to_owned(), *at)).collect();
+        for (node, other) in lock(&self.others).iter() {
+            let pages = other.said.iter().flat_map(|(words, _)| &words.pages);
+            all.extend(pages.map(|at| (node.clone(), *at)));
+        }
+        all
     }
 
     /// Who may log in, as it was known at most so long ago: `latido page user` changes it.
@@ -182,6 +219,7 @@ impl WebState {
         let report = self.engine.ask::<DeskReport>(&engine_requests::request()).await;
         if let Ok(report) = &report {
             lock(&self.keys).clone_from(&report.keys);
+            *lock(&self.pem) = PemFiles::of(report);
         }
         let users: Users = report.map_or(known, |report| report.users.into());
         *lock(&self.users) = (users.clone(), Instant::now());
@@ -238,27 +276,44 @@ impl WebState {
         }
     }
 
-    /// Something of the desk does not work; the page says so.
-    pub(super) fn note_trouble(&self, why: String) {
-        lock(&self.troubles).push(why);
+    /// Why something is not served as configured; `None`: it is. `latido status` lists all of it.
+    pub(super) async fn set_unserved(&self, subject: &str, why: Option<Message>) {
+        let all: Vec<Message> = {
+            let mut all = lock(&self.unserved);
+            if all.get(subject) == why.as_ref() {
+                return;
+            }
+            match why {
+                Some(why) => {
+                    println!("{why}");
+                    all.insert(subject.to_owned(), why)
+                }
+                None => all.remove(subject),
+            };
+            all.values().cloned().collect()
+        };
+        match all.is_empty() {
+            true => self.note("served", &msg!(web_served_again)).await,
+            false => self.note("unserved", &Message::join(all, "; ")).await,
+        }
     }
 
     /// Somebody has asked for something that cannot be done: the page says so for a while.
-    pub(super) fn refuse(&self, why: String) {
+    pub(super) fn refuse(&self, why: Message) {
         *lock(&self.refused) = Some((why, Instant::now()));
         self.changed_elsewhere();
     }
 
     /// What is wrong with the desk itself, each with what to do.
-    pub(super) fn troubles(&self) -> Vec<String> {
+    pub(super) fn troubles(&self) -> Vec<Message> {
         let refused = lock(&self.refused).clone().filter(|(_, at)| at.elapsed() < REFUSED);
-        let mut all: Vec<String> = refused.map(|(why, _)| why).into_iter().collect();
-        all.extend(lock(&self.troubles).iter().cloned());
+        let mut all: Vec<Message> = refused.map(|(why, _)| why).into_iter().collect();
+        all.extend(self.known.troubles.iter().map(|text| self.known.messages.get(text)));
         let others = lock(&self.others);
         all.extend(others.iter().filter(|(_, other)| !other.is_there()).filter_map(
             |(name, other)| {
                 let why = other.trouble.as_ref().filter(|why| !why.is_empty())?;
-                Some(format!("the page of {name} is not reached: {why}"))
+                Some(msg!(web_peer_unreachable, node = name, why))
             },
         ));
         all
@@ -267,6 +322,11 @@ impl WebState {
     /// The number of the last event of this node's history; `None`: the engine has not said it yet.
     pub(super) fn noted(&self) -> Option<u64> {
         *lock(&self.noted)
+    }
+
+    /// Whether the history from before this process has arrived.
+    pub(super) fn has_history(&self) -> bool {
+        self.noted().is_some_and(|last| self.last_own() >= last)
     }
 
     /// The number of the last event of this node that is known here.
@@ -319,6 +379,25 @@ impl WebState {
         }
     }
 
+    /// Makes [`WebState::status`] the present. However many call, the engine is asked at most once
+    /// in half a second; if it does not answer, the status keeps its age.
+    pub(super) async fn refresh(&self) {
+        let mut asked = self.refreshed.lock().await;
+        let is_fresh = self.status().is_some_and(|(_, age)| age < FRESH);
+        if !is_fresh && asked.is_none_or(|at| at.elapsed() >= FRESH) {
+            self.look().await;
+            *asked = Some(Instant::now());
+        }
+    }
+
+    /// Whether every group is serving, or stopped on purpose.
+    fn is_calm(&self) -> bool {
+        self.status().is_some_and(|(report, _)| {
+            let mut states = report.groups.iter().map(|group| group.health.state.known());
+            states.all(|state| matches!(state, Some(HealthState::Serving | HealthState::Stopped)))
+        })
+    }
+
     /// Asks the engine how everything is.
     async fn look(&self) {
         let Ok(report) = self.engine.ask::<Report>(&engine_requests::status()).await else {
@@ -347,7 +426,8 @@ pub(super) async fn follow(desk: Arc<WebState>, mut events: mpsc::Receiver<Event
     let mut old = true;
     desk.look().await;
     loop {
-        let patience = if desk.news.receiver_count() > 0 { WATCHED } else { IDLE };
+        let is_idle = desk.news.receiver_count() == 0 && desk.is_calm();
+        let patience = if is_idle { IDLE } else { WATCHED };
         match tokio::time::timeout(patience, events.recv()).await {
             Ok(None) => return,
             Ok(Some(batch)) => {

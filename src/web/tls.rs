@@ -1,14 +1,27 @@
-//! TLS for the page: by a certificate that was given, or by one that is made at the first start.
+//! TLS for the page: by a certificate that was given and is followed when it is renewed, or by one
+//! that is made at the first start.
 use super::state::WebState;
+use super::view::now;
+use latido_api::DeskReport;
 use latido_config::Tls;
+use latido_messages::{Message, msg};
+use latido_platform::calendar::Calendar;
+use latido_platform::thread::lock;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::Path;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime};
 use tokio_rustls::TlsAcceptor;
 
+/// So many seconds before a certificate expires there is a warning.
+pub(super) const WARNING_S: i64 = 14 * 86_400;
+/// The engine reads the files again this often.
+const RELOAD: Duration = Duration::from_secs(4);
+/// Its key among the things that are not served.
+const SUBJECT: &str = "certificate";
 /// Where the page's own certificate is kept, in the desk's directory.
 const OWN: &str = "page.pem";
 
@@ -18,41 +31,181 @@ pub(super) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// What serves by TLS; `None`: the page is served without.
-///
-/// # Errors
-/// The certificate cannot be used: why, and what to do.
-pub(super) fn acceptor(desk: &WebState) -> Result<Option<TlsAcceptor>, String> {
-    let tls = desk.known.desk.page.as_ref().and_then(|page| page.tls.as_ref());
-    let (certificate, key) = match tls {
-        None => return Ok(None),
-        Some(Tls::Given { .. }) => desk.known.certificate.clone().unwrap_or_default(),
-        Some(Tls::Own) => own(&desk.known.place, &desk.known.nodes)?,
+/// A certificate and its key as PEM, or why they could not be read.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) struct PemFiles(Result<(String, String), Message>);
+
+impl PemFiles {
+    /// The configured ones.
+    pub(super) fn of(report: &DeskReport) -> PemFiles {
+        let texts = report.certificate.clone().unwrap_or_default();
+        PemFiles(report.certificate_error.clone().map_or(Ok(texts), Err))
+    }
+
+    fn load(&self) -> Result<LoadedCertificate, Message> {
+        let (certificate, key) = self.0.as_ref().map_err(Message::clone)?;
+        let chain: Result<Vec<_>, _> =
+            CertificateDer::pem_slice_iter(certificate.as_bytes()).collect();
+        let chain = chain.map_err(|error| error.to_string())?;
+        let first = chain.first().ok_or_else(|| msg!(web_certificate_none))?;
+        let expires = latido_checks::certificate_expiry(first);
+        let key = PrivateKeyDer::from_pem_slice(key.as_bytes());
+        let key = key.map_err(|_| msg!(web_certificate_no_key))?;
+        let settings = ServerConfig::builder_with_provider(provider())
+            .with_safe_default_protocol_versions()
+            .and_then(|begun| begun.with_no_client_auth().with_single_cert(chain, key))
+            .map_err(|error| error.to_string())?;
+        let acceptor = TlsAcceptor::from(Arc::new(settings));
+        Ok(LoadedCertificate { acceptor, expires, stands_in: false })
+    }
+}
+
+#[derive(Clone)]
+struct LoadedCertificate {
+    acceptor: TlsAcceptor,
+    /// In seconds since 1970.
+    expires: Option<i64>,
+    /// It is the node's own, for metrics and `/health`, while the configured one cannot be used.
+    stands_in: bool,
+}
+
+/// The certificate in use.
+#[derive(Default)]
+pub(super) struct PageCertificate(Mutex<Option<LoadedCertificate>>);
+
+impl PageCertificate {
+    /// What answers by TLS.
+    pub(super) fn acceptor(&self) -> Option<TlsAcceptor> {
+        lock(&self.0).as_ref().map(|loaded| loaded.acceptor.clone())
+    }
+
+    /// Whether the page may be served with it.
+    pub(super) fn is_usable(&self) -> bool {
+        lock(&self.0).as_ref().is_some_and(|loaded| !loaded.stands_in)
+    }
+
+    /// When a configured one expires, in seconds since 1970.
+    pub(super) fn expires(&self) -> Option<i64> {
+        lock(&self.0).as_ref()?.expires
+    }
+
+    /// Uses these files from now on, unless they are worse than what is in use.
+    fn replace(&self, files: &PemFiles) -> Result<(), Message> {
+        let new = files.load()?;
+        let is_over = |at: i64| at <= now() as i64;
+        if new.expires.is_some_and(is_over) && self.expires().is_some_and(|old| !is_over(old)) {
+            return Err(msg!(web_certificate_outdated));
+        }
+        *lock(&self.0) = Some(new);
+        Ok(())
+    }
+
+    fn use_own(&self, known: &DeskReport, stands_in: bool) -> Result<(), Message> {
+        let own = PemFiles(own(&known.place, &known.nodes)).load()?;
+        *lock(&self.0) = Some(LoadedCertificate { expires: None, stands_in, ..own });
+        Ok(())
+    }
+}
+
+/// Loads the certificate, if the page has one, and follows its renewals from now on.
+pub(super) fn start(desk: &Arc<WebState>) {
+    let desk = desk.clone();
+    match desk.known.desk.page.as_ref().and_then(|page| page.tls.clone()) {
+        None => {}
+        Some(Tls::Own) => {
+            if let Err(why) = desk.certificate.use_own(&desk.known, false) {
+                tokio::spawn(async move { report_unusable(&desk, Some(why)).await });
+            }
+        }
+        Some(Tls::Given { certificate, .. }) => {
+            let files = PemFiles::of(&desk.known);
+            let error = desk.certificate.replace(&files).err();
+            if error.is_some() {
+                // Without it they are still served by HTTP.
+                let _ = desk.certificate.use_own(&desk.known, true);
+            }
+            tokio::spawn(follow(desk, certificate, files, error));
+        }
+    }
+}
+
+async fn follow(
+    desk: Arc<WebState>,
+    path: PathBuf,
+    mut files: PemFiles,
+    mut error: Option<Message>,
+) {
+    report_unusable(&desk, error.clone()).await;
+    let mut warned = None;
+    loop {
+        let warning = desk.certificate.expires().and_then(|at| expiry_warning(&path, at));
+        if warning != warned && desk.has_history() {
+            report_expiry(&desk, warning.as_ref()).await;
+            warned = warning;
+        }
+        tokio::time::sleep(RELOAD).await;
+        let present = desk.pem(RELOAD / 2).await;
+        if present != files {
+            files = present;
+            error = desk.certificate.replace(&files).err();
+            if error.is_some() {
+                // A renewal writes two files: the second one may be about to follow.
+                continue;
+            }
+        }
+        report_unusable(&desk, error.clone()).await;
+    }
+}
+
+async fn report_unusable(desk: &WebState, error: Option<Message>) {
+    let fix = msg!(web_certificate_unusable_fix);
+    let why = error.map(|why| match desk.certificate.is_usable() {
+        true => msg!(web_certificate_kept, why, fix),
+        false => msg!(web_certificate_page_off, why = msg!(web_certificate_unusable, why), fix),
+    });
+    desk.set_unserved(SUBJECT, why).await;
+}
+
+/// People are notified of the cause `certificate`: once for each warning, whatever is restarted.
+async fn report_expiry(desk: &WebState, warning: Option<&Message>) {
+    let Some(warning) = warning else {
+        return desk.note("certificate-renewed", &msg!(web_certificate_renewed)).await;
     };
-    let certificates: Result<Vec<_>, _> =
-        CertificateDer::pem_slice_iter(certificate.as_bytes()).collect();
-    let wrong = |why: &dyn std::fmt::Display| {
-        format!(
-            "the certificate of the page cannot be used: {why}; `openssl x509` shows what it is"
-        )
-    };
-    let certificates = certificates.map_err(|error| wrong(&error))?;
-    let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(|error| wrong(&error))?;
-    let settings = ServerConfig::builder_with_provider(provider())
-        .with_safe_default_protocol_versions()
-        .and_then(|begun| begun.with_no_client_auth().with_single_cert(certificates, key))
-        .map_err(|error| wrong(&error))?;
-    Ok(Some(TlsAcceptor::from(Arc::new(settings))))
+    let message = Message::join([warning, &msg!(web_certificate_renew)], "; ");
+    let is_known = desk.own_since(0, usize::MAX).iter().any(|record| record.says() == message);
+    println!("{message}");
+    desk.note(if is_known { "certificate-still" } else { "certificate" }, &message).await;
+}
+
+fn expiry_warning(path: &Path, expires: i64) -> Option<Message> {
+    let at = SystemTime::UNIX_EPOCH + Duration::from_secs(expires.try_into().unwrap_or(0));
+    let date = Calendar::local(at).map(|it| format!("{}-{:02}-{:02}", it.year, it.month, it.day));
+    let date = date.unwrap_or_else(|| "?".to_owned());
+    match expires - now() as i64 {
+        ..=0 => Some(msg!(web_certificate_expired, path, date)),
+        1..=WARNING_S => Some(msg!(web_certificate_expires, path, date)),
+        _ => None,
+    }
+}
+
+/// Why the page cannot use these files, or not for much longer, and the fix. `None`: it can, or
+/// this process may not read them.
+pub fn certificate_problem(certificate: &Path, key: &Path) -> Option<[Message; 2]> {
+    let read = |path| std::fs::read_to_string(path).ok();
+    match PemFiles(Ok((read(certificate)?, read(key)?))).load() {
+        Ok(it) => Some([expiry_warning(certificate, it.expires?)?, msg!(web_certificate_renew)]),
+        Err(why) => Some([msg!(web_certificate_unusable, why), msg!(web_certificate_unusable_fix)]),
+    }
 }
 
 /// The page's own certificate and its key: browsers ask once whether they may trust it.
-fn own(place: &Path, nodes: &[String]) -> Result<(String, String), String> {
+fn own(place: &Path, nodes: &[String]) -> Result<(String, String), Message> {
     let path = place.join(OWN);
     if let Ok(text) = std::fs::read_to_string(&path) {
         return Ok((text.clone(), text));
     }
     let made = rcgen::generate_simple_self_signed(nodes.to_vec());
-    let made = made.map_err(|error| format!("no certificate can be made: {error}"))?;
+    let made = made.map_err(|error| error.to_string())?;
     let text = made.cert.pem() + &made.signing_key.serialize_pem();
     let mut options = std::fs::OpenOptions::new();
     let file = options.write(true).create(true).truncate(true).mode(0o600).open(&path);

@@ -2,8 +2,10 @@
 use super::state::WebState;
 use latido_api::history::{Availability, Day, Objective, Record, Span, availability};
 use latido_api::report::Report;
+use latido_messages::Message;
 use latido_platform::calendar::day_start;
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -37,9 +39,13 @@ pub(super) struct View {
     /// Somebody can log in.
     pub(super) has_users: bool,
     /// What nobody has acknowledged yet: its subject, and in words.
-    pub(super) open: Vec<(String, String)>,
+    pub(super) open: Vec<(String, Message)>,
     /// What is wrong with the desk itself, each with what to do.
-    pub(super) troubles: Vec<String>,
+    pub(super) troubles: Vec<Message>,
+    /// When the page's certificate expires, in seconds since 1970, if one was configured.
+    pub(super) certificate_expires: Option<i64>,
+    /// Each node's own addresses of this page, to which an open page fails over.
+    pub(super) pages: Vec<(String, SocketAddr)>,
 }
 
 /// Another node, by its desk.
@@ -66,6 +72,11 @@ pub(super) struct GroupUptime {
 }
 
 impl View {
+    /// Whether the node that serves the page cannot know how the others are.
+    pub(super) fn is_cut_off(&self) -> bool {
+        self.status.as_ref().is_some_and(|status| status.cut_off)
+    }
+
     /// The present moment.
     pub(super) fn of(desk: &WebState) -> View {
         let (status, age) = desk.status().unzip();
@@ -88,7 +99,9 @@ impl View {
             events: past.events.clone(),
             served: past.served.clone(),
             has_users: desk.has_users(),
-            open: desk.notices.open(),
+            open: desk.notices.open().into_iter().map(|(it, words)| (it, words.into())).collect(),
+            certificate_expires: desk.certificate.expires(),
+            pages: desk.pages(),
             troubles: desk.troubles(),
             status,
             ..View::default()

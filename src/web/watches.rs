@@ -2,6 +2,7 @@
 //! logged in do with them.
 use super::state::WebState;
 use latido_api::watched::{self, Overview, escape};
+use latido_messages::{Message, msg};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
@@ -10,7 +11,7 @@ use tokio::sync::Mutex;
 const FRESH: Duration = Duration::from_secs(1);
 
 /// How the services are, or why that is not known.
-pub(super) type OverviewResult = Arc<Result<Overview, String>>;
+pub(super) type OverviewResult = Arc<Result<Overview, Message>>;
 
 /// What the companion has said last, and when.
 #[derive(Default)]
@@ -23,7 +24,7 @@ pub(super) async fn look(desk: &WebState) -> OverviewResult {
         return known.clone();
     }
     let text = ask(desk, vec!["overview".to_owned()]).await;
-    let known = Arc::new(text.and_then(|text| Overview::read(&text)));
+    let known = Arc::new(text.and_then(|text| Ok(Overview::read(&text)?)));
     *kept = Some((known.clone(), Instant::now()));
     known
 }
@@ -36,13 +37,13 @@ pub(super) async fn carry_out(
     desk: &WebState,
     user: &str,
     [what, subject, why]: [&str; 3],
-) -> Result<(), String> {
+) -> Result<(), Message> {
     let service = subject.strip_prefix("service ").unwrap_or(subject);
     let command = match what {
         "test" => format!("test monitor {service}"),
         "ack" => format!("ack {service} {}", escape(why)),
         "enable" | "disable" => format!("{what} {subject}"),
-        other => return Err(format!("`{other}` cannot be done here; use the page's buttons")),
+        other => return Err(msg!(web_unknown_action, action = other)),
     };
     let (login, reason) = (["login ", &escape(user)].concat(), ["because ", &escape(why)].concat());
     let done = ask(desk, vec![login, reason, command]).await;
@@ -51,8 +52,8 @@ pub(super) async fn carry_out(
     done.map(drop)
 }
 
-async fn ask(desk: &WebState, commands: Vec<String>) -> Result<String, String> {
+async fn ask(desk: &WebState, commands: Vec<String>) -> Result<String, Message> {
     let place = watched::place(&desk.known.place);
     let asked = tokio::task::spawn_blocking(move || watched::ask(&place, &commands)).await;
-    asked.unwrap_or_else(|error| Err(error.to_string()))
+    Ok(asked.map_err(|error| error.to_string())??)
 }

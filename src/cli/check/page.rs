@@ -1,9 +1,14 @@
 //! Checks of the prerequisites of the web page: users, passwords and certificates that are missing
-//! on this machine, and secrets that everybody can read.
+//! on this machine or expired, secrets that everybody can read, and ports that are in use.
 use super::local_machine::HostFinding;
 use super::notify::{missing, secret_file};
 use latido_config::{NodeConfig, Tls};
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
+use std::fs;
+use std::io::ErrorKind;
+use std::net::{SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
 
 /// Warnings about `[page]`, and about all that the companion `desk` does if this program has none.
 pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
@@ -29,7 +34,69 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
         found.extend(missing(certificate, cure));
         found.extend(secret_file(key));
     }
+    found.extend(obstacles(config));
     found
+}
+
+/// What keeps browsers from the page now or soon: its certificate, and ports that are in use.
+fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
+    let page = config.desk.page.as_ref();
+    let metrics = config.desk.metrics.iter().flat_map(|metrics| &metrics.listen);
+    let addresses = page.into_iter().flat_map(|page| &page.listen).chain(metrics);
+    let addresses: BTreeSet<&SocketAddr> = addresses.collect();
+    let ports = addresses.into_iter().filter(|at| is_taken(**at)).map(|at| {
+        let message = format!("another program listens on {at}: Latido cannot serve there");
+        let cure = "`ss -ltnp` names it: stop it, or choose another port in `listen`";
+        HostFinding::warning(&at.to_string(), message, cure)
+    });
+    ports.chain(page.and_then(|page| bad_certificate(page.tls.as_ref()?))).collect()
+}
+
+/// The same for `latido doctor`: what is wrong, and the fix.
+pub(in crate::cli) fn page_obstacles(config: &NodeConfig) -> Vec<(String, String)> {
+    obstacles(config).into_iter().map(|found| (found.message, found.cure)).collect()
+}
+
+#[cfg(feature = "desk")]
+fn bad_certificate(tls: &Tls) -> Option<HostFinding> {
+    let Tls::Given { certificate, key } = tls else { return None };
+    let [why, fix] = latido_web::certificate_problem(certificate, key)?;
+    Some(HostFinding::warning(&certificate.display().to_string(), why, fix))
+}
+
+#[cfg(not(feature = "desk"))]
+fn bad_certificate(_: &Tls) -> Option<HostFinding> {
+    None
+}
+
+/// Whether a program listens there that is not Latido's running web companion.
+fn is_taken(address: SocketAddr) -> bool {
+    if !TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse) {
+        return false;
+    }
+    let read = |path: &Path| fs::read_to_string(path).unwrap_or_default();
+    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(|path| read(Path::new(path))).concat();
+    let port = format!(":{:04X}", address.port());
+    // proc_net(5): the local address, the state (0A: listening) and the inode.
+    let socket = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [_, local, _, "0A", _, _, _, _, _, inode, ..] if local.ends_with(&port) => {
+            Some(PathBuf::from(format!("socket:[{inode}]")))
+        }
+        _ => None,
+    };
+    let sockets: Vec<PathBuf> = tables.lines().filter_map(socket).collect();
+    let processes = fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.path());
+    let ours = processes.filter(|process| read(&process.join("comm")) == "latido-desk\n");
+    let mut held = Vec::new();
+    for process in ours {
+        match fs::read_dir(process.join("fd")) {
+            Ok(open) => held.extend(open.flatten().flat_map(|fd| fs::read_link(fd.path()))),
+            // Only root may look; most likely the port is its own.
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => return false,
+            Err(_) => {}
+        }
+    }
+    sockets.iter().any(|socket| !held.contains(socket))
 }
 
 /// Where the page is, and how people are told: a line for each.

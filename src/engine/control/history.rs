@@ -1,6 +1,6 @@
 //! Requests that read the event history or add to it.
 use super::facts::Facts;
-use latido_api::events::{EventsReport, UNNAMED, UNSERVED, UNTOLD};
+use latido_api::events::{EXPIRING, EventsReport, UNNAMED, UNSERVED, UNTOLD};
 use latido_api::history::{BATCH, Journal, Record};
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
 use latido_platform::user;
@@ -44,6 +44,10 @@ pub(super) fn note(
         ("notified", Some("working")) => facts.defects.remove(UNTOLD),
         ("notified", Some("unserved")) => _ = facts.defects.add(UNSERVED, message.clone()),
         ("notified", Some("served")) => facts.defects.remove(UNSERVED),
+        ("notified", Some("certificate" | "certificate-still")) => {
+            _ = facts.defects.add(EXPIRING, message.clone())
+        }
+        ("notified", Some("certificate-renewed")) => facts.defects.remove(EXPIRING),
         ("name", Some("failing")) => _ = facts.defects.add(UNNAMED, message.clone()),
         ("name", Some("working")) => facts.defects.remove(UNNAMED),
         _ => {}

@@ -1,9 +1,9 @@
 //! Availability of the groups: a bar of 90 days for each, and every interruption in words.
 use super::html::daemon;
-use super::labels::Label;
-use super::{Language, times};
+use super::times;
 use crate::view::{GroupUptime, View};
 use latido_api::history::{Day, Outage};
+use latido_messages::{Language, Message, msg};
 use maud::{Markup, html};
 
 /// Interruptions in words.
@@ -15,7 +15,7 @@ const HEIGHT: f64 = 20.0;
 
 pub(super) fn section(view: &View, language: Language) -> Markup {
     html! { section.days {
-        h2 { (Label::Past.of(language)) }
+        h2 { (say!(language, page_past)) }
         @for (number, served) in view.served.iter().enumerate() {
             div.past {
                 h3 { (served.group) }
@@ -27,7 +27,7 @@ pub(super) fn section(view: &View, language: Language) -> Markup {
         @if let Some(first) = view.served.first().and_then(|served| served.days.first()) {
             p.axis {
                 span { (times::date(first.span.from, view.now, language)) } " "
-                span { (Label::Today.of(language)) }
+                span { (say!(language, page_today)) }
             }
         }
     } }
@@ -35,23 +35,28 @@ pub(super) fn section(view: &View, language: Language) -> Markup {
 
 fn figures(view: &View, language: Language, served: &GroupUptime) -> Markup {
     let Some(ratio) = served.whole.ratio() else {
-        return html! { (Label::NothingKnown.of(language)) };
+        return html! { (say!(language, page_nothing_known)) };
     };
     let known = served.whole.known;
     if known.seconds() < DAY {
         // A second in the first minute says nothing of the months to come.
         let moment = times::moment(known.from, view.now, language);
-        return html! { (Label::KnownSince.with(language, &[&moment])) };
+        return html! { (say!(language, page_known_since, time = moment)) };
     }
     html! {
         b { (times::percent(ratio, language)) }
         @if let Some(objective) = served.objective {
-            @let missed = served.whole.reaches(objective) == Some(false);
-            @let label = if missed { Label::ObjectiveMissed } else { Label::Objective };
-            ", " (label.with(language, &[&times::percent(objective.0, language)]))
+            @let percent = times::percent(objective.0, language);
+            ", "
+            @if served.whole.reaches(objective) == Some(false) {
+                (say!(language, page_objective_missed, percent))
+            } @else {
+                (say!(language, page_objective, percent))
+            }
         }
         @if known.from > served.days.first().map_or(0.0, |day| day.span.to) {
-            ", " (Label::KnownSince.with(language, &[&times::date(known.from, view.now, language)]))
+            @let time = times::date(known.from, view.now, language);
+            ", " (say!(language, page_known_since, time))
         }
     }
 }
@@ -60,8 +65,8 @@ fn figures(view: &View, language: Language, served: &GroupUptime) -> Markup {
 /// narrow if all of it was planned.
 fn bar(served: &GroupUptime, language: Language) -> Markup {
     let is_down = |day: &&Day| day.planned + day.unplanned >= 0.05;
-    let down = served.days.iter().filter(is_down).count().to_string();
-    let text = Label::BarText.with(language, &[&served.group, &down]);
+    let down = served.days.iter().filter(is_down).count();
+    let text = say!(language, page_bar_text, group = served.group, days = down);
     let wide = served.days.len() * WIDTH;
     let size = format!("0 0 {wide} {HEIGHT}");
     let unknown = served.days.iter().take_while(|day| day.known <= 0.0).count() * WIDTH;
@@ -88,32 +93,29 @@ fn outages(view: &View, language: Language, served: &GroupUptime, number: usize)
     let all = &served.whole.outages;
     let down = served.whole.down(true) + served.whole.down(false);
     html! { @if !all.is_empty() { details id={ "o" (number) } {
-        summary { (Label::Interrupted.with(language, &[&times::length(down, language)])) }
+        summary { (say!(language, page_interrupted, length = times::length(down, language))) }
         ul.parts { @for outage in all.iter().rev().take(OUTAGES) { li {
             (times::moment(outage.span.from, view.now, language)) ": "
             b { (times::length(outage.span.seconds(), language)) } ", "
-            @match why(outage) {
-                Some(label) => (label.of(language)),
-                None => (daemon(&outage.cause, language)),
-            }
-            @if outage.planned { ", " (Label::Planned.of(language)) }
-            @if outage.lasts { ", " (Label::Lasts.of(language)) }
+            (daemon(&why(outage), language))
+            @if outage.planned { ", " (say!(language, page_planned)) }
+            @if outage.lasts { ", " (say!(language, page_lasts)) }
         } } }
     } } }
 }
 
 /// The words of [`latido_api::history::Outage::cause`].
-fn why(outage: &Outage) -> Option<Label> {
-    Some(match outage.cause.as_str() {
-        "node-dead" => Label::WhyDead,
-        "power" => Label::WhyPower,
-        "nowhere" | "start-failed" => Label::WhyNowhere,
-        "failing" => Label::WhyFailing,
-        "hand-over" | "handed-over" | "connected" => Label::WhyMoved,
-        "by-hand" => Label::WhyStopped,
-        "shutdown" => Label::WhyEnded,
-        "lease-over" | "rival" | "contested" => Label::WhyLease,
-        "unsuited" => Label::WhyUnsuited,
-        _ => return None,
-    })
+fn why(outage: &Outage) -> Message {
+    match outage.cause.as_str() {
+        "node-dead" => msg!(page_why_dead),
+        "power" => msg!(page_why_power),
+        "nowhere" | "start-failed" => msg!(page_why_nowhere),
+        "failing" => msg!(page_why_failing),
+        "hand-over" | "handed-over" | "connected" => msg!(page_why_moved),
+        "by-hand" => msg!(page_why_stopped),
+        "shutdown" => msg!(page_why_ended),
+        "lease-over" | "rival" | "contested" => msg!(page_why_lease),
+        "unsuited" => msg!(page_why_unsuited),
+        other => other.into(),
+    }
 }

@@ -1,46 +1,47 @@
 //! The conditions that groups need, as they are on each node.
-use super::Language;
 use super::html::daemon;
-use super::labels::{Label, list};
 use super::serving::reports;
 use crate::view::View;
+use latido_api::report::Report;
 use latido_api::{ConditionReport, Quality};
+use latido_messages::{Language, msg};
 use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language) -> Markup {
     let said = || {
         reports(view).flat_map(|(report, _)| {
-            report.conditions.iter().map(move |condition| (report.node.as_str(), condition))
+            report.conditions.iter().map(move |condition| (report, condition))
         })
     };
     let mut names: Vec<&str> = said().map(|(_, condition)| condition.name.as_str()).collect();
     names.sort_unstable();
     names.dedup();
     html! { @if !names.is_empty() { section.conditions {
-        h2 { (Label::Conditions.of(language)) }
+        h2 { (say!(language, page_conditions)) }
         ul.parts { @for name in names { li {
             b { (name) } " "
             @let named: Vec<_> = said().filter(|(_, it)| it.name == name).collect();
-            @for (number, (node, condition)) in named.iter().enumerate() {
+            @for (number, (report, condition)) in named.iter().enumerate() {
                 @if number > 0 { ", " }
-                (one(node, language, condition))
+                (one(report, language, condition))
             }
             @if let Some((_, last)) = named.last().filter(|(_, it)| !it.needed_by.is_empty()) {
-                " · " (Label::NeededBy.with(language, &[&list(&last.needed_by, language)]))
+                " · " (say!(language, page_needed_by, groups = last.needed_by))
             }
         } } }
     } } }
 }
 
-fn one(node: &str, language: Language, condition: &ConditionReport) -> Markup {
+fn one(report: &Report, language: Language, condition: &ConditionReport) -> Markup {
     let (label, bad) = match condition.state.known() {
-        Some(Quality::Good) => (Label::Good, false),
-        Some(Quality::Bad) => (Label::Bad, true),
-        Some(Quality::Unknown) | None => (Label::NotKnown, false),
+        Some(Quality::Good) => (msg!(page_good), false),
+        Some(Quality::Bad) => (msg!(page_bad), true),
+        Some(Quality::Unknown) | None => (msg!(page_not_known), false),
     };
     html! {
-        span class=[bad.then_some("bad")] { (label.of(language)) }
-        " " (Label::On.with(language, &[node]))
-        @if !condition.why.is_empty() { " (" (daemon(&condition.why, language)) ")" }
+        span class=[bad.then_some("bad")] { (label.render(language)) }
+        " " (say!(language, page_on, nodes = report.node))
+        @let why = report.messages.get(&condition.why);
+        @if !why.is_empty() { " (" (daemon(&why, language)) ")" }
     }
 }

@@ -1,9 +1,9 @@
 //! The event list, newest first: one line for each event, whichever node has recorded it.
 use super::html::daemon;
-use super::labels::Label;
-use super::{Language, times};
+use super::times;
 use crate::view::View;
 use latido_api::history::Record;
+use latido_messages::{Language, Message, msg};
 use maud::{Markup, html};
 
 /// Events that stand on the page at once; as many again can be unfolded three times.
@@ -14,15 +14,15 @@ const TOGETHER: f64 = 10.0;
 const START: f64 = 60.0;
 
 pub(super) fn section(view: &View, language: Language) -> Markup {
-    let told: Vec<&Record> = view.events.iter().filter(|event| is_told(event, view)).collect();
-    let (first, rest) = told.split_at(told.len().min(SHOWN));
+    let shown: Vec<&Record> = view.events.iter().filter(|event| is_shown(event, view)).collect();
+    let (first, rest) = shown.split_at(shown.len().min(SHOWN));
     html! { section.events {
-        h2 { (Label::Events.of(language)) }
-        @if told.is_empty() { p { (Label::NoEvents.of(language)) } }
+        h2 { (say!(language, page_events)) }
+        @if shown.is_empty() { p { (say!(language, page_no_events)) } }
         (list(view, language, first))
         @if !rest.is_empty() {
             details id="earlier" {
-                summary { (Label::Earlier.of(language)) }
+                summary { (say!(language, page_earlier)) }
                 (list(view, language, &rest[..rest.len().min(3 * SHOWN)]))
             }
         }
@@ -38,7 +38,7 @@ fn is_of_start(event: &Record, view: &View) -> bool {
 }
 
 /// Whether it says something that no other line does.
-fn is_told(event: &Record, view: &View) -> bool {
+fn is_shown(event: &Record, view: &View) -> bool {
     let moves = |other: &&Record| ["takeover", "switchover"].contains(&other.event.as_str());
     match event.event.as_str() {
         // Its end follows.
@@ -66,58 +66,52 @@ fn list(view: &View, language: Language, events: &[&Record]) -> Markup {
         li id={ "e" (event.number) "-" (event.node) } {
             time { (times::moment(event.time, view.now, language)) } " "
             p {
-                (sentence(event, language))
+                (daemon(&sentence(event), language))
                 @if let Some(cost) = cost(event, view) {
                     @let cost = times::length(cost, language);
-                    " " span { "· " (Label::CostClients.with(language, &[&cost])) }
+                    " " span { "· " (say!(language, page_interrupted, length = cost)) }
                 }
             }
         }
     } } }
 }
 
-fn sentence(event: &Record, language: Language) -> Markup {
-    let Some(label) = label_of(event) else { return daemon(&event.text, language) };
-    let text = |text: &Option<String>| text.clone().unwrap_or_default();
-    let with = [event.node.clone(), text(&event.group), text(&event.peer), text(&event.link)];
-    html! { (label.with(language, &with.each_ref().map(String::as_str))) }
-}
-
-/// The page's own words for it. `None`: the line of the log says it best.
-fn label_of(event: &Record) -> Option<Label> {
+/// The page's own words for it, or else the line of the log.
+fn sentence(event: &Record) -> Message {
+    let Record { node, group, peer, link, .. } = event;
     let cause = event.cause.as_deref().unwrap_or_default();
-    Some(match (event.event.as_str(), cause) {
-        ("takeover", _) if event.peer.is_some() => Label::TookOver,
-        ("takeover" | "switchover", _) => Label::Moved,
-        ("group-running", "adopted") => Label::GoesOn,
-        ("group-running", _) => Label::Runs,
-        ("group-stopped", _) => Label::Stopped,
-        ("group-failed", "start") => Label::StartFailed,
-        ("group-failed", "stop") => Label::StopFailed,
-        ("group-failed", "reset") => Label::ResetItself,
-        ("group-nowhere", _) => Label::NobodyAble,
-        ("group-by-hand", "stopped") => Label::StoppedByHand,
-        ("group-by-hand", _) => Label::StartedByHand,
-        ("held-back", _) => Label::HeldBack,
-        ("split-brain", _) => Label::SplitBrain,
-        ("node-alive", _) => Label::NodeAlive,
-        ("node-dead", "deaf") => Label::NodeDeaf,
-        ("node-dead", _) => Label::NodeDead,
-        ("node-left", _) => Label::NodeLeft,
-        ("link-up", "here") => Label::OwnLinkUp,
-        ("link-down", "here") => Label::OwnLinkDown,
-        ("link-up", _) => Label::LinkUp,
-        ("link-down", "one-way") => Label::LinkOneWay,
-        ("link-down", _) => Label::LinkSilent,
-        ("fenced", "fence") => Label::PowerCut,
-        ("fenced", _) => Label::ConfirmedOff,
-        ("fence-failed", _) => Label::PowerNotCut,
-        ("started", _) => Label::Started,
-        ("ending", _) => Label::Ending,
-        ("stalled", _) => Label::Stalled,
-        ("clock", _) => Label::ClockSet,
-        _ => return None,
-    })
+    match (event.event.as_str(), cause) {
+        ("takeover", _) if event.peer.is_some() => msg!(page_event_took_over, node, group, peer),
+        ("takeover" | "switchover", _) => msg!(page_event_moved, node, group),
+        ("group-running", "adopted") => msg!(page_event_goes_on, node, group),
+        ("group-running", _) => msg!(page_event_runs, node, group),
+        ("group-stopped", _) => msg!(page_event_stopped, node, group),
+        ("group-failed", "start") => msg!(page_event_start_failed, node, group),
+        ("group-failed", "stop") => msg!(page_event_stop_failed, node, group),
+        ("group-failed", "reset") => msg!(page_event_reset_itself, node, group),
+        ("group-nowhere", _) => msg!(page_event_nobody_able, group),
+        ("group-by-hand", "stopped") => msg!(page_event_stopped_by_hand, group),
+        ("group-by-hand", _) => msg!(page_event_started_by_hand, group),
+        ("held-back", _) => msg!(page_event_held_back, node, group, peer),
+        ("split-brain", _) => msg!(page_event_split_brain, group),
+        ("node-alive", _) => msg!(page_event_node_alive, node, peer),
+        ("node-dead", "deaf") => msg!(page_event_node_deaf, node, peer),
+        ("node-dead", _) => msg!(page_event_node_dead, node, peer),
+        ("node-left", _) => msg!(page_event_node_left, peer),
+        ("link-up", "here") => msg!(page_event_own_link_up, node, link),
+        ("link-down", "here") => msg!(page_event_own_link_down, node, link),
+        ("link-up", _) => msg!(page_event_link_up, node, peer, link),
+        ("link-down", "one-way") => msg!(page_event_link_one_way, node, peer, link),
+        ("link-down", _) => msg!(page_event_link_silent, node, peer, link),
+        ("fenced", "fence") => msg!(page_event_power_cut, node, peer),
+        ("fenced", _) => msg!(page_event_confirmed_off, peer),
+        ("fence-failed", _) => msg!(page_event_power_not_cut, node, peer),
+        ("started", _) => msg!(page_event_started, node),
+        ("ending", _) => msg!(page_event_ending, node),
+        ("stalled", _) => msg!(page_event_stalled, node),
+        ("clock", _) => msg!(page_event_clock_set, node),
+        _ => event.says(),
+    }
 }
 
 /// For so many seconds nobody served the group, as its availability counts it.

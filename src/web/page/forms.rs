@@ -1,10 +1,10 @@
 //! Forms for logged-in users, and the confirmation before each action.
 use super::html::{daemon, hidden};
-use super::labels::{Label, list};
 use super::serving::{self, GroupView};
-use super::{Language, times};
+use super::times;
 use crate::view::View;
 use latido_api::report::Report;
+use latido_messages::{Language, Message, msg};
 use maud::{Markup, html};
 
 /// Lengths of a maintenance, in minutes.
@@ -13,10 +13,12 @@ const MINUTES: [u32; 4] = [30, 60, 240, 1440];
 /// What somebody wants to be done: the fields of the form, empty where there is none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct FormAction {
-    /// `do`: takeover, standby, failback, maintenance or acknowledge.
+    /// `do`: takeover, standby, failback, maintenance, acknowledge, restart or clear.
     pub(crate) what: String,
     /// `group`: all of them, if it is empty.
     pub(crate) group: String,
+    /// `resource`: of that group, for restart and clear.
+    pub(crate) resource: String,
     /// `node`: where; the node that serves the page, if it is empty.
     pub(crate) node: String,
     /// `state`: on or off, for a maintenance.
@@ -33,6 +35,7 @@ impl FormAction {
         let all = [
             ("do", &self.what),
             ("group", &self.group),
+            ("resource", &self.resource),
             ("node", &self.node),
             ("state", &self.state),
             ("for", &self.minutes),
@@ -64,8 +67,14 @@ fn form(
     } }
 }
 
-fn button(view: &View, language: Language, to: &str, action: &FormAction, text: &str) -> Markup {
-    form(view, language, to, action, html! { button { (text) } })
+fn button(
+    view: &View,
+    language: Language,
+    to: &str,
+    action: &FormAction,
+    text: &Message,
+) -> Markup {
+    form(view, language, to, action, html! { button { (text.render(language)) } })
 }
 
 /// Where a group can go.
@@ -77,35 +86,53 @@ pub(super) fn of_group(view: &View, language: Language, serving: &GroupView) -> 
     let others: Vec<&str> = serving.others().collect();
     html! { div.do {
         @if let [node] = others[..] {
-            @let text = Label::MoveTo.with(language, &[node]);
+            @let text = msg!(page_move_to, node);
             (button(view, language, "/ask", &action(view, "takeover", name, node), &text))
         } @else if !others.is_empty() {
             (form(view, language, "/ask", &action(view, "takeover", name, ""), html! {
                 label {
-                    (Label::MoveToOne.of(language)) " "
+                    (say!(language, page_move_to_one)) " "
                     select name="node" { @for node in &others { option { (node) } } }
                 }
-                " " button { (Label::Move.of(language)) }
+                " " button { (say!(language, page_move)) }
             }))
         }
         @if let Some(node) = serving.node().filter(|_| serving.group.pinned) {
             @let back = action(view, "failback", name, node);
-            (button(view, language, "/ask", &back, Label::MoveBack.of(language)))
+            (button(view, language, "/ask", &back, &msg!(page_move_back)))
         }
     } }
+}
+
+/// Restart and clear, for one resource. Only its owner can restart it.
+pub(super) fn of_resource(
+    view: &View,
+    language: Language,
+    serving: &GroupView,
+    resource: &str,
+) -> Markup {
+    let of = |what, node| FormAction {
+        resource: resource.to_owned(),
+        ..action(view, what, &serving.group.name, node)
+    };
+    html! { @if view.user.is_some() { div.do {
+        @if let Some(node) = serving.node() {
+            (button(view, language, "/ask", &of("restart", node), &msg!(page_restart, resource)))
+        }
+        (button(view, language, "/do", &of("clear", ""), &msg!(page_clear, resource)))
+    } } }
 }
 
 /// Work on each node whose desk answers.
 pub(super) fn of_nodes(view: &View, language: Language) -> Markup {
     html! { @if view.user.is_some() {
         @for (number, (report, _)) in serving::reports(view).enumerate() {
-            @let (what, label) = match report.nodes.iter().any(|node| node.me && node.standby) {
-                true => ("failback", Label::EndStandby),
-                false => ("standby", Label::Empty),
+            @let (what, text) = match report.nodes.iter().any(|node| node.me && node.standby) {
+                true => ("failback", msg!(page_end_standby, node = report.node)),
+                false => ("standby", msg!(page_standby_node, node = report.node)),
             };
-            @let text = label.with(language, &[&report.node]);
             details id={ "w" (number) } {
-                summary { (Label::Work.with(language, &[&report.node])) }
+                summary { (say!(language, page_work, node = report.node)) }
                 div.do {
                     (maintenance(view, language, report))
                     (button(view, language, "/ask", &action(view, what, "", &report.node), &text))
@@ -120,32 +147,30 @@ fn maintenance(view: &View, language: Language, report: &Report) -> Markup {
     let state = if on { "off" } else { "on" }.to_owned();
     let action = FormAction { state, ..action(view, "maintenance", "", &report.node) };
     if on {
-        return button(view, language, "/do", &action, Label::EndMaintenance.of(language));
+        return button(view, language, "/do", &action, &msg!(page_end_maintenance));
     }
     let controls = html! {
         label {
-            (Label::MaintenanceFor.of(language)) " "
+            (say!(language, page_maintenance_for)) " "
             select name="for" { @for minutes in MINUTES {
-                @let (label, per) =
-                    if minutes < 60 { (Label::Minutes, 1) } else { (Label::Hours, 60) };
-                option value=(minutes) { (label.with(language, &[&(minutes / per).to_string()])) }
+                option value=(minutes) { (times::length(f64::from(minutes * 60), language)) }
             } }
         }
-        " " button { (Label::Begin.of(language)) }
+        " " button { (say!(language, page_begin)) }
     };
     form(view, language, "/do", &action, controls)
 }
 
-/// What people were told, and nobody has taken on yet.
+/// Incidents that nobody has acknowledged yet.
 pub(super) fn open(view: &View, language: Language) -> Markup {
     html! { @if !view.open.is_empty() { div.open {
-        p { (Label::Nobody.of(language)) }
+        p { (say!(language, page_unacknowledged)) }
         ul.parts { @for (subject, words) in &view.open { li {
             (daemon(words, language))
             @if view.user.is_some() {
                 @let subject = subject.clone();
                 @let action = FormAction { subject, ..action(view, "acknowledge", "", "") };
-                " " (button(view, language, "/do", &action, Label::Acknowledge.of(language)))
+                " " (button(view, language, "/do", &action, &msg!(page_acknowledge)))
             }
         } } }
     } } }
@@ -158,8 +183,8 @@ pub(super) fn confirm(view: &View, language: Language, action: &FormAction) -> M
         h1 { (title) }
         @if !text.is_empty() { p.lead { (text) } }
         div.do {
-            (button(view, language, "/do", action, Label::Yes.of(language)))
-            (super::way_back(Label::No, language))
+            (button(view, language, "/do", action, &msg!(page_yes)))
+            (super::way_back(&msg!(page_no), language))
         }
     }
 }
@@ -170,43 +195,54 @@ fn question(
     action: &FormAction,
     groups: &[GroupView],
 ) -> (String, String) {
-    let say = |label: Label, with: &[&str]| label.with(language, with);
     let node = if action.node.is_empty() { &view.node } else { &action.node };
     let group = groups.iter().find(|serving| serving.group.name == action.group);
     match (action.what.as_str(), group) {
         ("takeover", Some(serving)) => {
             let name = &action.group;
-            let title = say(Label::AskMove, &[name, node]);
+            let title = say!(language, page_ask_move, group = name, node);
             let Some(from) = serving.node() else {
-                return (title, say(Label::AskStartText, &[name, node]));
+                return (title, say!(language, page_ask_start_text, group = name, node));
             };
-            let mut text = say(Label::AskMoveText, &[name, from, node]);
+            let mut text = say!(language, page_ask_move_text, group = name, from, node);
             if let Some(seconds) = last_move(serving) {
                 text.push(' ');
-                text.push_str(&say(Label::LastTime, &[&times::length(seconds, language)]));
+                text.push_str(&say!(
+                    language,
+                    page_last_time,
+                    length = times::length(seconds, language)
+                ));
             }
             (title, text)
         }
         ("failback", Some(serving)) => {
             let best = serving.group.prefer.first().map_or("", String::as_str);
             let name = &action.group;
-            (say(Label::AskReturn, &[name]), say(Label::AskReturnText, &[name, best]))
+            (
+                say!(language, page_ask_return, group = name),
+                say!(language, page_ask_return_text, group = name, node = best),
+            )
         }
+        ("restart", Some(_)) => (
+            say!(language, page_ask_restart, resource = action.resource, node),
+            say!(language, page_ask_restart_text, group = action.group),
+        ),
         ("standby", None) => {
             let here = groups.iter().filter(|serving| serving.node() == Some(node.as_str()));
             let here: Vec<&str> = here.map(|serving| serving.group.name.as_str()).collect();
             let text = match here.is_empty() {
-                true => say(Label::AskEmptyNothing, &[node]),
-                false => say(Label::AskEmptyText, &[node, &list(&here, language)]),
+                true => say!(language, page_ask_standby_idle, node),
+                false => say!(language, page_ask_standby_text, node, groups = here),
             };
-            (say(Label::AskEmpty, &[node]), text)
+            (say!(language, page_ask_standby, node), text)
         }
-        ("failback", None) => {
-            (say(Label::AskEndStandby, &[node]), say(Label::AskEndStandbyText, &[node]))
-        }
+        ("failback", None) => (
+            say!(language, page_ask_end_standby, node),
+            say!(language, page_ask_end_standby_text, node),
+        ),
         _ => {
             let words: Vec<&str> = action.fields().map(|(_, value)| value).collect();
-            (say(Label::AskOther, &[]), words.join(" "))
+            (say!(language, page_ask_other), words.join(" "))
         }
     }
 }
@@ -219,33 +255,26 @@ fn last_move(serving: &GroupView) -> Option<f64> {
     Some(ended.find(|outage| moved.contains(&outage.cause.as_str()))?.span.seconds())
 }
 
-/// The fields of the login. `wrong`: `wrong`, for how many seconds nobody is let in, or a sentence.
-pub(super) fn login(view: &View, language: Language, wrong: Option<&str>) -> Markup {
+/// The fields of the login. `wrong`: why the last one was refused.
+pub(super) fn login(view: &View, language: Language, wrong: Option<&Message>) -> Markup {
     html! {
-        h1 { (Label::LogInTo.with(language, &[&view.cluster])) }
+        h1 { (say!(language, page_log_in_to, cluster = view.cluster)) }
         @if let Some(wrong) = wrong {
-            p.wrong role="alert" { @match wrong.parse::<u32>() {
-                Ok(seconds) => (Label::TooMany.with(language, &[&seconds.to_string()])),
-                Err(_) if wrong == "wrong" => (Label::Wrong.of(language)),
-                Err(_) => (daemon(wrong, language)),
-            } }
+            p.wrong role="alert" { (wrong.render(language)) }
         }
         @if !view.has_users {
-            p.lead {
-                (Label::NoUsers.of(language)) " " (Label::WhoMay.with(language, &[""]))
-                code { "latido page user add" }
-            }
+            p.lead { (daemon(&msg!(page_no_users), language)) }
         }
         form.login method="post" action={ "/login?lang=" (language.code()) } {
-            label for="user" { (Label::User.of(language)) }
+            label for="user" { (say!(language, page_user)) }
             input id="user" name="user" autocomplete="username" autocapitalize="none" required
                 autofocus;
-            label for="password" { (Label::Password.of(language)) }
+            label for="password" { (say!(language, page_password)) }
             input id="password" name="password" type="password" autocomplete="current-password"
                 required;
             div.do {
-                button { (Label::LogIn.of(language)) }
-                (super::way_back(Label::Back, language))
+                button { (say!(language, page_log_in)) }
+                (super::way_back(&msg!(page_back), language))
             }
         }
     }

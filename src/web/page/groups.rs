@@ -1,137 +1,144 @@
-//! The groups: who serves each, since when, and what it consists of.
+//! The groups: the health of each, its node, and what it consists of.
 use super::html::{daemon, stress};
-use super::labels::{Label, list};
 use super::serving::GroupView;
-use super::{Language, forms, times};
+use super::{chart, forms, times};
 use crate::view::View;
+use latido_api::health::HealthState;
 use latido_api::report::ResourceReport;
 use latido_api::states::ResourceState;
 use latido_core::io::Phase;
+use latido_messages::{Language, Message, msg};
 use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language, groups: &[GroupView]) -> Markup {
     html! { section.services {
-        h2 { (Label::Services.of(language)) }
-        @if groups.is_empty() { p { (Label::NoServices.of(language)) } }
+        h2 { (say!(language, page_services)) }
+        @if groups.is_empty() { p { (say!(language, page_no_services)) } }
         @for (number, serving) in groups.iter().enumerate() {
-            article id={ "g" (number) } class=[is_troubled(serving).then_some("bad")] {
+            @let is_bad = serving.group.health.is_alarming() || serving.is_twice();
+            article id={ "g" (number) } class=[is_bad.then_some("bad")] {
                 (heading(serving, language))
                 (parts(view, language, serving, number))
+                (charts(language, serving))
                 (forms::of_group(view, language, serving))
             }
         }
     } }
 }
 
-fn is_troubled(serving: &GroupView) -> bool {
-    let rests = serving.is_up() || serving.is_moving() || serving.group.stopped_by_hand;
-    !rests || serving.is_twice() || serving.failed().next().is_some()
-}
-
-/// `web on pi`, and since when.
+/// `web on pi`
 fn heading(serving: &GroupView, language: Language) -> Markup {
-    html! { h3 {
-        (serving.group.name) " "
-        span { @match &serving.nodes[..] {
-            [] if serving.group.stopped_by_hand => (Label::ByHand.of(language)),
-            [] => (Label::Nowhere.of(language)),
-            nodes => (stress(Label::On, language, &[&list(nodes, language)])),
-        } }
-    } }
+    let place = match (&serving.nodes[..], serving.health()) {
+        ([], HealthState::Stopped) => msg!(page_by_hand),
+        ([], HealthState::Unknown) => msg!(page_not_known),
+        ([], _) => msg!(page_nowhere),
+        (nodes, _) => msg!(page_on, nodes),
+    };
+    html! { h3 { (serving.group.name) " " span { (stress(&place, language)) } } }
 }
 
-/// Since when, in words.
-pub(super) fn since(at: f64, now: f64, language: Language) -> String {
-    let moment = times::moment(at, now, language);
-    let label = if moment.len() == 5 { Label::SinceClock } else { Label::Since };
-    label.with(language, &[&moment])
-}
-
-/// What it consists of, in one line that unfolds to what is known of each part. What does not work
-/// has a line of its own.
+/// Its health and its resources, in one line that unfolds to what is known of each resource. What
+/// does not work has a line of its own.
 fn parts(view: &View, language: Language, serving: &GroupView, number: usize) -> Markup {
-    let known = |one: &&ResourceReport| !one.watched_by.is_empty() || !one.checks.is_empty();
-    let told = |one: &&ResourceReport| label_of(one).is_some() || one.restarts > 0;
+    let known = |one: &&ResourceReport| {
+        view.user.is_some() || !one.watched_by.is_empty() || !one.checks.is_empty()
+    };
+    let troubled = |one: &&ResourceReport| label_of(one).is_some() || one.restarts > 0;
     let all = || serving.resources.iter();
     html! {
         @if all().any(|one| known(&one)) {
             details id={ "c" (number) } {
                 summary { (summary(view, language, serving)) }
-                ul.parts { @for one in all().filter(known) { (details(one, language)) } }
+                ul.parts { @for one in all().filter(known) {
+                    (details(view, language, serving, one))
+                } }
             }
         } @else {
             p.soft { (summary(view, language, serving)) }
         }
-        @if all().any(|one| told(&one)) {
-            ul.parts { @for one in all().filter(told) { (trouble(view, language, one)) } }
+        @if !serving.why.is_empty() { p { (daemon(&serving.why, language)) } }
+        @if all().any(|one| troubled(&one)) {
+            ul.parts { @for one in all().filter(troubled) {
+                (trouble(view, language, serving, one))
+            } }
         }
     }
 }
 
-/// Since when, and the names.
+/// `serving since 03:12`, and the names of its resources.
 fn summary(view: &View, language: Language, serving: &GroupView) -> Markup {
-    let phase = match serving.phase {
-        Phase::Starting => Some(Label::IsStarting),
-        Phase::Stopping => Some(Label::IsStopping),
-        Phase::Blocked => Some(Label::IsBlocked),
-        _ => None,
+    let state = match serving.health() {
+        HealthState::Serving => Some(msg!(page_is_serving)),
+        HealthState::Starting => Some(msg!(page_is_starting)),
+        HealthState::Failing => Some(msg!(page_is_failing)),
+        HealthState::Down => Some(msg!(page_is_down)),
+        // The heading says it.
+        HealthState::Stopped => None,
+        HealthState::Unknown => serving.node().map(|_| msg!(page_not_known)),
     };
+    let since = serving.since.map(|at| times::since(at, view.now, language));
+    let state: Vec<String> = state.map(|it| it.render(language)).into_iter().chain(since).collect();
+    let notes = [
+        Some(state.join(" ")).filter(|state| !state.is_empty()),
+        (serving.group.state == Phase::Stopping).then(|| say!(language, page_is_stopping)),
+        (serving.group.state == Phase::Blocked).then(|| say!(language, page_is_blocked)),
+        serving.group.pinned.then(|| say!(language, page_pinned)),
+    ];
+    let names = serving.resources.iter().map(|one| one.name.clone());
     // The dot stays with what stands before it.
-    let dot = "\u{a0}· ";
-    let names: Vec<&str> = serving.resources.iter().map(|one| one.name.as_str()).collect();
-    html! {
-        @if let Some(phase) = phase.filter(|_| !serving.nodes.is_empty()) {
-            b { (phase.of(language)) } " · "
-        }
-        @if let Some(at) = serving.since.filter(|_| serving.phase == Phase::Running) {
-            (since(at, view.now, language)) (dot)
-        }
-        @if serving.group.pinned { (Label::Pinned.of(language)) (dot) }
-        (names.join(dot))
-    }
+    html! { (notes.into_iter().flatten().chain(names).collect::<Vec<_>>().join("\u{a0}· ")) }
 }
 
-/// How it is watched, and what its checks have said last.
-fn details(resource: &ResourceReport, language: Language) -> Markup {
+/// The response times of its checks.
+fn charts(language: Language, serving: &GroupView) -> Markup {
+    let checks = serving.resources.iter().flat_map(|resource| &resource.checks);
+    html! { @for check in checks.filter(|check| !check.times_us.is_empty()) {
+        p.soft { (chart::response_times(&check.times_us, language)) " " (check.question) }
+    } }
+}
+
+/// How it is watched, what its checks have said last, and its buttons.
+fn details(view: &View, language: Language, serving: &GroupView, one: &ResourceReport) -> Markup {
+    let text = |field: &str| daemon(&serving.messages.get(field), language);
     html! { li {
-        b { (resource.name) } " "
-        @if !resource.watched_by.is_empty() {
-            (Label::WatchedBy.of(language)) " " (daemon(&resource.watched_by, language))
+        b { (one.name) } " "
+        @if !one.watched_by.is_empty() {
+            (say!(language, page_watched_by)) " " (text(&one.watched_by))
         }
-        @for check in &resource.checks {
+        @for check in &one.checks {
             br;
-            @let text = daemon(&check.text, language);
-            @if check.ok { (Label::Good.of(language)) ": " (text) }
-            @else { span.bad { (Label::Bad.of(language)) ": " (text) } }
+            @if check.ok { (say!(language, page_good)) ": " (text(&check.text)) }
+            @else { span.bad { (say!(language, page_bad)) ": " (text(&check.text)) } }
         }
+        (forms::of_resource(view, language, serving, &one.name))
     } }
 }
 
 /// What does not work, or did not lately.
-fn trouble(view: &View, language: Language, resource: &ResourceReport) -> Markup {
-    let label = label_of(resource);
-    let why = if label.is_some() { &resource.why } else { &resource.last_failure };
-    html! { li class=[label.map(|_| "bad")] {
-        b { (resource.name) } " "
-        @if let Some(label) = label {
-            (label.of(language))
-            @if let Some(ago) = resource.since_s {
-                " " (since(view.now - ago as f64, view.now, language))
+fn trouble(view: &View, language: Language, serving: &GroupView, one: &ResourceReport) -> Markup {
+    let label = label_of(one);
+    let why = if label.is_some() { &one.why } else { &one.last_failure };
+    html! { li class=[label.as_ref().map(|_| "bad")] {
+        b { (one.name) } " "
+        @if let Some(label) = &label {
+            (label.render(language))
+            @if let Some(ago) = one.since_s {
+                " " (times::since(view.now - ago as f64, view.now, language))
             }
         } @else {
-            (Label::Restarts.with(language, &[&resource.restarts.to_string()]))
+            (say!(language, page_restarts, count = one.restarts))
         }
-        @if let Some(why) = why { ": " (daemon(why, language)) }
+        @if let Some(why) = why { ": " (daemon(&serving.messages.get(why), language)) }
     } }
 }
 
 /// What is wrong with it, if anything is.
-fn label_of(resource: &ResourceReport) -> Option<Label> {
+fn label_of(resource: &ResourceReport) -> Option<Message> {
     match resource.state.known()? {
-        ResourceState::Failed => Some(Label::DoesNotWork),
-        ResourceState::LeftAlone => Some(Label::LeftAlone),
-        ResourceState::Unknown => Some(Label::NotWatched),
-        ResourceState::Stray => Some(Label::Stray),
+        ResourceState::Failed => Some(msg!(page_does_not_work)),
+        ResourceState::LeftAlone => Some(msg!(page_left_alone)),
+        ResourceState::Unknown => Some(msg!(page_not_watched)),
+        ResourceState::Stray => Some(msg!(page_stray)),
         ResourceState::Running | ResourceState::Stopped | ResourceState::Unpromoted => None,
     }
 }

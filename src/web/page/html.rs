@@ -1,35 +1,26 @@
 //! Pieces of HTML that all pages use, and the last step before a page is sent.
-use super::Language;
-use super::labels::Label;
-use crate::spanish;
+use latido_messages::{Language, Message, TextPiece};
 use maud::{Markup, html};
 
-/// A label, with what fills its places emphasised.
-pub(super) fn stress(label: Label, language: Language, with: &[&str]) -> Markup {
-    html! {
-        @for part in label.parts(language) {
-            @match part {
-                Ok(words) => (words),
-                Err(place) => b { (with.get(place).copied().unwrap_or_default()) },
-            }
-        }
-    }
+/// A message, with its arguments emphasised.
+pub(super) fn stress(message: &Message, language: Language) -> Markup {
+    let mut pieces = Vec::new();
+    message.render_pieces(language, &mut |piece| {
+        pieces.push(match piece {
+            TextPiece::Words(words) => html! { (words) },
+            TextPiece::Value(value) => html! { b { (value) } },
+        });
+    });
+    html! { @for piece in pieces { (piece) } }
 }
 
-/// What the daemon says: in the language of the page as far as that is known, with commands set
-/// apart, so that they can be copied.
-pub(super) fn daemon(english: &str, language: Language) -> Markup {
-    let translated = match language {
-        Language::English => english.to_owned(),
-        Language::Spanish => spanish::translate(english),
-    };
-    let sentence = html! {
-        @for (command, text) in commands(&translated) {
-            @if command { code { (text) } } @else { (text) }
-        }
-    };
-    let foreign = language != Language::English && translated == english;
-    if foreign {
+/// A message, with the commands between its backticks set apart, so that they can be copied.
+pub(super) fn daemon(message: &Message, language: Language) -> Markup {
+    let text = message.render(language);
+    let sentence = html! { @for (number, part) in text.split('`').enumerate() {
+        @if number % 2 == 1 { code { (part) } } @else { (part) }
+    } };
+    if language != Language::English && message.source().is_none() {
         html! { span lang="en" { (sentence) } }
     } else {
         sentence
@@ -57,40 +48,18 @@ pub(super) fn finish(page: Markup) -> String {
     out
 }
 
-/// Splits a sentence into text and commands. Those stand between backticks, or at the end of a
-/// sentence behind a colon: `then: latido failback --group web`.
-fn commands(sentence: &str) -> Vec<(bool, &str)> {
-    let mut parts = Vec::new();
-    for (number, part) in sentence.split('`').enumerate() {
-        if number % 2 == 1 {
-            parts.push((true, part));
-            continue;
-        }
-        let mut rest = part;
-        while let Some(colon) = rest.find(": latido ") {
-            let (before, command) = rest.split_at(colon + 2);
-            let end = command.find(". ").unwrap_or_else(|| command.trim_end_matches('.').len());
-            let (command, after) = command.split_at(end);
-            parts.extend([(false, before), (true, command)]);
-            rest = after;
-        }
-        parts.push((false, rest));
-    }
-    parts.retain(|(_, text)| !text.is_empty());
-    parts
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use latido_messages::msg;
 
     #[test]
     fn text_stays_text_whatever_is_in_it() {
         let odd = "</b><script>alert(\"1\")</script>'&\u{0}\u{202e}";
-        let language = Language::English;
+        let (language, on) = (Language::English, msg!(page_on, nodes = odd));
         let page = finish(html! {
-            b title=(odd) { (odd) (daemon(odd, language)) (Label::On.with(language, &[odd])) }
-            (stress(Label::On, language, &[odd])) (hidden("x", odd))
+            b title=(odd) { (odd) (daemon(&odd.into(), language)) (on.render(language)) }
+            (stress(&on, language)) (hidden("x", odd))
         });
         assert!(!page.contains("<script") && !page.contains('\'') && !page.contains('\u{0}'));
         assert_eq!(page.matches("&lt;script&gt;").count(), 6, "{page}");
@@ -99,12 +68,7 @@ mod tests {
 
     #[test]
     fn commands_stand_apart() {
-        let parts = commands("Mend it, then: latido failback --group web. `latido status` there");
-        let found: Vec<&str> =
-            parts.iter().filter(|(command, _)| *command).map(|part| part.1).collect();
-        assert_eq!(found, ["latido failback --group web", "latido status"]);
-        let whole: String = parts.into_iter().map(|(_, text)| text).collect();
-        assert!(whole.ends_with("web. latido status there"), "{whole}");
-        assert_eq!(commands("it is well"), [(false, "it is well")]);
+        let text = daemon(&"run `latido status` there".into(), Language::English).into_string();
+        assert_eq!(text, "run <code>latido status</code> there");
     }
 }

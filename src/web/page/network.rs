@@ -6,13 +6,12 @@
 //!  │  └─ /dev/ttyUSB0
 //!  └──── eth0 broadcast
 //! ```
-use super::groups::since;
-use super::labels::{Label, list};
-use super::serving::{GroupView, is_cut_off, reports};
-use super::{Language, forms};
+use super::serving::{GroupView, is_unheard, reports};
+use super::{forms, times};
 use crate::view::View;
 use latido_api::report::{NodeReport, Report};
 use latido_core::io::{LinkState, NodeState};
+use latido_messages::{Language, msg};
 use maud::{Markup, html};
 
 /// Where a node stands on a link.
@@ -34,7 +33,7 @@ pub(super) fn section(
     let nodes = status.nodes.iter().map(|node| (node, false));
     let voters = nodes.chain(status.witnesses.iter().map(|node| (node, true)));
     html! { section.network {
-        h2 { (Label::Nodes.of(language)) }
+        h2 { (say!(language, page_nodes)) }
         table {
             @for (node, witness) in voters { tr {
                 @for (number, link) in status.links.iter().enumerate() {
@@ -59,18 +58,21 @@ pub(super) fn section(
 
 fn cell(link: &str, language: Language, contact: LinkContact) -> Markup {
     let (class, label) = match contact {
-        LinkContact::Works => ("up", Label::Works),
-        LinkContact::OneWay => ("half", Label::OneWay),
-        LinkContact::Silent => ("down", Label::IsSilent),
-        LinkContact::Unknown => ("pass", Label::NotKnown),
+        LinkContact::Works => ("up", msg!(page_works)),
+        LinkContact::OneWay => ("half", msg!(page_one_way)),
+        LinkContact::Silent => ("down", msg!(page_is_silent)),
+        LinkContact::Unknown => ("pass", msg!(page_not_known)),
     };
-    html! { td class=(class) { span.sr { (link) ": " (label.of(language)) } } }
+    html! { td class=(class) { span.sr { (link) ": " (label.render(language)) } } }
 }
 
 fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bool) -> LinkContact {
     let Some(own) = status.links.get(link) else { return LinkContact::Unknown };
     if node.me {
         return if own.up { LinkContact::Works } else { LinkContact::Silent };
+    }
+    if status.cut_off {
+        return LinkContact::Unknown;
     }
     let said = reports(view).map(|(report, _)| report).find(|report| report.node == node.name);
     if said.and_then(|report| report.links.get(link)).is_some_and(|link| !link.up) {
@@ -96,40 +98,43 @@ fn state(
     node: &NodeReport,
     witness: bool,
 ) -> Markup {
+    if !node.me && view.is_cut_off() {
+        return html! { (say!(language, page_not_known)) };
+    }
     if node.standby && (node.me || node.is_heard()) {
-        return html! { (Label::Standby.of(language)) };
+        return html! { (say!(language, page_standby)) };
     }
     let runs = groups.iter().filter(|group| group.nodes.contains(&node.name.as_str()));
     let runs: Vec<&str> = runs.map(|group| group.group.name.as_str()).collect();
     if (node.me || node.state == NodeState::Alive) && !runs.is_empty() {
-        return html! { (Label::Serves.with(language, &[&list(&runs, language)])) };
+        return html! { (say!(language, page_serves, groups = runs)) };
     }
     if node.me {
-        return html! { (Label::Alive.of(language)) };
+        return html! { (say!(language, page_alive)) };
     }
-    if is_cut_off(view, node) {
-        return html! { b { (Label::Unheard.of(language)) } };
+    if is_unheard(view, node) {
+        return html! { b { (say!(language, page_unheard)) } };
     }
     if node.refused.is_some() {
-        return html! { b { (Label::Refused.of(language)) } };
+        return html! { b { (say!(language, page_refused)) } };
     }
     let label = match node.state.known() {
-        Some(NodeState::Alive) if witness => Label::Witness,
-        Some(NodeState::Alive) => Label::Alive,
-        Some(NodeState::Late) => Label::Late,
-        Some(NodeState::Dead) => Label::Dead,
-        Some(NodeState::Left) => Label::Left,
-        Some(NodeState::Seen) => Label::Seen,
-        Some(NodeState::Unknown) | None => Label::Unknown,
+        Some(NodeState::Alive) if witness => msg!(page_witness),
+        Some(NodeState::Alive) => msg!(page_alive),
+        Some(NodeState::Late) => msg!(page_late),
+        Some(NodeState::Dead) => msg!(page_dead),
+        Some(NodeState::Left) => msg!(page_left),
+        Some(NodeState::Seen) => msg!(page_seen, node = view.node),
+        Some(NodeState::Unknown) | None => msg!(page_unknown),
     };
-    let words = label.with(language, &[&view.node]);
-    if matches!(label, Label::Alive | Label::Witness) {
+    let words = label.render(language);
+    if node.state == NodeState::Alive {
         return html! { i { (words) } };
     }
     html! { b {
         (words)
-        @if let Some(silent) = node.silence_ms.filter(|_| label == Label::Dead) {
-            " " (since(view.now - silent as f64 / 1e3, view.now, language))
+        @if let Some(silent) = node.silence_ms.filter(|_| node.state == NodeState::Dead) {
+            " " (times::since(view.now - silent as f64 / 1e3, view.now, language))
         }
     } }
 }

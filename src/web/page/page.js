@@ -7,8 +7,10 @@
   // The server says something each second. After this silence, in milliseconds, somebody else may
   // have its address: a node without power does not say goodbye.
   const SILENCE = 3000;
+  // After this silence the address is not coming back: the page goes to a node's own address.
+  const GONE = 10000;
   const { version } = document.querySelector('h1').dataset;
-  let source, asked, refused, heard = Date.now();
+  let source, asked, refused, tried = 0, heard = Date.now();
 
   // Makes an element like another one and changes only what differs: focus, selection, scroll
   // position and what is unfolded or typed stay.
@@ -79,13 +81,34 @@
     };
   };
 
+  // This page at the nodes' own addresses: [node, URL].
+  const elsewhere = () =>
+    JSON.parse(document.getElementById('from').dataset.pages)
+      .map(([node, host]) => [node, new URL(`//${host}${location.pathname}${location.search}`, location)])
+      .filter(([, url]) => url.host !== location.host);
+
+  const failOver = () => {
+    tried = Date.now();
+    const options = { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(SILENCE) };
+    const answers = ([, url]) => fetch(new URL('/page.js', url), options).then(() => url);
+    const go = (url) => Date.now() - heard >= GONE && location.replace(url);
+    Promise.any(elsewhere().map(answers)).then(go, () => {});
+  };
+
   setInterval(() => {
     const now = Date.now();
     if (now - heard < SILENCE) return;
     if (!lost.textContent) {
       const time = new Date(heard).toTimeString().slice(0, 5);
       lost.textContent = lost.dataset.text.replace('{0}', time);
+      // For people: a script cannot reach a node whose certificate the browser does not trust.
+      if (elsewhere().length) lost.append(' ', lost.dataset.nodes);
+      for (const [node, url] of elsewhere()) {
+        const link = { href: url, textContent: `${node} (${url.hostname})` };
+        lost.append(' ', Object.assign(document.createElement('a'), link));
+      }
     }
+    if (now - heard >= GONE && now - tried >= SILENCE) failOver();
     if (now - asked >= SILENCE / 2) connect();
   }, 500);
   connect();

@@ -1,8 +1,9 @@
 //! Sample situations that the page must make clear at a glance, built as the web companion builds
 //! them: from reports of the nodes and from records.
-use super::{FormAction, Language, WatchFilter, WatchesPage};
+use super::{FormAction, WatchFilter, WatchesPage};
 use crate::view::{GroupUptime, PeerView, View};
 use latido_api::ConditionReport;
+use latido_api::health::{HealthReport, HealthState};
 use latido_api::history::{Objective, Record, RecordTerm};
 use latido_api::report::{
     CheckReport, GroupReport, LinkReport, MaintenanceReport, NodeReport, PeerLinkReport, Quorum,
@@ -11,6 +12,7 @@ use latido_api::report::{
 use latido_api::states::StateWord;
 use latido_api::watched::Overview;
 use latido_core::io::{LinkState, NodeState, Phase};
+use latido_messages::{Language, msg};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,6 +28,7 @@ pub(super) fn all() -> Vec<(&'static str, View)> {
         ("dead-node", dead_node()),
         ("failing-service", failing_service()),
         ("two-owners", two_owners()),
+        ("cut-off", cut_off()),
         ("logged-in", logged_in()),
         ("first-day", first_day()),
         ("eight", eight(8)),
@@ -53,9 +56,10 @@ pub(crate) fn pages() -> Vec<(String, String)> {
     let (what, node, group) = ("takeover".into(), "debian".into(), "mail".into());
     let action = FormAction { what, node, group, ..FormAction::default() };
     add("confirm.en.html", super::confirm(&view, English, &action));
-    add("login.en.html", super::login(&view, English, Some("wrong")));
+    add("login.en.html", super::login(&view, English, Some(&msg!(page_login_wrong))));
     add("login.es.html", super::login(&view, Spanish, None));
-    add("message.en.html", super::message(English, "No", "web does not run: `latido status`"));
+    let (title, text) = (msg!(web_refused, status = 409), msg!(web_unknown_action, action = "x"));
+    add("message.en.html", super::message(English, &title, &text));
     pages
 }
 
@@ -123,6 +127,15 @@ fn resource(name: &str, kind: &str, state: &str) -> ResourceReport {
     }
 }
 
+fn health(state: HealthState, since_s: u64) -> HealthReport {
+    HealthReport { state: state.into(), since_s, ..HealthReport::default() }
+}
+
+/// Response times around this one.
+fn times_us(usual: u32) -> Vec<Option<u32>> {
+    (0..40).map(|n| Some(usual + usual * (n * n % 7) / 9 + usual * u32::from(n == 23))).collect()
+}
+
 fn group(name: &str, owner: &str, me: &str, count: u32, resources: &[(&str, &str)]) -> GroupReport {
     let runs = if owner == me { Phase::Running } else { Phase::Stopped };
     let state = if owner == me { "running" } else { "" };
@@ -131,6 +144,7 @@ fn group(name: &str, owner: &str, me: &str, count: u32, resources: &[(&str, &str
         name: name.into(),
         owner: Some(owner.into()),
         state: Phase::Running.into(),
+        health: health(HealthState::Serving, 260_000),
         local: runs.into(),
         term: TermReport { count, node: owner.into() },
         able: true,
@@ -159,9 +173,13 @@ fn report(me: &str) -> Report {
     let mail = [("192.168.0.25/24", "address"), ("postfix", "service"), ("dovecot", "service")];
     let mut groups = vec![group("web", "debian", me, 7, &web), group("mail", "pi", me, 4, &mail)];
     if me == "debian" {
-        let text = "http://192.168.0.20/: 2ms  200 OK".into();
-        groups[0].resources[1].checks =
-            vec![CheckReport { text, ok: true, ..CheckReport::default() }];
+        groups[0].resources[1].checks = vec![CheckReport {
+            text: "https://192.168.0.20/: 12ms  200 OK".into(),
+            ok: true,
+            question: "https://192.168.0.20/".into(),
+            times_us: times_us(11_000),
+            certificate_expires: Some((NOW + 61.5 * DAY) as i64),
+        }];
     }
     Report {
         ok: true,
@@ -284,6 +302,7 @@ pub(super) fn dead_node() -> View {
     own.nodes[0].links.iter_mut().for_each(|link| link.state = LinkState::Down.into());
     let [web, mail] = &mut own.groups[..] else { panic!("two groups") };
     (web.owner, web.local) = (Some("pi".into()), Phase::Running.into());
+    web.health.since_s = 130;
     web.resources.iter_mut().for_each(|resource| resource.state = "running".into());
     (web.candidates, mail.candidates) = (texts(["pi"]), texts(["pi"]));
     let mut history = history();
@@ -298,18 +317,20 @@ pub(super) fn failing_service() -> View {
     let mut other = report("debian");
     let nginx = &mut other.groups[0].resources[1];
     nginx.state = "failed".into();
-    nginx.why = Some("http://192.168.0.20/: 502 Bad Gateway".into());
+    nginx.why = Some("https://192.168.0.20/: 502 Bad Gateway".into());
     (nginx.since_s, nginx.restarts) = (Some(260), 3);
-    nginx.checks[0] = CheckReport {
-        text: "http://192.168.0.20/: 502 Bad Gateway".into(),
-        ok: false,
-        ..CheckReport::default()
-    };
+    let check = &mut nginx.checks[0];
+    (check.text, check.ok) = ("https://192.168.0.20/: 502 Bad Gateway".into(), false);
+    check.times_us.extend([None; 9]);
     other.groups[0].failing = true;
+    let mut own = report("pi");
+    for report in [&mut own, &mut other] {
+        report.groups[0].health = health(HealthState::Failing, 260);
+    }
     let mut history = history();
-    let text = "web/nginx: http://192.168.0.20/: 502 Bad Gateway; it is started again";
+    let text = "web/nginx: https://192.168.0.20/: 502 Bad Gateway";
     history.push(Record { text: text.into(), ..record("debian", 260.0, "resource", "web", "") });
-    view(report("pi"), vec![other], &history)
+    view(own, vec![other], &history)
 }
 
 /// Every link between them is cut, and yet the desks reach each other.
@@ -332,6 +353,16 @@ pub(super) fn two_owners() -> View {
     view(view_of(1), vec![view_of(0)], &history)
 }
 
+/// The node that serves the page has lost its own links.
+pub(super) fn cut_off() -> View {
+    let mut own = report("pi");
+    own.cut_off = true;
+    (own.nodes[0].state, own.nodes[0].silence_ms) = (NodeState::Dead.into(), Some(40_000));
+    own.links.iter_mut().for_each(|link| link.up = false);
+    own.groups.iter_mut().for_each(|group| group.health = health(HealthState::Unknown, 40));
+    view(own, vec![], &history())
+}
+
 /// Somebody works on a node.
 pub(super) fn logged_in() -> View {
     let mut own = report("pi");
@@ -352,6 +383,7 @@ pub(super) fn logged_in() -> View {
     other.conditions = vec![condition("bad", "8.8.8.8 does not answer")];
     View {
         user: Some("ana".into()),
+        certificate_expires: Some((NOW + 9.5 * DAY) as i64),
         token: "0123456789abcdef0123456789abcdef".into(),
         open: vec![("link eth1".into(), "link eth1 broadcast is down on pi".into())],
         ..view(own, vec![other], &history())

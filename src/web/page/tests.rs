@@ -1,6 +1,7 @@
 //! Tests of the status page.
 use super::*;
 use Language::{English, Spanish};
+use latido_api::health::HealthState;
 use latido_api::history::Record;
 use latido_api::states::StateWord;
 use latido_core::io::Phase;
@@ -28,7 +29,7 @@ fn the_first_sentence_says_what_matters_most() {
     assert_eq!(said(&samples::well(), English), "All is well.");
     assert_eq!(said(&samples::well(), Spanish), "Todo va bien.");
     assert_eq!(said(&samples::dead_node(), English), "Everything runs, but debian is missing.");
-    assert_eq!(said(&samples::failing_service(), English), "web has trouble: nginx does not work.");
+    assert_eq!(said(&samples::failing_service(), English), "web is failing.");
     assert_eq!(said(&samples::two_owners(), English), "web runs twice: on pi and debian.");
     let mut silent = samples::well();
     silent.age = Duration::from_secs(60);
@@ -74,7 +75,7 @@ fn a_missing_node_is_missing_once() {
     let mut view = samples::dead_node();
     let said = |view: &View| whole(view, English).matches("<li").count();
     let before = said(&view);
-    view.troubles = vec!["the page of debian is not reached: it has stopped answering".into()];
+    view.troubles = vec![msg!(web_peer_unreachable, node = "debian", why = msg!(web_peer_silent))];
     assert_eq!(said(&view), before);
     view.troubles = vec!["the page of pi has no certificate".into()];
     assert_eq!(said(&view), before + 1);
@@ -89,6 +90,8 @@ fn what_runs_nowhere_is_down_and_what_was_stopped_on_purpose_is_not() {
         {
             let group = &mut Arc::make_mut(status).groups[0];
             (group.owner, group.stopped_by_hand) = (None, by_hand);
+            group.health.state =
+                if by_hand { HealthState::Stopped } else { HealthState::Down }.into();
             (group.state, group.local) = (Phase::Stopped.into(), Phase::Stopped.into());
         }
     };
@@ -97,6 +100,43 @@ fn what_runs_nowhere_is_down_and_what_was_stopped_on_purpose_is_not() {
     change(&mut view, true);
     assert_eq!(first_sentence(&whole(&view, English)), "All is well.");
     assert!(shown(&whole(&view, Spanish)).contains("web detenido a propósito"));
+}
+
+#[test]
+fn all_is_well_only_while_every_group_serves_or_is_stopped() {
+    use HealthState::{Down, Failing, Serving, Starting, Stopped, Unknown};
+    for (state, planned, expected) in [
+        (Serving, false, "All is well."),
+        (Stopped, true, "All is well."),
+        (Starting, false, "web is starting on debian."),
+        (Failing, false, "web is failing."),
+        (Down, false, "web is down."),
+        (Down, true, "web is interrupted for a moment, as planned."),
+        (Unknown, false, "The state of web is not known."),
+    ] {
+        let mut view = samples::well();
+        let status = Arc::make_mut(view.status.as_mut().expect("a report"));
+        let health = &mut status.groups[0].health;
+        (health.state, health.planned, health.since_s) = (state.into(), planned, 2);
+        assert_eq!(health_problems(status).is_empty(), expected == "All is well.", "{state:?}");
+        assert_eq!(first_sentence(&whole(&view, English)), expected);
+    }
+}
+
+#[test]
+fn a_node_that_is_cut_off_claims_nothing_about_the_others() {
+    let page = whole(&samples::cut_off(), English);
+    assert_eq!(first_sentence(&page), "pi is cut off.");
+    let text = shown(&page);
+    assert!(text.contains("web not known") && text.contains("debian not known"), "{text}");
+    assert!(!text.contains("is dead"), "{text}");
+}
+
+#[test]
+fn certificates_have_their_days_and_a_warning_two_weeks_before() {
+    let page = whole(&samples::logged_in(), English);
+    assert!(page.contains("<span>expires in 61 days</span>"), "{page}");
+    assert!(page.contains("<span class=\"bad\">expires in 9 days: renew it"), "{page}");
 }
 
 #[test]
@@ -143,8 +183,8 @@ fn nothing_from_outside_becomes_markup() {
             whole(&view, language),
             part(&view, language),
             confirm(&view, language, &action),
-            login(&view, language, Some(odd)),
-            message(language, odd, odd),
+            login(&view, language, Some(&odd.into())),
+            message(language, &odd.into(), &odd.into()),
         ];
         for page in pages {
             assert!(!page.contains("<script>") && !page.contains("<img"), "{page}");
@@ -179,7 +219,7 @@ fn a_page_without_news_stays_the_same() {
 fn actions_are_for_those_who_have_logged_in() {
     let view = samples::logged_in();
     let page = whole(&view, English);
-    for field in ["takeover", "standby", "maintenance", "acknowledge"] {
+    for field in ["takeover", "standby", "maintenance", "acknowledge", "restart", "clear"] {
         assert!(page.contains(&format!("name=\"do\" value=\"{field}\"")), "{field}");
     }
     assert!(page.contains(&view.token));
@@ -209,7 +249,7 @@ fn the_question_says_what_will_happen() {
 
 #[test]
 fn the_language_is_what_is_asked_for_or_what_the_browser_likes_best() {
-    let choose = Language::choose;
+    let choose = choose_language;
     assert_eq!(choose(Some("es"), Some("en")), Spanish);
     assert_eq!(choose(None, Some("de-DE,es-ES;q=0.9,en;q=0.8")), Spanish);
     assert_eq!(choose(Some("ñ"), Some("fr")), English);

@@ -1,13 +1,7 @@
 //! Moments and lengths of time as people say them, by the clock of the node that serves the page.
-use super::Language;
-use super::labels::Label;
+use latido_messages::Language;
 use latido_platform::calendar::{Calendar, day_start, midnight};
 use std::time::{Duration, SystemTime};
-
-const MONTHS: [[&str; 12]; 2] = [
-    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"],
-    ["ene", "feb", "mar", "abr", "may", "jun", "jul", "ago", "sep", "oct", "nov", "dic"],
-];
 
 fn calendar(seconds: f64) -> Option<Calendar> {
     Calendar::local(SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.clamp(0.0, 1e11)))
@@ -16,9 +10,7 @@ fn calendar(seconds: f64) -> Option<Calendar> {
 /// `23 Dec`, and the year where it is another one.
 pub(super) fn date(seconds: f64, now: f64, language: Language) -> String {
     let Some(day) = calendar(seconds) else { return String::new() };
-    let months = MONTHS[usize::from(language == Language::Spanish)];
-    let month = usize::try_from(day.month - 1).ok().and_then(|month| months.get(month));
-    let text = format!("{} {}", day.day, month.unwrap_or(&""));
+    let text = say!(language, page_date, day = day.day, month = day.month);
     let same = calendar(now).is_some_and(|now| now.year == day.year);
     if same { text } else { format!("{text} {}", day.year) }
 }
@@ -35,9 +27,18 @@ pub(super) fn moment(seconds: f64, now: f64, language: Language) -> String {
         return clock;
     }
     if day == day_start(now, -1) {
-        return Label::Yesterday.with(language, &[&clock]);
+        return say!(language, page_yesterday, time = clock);
     }
     format!("{} {clock}", date(seconds, now, language))
+}
+
+/// `since 03:12`
+pub(super) fn since(at: f64, now: f64, language: Language) -> String {
+    let time = moment(at, now, language);
+    match midnight(at) == midnight(now) {
+        true => say!(language, page_since_clock, time),
+        false => say!(language, page_since, time),
+    }
 }
 
 /// `4 ms`, `0.3 s`, `12 s`, `3 min 20 s`, `3 h 12 min`, `5 days`.
@@ -45,13 +46,13 @@ pub(super) fn length(seconds: f64, language: Language) -> String {
     let whole = seconds.max(0.0).round() as u64;
     match whole {
         _ if seconds < 0.095 => format!("{:.0} ms", seconds.max(0.0) * 1e3),
-        _ if seconds < 9.95 => decimal(format!("{seconds:.1} s"), language),
+        _ if seconds < 9.95 => decimal(&format!("{seconds:.1} s"), language),
         0..60 => format!("{whole} s"),
         60..3_600 if whole.is_multiple_of(60) || whole >= 600 => format!("{} min", whole / 60),
         60..3_600 => format!("{} min {} s", whole / 60, whole % 60),
         3_600..172_800 if whole % 3_600 < 60 => format!("{} h", whole / 3_600),
         3_600..172_800 => format!("{} h {} min", whole / 3_600, whole / 60 % 60),
-        _ => Label::Days.with(language, &[&(whole / 86_400).to_string()]),
+        _ => say!(language, span_days, days = whole / 86_400),
     }
 }
 
@@ -64,11 +65,11 @@ pub(super) fn percent(ratio: f64, language: Language) -> String {
     let digits = (-(missing * 1.000_001).log10().floor()).clamp(1.0, 6.0);
     let (digits, scale) = (digits as usize, 10_f64.powf(digits));
     let shown = (ratio * 100.0 * scale + 1e-6).floor() / scale;
-    decimal(format!("{shown:.digits$} %"), language)
+    decimal(&format!("{shown:.digits$} %"), language)
 }
 
-fn decimal(text: String, language: Language) -> String {
-    if language == Language::Spanish { text.replace('.', ",") } else { text }
+fn decimal(text: &str, language: Language) -> String {
+    text.replace('.', &say!(language, page_decimal_mark))
 }
 
 #[cfg(test)]

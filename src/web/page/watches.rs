@@ -1,11 +1,11 @@
 //! The page of the watched services: Minotaur's three tables, in its order, and by its rule that
 //! nothing is coloured while all is well.
 use super::html::{daemon, finish, hidden};
-use super::labels::Label;
+use super::times;
 use super::verdict::OverallHealth;
-use super::{Language, times};
 use crate::view::View;
 use latido_api::watched::{Overview, PastAlert, ServiceHealth, WatchReport, WatchedService};
+use latido_messages::{Language, Message, ids, msg};
 use maud::{Markup, html};
 
 /// So many lines of the history are shown, unless more are asked for.
@@ -63,7 +63,7 @@ impl WatchFilter {
 /// Everything that this page shows.
 pub(crate) struct WatchesPage<'a> {
     pub(crate) view: &'a View,
-    pub(crate) known: &'a Result<Overview, String>,
+    pub(crate) known: &'a Result<Overview, Message>,
     pub(crate) filter: &'a WatchFilter,
 }
 
@@ -72,13 +72,13 @@ pub(super) fn link(view: &View, language: Language) -> Markup {
     let Some(watches) = view.status.as_ref().and_then(|status| status.watches.as_ref()) else {
         return html! {};
     };
-    let (all, failing) = (watches.services.to_string(), watches.failing.to_string());
+    let (all, failing) = (watches.services, watches.failing);
     let (class, text) = match watches.failing {
-        0 => (None, Label::NoneFails.with(language, &[&all])),
-        _ => (Some("bad"), Label::SomeFail.with(language, &[&failing, &all])),
+        0 => (None, say!(language, page_none_fails, count = all)),
+        _ => (Some("bad"), say!(language, page_some_fail, failing, count = all)),
     };
     html! { section {
-        h2 { (Label::Watched.of(language)) }
+        h2 { (say!(language, page_watched)) }
         p { a href={ "/watches?lang=" (language.code()) } class=[class] { (text) } }
     } }
 }
@@ -105,7 +105,7 @@ impl WatchesPage<'_> {
 
     fn verdict(&self, language: Language) -> (OverallHealth, String) {
         let Ok(known) = self.known else {
-            return (OverallHealth::Look, Label::WatchesSilent.of(language).into());
+            return (OverallHealth::Look, say!(language, page_watches_silent));
         };
         let failing = known.watches.iter().flat_map(|watch| {
             let failing = watch.services.iter().filter(|it| is_red(watch, it));
@@ -113,28 +113,28 @@ impl WatchesPage<'_> {
         });
         match &failing.collect::<Vec<_>>()[..] {
             [] if known.troubles.is_empty() => {
-                (OverallHealth::Well, Label::NothingFails.of(language).into())
+                (OverallHealth::Well, say!(language, page_nothing_fails))
             }
-            [] => (OverallHealth::Look, Label::WatchingNeedsYou.of(language).into()),
-            [one] => (OverallHealth::Look, Label::OneFails.with(language, &[one])),
-            all => {
-                (OverallHealth::Look, Label::SeveralFail.with(language, &[&all.len().to_string()]))
-            }
+            [] => (OverallHealth::Look, say!(language, page_watches_problem)),
+            [one] => (OverallHealth::Look, say!(language, page_one_fails, service = one)),
+            all => (OverallHealth::Look, say!(language, page_several_fail, count = all.len())),
         }
     }
 
     fn content(&self, language: Language) -> Markup {
         let (mood, sentence) = self.verdict(language);
-        let troubles =
-            self.known.as_ref().map_or_else(std::slice::from_ref, |known| &known.troubles);
+        let troubles: Vec<Message> = match self.known {
+            Ok(known) => known.troubles.iter().map(Message::from).collect(),
+            Err(why) => vec![why.clone()],
+        };
         html! {
             (super::top(self.view, language, "/watches"))
             div.verdict {
                 h1 data-title=(self.title(&sentence)) data-icon=(mood.icon())
                     data-version=(env!("CARGO_PKG_VERSION"))
                     class=[(mood != OverallHealth::Well).then_some("bad")] { (sentence) }
-                @for trouble in troubles { p.lead { (daemon(trouble, language)) } }
-                p.do { (super::way_back(Label::TheCluster, language)) }
+                @for trouble in &troubles { p.lead { (daemon(trouble, language)) } }
+                p.do { (super::way_back(&msg!(page_the_cluster), language)) }
             }
             @if let Ok(known) = self.known {
                 (self.filters(language))
@@ -149,25 +149,24 @@ impl WatchesPage<'_> {
         let WatchFilter { text, only_trouble, hours } = self.filter;
         html! { form.do.filter action="/watches" {
             (hidden("lang", language.code()))
-            label { (Label::Find.of(language)) " " input name="find" value=(text); }
+            label { (say!(language, page_find)) " " input name="find" value=(text); }
             label {
                 input type="checkbox" name="only" checked[*only_trouble];
-                " " (Label::OnlyTrouble.of(language))
+                " " (say!(language, page_only_trouble))
             }
-            label { (Label::Historic.of(language)) " " select name="hours" {
-                option value="" { (Label::LastLines.with(language, &[&HISTORY.to_string()])) }
+            label { (say!(language, page_historic)) " " select name="hours" {
+                option value="" { (say!(language, page_last_lines, count = HISTORY)) }
                 @for choice in HOURS {
                     option value=(choice) selected[*hours == Some(choice)] {
                         (times::length(f64::from(choice) * 3600.0, language))
                     }
                 }
             } }
-            button { (Label::Show.of(language)) }
+            button { (say!(language, page_show)) }
         } }
     }
 
     fn status(&self, language: Language, known: &Overview) -> Markup {
-        use Label::{LastAt, NextIn, Service, State, Watch};
         let rows = html! { @for watch in known.in_order() {
             @let shown = self.filter.services(watch);
             @for (row, service) in shown.iter().enumerate() {
@@ -179,24 +178,35 @@ impl WatchesPage<'_> {
                 }
             }
         } };
-        table(Label::StatusTable, language, &[Watch, Service, State, LastAt, NextIn], rows)
+        table(
+            &msg!(page_status_table),
+            language,
+            &[
+                msg!(page_watch),
+                msg!(page_service),
+                msg!(page_state),
+                msg!(page_last_at),
+                msg!(page_next_in),
+            ],
+            rows,
+        )
     }
 
     fn watch(&self, language: Language, watch: &WatchReport) -> Markup {
         let is_off = |host: &String| watch.disabled_hosts.contains(host);
         let offer = |kind: &str, name: &str, is_off| {
-            button(toggle(is_off), language, &format!("{kind} {name}"), name)
+            button(toggle(is_off, name), language, &format!("{kind} {name}"))
         };
         html! {
             b { (watch.name) }
             @if let Some(by) = &watch.disabled {
-                p.off { (Label::DisabledBy.with(language, &[by])) }
+                p.off { (say!(language, page_disabled_by, user = by)) }
             }
             @for host in &watch.hosts {
-                @if is_off(host) { p.off { (Label::HostDisabled.with(language, &[host])) } }
+                @if is_off(host) { p.off { (say!(language, page_host_disabled, host)) } }
                 @else { p.soft { (host) } }
             }
-            (self.form(language, Label::ChangeWatch, html! {
+            (self.form(language, &msg!(page_change_watch), html! {
                 (offer("watch", &watch.name, watch.disabled.is_some()))
                 // A watch goes with its only host.
                 @for host in watch.hosts.iter().filter(|it| watch.hosts.len() > 1 || is_off(it)) {
@@ -214,22 +224,24 @@ impl WatchesPage<'_> {
     ) -> Markup {
         // Green is for what is well beside something that is not.
         let (class, label) = match service.state.known() {
-            _ if service.disabled.is_some() || watch.disabled.is_some() => ("off", Label::Disabled),
-            Some(ServiceHealth::Failing) => ("fails", Label::Fails),
-            Some(ServiceHealth::Well) if watch.services.iter().any(|it| is_red(watch, it)) => {
-                ("fine", Label::IsWell)
+            _ if service.disabled.is_some() || watch.disabled.is_some() => {
+                ("off", msg!(page_disabled))
             }
-            Some(ServiceHealth::Well) => ("plain", Label::IsWell),
-            Some(ServiceHealth::Untested) => ("untested", Label::Untested),
-            _ => ("untested", Label::NotAskable),
+            Some(ServiceHealth::Failing) => ("fails", msg!(page_fails)),
+            Some(ServiceHealth::Well) if watch.services.iter().any(|it| is_red(watch, it)) => {
+                ("fine", msg!(page_is_well))
+            }
+            Some(ServiceHealth::Well) => ("plain", msg!(page_is_well)),
+            Some(ServiceHealth::Untested) => ("untested", msg!(page_untested)),
+            _ => ("untested", msg!(page_untestable)),
         };
         let moment = |at: u64| times::moment(at as f64, now as f64, language);
         let last = service.last.map(moment);
         let next = service.next_in_s.filter(|_| watch.disabled.is_none());
         let next = next.map(|next| format!("{}:{:02}", next / 60, next % 60));
         let notes = [
-            (Label::AcknowledgedBy, &service.acknowledged),
-            (Label::DisabledBy, &service.disabled),
+            service.acknowledged.as_ref().map(|user| msg!(page_acknowledged_by, user)),
+            service.disabled.as_ref().map(|user| msg!(page_disabled_by, user)),
         ];
         html! {
             td {
@@ -237,46 +249,45 @@ impl WatchesPage<'_> {
                 @if !service.description.is_empty() { p.soft { (service.description) } }
             }
             td class=(class) {
-                b { (label.of(language)) } " " (service.summary)
+                b { (label.render(language)) } " " (service.summary)
                 @if let Some(since) = service.failing_since {
-                    p { (Label::FailsSince.with(language, &[&moment(since)])) }
+                    p { (say!(language, page_fails_since, time = moment(since))) }
                 }
-                @for line in service.detail.lines() { p { (daemon(line, language)) } }
-                @for (label, by) in notes {
-                    @if let Some(by) = by { p { (label.with(language, &[by])) } }
-                }
-                @if service.dependency_fails { p { (Label::DependencyFails.of(language)) } }
+                @for line in service.detail.lines() { p { (daemon(&line.into(), language)) } }
+                @for note in notes.iter().flatten() { p { (note.render(language)) } }
+                @if service.dependency_fails { p { (say!(language, page_dependency_fails)) } }
                 (self.buttons(language, watch, service))
             }
             // A phone has no room for the heads of the columns.
-            @for (label, time) in [(Label::LastAt, last), (Label::NextIn, next)] {
-                td.time data-label=(label.of(language)) { (time.unwrap_or_default()) }
+            @for (label, time) in [(msg!(page_last_at), last), (msg!(page_next_in), next)] {
+                td.time data-label=(label.render(language)) { (time.unwrap_or_default()) }
             }
         }
     }
 
     fn buttons(&self, language: Language, watch: &WatchReport, service: &WatchedService) -> Markup {
         let subject = format!("service {} {}", watch.name, service.name);
-        let offer = |what| button(what, language, &subject, &service.name);
+        let offer = |what| button(what, language, &subject);
+        let name = &service.name;
         let buttons = html! {
             // The first button is the one that the Enter key presses.
             @if service.state == ServiceHealth::Failing && service.acknowledged.is_none() {
-                (offer(("ack", Label::TakeCare)))
+                (offer(("ack", msg!(page_acknowledge_service, name))))
             }
-            @if service.next_in_s.is_some() { (offer(("test", Label::TestNow))) }
-            (offer(toggle(service.disabled.is_some())))
+            @if service.next_in_s.is_some() { (offer(("test", msg!(page_test_now, name)))) }
+            (offer(toggle(service.disabled.is_some(), name)))
         };
-        self.form(language, Label::Change, buttons)
+        self.form(language, &msg!(page_actions), buttons)
     }
 
     /// A folded form with these buttons; nothing unless somebody has logged in.
-    fn form(&self, language: Language, title: Label, buttons: Markup) -> Markup {
+    fn form(&self, language: Language, title: &Message, buttons: Markup) -> Markup {
         let query = self.filter.query();
         html! { @if self.view.user.is_some() { details {
-            summary { (title.of(language)) }
+            summary { (title.render(language)) }
             form.do method="post" action={ "/watch?lang=" (language.code()) (query) } {
                 (hidden("token", &self.view.token))
-                label { (Label::Why.of(language)) " " input name="why" maxlength="200"; }
+                label { (say!(language, page_reason)) " " input name="why" maxlength="200"; }
                 (buttons)
             }
         } } }
@@ -306,14 +317,19 @@ impl WatchesPage<'_> {
                     None => (row.name),
                 } }
                 @let (class, label, names) = match (&row.failed[..], &row.unknown[..]) {
-                    ([], []) => (if fails { "fine" } else { "plain" }, Label::IsWell, &[][..]),
-                    ([], unknown) => ("untested", Label::NobodyWatches, unknown),
-                    (failed, _) => ("fails", Label::Fails, failed),
+                    ([], []) => (if fails { "fine" } else { "plain" }, msg!(page_is_well), &[][..]),
+                    ([], unknown) => ("untested", msg!(page_unwatched), unknown),
+                    (failed, _) => ("fails", msg!(page_fails), failed),
                 };
-                td class=(class) { b { (label.of(language)) } " " (names.join(", ")) }
+                td class=(class) { b { (label.render(language)) } " " (names.join(", ")) }
             } }
         } };
-        table(Label::CrossView, language, &[Label::Name, Label::Service, Label::State], rows)
+        table(
+            &msg!(page_cross_view),
+            language,
+            &[msg!(page_name), msg!(page_service), msg!(page_state)],
+            rows,
+        )
     }
 
     fn history(&self, language: Language, known: &Overview) -> Markup {
@@ -327,29 +343,34 @@ impl WatchesPage<'_> {
         let shown = shown.take(self.filter.hours.map_or(HISTORY, |_| usize::MAX));
         let row = |past: &PastAlert| {
             let (label, said) = match past.kind.as_str() {
-                "upalert" => (Label::WellAgain, ""),
-                "startupalert" => (Label::WatchingBegan, ""),
-                "ackalert" => (Label::Acknowledged, past.summary.as_str()),
-                "disablealert" => (Label::Disabled, past.summary.as_str()),
-                _ => (Label::Fails, past.summary.as_str()),
+                "upalert" => (msg!(page_well_again), ""),
+                "startupalert" => (msg!(page_watching_began), ""),
+                "ackalert" => (msg!(page_acknowledged), past.summary.as_str()),
+                "disablealert" => (msg!(page_disabled), past.summary.as_str()),
+                _ => (msg!(page_fails), past.summary.as_str()),
             };
             // What is over is not red any more: a wall is calm while all is well.
             let watch = known.watches.iter().find(|watch| watch.name == past.watch);
             let lasts = |it: &WatchedService| {
                 it.name == past.service && it.failing_since.is_some_and(|since| since <= past.time)
             };
-            let is_red = label == Label::Fails
+            let is_red = label.is(ids::page_fails)
                 && watch.is_some_and(|watch| {
                     watch.services.iter().any(|it| lasts(it) && is_red(watch, it))
                 });
             html! { tr {
                 td.time { (times::moment(past.time as f64, known.now as f64, language)) }
                 td { (name(past)) }
-                td class=[is_red.then_some("bad")] { b { (label.of(language)) } " " (said) }
+                td class=[is_red.then_some("bad")] { b { (label.render(language)) } " " (said) }
             } }
         };
         let rows = html! { @for past in shown { (row(past)) } };
-        table(Label::Historic, language, &[Label::When, Label::Service, Label::State], rows)
+        table(
+            &msg!(page_historic),
+            language,
+            &[msg!(page_when), msg!(page_service), msg!(page_state)],
+            rows,
+        )
     }
 }
 
@@ -361,21 +382,21 @@ fn is_red(watch: &WatchReport, service: &WatchedService) -> bool {
 }
 
 /// A table with these columns, under a heading.
-fn table(title: Label, language: Language, columns: &[Label], rows: Markup) -> Markup {
+fn table(title: &Message, language: Language, columns: &[Message], rows: Markup) -> Markup {
     html! { section {
-        h2 { (title.of(language)) }
+        h2 { (title.render(language)) }
         table {
-            thead { tr { @for column in columns { th scope="col" { (column.of(language)) } } } }
+            thead { tr { @for column in columns { th scope="col" { (column.render(language)) } } } }
             tbody { (rows) }
         }
     } }
 }
 
 /// The command that enables what is off or disables what is on, and its label.
-fn toggle(is_off: bool) -> (&'static str, Label) {
-    if is_off { ("enable", Label::Enable) } else { ("disable", Label::Disable) }
+fn toggle(is_off: bool, name: &str) -> (&'static str, Message) {
+    if is_off { ("enable", msg!(page_enable, name)) } else { ("disable", msg!(page_disable, name)) }
 }
 
-fn button((what, label): (&str, Label), language: Language, subject: &str, name: &str) -> Markup {
-    html! { button name="do" value={ (what) " " (subject) } { (label.with(language, &[name])) } }
+fn button((what, label): (&str, Message), language: Language, subject: &str) -> Markup {
+    html! { button name="do" value={ (what) " " (subject) } { (label.render(language)) } }
 }

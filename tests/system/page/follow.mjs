@@ -11,13 +11,13 @@ for (const [number, address] of process.argv.slice(2).entries()) {
   await page.exposeFunction('told', say);
   page.on('pageerror', (error) => say({ error: String(error) }));
   page.on('console', (line) => line.type() === 'error' && say({ console: line.text() }));
-  await page.goto(address);
-  await page.evaluate(() => {
+  const observe = () => {
     let last = '';
     // What a reader would notice, and what must survive a change under his hands.
     const look = () => {
       const text = (place) => document.querySelector(place)?.textContent ?? '';
       const now = {
+        address: location.href,
         first: text('h1'),
         title: document.title,
         from: text('#from'),
@@ -34,7 +34,10 @@ for (const [number, address] of process.argv.slice(2).entries()) {
     new MutationObserver(look).observe(document.documentElement, whole);
     document.querySelector('header a').focus();
     look();
-  });
+  };
+  // Again at each address that the page goes to.
+  page.on('load', () => page.evaluate(observe).catch(() => {}));
+  await page.goto(address);
 }
 // Whoever has started this ends it by closing its input.
 for await (const _ of createInterface({ input: process.stdin }));

@@ -126,6 +126,21 @@ fn an_open_page_follows_a_takeover_and_goes_on_without_its_node() {
 }
 
 #[test]
+fn an_open_page_goes_to_a_nodes_own_address_when_the_groups_is_gone() {
+    let scene = pair(PAGE);
+    until(&scene, &[SHARED], "both nodes' addresses", |reply| {
+        ["10.77.0.1:7694", "10.77.0.2:7694"].iter().all(|at| reply.body.contains(at))
+    });
+    let pages = Pages::open(&scene, &[SHARED]);
+    pages.until(0, "a group", |line| shows_group(line, "web on pi"));
+    assert_eq!(scene.latido("pi", &["stop", "--group", "web"]).0, 0);
+    pages.until(0, "that nothing comes", |line| line["lost"] != "");
+    let line = pages.until(0, "another address", |line| line["address"] != SHARED);
+    assert!(NODES.iter().any(|at| line["address"] == *at), "{line}");
+    assert!(shows_group(&line, "web stopped on purpose"), "{line}");
+}
+
+#[test]
 fn a_page_whose_node_is_cut_off_says_so_and_comes_back() {
     let scene = pair(PAGE);
     until(&scene, &[NODES[1]], "the whole page", |reply| reply.body.contains("All is well"));

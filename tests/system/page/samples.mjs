@@ -46,6 +46,9 @@ async function tab(options = {}) {
   return page;
 }
 
+// With one problem the page needs no scrolling on a wall.
+const FIT = ['well', 'dead-node', 'failing-service', 'two-owners', 'cut-off'];
+
 // All in one tab: a new one is a new process, whose start costs more than looking at the page.
 async function look() {
   const page = await tab();
@@ -53,6 +56,11 @@ async function look() {
   for (const file of readdirSync(pages).filter((name) => name.endsWith('.html')).sort()) {
     place = file;
     await page.goto(`${address}/${file}`);
+    if (FIT.some((name) => file.startsWith(`${name}.`))) {
+      await page.setViewportSize(viewport('wall'));
+      const excess = await page.evaluate(() => document.documentElement.scrollHeight - innerHeight);
+      if (excess > 0) console.log(`${file}: ${excess} pixels higher than a wall's screen`);
+    }
     await page.evaluate(() => document.querySelectorAll('details').forEach((one) => (one.open = true)));
     for (const [size, theme] of [['phone', 'light'], ['desk', 'dark'], ['wall', 'light']]) {
       place = `${file}, ${size}, ${theme}`;
@@ -76,6 +84,7 @@ const PICTURES = [
   ['well-wall', 'well.en.html', 'wall', 'light', true],
   ['dead-node-phone', 'dead-node.en.html', 'phone', 'dark', true],
   ['failing-service', 'failing-service.es.html', 'desk', 'light', true],
+  ['failing-wall', 'failing-service.en.html', 'wall', 'light', true],
   ['two-owners-wall', 'two-owners.en.html', 'wall', 'dark', true],
   ['two-owners-phone', 'two-owners.es.html', 'phone', 'light', true],
   ['without-javascript', 'dead-node.es.html', 'desk', 'dark', false],

@@ -59,6 +59,32 @@ fn who_has_logged_in_moves_a_group_and_is_still_in_on_the_other_node() {
 }
 
 #[test]
+fn who_has_logged_in_restarts_and_clears_a_resource_from_the_other_node() {
+    let scene = pair(PAGE);
+    add_user(&scene, "ana", "correct horse");
+    let (page, jar) = ("http://10.77.0.2:7694", scene.lab.dir().join("cookies"));
+    let (login, jar) = (format!("{page}/login"), jar.display().to_string());
+    let form = ["--cookie-jar", &jar, &login, "--data", "user=ana&password=correct+horse"];
+    until(&scene, &form, "a login", |reply| reply.status == 303);
+    let shown = until(&scene, &["--cookie", &jar, page], "the other node's desk", |reply| {
+        reply.body.contains("Work on pi")
+    });
+    let status = scene.status("pi");
+    let resource = status["groups"][0]["resources"][0]["name"].as_str().expect("a name");
+    assert!(shown.body.contains(&format!("Restart {resource}")), "{}", shown.body);
+    let proof = token(&shown.body).expect("a form");
+    for what in ["do=clear", "do=restart&node=pi"] {
+        let form = format!("{what}&token={proof}&group=web&resource={resource}");
+        let reply = curl(&scene, &["--cookie", &jar, &format!("{page}/do"), "--data", &form]);
+        assert_eq!(reply.status, 303, "{reply:?}");
+    }
+    scene.wait("the restart", || {
+        scene.latido("pi", &["events"]).1.contains("ana (page): resource restart").then_some(())
+    });
+    until(&scene, &[&format!("{page}/health")], "health", |reply| reply.status == 200);
+}
+
+#[test]
 fn with_a_certificate_of_its_own_and_a_login_nothing_is_shown_to_others() {
     let scene = pair(&format!("{PAGE}tls = true\nlogin = true\n"));
     add_user(&scene, "ana", "correct horse");

@@ -1,0 +1,42 @@
+//! The addresses at which this node serves the page whether or not it owns a group.
+use super::state::WebState;
+use latido_platform::netlink::{NetlinkSocket, Scope};
+use latido_platform::thread::lock;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// An open page tries at most so many for each node.
+const MOST: usize = 6;
+/// Addresses seldom change.
+const AGAIN: Duration = Duration::from_secs(60);
+
+/// Keeps [`WebState::own_pages`] up to date. `listen`: where the page listens.
+pub(super) async fn follow(desk: Arc<WebState>, listen: Vec<SocketAddr>) {
+    while !listen.iter().all(|at| at.ip().is_loopback()) {
+        let Some((status, _)) = desk.status() else {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+            continue;
+        };
+        let resources = status.groups.iter().flat_map(|group| &group.resources);
+        let moving: Vec<IpAddr> =
+            resources.filter_map(|it| it.name.split('/').next()?.parse().ok()).collect();
+        let all = NetlinkSocket::open().ok().and_then(|mut socket| socket.addresses().ok());
+        let global = all.iter().flatten().filter(|it| it.scope == Scope::default());
+        let own = global.map(|it| it.address).filter(|address| !moving.contains(address));
+        *lock(&desk.own_pages) = served_at(own, &listen);
+        desk.changed();
+        tokio::time::sleep(AGAIN).await;
+    }
+}
+
+/// Those of the machine's addresses at which the page listens.
+fn served_at(own: impl Iterator<Item = IpAddr>, listen: &[SocketAddr]) -> Vec<SocketAddr> {
+    let at = |address: IpAddr| {
+        // `[::]` takes IPv4, too.
+        let is_any = |ip: IpAddr| ip.is_unspecified() && (ip.is_ipv6() || address.is_ipv4());
+        let place = listen.iter().find(|at| at.ip() == address || is_any(at.ip()))?;
+        Some(SocketAddr::new(address, place.port()))
+    };
+    own.filter_map(at).take(MOST).collect()
+}

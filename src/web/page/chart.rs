@@ -1,0 +1,56 @@
+//! Response times as a small chart: a bar for each answer, the newest on the right.
+use super::times;
+use latido_messages::Language;
+use maud::{Markup, html};
+
+/// So many answers are drawn.
+const BARS: usize = 40;
+/// The height of the drawing; a bar is 2 wide, with a gap of 1.
+const HEIGHT: u64 = 20;
+
+/// The chart and the last time. `times_us`: oldest first, `None` for a bad answer. A good one is
+/// at most three quarters high, so that a bad one stands out without its colour, too.
+pub(super) fn response_times(times_us: &[Option<u32>], language: Language) -> Markup {
+    let shown = &times_us[times_us.len().saturating_sub(BARS)..];
+    let Some(last) = shown.last() else { return html! {} };
+    let slowest = shown.iter().flatten().max().copied();
+    let (mut good, mut bad) = (String::new(), String::new());
+    for (number, time) in shown.iter().enumerate() {
+        let left = 3 * (BARS - shown.len() + number);
+        let scale = u64::from(slowest.unwrap_or(0).max(1));
+        let (path, high) = match time {
+            Some(time) => (&mut good, 1 + u64::from(*time) * (HEIGHT * 3 / 4 - 1) / scale),
+            None => (&mut bad, HEIGHT),
+        };
+        path.push_str(&format!("M{left} {HEIGHT}h2v-{high}h-2z"));
+    }
+    let length = |us: u32| times::length(f64::from(us.max(1000)) / 1e6, language);
+    let (count, failed) = (shown.len(), shown.iter().filter(|time| time.is_none()).count());
+    let text = match slowest {
+        Some(us) => say!(language, page_chart, count, bad = failed, slowest = length(us)),
+        None => say!(language, page_chart_all_bad, count),
+    };
+    html! {
+        svg.chart role="img" viewBox={ "0 0 " (3 * BARS) " " (HEIGHT) } {
+            title { (text) }
+            @if !good.is_empty() { path d=(good) {} }
+            @if !bad.is_empty() { path.failed d=(bad) {} }
+        }
+        @if let Some(last) = last { " " b { (length(*last)) } }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_answer_is_a_bar_and_a_bad_one_is_the_highest() {
+        let draw = |times: &[Option<u32>]| response_times(times, Language::English).into_string();
+        let chart = draw(&[Some(u32::MAX), None, Some(0)]);
+        assert!(chart.contains("d=\"M111 20h2v-15h-2zM117 20h2v-1h-2z\""), "{chart}");
+        assert!(chart.contains("class=\"failed\" d=\"M114 20h2v-20h-2z\""), "{chart}");
+        assert_eq!(draw(&[Some(0); 100]).matches('z').count(), BARS);
+        assert!(draw(&[None]).contains("all bad") && draw(&[]).is_empty());
+    }
+}
