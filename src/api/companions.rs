@@ -209,7 +209,7 @@ impl ControlRequest {
 pub(super) fn problems(report: &Report) -> Vec<Message> {
     let syncs = report.syncs.iter().flat_map(|sync| &sync.troubles);
     let ways = report.uplinks.iter().flat_map(|uplinks| &uplinks.troubles);
-    let watches = report.watches.iter().flat_map(WatchesReport::problems).map(Message::from);
+    let watches = report.watches.iter().flat_map(WatchesReport::problems);
     syncs.chain(ways).map(|text| report.messages.get(text)).chain(watches).collect()
 }
 

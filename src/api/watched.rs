@@ -1,6 +1,9 @@
 //! Watched services: the settings of the companion `monitor`, its reports to the engine, and the
 //! queries of commands and the page.
 use super::states::StateWord;
+use latido_messages::Message;
+use latido_messages::MessageTable;
+use latido_messages::msg;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::AsRawFd;
@@ -62,8 +65,11 @@ pub struct WatchesReport {
     pub unattended: usize,
     /// The first ones of those, each as `WATCH/SERVICE`.
     pub first: Vec<String>,
-    /// What is wrong with the watching itself, each with what to do.
+    /// What is wrong with the watching itself, and certificates that expire; each with what to do.
     pub troubles: Vec<String>,
+    /// The messages of its texts.
+    #[serde(skip_serializing_if = "MessageTable::is_empty")]
+    pub messages: MessageTable,
 }
 
 /// All watched services.
@@ -80,8 +86,11 @@ pub struct Overview {
     pub cross_views: Vec<CrossView>,
     /// The last alerts, newest first.
     pub history: Vec<PastAlert>,
-    /// What is wrong with the watching itself, each with what to do.
+    /// What is wrong with the watching itself, and certificates that expire; each with what to do.
     pub troubles: Vec<String>,
+    /// The messages of its texts.
+    #[serde(skip_serializing_if = "MessageTable::is_empty")]
+    pub messages: MessageTable,
 }
 
 /// Hosts and their services.
@@ -141,6 +150,13 @@ pub struct WatchedService {
     pub dependency_fails: bool,
     /// The node that decides about its alerts.
     pub node: Option<String>,
+    /// The last 30 response times in microseconds, oldest first; none for a bad answer. Of several
+    /// hosts the slowest counts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub times_us: Vec<Option<u32>>,
+    /// When the first of its hosts' certificates expires, in seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificate_expires: Option<i64>,
 }
 
 /// Something that people use.
@@ -187,12 +203,13 @@ pub struct PastAlert {
 
 impl WatchesReport {
     /// What needs somebody.
-    pub(super) fn problems(&self) -> Vec<String> {
+    pub(super) fn problems(&self) -> Vec<Message> {
         let more = self.unattended.saturating_sub(self.first.len());
         let names =
             self.first.join(", ") + &if more > 0 { format!(" (+{more})") } else { String::new() };
-        let failing = format!("watched services fail: {names}; see `latido monitor list`");
-        (self.unattended > 0).then_some(failing).into_iter().chain(self.troubles.clone()).collect()
+        let failing = (self.unattended > 0).then(|| msg!(watch_services_fail, names));
+        let troubles = self.troubles.iter().map(|text| self.messages.get(text));
+        failing.into_iter().chain(troubles).collect()
     }
 }
 
@@ -285,9 +302,8 @@ pub fn at_socket<T>(place: &Path, work: &dyn Fn(&Path) -> io::Result<T>) -> io::
 ///
 /// # Errors
 /// It does not answer; or why it refuses one, behind which no other is given.
-pub fn ask(place: &Path, commands: &[String]) -> Result<String, String> {
-    let lost =
-        |error: io::Error| format!("the watches do not answer: {error}; see `latido status`");
+pub fn ask_watcher(place: &Path, commands: &[String]) -> Result<String, Message> {
+    let lost = |error: io::Error| msg!(watch_no_answer, error);
     let stream = at_socket(place, &|path| UnixStream::connect(path)).map_err(lost)?;
     stream.set_read_timeout(Some(PATIENCE)).map_err(lost)?;
     let mut lines = BufReader::new((&stream).take(ANSWER_MAX)).lines();
@@ -301,12 +317,20 @@ pub fn ask(place: &Path, commands: &[String]) -> Result<String, String> {
             let line = line.map_err(lost)?;
             match line.split_once(' ') {
                 Some(("220", _)) => break,
-                Some(("520" | "530", why)) => return Err(data + why),
+                Some(("520" | "530", why)) => return Err((data + why).into()),
                 _ => data.push_str(&(line + "\n")),
             }
         }
     }
     Ok(data)
+}
+
+/// [`ask_watcher`] for commands, which speak English.
+///
+/// # Errors
+/// As there.
+pub fn ask(place: &Path, commands: &[String]) -> Result<String, String> {
+    Ok(ask_watcher(place, commands)?)
 }
 
 /// One word of mon's protocol, whatever the text was: what is not printable is a backslash and two

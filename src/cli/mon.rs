@@ -4,6 +4,8 @@ use latido_api::Client;
 use latido_api::report::Report;
 use latido_config::monitor::{AlertBy, Auth, MON_PORT, MonPlan, complete_plan, read_mon_cf};
 use latido_config::{Diagnostic, NodeConfig, Severity, colours, plan_of, print_all};
+use latido_messages::Language;
+use latido_messages::msg;
 use latido_platform::user::User;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -165,9 +167,12 @@ fn lines(plan: &MonPlan, auth: Option<&Auth>) -> String {
 pub(super) fn line(report: &Report) -> String {
     let Some(watches) = &report.watches else { return String::new() };
     let state = match (watches.failing, watches.failing - watches.unattended.min(watches.failing)) {
-        (0, _) => "none fails".to_owned(),
-        (failing, 0) => format!("{failing} failing"),
-        (failing, attended) => format!("{failing} failing, {attended} acknowledged or disabled"),
+        (0, _) => msg!(watch_status_well),
+        (failing, 0) => msg!(watch_status_failing, failing),
+        (failing, attended) => msg!(watch_status_attended, failing, attended),
     };
-    format!("\nWATCHED\n  {}: {state}\n", plural(watches.services, "service"))
+    let services = msg!(watch_status_services, services = watches.services);
+    let [heading, services, state] =
+        [msg!(watch_status_heading), services, state].map(|it| it.render(Language::of_locale()));
+    format!("\n{heading}\n  {services}: {state}\n")
 }

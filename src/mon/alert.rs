@@ -1,4 +1,5 @@
 //! An alert: from the decision to send it until it is recorded in the history.
+use super::output::OutputMessages;
 use serde::{Deserialize, Serialize};
 
 /// Why an alert is sent.
@@ -61,6 +62,9 @@ pub(super) struct Alert {
     pub(super) line: String,
     /// What the monitor has said; in the history only its first line.
     pub(super) output: String,
+    /// The messages in that.
+    #[serde(skip_serializing_if = "OutputMessages::is_empty")]
+    pub(super) messages: OutputMessages,
     /// The hosts of the watch that are not disabled.
     pub(super) hosts: Vec<String>,
     /// `MON_…`, each with its value.
@@ -84,13 +88,15 @@ impl Alert {
     /// About how much memory it takes.
     pub(super) fn bytes(&self) -> usize {
         let variables = self.variables.iter().map(|(_, value)| value);
-        variables.chain(&self.hosts).chain([&self.output]).map(|text| 64 + text.len()).sum()
+        let texts = variables.chain(&self.hosts).chain([&self.output]);
+        texts.map(|text| 64 + text.len()).sum::<usize>() + self.messages.bytes()
     }
 
     /// What the history keeps of it.
     pub(super) fn sent(self) -> Alert {
-        let output = super::service_state::one_line(summary(&self.output));
-        Alert { output, hosts: Vec::new(), variables: Vec::new(), owed_by: None, ..self }
+        let summary = self.messages.line(summary(&self.output));
+        let (output, messages) = (summary.to_string(), OutputMessages::of([summary]));
+        Alert { output, messages, hosts: Vec::new(), variables: Vec::new(), owed_by: None, ..self }
     }
 
     /// Its line in mon's history.

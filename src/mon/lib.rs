@@ -24,6 +24,7 @@ mod ledger;
 mod listen;
 mod monitors;
 mod now;
+mod output;
 mod pattern;
 mod peers;
 mod placement;

@@ -1,5 +1,7 @@
 //! Listening ports, each served by threads of a bounded number.
 use super::watcher::{Watcher, spawn};
+use latido_messages::Message;
+use latido_messages::msg;
 use latido_platform::connection_limit::ConnLimiter;
 use std::io;
 use std::net::IpAddr;
@@ -14,7 +16,7 @@ const EACH_MAX: usize = 8;
 const AGAIN: Duration = Duration::from_secs(2);
 
 /// Tries until it works, and says meanwhile that it does not.
-pub(super) fn insist<T>(watcher: &Watcher, place: &str, bind: &dyn Fn() -> io::Result<T>) -> T {
+pub(super) fn insist<T>(watcher: &Watcher, place: &Message, bind: &dyn Fn() -> io::Result<T>) -> T {
     let mut patience = 2_u32;
     loop {
         match bind() {
@@ -25,8 +27,7 @@ pub(super) fn insist<T>(watcher: &Watcher, place: &str, bind: &dyn Fn() -> io::R
             // The watcher before this one may still be ending.
             Err(_) if patience > 0 => patience -= 1,
             Err(error) => {
-                let text =
-                    format!("watches cannot listen at {place}: {error}; does mon still run?");
+                let text = msg!(watch_cannot_listen, place, error);
                 watcher.with(|board, now| board.complain(place, text, 60, now));
             }
         }

@@ -8,6 +8,7 @@ use super::now::MonTime;
 use super::scheduler::{Scheduler, ServiceAction};
 use super::watcher::Watcher;
 use latido_config::monitor::WATCH_PORT;
+use latido_messages::msg;
 use latido_platform::seal::{open, random, seal};
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind, Read, Write};
@@ -53,15 +54,17 @@ impl SealContext {
 
 /// Hears the other watchers until the end.
 pub(super) fn hear(watcher: &Arc<Watcher>) {
-    let listener = listen::insist(watcher, &format!("TCP port {WATCH_PORT}"), &|| {
-        let both = || {
-            let socket = socket2::Socket::new(socket2::Domain::IPV6, socket2::Type::STREAM, None)?;
-            socket.set_only_v6(false).and_then(|()| socket.set_reuse_address(true))?;
-            socket.bind(&SocketAddr::from((Ipv6Addr::UNSPECIFIED, WATCH_PORT)).into())?;
-            socket.listen(64).map(|()| TcpListener::from(socket))
-        };
-        both().or_else(|_: io::Error| TcpListener::bind((Ipv4Addr::UNSPECIFIED, WATCH_PORT)))
-    });
+    let listener =
+        listen::insist(watcher, &msg!(watch_port, protocol = "TCP", port = WATCH_PORT), &|| {
+            let both = || {
+                let socket =
+                    socket2::Socket::new(socket2::Domain::IPV6, socket2::Type::STREAM, None)?;
+                socket.set_only_v6(false).and_then(|()| socket.set_reuse_address(true))?;
+                socket.bind(&SocketAddr::from((Ipv6Addr::UNSPECIFIED, WATCH_PORT)).into())?;
+                socket.listen(64).map(|()| TcpListener::from(socket))
+            };
+            both().or_else(|_: io::Error| TcpListener::bind((Ipv4Addr::UNSPECIFIED, WATCH_PORT)))
+        });
     let accept = || listener.accept().map(|(stream, from)| (stream, Some(from.ip())));
     listen::serve(watcher, &accept, |watcher, stream| _ = read_letters(watcher, stream));
 }
@@ -165,7 +168,7 @@ pub(super) fn tell(watcher: &Watcher, node: &str) {
             let refused = error.kind() == ErrorKind::ConnectionRefused && node.alive.is_some();
             node.refusing = refused.then(|| node.refusing.unwrap_or(now.steady));
             let since = node.trouble.as_ref().map_or(now.steady, |(_, since)| *since);
-            node.trouble = Some((error.to_string(), since));
+            node.trouble = Some(((&error).into(), since));
             Some(())
         });
         std::thread::sleep(BEAT / 2);
@@ -179,7 +182,7 @@ fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, SealContext)
         let heard = board.cluster.node(node).and_then(|node| node.address.clone());
         latido_api::companion::peer_hosts(heard.as_deref(), named.split_whitespace())
     });
-    let mut error = io::Error::other("no link tells its address: name it in `nodes` of [monitor]");
+    let mut error = io::Error::other(msg!(watch_peer_no_address));
     let found = hosts.iter().filter_map(|host| (host.as_str(), WATCH_PORT).to_socket_addrs().ok());
     for (tried, address) in found.flatten().enumerate() {
         match greet(watcher, node, &address) {
@@ -203,7 +206,7 @@ fn greet(
     stream.read_exact(&mut purpose.challenge)?;
     let names = format!("{} {node}", watcher.node);
     stream.write_all(&seal(&watcher.keys(), &purpose.next(), names.as_bytes()))?;
-    let refusal = |_| io::Error::other("it does not know this node, or has another key");
+    let refusal = |_| io::Error::other(msg!(watch_peer_refuses));
     stream.read_exact(&mut [0]).map_err(refusal)?;
     Ok((stream, purpose))
 }

@@ -3,6 +3,7 @@
 //! Each node works that out by itself, from who owns which group. It begins only when no other
 //! node says that it still does, and that one says so until it has told all that it knows.
 use latido_config::monitor::On;
+use latido_messages::Message;
 use std::collections::BTreeSet;
 
 /// A watcher that was not heard for so many seconds has no say.
@@ -51,7 +52,7 @@ pub(super) struct MonNode {
     /// Since when its machine says that nobody listens at the watchers' port.
     pub(super) refusing: Option<u64>,
     /// Why its watcher is not reached, and since when.
-    pub(super) trouble: Option<(String, u64)>,
+    pub(super) trouble: Option<(Message, u64)>,
     /// The services of its configuration, each as `WATCH SERVICE`.
     pub(super) has: BTreeSet<String>,
     /// Those about which it decides.

@@ -2,6 +2,8 @@
 //! order.
 use super::alert::{AlertKind, summary};
 use super::now::MonTime;
+use super::output::OutputMessages;
+use super::scheduler::RunResult;
 use latido_config::monitor::{AlertAfter, Period, Sameness};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -16,7 +18,11 @@ pub(super) const FAILURES: [u8; 3] = [FAILED, 4, 6];
 /// Those on which others may depend: well, cold start, warm start, unknown, untested.
 pub(super) const SUCCESSES: [u8; 5] = [WELL, 2, 3, UNKNOWN, UNTESTED];
 /// Longest summary that is kept in a history or shown in a list, in characters.
-const LINE_MAX: usize = 300;
+pub(super) const LINE_MAX: usize = 300;
+/// So many response times of a service are kept.
+const TIMES_KEPT: usize = 30;
+/// So many seconds before its end a certificate is a problem.
+const CERTIFICATE_WARNING: i64 = 14 * 86_400;
 
 /// How a service has been. Times are seconds since 1970; 0: never.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -27,6 +33,9 @@ pub(super) struct ServiceRecord {
     pub(super) exit: Option<i32>,
     /// What the monitor or the trap has said last.
     pub(super) output: String,
+    /// The messages in that.
+    #[serde(skip_serializing_if = "OutputMessages::is_empty")]
+    pub(super) messages: OutputMessages,
     /// The summary of the last failure.
     pub(super) failure: String,
     /// Since when it is watched.
@@ -56,6 +65,23 @@ pub(super) struct ServiceRecord {
     pub(super) disable_alerted: u64,
     /// By the names of its periods.
     pub(super) periods: BTreeMap<String, PeriodCounters>,
+    /// The last response times in microseconds, oldest first; none for a bad answer.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) times_us: Vec<Option<u32>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) certificate: Option<WatchedCertificate>,
+}
+
+/// The first of a service's certificates to expire.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct WatchedCertificate {
+    /// In seconds since 1970.
+    pub(super) expires: i64,
+    /// That is soon, or past.
+    pub(super) is_due: bool,
+    /// There was an event since it became due.
+    pub(super) is_noted: bool,
 }
 
 /// What one period has counted.
@@ -95,6 +121,9 @@ impl Default for ServiceRecord {
             ack_alerted: 0,
             disable_alerted: 0,
             periods: BTreeMap::new(),
+            messages: OutputMessages::default(),
+            times_us: Vec::new(),
+            certificate: None,
         }
     }
 }
@@ -128,6 +157,25 @@ impl ServiceRecord {
         told(self) != told(before)
             || self.saved_trap != before.saved_trap
             || self.periods != before.periods
+            || self.due_certificate() != before.due_certificate()
+    }
+
+    pub(super) fn due_certificate(&self) -> Option<WatchedCertificate> {
+        self.certificate.filter(|certificate| certificate.is_due)
+    }
+
+    /// Notes the response time and the certificate of an answer.
+    pub(super) fn measure(&mut self, outcome: &RunResult, now: &MonTime) {
+        let is_well = outcome.exit == Some(0);
+        self.times_us.push(outcome.took_us.filter(|_| is_well));
+        self.times_us.drain(..self.times_us.len().saturating_sub(TIMES_KEPT));
+        let was_noted = self.certificate.is_some_and(|known| known.is_noted);
+        // A server that fails may show none; one that works without has none any more.
+        let known = self.certificate.filter(|_| !is_well).map(|known| known.expires);
+        self.certificate = outcome.certificate_expires.or(known).map(|expires| {
+            let is_due = expires.saturating_sub_unsigned(now.wall) < CERTIFICATE_WARNING;
+            WatchedCertificate { expires, is_due, is_noted: is_due && was_noted }
+        });
     }
 
     /// Notes a failure. Its output is noted after the alerts, which compare it with the one before.

@@ -7,6 +7,7 @@ use super::placement::MonCluster;
 use super::scheduler::{DisableTarget, RunResult, Scheduler};
 use super::trap::Trap;
 use latido_config::monitor::MonPlan;
+use std::time::Duration;
 
 /// An alert that was sent.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,6 +53,8 @@ pub struct SimSite {
     pub alerts_hang: bool,
     /// The watchers do not reach each other, though their engines do.
     pub is_cut: bool,
+    /// When the certificate of each service expires.
+    pub(super) certificate: Option<i64>,
     /// All alerts so far.
     pub sent: Vec<SentAlert>,
 }
@@ -70,6 +73,7 @@ impl SimSite {
             unaware: None,
             alerts_hang: false,
             is_cut: false,
+            certificate: None,
             sent: Vec::new(),
         };
         (0..nodes).for_each(|node| site.start(node));
@@ -106,7 +110,7 @@ impl SimSite {
             let Some(board) = board else { continue };
             for (known, alive) in board.cluster.nodes.iter_mut().zip(&alive) {
                 known.alive = alive.then(|| known.alive.unwrap_or(now.steady));
-                known.trouble = self.is_cut.then(|| ("no answer".to_owned(), 0));
+                known.trouble = self.is_cut.then(|| ("no answer".into(), 0));
             }
             let owner = self.owner.filter(|_| self.unaware != Some(node));
             let owner = owner.map(|owner| self.names[owner].clone());
@@ -118,7 +122,9 @@ impl SimSite {
             for question in board.tick(&now) {
                 let name = format!("{} {}", question.watch, question.service);
                 let (exit, output) = monitors(node, &name, &question.hosts, now.wall);
-                board.answered(&question, &RunResult::of(exit, output), &now);
+                let outcome = RunResult::of(exit, output).or_took(Duration::from_millis(2));
+                let outcome = RunResult { certificate_expires: self.certificate, ..outcome };
+                board.answered(&question, &outcome, &now);
             }
             if !self.alerts_hang {
                 send(board, node, &mut self.sent, &now);

@@ -10,6 +10,7 @@ use super::watcher::{Watcher, say};
 use commands::MonSession;
 use latido_api::watched::at_socket;
 use latido_config::monitor::{MON_PORT, MonSettings};
+use latido_messages::msg;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -39,7 +40,8 @@ fn place(settings: &MonSettings, (bind, port): (&str, &str)) -> (String, u16) {
 pub(super) fn serve_network(watcher: &Arc<Watcher>) {
     let (host, port) = place(&settings(watcher), ("serverbind", "serverport"));
     let bind = || TcpListener::bind((host.as_str(), port));
-    let listener = listen::insist(watcher, &format!("{host}, TCP port {port}"), &bind);
+    let listener =
+        listen::insist(watcher, &msg!(watch_host_port, host, protocol = "TCP", port), &bind);
     let accept = || listener.accept().map(|(stream, from)| (stream, Some(from.ip())));
     listen::serve(watcher, &accept, |watcher, stream: TcpStream| {
         let settings = settings(watcher);
@@ -74,7 +76,7 @@ pub(super) fn serve_this_machine(watcher: &Arc<Watcher>) {
             UnixListener::bind(path)
         })
     };
-    let listener = listen::insist(watcher, &watcher.place.to_string_lossy(), &bind);
+    let listener = listen::insist(watcher, &watcher.place.display().to_string().into(), &bind);
     let accept = || listener.accept().map(|(stream, _)| (stream, None));
     listen::serve(watcher, &accept, |watcher, stream: UnixStream| {
         let patience = Some(Duration::from_secs(PATIENCE));
@@ -104,7 +106,8 @@ fn talk(watcher: &Watcher, mut session: MonSession, input: &mut dyn Read, output
 pub(super) fn take_traps(watcher: &Arc<Watcher>) {
     let (host, port) = place(&settings(watcher), ("trapbind", "trapport"));
     let bind = || UdpSocket::bind((host.as_str(), port));
-    let socket = listen::insist(watcher, &format!("{host}, UDP port {port}"), &bind);
+    let socket =
+        listen::insist(watcher, &msg!(watch_host_port, host, protocol = "UDP", port), &bind);
     let _ = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, TRAPS_KEPT);
     let (mut gate, mut made, mut refused) = (None, (0, Instant::now()), None::<Instant>);
     let mut datagram = vec![0; 64 << 10];

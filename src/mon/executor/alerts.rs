@@ -6,16 +6,18 @@ use super::super::service_state::one_line;
 use super::programs::{ProgramRole, ServiceCall, user};
 use latido_api::{Client, ControlReply, ControlRequest, Order};
 use latido_config::monitor::{AlertBy, MonPlan};
+use latido_messages::Message;
+use latido_messages::msg;
 use std::io::Write as _;
 use std::net::{ToSocketAddrs, UdpSocket};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 /// Sends one alert. `runtime`: where the engine's socket is.
-pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunResult, String> {
+pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunResult, Message> {
     let call = ServiceCall::of(plan, alert)?;
     if !call.service.alerts().any(|line| line == alert.line) {
-        return Err("it is no longer in the configuration".to_owned());
+        return Err(msg!(watch_not_configured));
     }
     let (by, arguments) = plan.alert_by(&alert.line)?;
     let (options, rest) = options(&arguments);
@@ -30,7 +32,7 @@ pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunR
             call.run(command, &alert.output, ProgramRole::Alert)
         }
         AlertBy::Mail => {
-            let sendmail = AlertBy::sendmail().ok_or("this machine has no sendmail")?;
+            let sendmail = AlertBy::sendmail().ok_or_else(|| msg!(watch_no_sendmail))?;
             let mut command = call.command(&sendmail);
             command.args(["-oi", "-t"]);
             command.args(option("-f").iter().flat_map(|from| ["-f", from, "-F", from]));
@@ -124,12 +126,12 @@ fn in_head(text: &str) -> String {
 }
 
 /// Adds lines to the file that this keyword names.
-pub(super) fn log(plan: &MonPlan, keyword: &str, text: &str) -> Result<RunResult, String> {
+pub(super) fn log(plan: &MonPlan, keyword: &str, text: &str) -> Result<RunResult, Message> {
     append(plan, &plan.path(keyword), &lines(text))
 }
 
 /// With the rights of the user that alerts run as.
-fn append(plan: &MonPlan, file: &Path, text: &str) -> Result<RunResult, String> {
+fn append(plan: &MonPlan, file: &Path, text: &str) -> Result<RunResult, Message> {
     let user = user(plan, ProgramRole::Alert)?;
     // A FIFO must not hold it up, and root follows no link that somebody has put in its place.
     let is_root = user.as_ref().is_some_and(|user| user.uid == 0);
@@ -139,10 +141,8 @@ fn append(plan: &MonPlan, file: &Path, text: &str) -> Result<RunResult, String> 
         options.append(true).create(true).custom_flags(flags).open(file)?.write_all(text.as_bytes())
     };
     let written = user.as_ref().map_or_else(write, |user| user.does(&write));
-    let (file, name) = (file.display(), user.as_ref().map_or("this user", |user| &user.name));
-    written.map_err(|error| {
-        format!("{name} cannot add to {file}: {error}; allow it, or set `alert_user` in [monitor]")
-    })?;
+    let user = user.as_ref().map(|user| &user.name);
+    written.map_err(|error| msg!(watch_cannot_append, user, file, error))?;
     Ok(RunResult::of(0, String::new()))
 }
 
@@ -158,8 +158,8 @@ fn fails_here(alert: &Alert, hosts: &[String]) -> bool {
 }
 
 /// Has the engine stop and start the resource with one of these names.
-fn restart(names: &[&str], runtime: &Path) -> Result<RunResult, String> {
-    let first = names.first().ok_or("name a resource behind it")?;
+fn restart(names: &[&str], runtime: &Path) -> Result<RunResult, Message> {
+    let first = names.first().ok_or_else(|| msg!(watch_restart_what))?;
     let ask = || {
         let mut client = Client::connect(runtime)?;
         let status = client.status()?;
@@ -173,5 +173,5 @@ fn restart(names: &[&str], runtime: &Path) -> Result<RunResult, String> {
         let by = Some("an alert".to_owned());
         client.send(&ControlRequest { name, by, ..ControlRequest::of(Order::RestartResource) })
     };
-    ask().map(|_| RunResult::of(0, String::new())).map_err(|error| error.to_string())
+    ask().map(|_| RunResult::of(0, String::new())).map_err(|error| error.to_string().into())
 }

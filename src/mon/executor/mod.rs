@@ -14,6 +14,8 @@ use latido_api::companion::{self, AfterEngine, CompanionExit};
 use latido_api::watched::{self, MonitorSettings};
 use latido_config::monitor::{Auth, MonPlan, MonitorBy, complete_plan};
 use latido_config::{Diagnostic, plan_of};
+use latido_messages::Message;
+use latido_messages::msg;
 use latido_platform::process::{ChildExit, Launch, spawn_between, wait_readable};
 use latido_platform::thread::lock;
 use latido_platform::user::User;
@@ -150,7 +152,7 @@ fn serve(keeper: &Arc<Executor>, jobs: UnixStream) {
         let (number, worker) = (job.number, keeper.clone());
         let work = move || worker.answer(number, &worker.work(&job));
         if Arc::strong_count(keeper) > JOBS_MAX || !spawn("job", work) {
-            keeper.answer(number, &RunResult::not_run("this machine has no thread left for it"));
+            keeper.answer(number, &RunResult::not_run(msg!(watch_no_thread)));
         }
     }
 }
@@ -174,7 +176,7 @@ impl Executor {
         done.unwrap_or_else(RunResult::not_run)
     }
 
-    fn read(&self, task: ExecTask) -> Result<RunResult, String> {
+    fn read(&self, task: ExecTask) -> Result<RunResult, Message> {
         let MonitorSettings { plan, source, groups, runtime, .. } = &self.settings;
         let (plan, mut found) = complete_plan(&plan_of(plan)?, source, Some(groups));
         let (auth, more) = Auth::of(&plan);
@@ -183,7 +185,7 @@ impl Executor {
         let errors: Vec<String> = errors.collect();
         match task {
             ExecTask::Renew | ExecTask::Examine if !errors.is_empty() => {
-                return Err(errors.join("\n"));
+                return Err(errors.join("\n").into());
             }
             ExecTask::Examine => return Ok(RunResult::of(0, String::new())),
             _ => found.iter().for_each(|found| say(&found.to_string())),
@@ -203,6 +205,7 @@ impl Executor {
             LoadedPlan { number: kept.1 + 1, plan: plan.tables(), auth, builtin, errors, starting };
         *kept = (Arc::new(plan), brief.number);
         let output = serde_json::to_vec(&brief).map_err(|error| error.to_string())?;
-        Ok(RunResult { exit: Some(0), output: String::from_utf8_lossy(&output).into_owned() })
+        let output = String::from_utf8_lossy(&output).into_owned();
+        Ok(RunResult { exit: Some(0), output, ..RunResult::default() })
     }
 }

@@ -4,6 +4,8 @@ use super::super::monitors;
 use super::super::scheduler::RunResult;
 use latido_config::format_duration;
 use latido_config::monitor::{MonPlan, MonitorBy, Service, Watch};
+use latido_messages::Message;
+use latido_messages::msg;
 use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{ChildExit, Launch, file_of, spawn_connected};
 use latido_platform::runner::CapturedOutput;
@@ -42,9 +44,9 @@ pub(super) enum ProgramRole {
 }
 
 impl<'a> ServiceCall<'a> {
-    pub(super) fn of(plan: &'a MonPlan, job: &'a Alert) -> Result<ServiceCall<'a>, String> {
+    pub(super) fn of(plan: &'a MonPlan, job: &'a Alert) -> Result<ServiceCall<'a>, Message> {
         let found = plan.watch(&job.watch).zip(plan.service(&job.watch, &job.service));
-        let (watch, service) = found.ok_or("it is no longer in the configuration")?;
+        let (watch, service) = found.ok_or_else(|| msg!(watch_not_configured))?;
         Ok(ServiceCall { plan, watch, service, job })
     }
 
@@ -74,19 +76,21 @@ impl<'a> ServiceCall<'a> {
         mut command: Command,
         input: &str,
         role: ProgramRole,
-    ) -> Result<RunResult, String> {
+    ) -> Result<RunResult, Message> {
         let user = user(self.plan, role)?;
         let program = user_program::program_of(&command).to_string_lossy().into_owned();
         if user.as_ref().is_some_and(|user| user.uid == 0) {
-            reject_world_writable(Path::new(&program)).map_err(|why| format!("{program} {why}"))?;
+            let named = |why| Message::join([(&program).into(), why], " ");
+            reject_world_writable(Path::new(&program)).map_err(named)?;
         }
         command.envs(user.iter().flat_map(User::environment));
         let launch = Launch { user: user.as_ref(), ..Launch::default() };
         let started =
             file_of(input.as_bytes()).and_then(|it| spawn_connected(command, it, &launch));
-        let name = user.as_ref().map_or("this user", |user| &user.name);
-        let (mut child, pipe) =
-            started.map_err(|error| format!("{program} cannot be run as {name}: {error}"))?;
+        let (mut child, pipe) = started.map_err(|error| match &user {
+            Some(user) => msg!(answer_cannot_run_as, program, user = user.name, error),
+            None => msg!(answer_cannot_run, program, error),
+        })?;
         let patience =
             Duration::from_secs(self.plan.settings.seconds("timeout").unwrap_or(PATIENCE));
         let mut output = CapturedOutput::head(pipe, RunResult::LONGEST);
@@ -98,15 +102,16 @@ impl<'a> ServiceCall<'a> {
             _ => _ = child.kill(Duration::ZERO),
         }
         let output = output.text();
-        let broken = |code, why: String| RunResult::of(code, format!("{why}\n{output}"));
+        let broken =
+            |code, why| RunResult::of(code, format!("{why}\n{output}")).with_messages([why]);
         Ok(match end {
             Some(ChildExit::Exited(code)) => RunResult::of(code, output),
             Some(ChildExit::Signalled(signal)) => {
-                broken(KILLED + signal, format!("{program} was killed by signal {signal}"))
+                broken(KILLED + signal, msg!(monitor_killed, program, signal))
             }
             None => {
                 let time = format_duration(patience);
-                broken(TOO_LATE, format!("{program} was not done after {time} and was killed"))
+                broken(TOO_LATE, msg!(monitor_too_slow, program, time))
             }
         })
     }
@@ -117,7 +122,7 @@ fn is_mons(name: &str) -> bool {
 }
 
 /// Whom programs run as; `None`: as this process, which is not root.
-pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, String> {
+pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, Message> {
     /// For each role: the name that was asked for, who was found, and when.
     type Known = (Option<String>, User, Instant);
     static KNOWN: Mutex<[Option<Known>; 2]> = Mutex::new([None, None]);
@@ -132,16 +137,16 @@ pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, St
         return Ok(Some(user.clone()));
     }
     let user = match name {
-        Some(name) => User::find(name, None)?,
+        Some(name) => User::lookup(name, None)?,
         // Debian's mon runs as a user of its own, who owns its directories.
-        None => User::find("mon", None).or_else(|_| User::without_rights())?,
+        None => User::lookup("mon", None).or_else(|_| User::unprivileged())?,
     };
     *kept = Some((name.map(str::to_owned), user.clone(), Instant::now()));
     Ok(Some(user))
 }
 
 /// Runs the monitor of a service.
-pub(super) fn monitor(plan: &MonPlan, job: &Alert) -> Result<RunResult, String> {
+pub(super) fn monitor(plan: &MonPlan, job: &Alert) -> Result<RunResult, Message> {
     let call = ServiceCall::of(plan, job)?;
     if let Some(check) = &call.service.check {
         return Ok(monitors::by_check(
@@ -157,6 +162,6 @@ pub(super) fn monitor(plan: &MonPlan, job: &Alert) -> Result<RunResult, String> 
             command.args(arguments).args(call.hosts().iter().filter(|_| with_hosts));
             call.run(command, "", ProgramRole::Monitor)
         }
-        (MonitorBy::Builtin(_), _) => Err("its program is gone: `latido reload`".to_owned()),
+        (MonitorBy::Builtin(_), _) => Err(msg!(monitor_gone)),
     }
 }

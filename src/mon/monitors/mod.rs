@@ -6,21 +6,48 @@ mod services;
 mod snmp;
 
 use super::scheduler::RunResult;
+use latido_checks::CheckVerdict;
 use latido_checks::{CheckError, CheckLimit, CheckResult};
 use latido_config::monitor::{Builtin, EACH_HOST, MonitorKind, Service, words};
 use latido_config::{Check, Question};
 use latido_messages::Message;
+use latido_messages::msg;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
 use std::net::ToSocketAddrs;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 /// So many hosts of one service are asked at once.
 const AT_ONCE: usize = 32;
 const STACK: usize = 128 << 10;
 /// So many more threads may be started for that, by all services together.
 static SPARE: AtomicUsize = AtomicUsize::new(512);
+
+/// What the checks of one service's hosts have measured: the slowest good answer, and the first
+/// certificate to expire.
+#[derive(Default)]
+struct CheckMeasures(Mutex<(Option<Duration>, Option<i64>)>);
+
+impl CheckMeasures {
+    fn ask(&self, check: &Check, user: Option<&User>) -> CheckResult {
+        let outcome = latido_checks::examine(check, user);
+        let (slowest, expires) = &mut *lock(&self.0);
+        *expires = expires.iter().copied().chain(outcome.certificate_expires).min();
+        match outcome.verdict {
+            CheckVerdict::Good => *slowest = (*slowest).max(Some(outcome.took)),
+            CheckVerdict::Bad => return Err(CheckError::Bad(outcome.message)),
+            CheckVerdict::NotAsked => return Err(CheckError::NotAsked(outcome.message)),
+        }
+        Ok(outcome.message)
+    }
+
+    fn add_to(&self, outcome: RunResult) -> RunResult {
+        let (slowest, certificate_expires) = *lock(&self.0);
+        slowest.into_iter().fold(RunResult { certificate_expires, ..outcome }, RunResult::or_took)
+    }
+}
 
 /// Asks a service, unless that takes a program. `builtin`: the `monitor` lines that take none.
 pub(super) fn by_itself(
@@ -45,6 +72,7 @@ pub(super) fn by_itself(
 
 fn by_builtin(builtin: &Builtin, subjects: &[String]) -> RunResult {
     let limit = || CheckLimit::within(builtin.timeout);
+    let measures = CheckMeasures::default();
     let answers = match &builtin.monitor {
         MonitorKind::Dns(wanted) => return dns::ask(wanted, subjects, builtin.timeout),
         MonitorKind::Processes => machine::processes(subjects),
@@ -52,9 +80,9 @@ fn by_builtin(builtin: &Builtin, subjects: &[String]) -> RunResult {
         MonitorKind::Snmp(community) => {
             each_host(subjects, &|host| snmp::ask((host, builtin.port), community, limit()))
         }
-        _ => each_host(subjects, &|host| services::ask(builtin, host)),
+        _ => each_host(subjects, &|host| services::ask(builtin, host, &measures)),
     };
-    let mut outcome = sum_up(subjects, &answers);
+    let mut outcome = measures.add_to(sum_up(subjects, &answers));
     if matches!(builtin.monitor, MonitorKind::Ping { any: true, .. })
         && answers.iter().any(Result::is_ok)
     {
@@ -72,9 +100,10 @@ pub(super) fn is_for_each(check: &Check) -> bool {
 pub(super) fn by_check(check: &Check, hosts: &[String], user: Option<&User>) -> RunResult {
     let alone = [check.question.text()];
     let subjects = if is_for_each(check) { hosts } else { &alone };
-    let ask = |host: &str| latido_checks::ask(&for_host(check, host), user);
+    let measures = CheckMeasures::default();
+    let ask = |host: &str| measures.ask(&for_host(check, host), user);
     let answers = if is_for_each(check) { each_host(hosts, &ask) } else { each(subjects, &ask) };
-    sum_up(subjects, &answers)
+    measures.add_to(sum_up(subjects, &answers))
 }
 
 fn for_host(check: &Check, name: &str) -> Check {
@@ -131,19 +160,22 @@ fn each(subjects: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<
 }
 
 fn sum_up(subjects: &[String], answers: &[CheckResult]) -> RunResult {
-    let (mut failed, mut detail) = (Vec::new(), String::new());
+    let (mut failed, mut detail) = (Vec::new(), Vec::new());
     for (subject, answer) in subjects.iter().zip(answers) {
         let Err(trouble) = answer else { continue };
         failed.push(subject.as_str());
-        detail.push_str(&format!("{subject}: {}\n", trouble.text()));
+        detail.push(msg!(labelled, label = subject, text = trouble.message()));
     }
     match failed.is_empty() {
         true => RunResult::of(0, String::new()),
         // That `curl` is missing says nothing about the service.
         false if !answers.iter().any(|answer| matches!(answer, Err(CheckError::Bad(_)))) => {
-            RunResult::not_run(detail.lines().next().unwrap_or_default())
+            RunResult::not_run(detail.swap_remove(0))
         }
-        false => RunResult::of(1, format!("{}\n{detail}", failed.join(" "))),
+        false => {
+            let lines: String = detail.iter().map(|line| format!("{line}\n")).collect();
+            RunResult::of(1, format!("{}\n{lines}", failed.join(" "))).with_messages(detail)
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Per-host monitors for ping, pages, greetings, prompts and echoes.
 use super::super::pattern::PerlRegex;
 use super::super::service_state::one_line;
-use super::{bad, in_url};
+use super::{CheckMeasures, bad, in_url};
 use latido_checks::{CheckError, CheckLimit, CheckResult};
 use latido_config::monitor::{Builtin, MonitorKind};
 use latido_config::{Check, Question, format_duration};
@@ -21,10 +21,10 @@ const WONT: u8 = 252;
 const DO: u8 = 253;
 const DONT: u8 = 254;
 
-pub(super) fn ask(builtin: &Builtin, host: &str) -> CheckResult {
+pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> CheckResult {
     let Builtin { port, timeout, .. } = *builtin;
     let limit = CheckLimit::within(timeout);
-    let by_check = |question| latido_checks::ask(&Check { timeout, ..Check::new(question) }, None);
+    let by_check = |question| measures.ask(&Check { timeout, ..Check::new(question) }, None);
     match &builtin.monitor {
         MonitorKind::Ping { slowest, .. } => {
             let ping = || by_check(Question::Icmp { host: host.to_owned() });

@@ -5,9 +5,10 @@
 use super::super::alert::{Alert, AlertKind, summary};
 use super::super::ledger::LedgerItem;
 use super::super::now::MonTime;
-use super::super::service_state::{AlertEvent, ServiceRecord, one_line};
+use super::super::service_state::{AlertEvent, ServiceRecord};
 use super::{DisableTarget, RunResult, Scheduler};
 use latido_config::monitor::Dependency;
+use latido_messages::msg;
 
 /// Alerts under way at once.
 const SENDING_MAX: usize = 16;
@@ -145,9 +146,7 @@ impl Scheduler {
     }
 
     fn overflow(&mut self, now: &MonTime) {
-        let text = "alerts come faster than they can be sent, and some are left out: see which \
-                    hang, and use `alertevery`";
-        self.complain("overflow", text.to_owned(), SAID_FOR, now);
+        self.complain("overflow", msg!(watch_alerts_overflow), SAID_FOR, now);
     }
 
     /// One call of an alert program.
@@ -181,6 +180,7 @@ impl Scheduler {
             time: now.wall,
             line: line.to_owned(),
             output: news.output.to_owned(),
+            messages: course.messages.clone(),
             hosts: self.enabled_hosts(watch),
             variables,
             owed_by: None,
@@ -274,17 +274,17 @@ impl Scheduler {
         let name = format!("{}/{}", alert.watch, alert.service);
         let program = alert.line.split_whitespace().next().unwrap_or_default();
         let last = outcome.output.lines().rfind(|line| !line.trim().is_empty());
-        let why = one_line(last.unwrap_or_default());
+        let why = outcome.messages.line(last.unwrap_or_default());
         match outcome.exit {
             Some(0) => self.mended(&about),
             Some(code) => {
+                let text = msg!(watch_alert_failed, program, name, code);
                 let text =
-                    format!("the alert {program} for {name} has ended with exit code {code}");
-                let text = if why.is_empty() { text } else { format!("{text}: {why}") };
+                    if why.is_empty() { text } else { msg!(labelled, label = text, text = why) };
                 self.complain(&about, text, SAID_FOR, now);
             }
             None => {
-                let text = format!("the alert {program} for {name} was not sent: {why}");
+                let text = msg!(watch_alert_not_sent, program, name, why);
                 self.complain(&about, text, SAID_FOR, now);
             }
         }

@@ -6,6 +6,7 @@ use super::super::now::MonTime;
 use super::super::service_state::{FAILURES, PeriodCounters, ServiceRecord, one_line};
 use super::{RunResult, Scheduler};
 use latido_config::monitor::Watch;
+use latido_messages::msg;
 use serde::{Deserialize, Serialize};
 
 /// So many deeds may wait for another node: ten seconds of a thousand traps each.
@@ -145,8 +146,7 @@ impl Scheduler {
             self.carry_out(unit, &deed, now);
         }
         if self.deeds.len() >= DEEDS_MAX {
-            let text = "traps come faster than the node that watches takes them: some are lost";
-            return self.complain("deeds", text.to_owned(), 600, now);
+            return self.complain("deeds", msg!(watch_traps_overflow), 600, now);
         }
         self.deeds.push_back(ServiceAction { waits_since: now.steady, ..deed });
     }

@@ -3,6 +3,7 @@
 //! It has no clock, and neither reads nor writes anything: the watcher's threads bring it what
 //! happens and fetch what is to be done. Tests run it in virtual time.
 mod alerts;
+mod certificates;
 mod commands;
 mod depend;
 mod overview;
@@ -24,6 +25,8 @@ use super::service_state::ServiceRecord;
 use latido_api::watched::WatchesReport;
 use latido_checks::RiseFall;
 use latido_config::monitor::{MonPlan, Service, Watch};
+use latido_messages::Message;
+use std::collections::BTreeSet;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
@@ -49,6 +52,10 @@ pub(super) struct Scheduler {
     placed: (u64, Vec<bool>),
     /// What fails, and by which events of the ledger and which claims.
     reported: ((u64, u64), WatchesReport),
+    /// The certificates that were due then.
+    reported_certificates: Vec<(i64, String)>,
+    /// The services whose certificate is due, and has had no event yet.
+    certificates_to_note: BTreeSet<String>,
     /// It knows what has happened without it.
     ready: bool,
     /// Monitors that are under way.
@@ -70,7 +77,7 @@ pub(super) struct Scheduler {
     /// So many lines mon's clients get of a history.
     pub(super) history_length: usize,
     /// What does not work, by what it is about; each with the steady second until which it is said.
-    troubles: BTreeMap<String, (String, u64)>,
+    troubles: BTreeMap<String, (Message, u64)>,
     dice: u64,
 }
 
@@ -96,7 +103,7 @@ pub(super) struct ServiceSlot {
     /// When the failure that a trap has told is over.
     trap_over: Option<u64>,
     /// For its condition: what this node's own answers come to; `None`: there are none yet.
-    verdict: Option<(RiseFall, String)>,
+    verdict: Option<(RiseFall, Message)>,
 }
 
 impl ServiceSlot {
@@ -125,6 +132,8 @@ impl Scheduler {
             ending: false,
             placed: (0, Vec::new()),
             reported: Default::default(),
+            reported_certificates: Vec::new(),
+            certificates_to_note: BTreeSet::new(),
             ready: false,
             asking: 0,
             throttled: false,
@@ -186,10 +195,11 @@ impl Scheduler {
     }
 
     /// Says for so many seconds that something does not work, unless it is mended before.
-    pub(super) fn complain(&mut self, about: &str, text: String, lasts: u64, now: &MonTime) {
+    pub(super) fn complain(&mut self, about: &str, text: Message, lasts: u64, now: &MonTime) {
         let until = now.steady.saturating_add(lasts);
         // It may quote a file, and has to fit into a request to the engine.
-        let text: String = latido_checks::plain(&text).chars().take(TROUBLE_MAX).collect();
+        let plain = latido_checks::plain(&text);
+        let text = if text == &*plain { text } else { plain.into() }.one_line(TROUBLE_MAX);
         let before = self.troubles.insert(about.to_owned(), (text.clone(), until));
         if before.is_none_or(|(said, _)| said != text) {
             super::watcher::say(&text);

@@ -1,13 +1,17 @@
 //! The overview for people: for `latido monitor list`, the page, and a line in `latido status`.
-use super::super::alert::{detail, summary};
+use super::super::alert::summary;
 use super::super::now::MonTime;
-use super::super::service_state::{ServiceRecord, UNTESTED, WELL, one_line};
-use super::{DisableTarget, Scheduler};
+use super::super::service_state::{ServiceRecord, UNTESTED, WELL};
+use super::{DisableTarget, Scheduler, certificates};
+use latido_api::protocol::REQUEST_MAX;
 use latido_api::watched::{
     CrossRow, CrossView, Overview, PastAlert, ServiceHealth, WatchReport, WatchedService,
     WatchesReport,
 };
 use latido_config::monitor::{Dependency, WATCH_PORT};
+use latido_messages::Message;
+use latido_messages::MessageTable;
+use latido_messages::msg;
 
 /// So many failing services `latido status` names, and so many troubles.
 const NAMED: usize = 8;
@@ -15,10 +19,16 @@ const NAMED: usize = 8;
 const HISTORY: usize = 500;
 /// So many characters of a failure's detail.
 const DETAIL: usize = 600;
+/// So many texts of services go with their messages, and so many of the history: the rest stays
+/// English, or thousands of failures would make the overview too long for its readers.
+const TRANSLATED: usize = 200;
+/// Bytes of a report that leave room for the rest of a request to the engine.
+const REPORT_MAX: usize = REQUEST_MAX - 1024;
 
 impl Scheduler {
     pub(in super::super) fn overview(&self, now: &MonTime) -> Overview {
         let mut watches: Vec<WatchReport> = Vec::new();
+        let mut ours: Vec<Message> = Vec::new();
         for (unit, known) in self.units.iter().enumerate() {
             let (watch, _) = known.of(&self.plan);
             if watches.last().is_none_or(|last| last.name != watch.name) {
@@ -33,8 +43,13 @@ impl Scheduler {
                     services: Vec::new(),
                 });
             }
-            watches.last_mut().into_iter().for_each(|it| it.services.push(self.service(unit, now)));
+            watches
+                .last_mut()
+                .into_iter()
+                .for_each(|it| it.services.push(self.service(unit, &mut ours, now)));
         }
+        let mut messages = MessageTable::default();
+        messages.add_all(&std::mem::take(&mut ours));
         let mut history: Vec<PastAlert> = Vec::new();
         for alert in self.ledger.alerts().rev() {
             let past = PastAlert {
@@ -42,13 +57,14 @@ impl Scheduler {
                 watch: alert.watch.clone(),
                 service: alert.service.clone(),
                 time: alert.time,
-                summary: one_line(summary(&alert.output)),
+                summary: text_of(alert.messages.line(summary(&alert.output)), &mut ours),
             };
             // A mail and a restart for the same failure are one line.
             if history.last() != Some(&past) && history.len() < HISTORY {
                 history.push(past);
             }
         }
+        messages.add_all(&ours);
         let cross = self.plan.aliases.iter().map(|(name, lines)| self.cross_view(name, lines));
         Overview {
             now: now.wall,
@@ -56,11 +72,13 @@ impl Scheduler {
             watches,
             cross_views: cross.collect(),
             history,
-            troubles: self.troubles(now),
+            troubles: messages.add_all(&self.troubles(&self.due_certificates(), now)),
+            messages,
         }
     }
 
-    fn service(&self, unit: usize, now: &MonTime) -> WatchedService {
+    /// `ours`: see [`text_of`].
+    fn service(&self, unit: usize, ours: &mut Vec<Message>, now: &MonTime) -> WatchedService {
         let (known, course) = (&self.units[unit], self.course(unit));
         let service = known.of(&self.plan).1;
         let time = |time: u64| Some(time).filter(|time| *time != 0);
@@ -70,14 +88,18 @@ impl Scheduler {
             _ if course.is_failing() => (ServiceHealth::Failing, course.output.as_str()),
             _ => (ServiceHealth::Unknown, course.output.as_str()),
         };
-        let lines: Vec<String> = detail(said).lines().take(20).map(one_line).collect();
+        let first = if said.is_empty() { "" } else { summary(said) };
+        let mut room = DETAIL;
+        let lines = course.messages.detail(said).take(20).take_while(|line| {
+            room.checked_sub(line.chars().count() + 1).map(|left| room = left).is_some()
+        });
         let node = Some(self.cluster.me.as_str()).filter(|_| known.decides);
         WatchedService {
             name: service.name.clone(),
             description: service.settings.text("description").unwrap_or_default().to_owned(),
             state: standing.into(),
-            summary: if said.is_empty() { String::new() } else { one_line(summary(said)) },
-            detail: lines.join("\n").trim().chars().take(DETAIL).collect(),
+            summary: text_of(course.messages.line(first), ours),
+            detail: text_of(join_lines(&Vec::from_iter(lines)), ours),
             last: time(course.last_check.max(course.last_trap)),
             next_in_s: self.next_in(unit, now),
             failing_since: time(course.first_failure),
@@ -85,6 +107,8 @@ impl Scheduler {
             acknowledged: self.acknowledgement(unit, &course).map(|switch| switch.text.clone()),
             dependency_fails: course.is_failing() && !self.holds(unit, Dependency::Alerts, now),
             node: node.or(self.cluster.holder(&known.name, now.steady)).map(str::to_owned),
+            times_us: course.times_us.clone(),
+            certificate_expires: course.certificate.map(|certificate| certificate.expires),
         }
     }
 
@@ -130,18 +154,16 @@ impl Scheduler {
         }
     }
 
-    fn troubles(&self, now: &MonTime) -> Vec<String> {
-        let stopped = "nothing is watched: somebody has said `stop`; `latido monitor enable --all`";
-        let mut all: Vec<String> =
-            self.is_stopped().then(|| stopped.to_owned()).into_iter().collect();
+    /// `due`: [`Scheduler::due_certificates`].
+    fn troubles(&self, due: &[(i64, String)], now: &MonTime) -> Vec<Message> {
+        let mut all = Vec::from_iter(self.is_stopped().then(|| msg!(watch_stopped)));
         for node in self.cluster.others().filter(|node| node.is_unreached(now.steady)) {
-            let (name, why) = (&node.name, node.trouble.as_ref().map_or("", |(why, _)| why));
-            all.push(format!(
-                "{name} is not told what is watched here, and may send the same alerts: {why}; it \
-                 needs the same [monitor], and TCP port {WATCH_PORT} open"
-            ));
+            let why = node.trouble.as_ref().map(|(why, _)| why);
+            all.push(msg!(watch_peer_unreached, node = node.name, why, port = WATCH_PORT));
         }
         all.extend(self.troubles.values().take(NAMED).map(|(text, _)| text.clone()));
+        let due = due.iter().take(NAMED);
+        all.extend(due.map(|(expires, name)| certificates::warning(name, *expires, now)));
         all
     }
 
@@ -149,8 +171,14 @@ impl Scheduler {
     pub(in super::super) fn report(&mut self, now: &MonTime) -> WatchesReport {
         if self.reported.0 != (self.ledger.events, self.claims) {
             self.reported = ((self.ledger.events, self.claims), self.failing());
+            self.reported_certificates = self.due_certificates();
         }
-        WatchesReport { troubles: self.troubles(now), ..self.reported.1.clone() }
+        let mut report = self.reported.1.clone();
+        report.troubles = report.messages.add_all(&self.troubles(&self.reported_certificates, now));
+        if serde_json::to_vec(&report).is_ok_and(|json| json.len() > REPORT_MAX) {
+            report.messages = MessageTable::default();
+        }
+        report
     }
 
     fn failing(&self) -> WatchesReport {
@@ -168,4 +196,19 @@ impl Scheduler {
         }
         report
     }
+}
+
+/// The text of a field; its message is added to `ours` while there is room.
+fn text_of(message: Message, ours: &mut Vec<Message>) -> String {
+    let text = message.to_string();
+    if message.source().is_some() && ours.len() < TRANSLATED {
+        ours.push(message);
+    }
+    text
+}
+
+/// A message only if one of the lines is.
+fn join_lines(lines: &[Message]) -> Message {
+    let joined = Message::join(lines, "\n");
+    if lines.iter().any(|line| line.source().is_some()) { joined } else { joined.as_str().into() }
 }

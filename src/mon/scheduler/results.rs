@@ -2,10 +2,14 @@
 use super::super::alert::{AlertKind, detail, summary};
 use super::super::ledger::{Downtime, LedgerItem};
 use super::super::now::MonTime;
+use super::super::output::OutputMessages;
 use super::super::service_state::{AlertEvent, ServiceRecord, UNKNOWN, WELL, one_line};
 use super::{MonitorRun, Scheduler};
 use latido_config::monitor::On;
+use latido_messages::Message;
+use latido_messages::msg;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// So much of what a monitor says is kept, in bytes.
 const OUTPUT_MAX: usize = 16 << 10;
@@ -18,6 +22,15 @@ pub(in super::super) struct RunResult {
     pub(in super::super) exit: Option<i32>,
     /// A line that sums it up, and the detail; or why it could not be run.
     pub(in super::super) output: String,
+    /// The messages in that.
+    #[serde(skip_serializing_if = "OutputMessages::is_empty")]
+    pub(in super::super) messages: OutputMessages,
+    /// How long a monitor's answer took, in microseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(in super::super) took_us: Option<u32>,
+    /// When the first certificate of its hosts expires, in seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(in super::super) certificate_expires: Option<i64>,
 }
 
 impl RunResult {
@@ -27,11 +40,27 @@ impl RunResult {
     pub(in super::super) fn of(exit: i32, mut output: String) -> RunResult {
         output.truncate(output.floor_char_boundary(OUTPUT_MAX));
         // No variable can hold a zero byte.
-        RunResult { exit: Some(exit), output: output.replace('\0', " ") }
+        RunResult { exit: Some(exit), output: output.replace('\0', " "), ..RunResult::default() }
     }
 
-    pub(in super::super) fn not_run(why: impl Into<String>) -> RunResult {
-        RunResult { exit: None, output: why.into() }
+    pub(in super::super) fn not_run(why: Message) -> RunResult {
+        RunResult { output: why.to_string(), ..RunResult::default() }.with_messages([why])
+    }
+
+    /// With the messages of those lines of the output that Latido has written.
+    pub(in super::super) fn with_messages(self, lines: impl IntoIterator<Item = Message>) -> Self {
+        RunResult { messages: OutputMessages::of(lines), ..self }
+    }
+
+    /// Sets the response time, unless the monitor has measured a better one.
+    pub(in super::super) fn or_took(self, took: Duration) -> RunResult {
+        let took_us = u32::try_from(took.as_micros()).unwrap_or(u32::MAX);
+        RunResult { took_us: self.took_us.or(Some(took_us)), ..self }
+    }
+
+    /// Why it could not be run.
+    pub(in super::super) fn why(&self) -> Message {
+        self.messages.line(&self.output)
     }
 }
 
@@ -57,8 +86,9 @@ impl Scheduler {
         let (name, known) = (self.units[unit].name.clone(), self.units[unit].of(&plan).1);
         course.took = now.steady.saturating_sub(asked);
         course.last_check = now.wall.saturating_sub(course.took);
+        let label = format!("{watch}/{service}");
         let Some(exit) = outcome.exit else {
-            let text = format!("{watch}/{service} is not asked: {}", one_line(&outcome.output));
+            let text = msg!(watch_not_asked, name = label, why = outcome.why());
             self.complain(
                 &format!("monitor {name}"),
                 text,
@@ -67,7 +97,8 @@ impl Scheduler {
             );
             if self.units[unit].decides && !course.is_failing() {
                 course.set_status(UNKNOWN);
-                self.keep(unit, ServiceRecord { output: outcome.output.clone(), ..course }, now);
+                let RunResult { output, messages, .. } = outcome.clone();
+                self.keep(unit, ServiceRecord { output, messages, ..course }, now);
             }
             return;
         };
@@ -75,15 +106,21 @@ impl Scheduler {
         let (verdict, why) = self.units[unit].verdict.get_or_insert_default();
         let steps = known.check.as_ref().map_or((1, 2), |check| (check.rise, check.fall));
         verdict.count(exit == 0, steps, false);
-        *why = format!("{watch}/{service}: {}", one_line(summary(&outcome.output)));
+        *why = msg!(labelled, label, text = outcome.messages.line(summary(&outcome.output)));
         let mut outcome = outcome.clone();
         if plan.on(known) == On::All {
             let (key, seen) = (seen_by(&name, &self.cluster.me), outcome.output.clone());
             self.ledger.put(key, LedgerItem::Seen(exit, seen), now);
-            outcome = self.seen_by_all(&name, now).unwrap_or(outcome);
+            if let Some(RunResult { exit, output, .. }) = self.seen_by_all(&name, now) {
+                (outcome.exit, outcome.output) = (exit, output);
+            }
         }
         if !self.units[unit].decides {
             return;
+        }
+        course.measure(&outcome, now);
+        if course.due_certificate().is_some_and(|it| !it.is_noted) && !self.is_disabled(unit) {
+            self.certificates_to_note.insert(name);
         }
         let before = known.interval(course.is_failing());
         self.conclude(unit, course, (AlertKind::Failure, &outcome, None), now);
@@ -131,6 +168,7 @@ impl Scheduler {
     ) {
         let exit = outcome.exit.unwrap_or_default();
         (course.exit, course.until) = (Some(exit), 0);
+        course.messages.clone_from(&outcome.messages);
         course.since = if course.since == 0 { now.wall } else { course.since };
         if exit == 0 {
             let before = course.output.clone();
@@ -209,8 +247,8 @@ impl Scheduler {
     }
 
     /// The conditions that services set, each with why it is bad; `None`: it is good.
-    pub(in super::super) fn conditions(&self) -> Vec<(String, Option<String>)> {
-        let mut all: Vec<(String, Option<String>)> = Vec::new();
+    pub(in super::super) fn conditions(&self) -> Vec<(String, Option<Message>)> {
+        let mut all: Vec<(String, Option<Message>)> = Vec::new();
         for (at, unit) in self.units.iter().enumerate() {
             let Some(name) = unit.of(&self.plan).1.settings.text("condition") else { continue };
             let bad = match &unit.verdict {

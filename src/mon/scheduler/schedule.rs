@@ -5,6 +5,7 @@ use super::super::placement::{Decider, STAND_IN_WAITS};
 use super::super::service_state::{ServiceRecord, UNTESTED, WELL};
 use super::{RunResult, Scheduler};
 use latido_config::monitor::{Dependency, MonPlan, MonSettings, On};
+use latido_messages::msg;
 
 /// Monitors under way at once, whatever `maxprocs` says: each takes a thread.
 const ASKING_MAX: u64 = 128;
@@ -147,8 +148,17 @@ impl Scheduler {
             let settings = &self.units[unit].of(&self.plan).1.settings;
             let time = settings.seconds("traptimeout").unwrap_or(1);
             let at = super::super::now::in_words(now.wall);
-            let outcome =
-                RunResult::of(1, format!("trap timeout\ntrap timeout after {time}s at {at}\n"));
+            let summary = msg!(monitor_trap_timeout);
+            let detail = msg!(monitor_trap_timeout_detail, seconds = time, at);
+            let outcome = RunResult::of(
+                1,
+                format!(
+                    "{summary}
+{detail}
+"
+                ),
+            );
+            let outcome = outcome.with_messages([summary, detail]);
             self.units[unit].trap_due = Some(now.steady + time - 1);
             self.conclude(unit, self.course(unit), (AlertKind::TrapTimeout, &outcome, None), now);
         }

@@ -4,6 +4,7 @@ use super::super::{Trap, downtime};
 use latido_api::history::Span;
 use latido_config::monitor::MonPlan;
 use latido_config::plan_of;
+use latido_messages::msg;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -204,4 +205,58 @@ fn services_are_watched_though_nobody_ever_owns_the_group() {
     site.owner = None;
     pass(&mut site, 10, true);
     assert_eq!(lines(&site), "a");
+}
+
+#[test]
+fn each_node_knows_the_last_response_times() {
+    let mut site = SimSite::new(&plan(""), 2, START);
+    pass(&mut site, 400, false);
+    pass(&mut site, 20, true);
+    for board in site.boards.iter().flatten() {
+        let times = &board.overview(&site.now).watches[0].services[0].times_us;
+        assert_eq!(*times, [vec![Some(2000); 28], vec![None; 2]].concat());
+    }
+}
+
+#[test]
+fn a_certificate_that_expires_soon_is_a_problem_and_one_event() {
+    let mut site = SimSite::new(&plan(""), 2, START);
+    // The events and the problems after half a minute.
+    let look = |site: &mut SimSite, days: i64| {
+        site.certificate = Some(START.cast_signed() + days * 86_400);
+        let (mut events, mut problems) = (0, Vec::new());
+        for _ in 0..30 {
+            pass(site, 1, false);
+            for board in site.boards.iter_mut().flatten() {
+                while let Some((name, _)) = board.certificate_to_note(&site.now) {
+                    board.certificate_noted(&name, &site.now);
+                    events += 1;
+                }
+                problems = board.report(&site.now).troubles;
+            }
+        }
+        (events, problems.concat())
+    };
+    let soon = "the certificate of the service w/w expires on 2027-01-28: renew it".to_owned();
+    assert_eq!(look(&mut site, 15), (0, String::new()));
+    assert_eq!(look(&mut site, 13), (1, soon.clone()));
+    site.kill(0);
+    site.owner = Some(1);
+    assert_eq!(look(&mut site, 13), (0, soon.clone()));
+    assert!(look(&mut site, -1).1.contains("expired on 2027-01-14"));
+    assert_eq!(look(&mut site, 90), (0, String::new()));
+    assert_eq!(look(&mut site, 13), (1, soon));
+}
+
+#[test]
+fn a_report_fits_into_a_request_whatever_is_wrong() {
+    let mut site = SimSite::new(&plan(""), 1, START);
+    let board = site.boards[0].as_mut().expect("it is on");
+    for number in 0..100 {
+        let text =
+            msg!(watch_not_asked, name = "w/w", why = format!("{number}{}", "\"€".repeat(999)));
+        board.complain(&number.to_string(), text, 60, &site.now);
+    }
+    let json = serde_json::to_vec(&board.report(&site.now)).expect("plain data");
+    assert!(json.len() < latido_api::protocol::REQUEST_MAX - 500, "{}", json.len());
 }

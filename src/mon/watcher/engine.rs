@@ -7,6 +7,9 @@ use super::{SECOND, Watcher, say};
 use latido_api::history::Record;
 use latido_api::report::Report;
 use latido_api::{ClientError, ControlRequest, Order};
+use latido_messages::Message;
+use latido_messages::MessageTable;
+use latido_messages::msg;
 use latido_platform::thread::lock;
 use std::sync::Arc;
 
@@ -16,6 +19,8 @@ const IDLE: u32 = 10;
 const AFTER_NEWS: u32 = 3;
 /// A condition holds for so many milliseconds.
 const HOLDS_MS: u64 = 30_000;
+/// Longest reason of a failure in an event, in characters.
+const REASON_MAX: usize = 500;
 
 /// Keeps up with the engine until it ends, and this process with it.
 pub(super) fn follow(watcher: &Arc<Watcher>) {
@@ -44,6 +49,7 @@ pub(super) fn follow(watcher: &Arc<Watcher>) {
             watcher.tell_condition(told);
         }
         conditions = present;
+        watcher.note_certificates();
         watcher.wait(SECOND, |board, _| board.ending);
     }
 }
@@ -71,7 +77,7 @@ impl Watcher {
         }
         if let Err(why) = self.read_again(true) {
             let first = why.lines().next().unwrap_or_default();
-            let text = format!("what is watched stays as it was: {first}; then `latido reload`");
+            let text = msg!(watch_files_refused, why = first);
             self.with(|board, now| board.complain("files", text, u64::MAX, now));
         }
     }
@@ -81,22 +87,39 @@ impl Watcher {
         lock(&self.engine).send(request).map(|answer| answer.note.unwrap_or_default())
     }
 
-    fn tell_condition(&self, (name, bad): &(String, Option<String>)) {
+    fn tell_condition(&self, (name, bad): &(String, Option<Message>)) {
+        let mut messages = MessageTable::default();
         let request = ControlRequest {
             name: Some(name.clone()),
             state: Some(if bad.is_some() { "bad" } else { "good" }.to_owned()),
-            why: bad.clone(),
+            why: bad.as_ref().map(|why| messages.add(why)),
+            messages,
             for_ms: Some(HOLDS_MS),
             ..ControlRequest::of(Order::Condition)
         };
         if let Err(error) = self.tell(&request) {
-            let text = format!("a watch cannot set the condition {name}: {error}");
+            let text = msg!(watch_condition_not_set, name, error = error.to_string());
             self.with(|board, now| board.complain(&format!("condition {name}"), text, 30, now));
         }
     }
 
     fn note(&self, event: Record) -> Result<String, ClientError> {
         self.tell(&ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) })
+    }
+
+    /// `name`: `WATCH/SERVICE`.
+    fn note_watch(&self, name: String, cause: &str, text: &Message) -> Result<String, ClientError> {
+        let (cause, peer) = (Some(cause.to_owned()), Some(name));
+        self.note(Record { cause, peer, ..Record::saying("watch", "info", text) })
+    }
+
+    /// An event for each certificate that has become due.
+    fn note_certificates(&self) {
+        while let Some((name, text)) = self.with(Scheduler::certificate_to_note) {
+            if self.note_watch(name.replace(' ', "/"), "certificate", &text).is_ok() {
+                self.with(|board, now| board.certificate_noted(&name, now));
+            }
+        }
     }
 
     /// Notes in the history that somebody has given a command.
@@ -114,17 +137,22 @@ impl Watcher {
         let name = format!("{}/{}", alert.watch, alert.service);
         let said = one_line(summary(&alert.output));
         let text = match alert.occasion {
-            AlertKind::Up => format!("the service {name} is well again"),
-            AlertKind::Startup => format!("the service {name} is watched"),
-            AlertKind::Ack => format!("somebody takes care of the service {name}: {said}"),
-            AlertKind::Disable => format!("the service {name} is disabled: {said}"),
-            AlertKind::Test => format!("this is a test of the alerts of the service {name}"),
-            _ => format!("the service {name} fails: {said}"),
+            AlertKind::Up => msg!(watch_up, name),
+            AlertKind::Startup => msg!(watch_started, name),
+            AlertKind::Ack => msg!(watch_acknowledged, name, said),
+            AlertKind::Disable => msg!(watch_disabled, name, said),
+            AlertKind::Test => msg!(watch_test, name),
+            _ => msg!(
+                watch_fails,
+                name,
+                why = alert.messages.reason(&alert.output).one_line(REASON_MAX)
+            ),
         };
-        let cause = Some(alert.occasion.names().variable.to_owned());
-        match self.note(Record { cause, peer: Some(name), ..Record::new("watch", "info", text) }) {
+        match self.note_watch(name, alert.occasion.names().variable, &text) {
             Ok(_) => Some(RunResult::of(0, String::new())),
-            Err(error @ ClientError::Refused(_)) => Some(RunResult::not_run(error.to_string())),
+            Err(error @ ClientError::Refused(_)) => {
+                Some(RunResult::not_run(error.to_string().into()))
+            }
             Err(_) => None,
         }
     }

@@ -14,6 +14,7 @@ use latido_api::watched::LAST_ALERTS;
 use latido_api::{Client, ClientError};
 use latido_config::monitor::{AlertBy, Auth, MonPlan};
 use latido_config::{Durability, plan_of, replace_file};
+use latido_messages::msg;
 use latido_platform::seal::random;
 use latido_platform::thread::{self, lock};
 use std::io::Write as _;
@@ -176,7 +177,7 @@ impl Watcher {
             }
             (board.tick(now), board.due_alerts(now), std::mem::take(&mut board.downtimes))
         });
-        let no_thread = || RunResult::not_run("this machine has no thread left for it");
+        let no_thread = || RunResult::not_run(msg!(watch_no_thread));
         for question in questions {
             let (watcher, copy) = (self.clone(), question.clone());
             if !spawn("monitor", move || watcher.ask(&copy)) {
@@ -198,9 +199,11 @@ impl Watcher {
     fn ask(&self, question: &MonitorRun) {
         let (plan, brief) = (self.with(|board, _| board.plan.clone()), lock(&self.brief).clone());
         let service = plan.service(&question.watch, &question.service);
+        let began = Instant::now();
         let own = service
             .and_then(|service| monitors::by_itself(service, &brief.builtin, &question.hosts));
         let outcome = own.unwrap_or_else(|| self.keeper.call(ExecJob::asking(question)));
+        let outcome = outcome.or_took(began.elapsed());
         self.with(|board, now| board.answered(question, &outcome, now));
     }
 
@@ -231,7 +234,7 @@ impl Watcher {
         let (outcome, about) = (self.keeper.call(job), format!("{task:?}"));
         self.with(|board, now| match outcome.exit {
             Some(0) => board.mended(&about),
-            _ => board.complain(&about, outcome.output, 3600, now),
+            _ => board.complain(&about, outcome.why(), 3600, now),
         });
     }
 
@@ -304,9 +307,7 @@ impl Watcher {
             Ok(()) => board.mended("ledger"),
             Err(error) => {
                 board.ledger.unsaved = true;
-                let file = file.display();
-                let text =
-                    format!("what is known of watched services is not kept: {file}: {error}");
+                let text = msg!(watch_not_saved, file, error);
                 board.complain("ledger", text, 600, now);
             }
         });
@@ -317,7 +318,7 @@ impl Watcher {
 fn complain_of_files(board: &mut Scheduler, brief: &LoadedPlan, now: &MonTime) {
     board.mended("files");
     if let Some(first) = brief.errors.first() {
-        let text = format!("not all is watched as it is written: {first}; then `latido reload`");
+        let text = msg!(watch_files_partly, why = first);
         board.complain("files", text, u64::MAX, now);
     }
 }

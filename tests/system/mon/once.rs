@@ -139,7 +139,7 @@ check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 
         it["node"] == "laptop" && it["summary"] == "10.77.0.1"
     });
     let told = |text: &str| web.got().iter().filter(|got| got.body.contains(text)).count();
-    let fails = "the service printer/printer fails: 10.77.0.1";
+    let fails = "the service printer/printer fails: 10.77.0.1: connection refused";
     site.scene.wait("a notification", || (told(fails) > 0).then_some(()));
 
     site.shared.write("full-pi", "");

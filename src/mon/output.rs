@@ -1,0 +1,72 @@
+//! The messages in a monitor's output. The output is English text, as mon's programs and clients
+//! expect it; the lines that Latido has written itself are kept as messages beside it.
+use super::alert::{detail, summary};
+use super::service_state::{LINE_MAX, one_line};
+use latido_messages::{Message, msg};
+use serde::{Deserialize, Serialize};
+
+/// So many lines of one output are kept as messages, and so many make the reason of a failure.
+const LINES_MAX: usize = 5;
+
+/// The first lines of an output that are messages.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct OutputMessages(Vec<Message>);
+
+impl OutputMessages {
+    pub(super) fn of(lines: impl IntoIterator<Item = Message>) -> OutputMessages {
+        let ours = lines.into_iter().filter(|line| line.source().is_some());
+        OutputMessages(ours.take(LINES_MAX).collect())
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// About how much memory they take: the text, and its parts at each depth.
+    pub(super) fn bytes(&self) -> usize {
+        self.0.iter().map(|line| 256 + 3 * line.len()).sum()
+    }
+
+    /// A line of the output, short and fit to be shown.
+    pub(super) fn line(&self, line: &str) -> Message {
+        let ours = self.0.iter().find(|known| **known == line && one_line(line) == line);
+        ours.map_or_else(|| one_line(line).into(), |known| known.clone().one_line(LINE_MAX))
+    }
+
+    /// The lines of the detail that are not empty.
+    pub(super) fn detail(&self, output: &str) -> impl Iterator<Item = Message> {
+        detail(output).lines().map(|line| self.line(line)).filter(|line| !line.trim().is_empty())
+    }
+
+    /// Why a service fails, in one line. By mon's rule the summary only names the hosts.
+    pub(super) fn reason(&self, output: &str) -> Message {
+        let summary = self.line(summary(output));
+        let lines: Vec<Message> = self.detail(output).take(LINES_MAX).collect();
+        let begins_a_line = |subject: &str| lines.iter().any(|line| line.starts_with(subject));
+        let detail = Message::join(&lines, "; ");
+        match lines.len() {
+            0 => summary,
+            _ if begins_a_line(&summary) || summary.split(' ').all(begins_a_line) => detail,
+            _ => msg!(watch_reason, summary, detail),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_messages::Language;
+
+    #[test]
+    fn a_reason_has_the_detail_and_names_no_host_twice() {
+        let refused = msg!(labelled, label = "a", text = msg!(answer_reset));
+        let messages = OutputMessages::of([refused]);
+        for (output, reason) in [
+            ("a b\na: it reset the connection\nb: 500\n", "a: ha cortado la conexión; b: 500"),
+            ("disk\n\n9% free\x1b\n", "disk (9% free)"),
+            ("disk\n", "disk"),
+        ] {
+            assert_eq!(messages.reason(output).render(Language::Spanish), reason);
+        }
+    }
+}
