@@ -69,11 +69,7 @@ pub fn report(
         quorum: quorum::report(snapshot, facts, &mut messages),
         authenticated: facts.authenticated,
         key: status.key,
-        trial: status.trial.map(|trial| TrialReport {
-            key: trial.key,
-            opened: trial.opened.iter().map(|node| facts.names.node(node).to_owned()).collect(),
-            over: trial.over,
-        }),
+        trial: trial(snapshot, facts),
         stranger: duplicate_cluster::stranger(snapshot, facts),
         copied: duplicate_cluster::is_copied(snapshot, facts),
         nodes,
@@ -88,11 +84,7 @@ pub fn report(
         watchdog: WatchdogReport::of(&facts.watchdog),
         unfit: messages.add_all(&facts.unfit.reasons()),
         conditions: direct_requests::conditions(facts, &mut messages),
-        maintenance: facts.conditions.maintained(snapshot.at).map(|left| {
-            let left = left.micros() / 1_000_000;
-            // Nobody has said when it ends.
-            MaintenanceReport { left_s: (left < 400 * 86_400).then_some(left) }
-        }),
+        maintenance: maintenance(snapshot, facts),
         syncs: facts.told.syncs(),
         uplinks: facts.told.uplinks(),
         watches: facts.told.watches(),
@@ -110,6 +102,18 @@ pub fn report(
     let problems = latido_api::problem_messages(&report);
     report.problems = report.messages.add_all(&problems);
     report
+}
+
+fn trial(snapshot: &Snapshot, facts: &Facts) -> Option<TrialReport> {
+    let trial = snapshot.status.trial?;
+    let opened = trial.opened.iter().map(|node| facts.names.node(node).to_owned()).collect();
+    Some(TrialReport { key: trial.key, opened, over: trial.over })
+}
+
+fn maintenance(snapshot: &Snapshot, facts: &Facts) -> Option<MaintenanceReport> {
+    let left = facts.conditions.maintained(snapshot.at)?.micros() / 1_000_000;
+    // Nobody has said when it ends.
+    Some(MaintenanceReport { left_s: (left < 400 * 86_400).then_some(left) })
 }
 
 fn event_report(past: PastEvent, messages: &mut MessageTable) -> EventReport {
