@@ -1,6 +1,7 @@
 //! Other machines that have an address which is in service here.
 use super::report::{GroupReport, Report};
 use latido_core::io::NodeState;
+use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
 /// Another machine that has an address of a group that runs here.
@@ -21,8 +22,8 @@ pub struct RivalReport {
     pub gateway: bool,
 }
 
-/// What needs somebody.
-pub(super) fn problems(report: &Report) -> Vec<String> {
+/// What needs attention.
+pub(super) fn problems(report: &Report) -> Vec<Message> {
     let runs = |name: &str| {
         let ours = |group: &&GroupReport| group.owner.as_ref() == Some(&report.node);
         report.groups.iter().filter(ours).any(|group| group.name == name)
@@ -32,25 +33,11 @@ pub(super) fn problems(report: &Report) -> Vec<String> {
     let say = |rival: &RivalReport| {
         let RivalReport { group, address, mac, interface, last_ms, gateway } = rival;
         if *gateway {
-            return format!(
-                "{address} of {group} is the address of this network's router: {mac} on \
-                 {interface} has it, too; {LEAVE_IT}."
-            );
+            let fix = msg!(rival_router_fix);
+            return msg!(rival_router, address, group, mac, interface, fix);
         }
-        let last = last_ms / 1000;
-        let perhaps = match silent {
-            Some(node) => format!(" (it may be {}, which is not heard)", node.name),
-            None => String::new(),
-        };
-        format!(
-            "another machine has {address} of {group}, too: {mac} on {interface} says so (last \
-             {last} s ago); clients may reach the wrong one. Find it{perhaps}, and take the \
-             address away there; or give the group another one."
-        )
+        let (last, silent) = (last_ms / 1000, silent.map(|node| &node.name));
+        msg!(rival_machine, address, group, mac, interface, last, silent)
     };
     rivals.map(say).collect()
 }
-
-/// What to do where a group's address is a router's: nobody is to take it from that.
-pub const LEAVE_IT: &str = "leave the router as it is, write an address that no machine \
-                                   has into the files of all nodes, then `latido reload` on each";

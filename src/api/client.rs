@@ -327,7 +327,9 @@ impl Client {
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn status(&mut self) -> Result<Report, ClientError> {
         let line = self.status_line()?;
-        self.read(&line)
+        let mut report = self.read(&line)?;
+        crate::guards::restore_signs(&mut report);
+        Ok(report)
     }
 
     /// The status, as soon as the state of every link is known. Between nodes that have just met it

@@ -1,8 +1,9 @@
 //! The differences between this node's configuration and another's, and the problems they cause.
 use super::report::{GroupReport, NodeReport, Report};
 use super::states::StateWord;
-use latido_config::{Cost, resources_told};
+use latido_config::{Cost, group_setting, resources_told};
 use latido_core::Rule;
+use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
 /// Something that another node's file says otherwise.
@@ -19,99 +20,65 @@ pub struct DifferenceReport {
     pub effect: StateWord<Cost>,
 }
 
-/// The cure for what a reload changes.
-const RELOAD: &str = "Write the same into both files, then `latido reload` where you changed it.";
-/// The cure for the list of voters, which a running node does not change: another list of nodes or
-/// witnesses, and a rule that asks for one.
-const RESTART: &str = "Write the same into both files, and start Latido anew where you changed \
-                       it: `latido stop` there, then start it again (`latido reload` refuses it).";
-
-/// What needs somebody because the file of `node` says something else.
-pub fn problems(node: &NodeReport, report: &Report) -> Vec<String> {
+/// What needs attention because the file of `node` says something else.
+pub fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     if !node.config_differs {
         return Vec::new();
     }
     let name = &node.name;
+    // A running node does not change its list of voters.
     let other_nodes = node.differences.iter().any(|it| it.effect == Cost::Nodes);
-    let cure = if other_nodes || node.other_voters { RESTART } else { RELOAD };
-    let value = |value: &Option<String>| match value.as_deref() {
-        Some("") => "none".to_owned(),
-        Some(value) => format!("`{value}`"),
-        None => "nothing".to_owned(),
-    };
-    let told = |it: &DifferenceReport| {
-        format!("{} is {} here and {} on {name}", it.what, value(&it.here), value(&it.there))
+    let fix = match other_nodes || node.other_voters {
+        true => msg!(differs_fix_restart),
+        false => msg!(differs_fix_reload),
     };
     let (theirs, ours) = (lonely(node, true), lonely(node, false));
     let is_lonely = |it: &DifferenceReport| {
-        let ends = |group: &UnmatchedGroup| it.what.ends_with(&format!(" of group {}", group.0));
-        theirs.iter().chain(&ours).any(ends)
+        let group = group_setting(&it.what).map(|(_, group)| group);
+        theirs.iter().chain(&ours).any(|one| Some(one.0.as_str()) == group)
     };
-    let of = |effect: Cost| {
-        let these = node.differences.iter().filter(|it| it.effect == effect && !is_lonely(it));
-        let these: Vec<String> = these.map(told).collect();
-        (!these.is_empty()).then(|| these.join("; "))
+    let all = |wanted: &dyn Fn(&DifferenceReport) -> bool| {
+        let these = node.differences.iter().filter(|it| wanted(it) && !is_lonely(it));
+        let these: Vec<Message> = these.map(|it| describe(it, name)).collect();
+        (!these.is_empty()).then(|| Message::join(these, "; "))
     };
-    let first = report.nodes.first().map_or("the first node", |node| node.name.as_str());
+    let of = |effect: Cost| all(&|it| it.effect == effect);
+    let first = report.nodes.first().map(|node| &node.name);
+    let (majority, pair) = (counts_votes(node, report), report.nodes.len() <= 2);
     let mut problems = Vec::new();
-    if let Some(what) = of(Cost::Nodes) {
-        problems.push(format!("The files name other nodes: {what}. {}{cure}", apart(node, report)));
-    }
-    if let Some(what) = of(Cost::Rule) {
-        problems.push(format!(
-            "The nodes take over by different rules: {what}. Each goes by its own. {cure}"
-        ));
-    }
-    if let Some(what) = of(Cost::Group) {
-        problems.push(format!(
-            "The files differ in what a group is: {what}. Until they agree {first} runs such a \
-             group by its own file if it can, the other node only in its place, and nothing \
-             returns on its own. {cure}"
-        ));
-    }
-    let pair = report.nodes.len() <= 2;
-    problems.extend(lonely_problems((&ours, &theirs), (&report.node, name), (pair, cure)));
-    if let Some(what) = of(Cost::Times) {
-        problems.push(format!(
-            "The files differ in their times: {what}. Until they agree the longer time counts, for \
-             a takeover, too. {cure}"
-        ));
-    }
-    if let Some(what) = of(Cost::References) {
-        problems.push(format!(
-            "The nodes have other references: {what}. Until they agree no group moves because \
-             another node reaches more of them. {cure}"
-        ));
-    }
-    let returns = |it: &&DifferenceReport| it.what.starts_with("failback of ") && !is_lonely(it);
-    let returns: Vec<String> = node.differences.iter().filter(returns).map(told).collect();
-    if !returns.is_empty() {
-        problems.push(format!(
-            "The files differ in what returns on its own: {}. The owner's file counts. {cure}",
-            returns.join("; ")
-        ));
-    }
+    problems.extend(of(Cost::Nodes).map(|what| msg!(differs_nodes, what, majority, fix)));
+    problems.extend(of(Cost::Rule).map(|what| msg!(differs_rule, what, fix)));
+    problems.extend(of(Cost::Group).map(|what| msg!(differs_group, what, first, fix)));
+    problems.extend(lonely_problems((&ours, &theirs), (&report.node, name), (pair, &fix)));
+    problems.extend(of(Cost::Times).map(|what| msg!(differs_times, what, fix)));
+    problems.extend(of(Cost::References).map(|what| msg!(differs_references, what, fix)));
+    let failback = all(&|it| matches!(group_setting(&it.what), Some(("failback", _))));
+    problems.extend(failback.map(|what| msg!(differs_failback, what, fix)));
     if problems.is_empty() {
-        problems.push(format!(
-            "{name} has another configuration, and has not told yet what differs (an older version \
-             does not). `latido check --config OURS --config THEIRS` compares two files. {cure}"
-        ));
+        problems.push(msg!(differs_unknown, node = name, fix));
     }
     problems
 }
 
-/// What it means that votes are counted by two lists.
-fn apart(node: &NodeReport, report: &Report) -> &'static str {
+/// A setting with its value here and on `node`.
+fn describe(it: &DifferenceReport, node: &str) -> Message {
+    let value = |value: &Option<String>| match value.as_deref() {
+        Some("") => msg!(differs_value_empty),
+        Some(value) => format!("`{value}`").into(),
+        None => msg!(differs_value_missing),
+    };
+    let what = match group_setting(&it.what) {
+        Some((setting, group)) => msg!(differs_group_setting, setting, group),
+        None => Message::from(&it.what),
+    };
+    msg!(differs_setting, what, here = value(&it.here), there = value(&it.there), node)
+}
+
+/// Whether one of the two files has the rule `majority`.
+fn counts_votes(node: &NodeReport, report: &Report) -> bool {
     let theirs = node.differences.iter().find(|it| it.effect == Cost::Rule);
     let theirs = theirs.and_then(|it| it.there.as_deref()).map(StateWord::from);
-    if [Some(&report.quorum.rule), theirs.as_ref()]
-        .contains(&Some(&StateWord::Known(Rule::Majority)))
-    {
-        "Until they agree neither's vote counts for the other, a group starts only when both agree \
-         to it, and none moves on its own while both are there. "
-    } else {
-        ""
-    }
+    [Some(&report.quorum.rule), theirs.as_ref()].contains(&Some(&StateWord::Known(Rule::Majority)))
 }
 
 /// A group that only one of two files has: its name and its resources.
@@ -135,8 +102,8 @@ pub(super) fn lacks(node: &NodeReport, group: &str) -> bool {
 fn lonely_problems(
     (ours, theirs): (&[UnmatchedGroup], &[UnmatchedGroup]),
     (here, there): (&str, &str),
-    (pair, cure): (bool, &str),
-) -> Vec<String> {
+    (pair, fix): (bool, &Message),
+) -> Vec<Message> {
     let shared = |one: &UnmatchedGroup, other: &UnmatchedGroup| -> Vec<String> {
         one.1.iter().filter(|resource| other.1.contains(resource)).cloned().collect()
     };
@@ -148,12 +115,7 @@ fn lonely_problems(
                 continue;
             }
             let (ours, theirs, what) = (&one.0, &other.0, common.join(", "));
-            problems.push(format!(
-                "The group {ours} here and the group {theirs} on {there} have {what} in common: \
-                 only one of the two runs at a time. If its node fails the other one takes over \
-                 what its own file says, and nothing returns on its own. Give the group one name \
-                 and the same resources. {cure}"
-            ));
+            problems.push(msg!(differs_group_name, ours, theirs, node = there, what, fix));
         }
     }
     let sides = [(theirs, ours, (there, here)), (ours, theirs, (here, there))];
@@ -162,18 +124,11 @@ fn lonely_problems(
             |one: &&UnmatchedGroup| others.iter().all(|other| shared(one, other).is_empty());
         let names: Vec<&str> = groups.iter().filter(alone).map(|one| one.0.as_str()).collect();
         if !names.is_empty() {
-            let groups = names.join(", ");
+            let groups = Message::join(names, ", ");
             // Of several other nodes some may have them.
-            problems.push(if pair {
-                format!(
-                    "Only the file of {node} has the groups {groups}: no other node takes them \
-                     over. {cure}"
-                )
-            } else {
-                format!(
-                    "{other} never takes over the groups {groups}: its file lacks them, that of \
-                     {node} has them. {cure}"
-                )
+            problems.push(match pair {
+                true => msg!(differs_only_in_one, node, groups, fix),
+                false => msg!(differs_missing_groups, other, groups, node, fix),
             });
         }
     }
@@ -181,10 +136,7 @@ fn lonely_problems(
 }
 
 /// Why `group` is not started although nobody runs it under its name.
-pub(super) fn waits(group: &GroupReport) -> Option<String> {
-    let (name, other) = (&group.name, group.waits_for.as_ref()?);
-    Some(format!(
-        "{name} waits: {other} has a part of it in a group of another name. Give the group one \
-         name and one list of resources in both files, then `latido reload` where you changed it."
-    ))
+pub(super) fn waits(group: &GroupReport) -> Option<Message> {
+    let node = group.waits_for.as_ref()?;
+    Some(msg!(differs_group_waits, group = group.name, node))
 }

@@ -1,8 +1,9 @@
 //! References, and what the guards of `assume-dead` hold back, for `latido status`.
 use super::report::{GroupReport, NodeReport, Report};
 use super::states::Mismatch;
-use crate::span;
+use crate::span_message;
 use latido_core::time::Duration;
+use latido_messages::{Message, ids, msg};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -28,7 +29,7 @@ pub struct ReferenceReport {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub struct HeldBack {
-    /// What was seen; none: a sentence of another release, which this one does not know.
+    /// What was seen; none: the report has no message for it that this release knows.
     pub sign: Option<LifeSign>,
     /// The sentence.
     pub text: String,
@@ -45,17 +46,22 @@ pub enum LifeSign {
     OwnNetwork,
 }
 
-/// The ends of the sentences, by which they are known again.
-const SIGNS: [(LifeSign, &str); 3] = [
-    (LifeSign::Answers, " still answers for its addresses"),
-    (LifeSign::Beats, " still beats"),
-    (LifeSign::OwnNetwork, ": it is us"),
-];
+impl HeldBack {
+    /// That of a message, whose id is the sign.
+    pub fn of(why: &Message) -> HeldBack {
+        let signs = [
+            (ids::held_back_answers, LifeSign::Answers),
+            (ids::held_back_beats, LifeSign::Beats),
+            (ids::held_back_references, LifeSign::OwnNetwork),
+        ];
+        let sign = signs.into_iter().find(|(id, _)| why.is(*id)).map(|(_, sign)| sign);
+        HeldBack { sign, text: why.to_string() }
+    }
+}
 
 impl From<String> for HeldBack {
     fn from(text: String) -> HeldBack {
-        let sign = SIGNS.iter().find(|(_, end)| text.ends_with(end)).map(|(sign, _)| *sign);
-        HeldBack { sign, text }
+        HeldBack { sign: None, text }
     }
 }
 
@@ -85,92 +91,83 @@ impl fmt::Display for HeldBack {
     }
 }
 
-/// What needs somebody.
-pub(super) fn problems(report: &Report) -> Vec<String> {
-    let mut problems = Vec::new();
-    for group in &report.groups {
-        problems.extend(held_back_problem(group, report));
+/// Gives a report that was read from JSON the signs of its messages.
+pub(super) fn restore_signs(report: &mut Report) {
+    for why in report.groups.iter_mut().filter_map(|group| group.held_back.as_mut()) {
+        *why = HeldBack::of(&report.messages.get(why));
     }
-    // A node that does not answer is told of as a node.
-    let apart = || report.references.iter().filter(|one| !one.node);
-    let silent: Vec<&ReferenceReport> = apart().filter(|one| one.reached == Some(false)).collect();
-    if silent.is_empty() {
-        return problems;
-    }
-    let all = apart().count();
-    let ours = apart().filter(|one| one.reached == Some(true)).count();
+}
+
+/// The references that are not one of the nodes: a silent node is reported as a node.
+fn apart(report: &Report) -> impl Iterator<Item = &ReferenceReport> {
+    report.references.iter().filter(|one| !one.node)
+}
+
+fn count_reached(report: &Report) -> usize {
+    apart(report).filter(|one| one.reached == Some(true)).count()
+}
+
+/// How many references this node reaches, if one of them does not answer.
+pub(super) fn reached(report: &Report) -> Option<Message> {
+    let (ours, all) = (count_reached(report), apart(report).count());
+    apart(report).any(|one| one.reached == Some(false)).then(|| msg!(references_reached, ours, all))
+}
+
+/// What needs attention.
+pub(super) fn problems(report: &Report) -> Vec<Message> {
+    let held_back = report.groups.iter().filter_map(|group| held_back_problem(group, report));
+    held_back.chain(reference_problem(report)).collect()
+}
+
+fn reference_problem(report: &Report) -> Option<Message> {
+    let (reached, ours) = (reached(report)?, count_reached(report));
     let others = report.nodes.iter().filter(|node| !node.me && node.is_heard());
     let best = others.max_by_key(|node| node.references);
-    let nodes = report.references.len() - all;
+    let nodes = report.references.len() - apart(report).count();
     let theirs = best.map_or(0, |node| usize::from(node.references).saturating_sub(nodes));
-    let us = format!("this node reaches {ours} of {all} references");
-    match best {
-        Some(node) if theirs > ours => problems.push(format!(
-            "{us}: it is us, {} reaches {theirs}. Look at this node's network cable and switch.",
-            node.name
-        )),
-        None if ours == 0 => problems.push(format!(
-            "{us}: it is us, or all of them are off. Look at this node's network cable and switch."
-        )),
+    Some(match best {
+        Some(node) if theirs > ours => msg!(references_fewer, reached, node = node.name, theirs),
+        None if ours == 0 => msg!(references_none, reached),
         _ => {
-            let name = |one: &&ReferenceReport| match &one.why {
+            let name = |one: &ReferenceReport| match &one.why {
                 Some(why) => format!("{} ({why})", one.name),
                 None => one.name.clone(),
             };
-            let names: Vec<String> = silent.iter().map(name).collect();
-            problems.push(format!(
-                "references that do not answer: {}. Look at them; where no node reaches them, \
-                 nothing moves for it.",
-                names.join(", ")
-            ));
+            let silent = apart(report).filter(|one| one.reached == Some(false));
+            msg!(references_silent, names = Message::join(silent.map(name), ", "))
         }
-    }
-    problems
+    })
 }
 
-fn held_back_problem(group: &GroupReport, report: &Report) -> Option<String> {
-    let why = group.held_back.as_ref()?;
+fn held_back_problem(group: &GroupReport, report: &Report) -> Option<Message> {
+    let why = report.messages.get(group.held_back.as_ref()?);
     // Only a pair is held back: there is one other node.
     let other = report.nodes.iter().find(|node| !node.me);
     let owner = other.map_or("NODE", |node| &node.name);
     // By another list of nodes it may be another cluster, whose file was copied.
     let runs = |node: &NodeReport| node.refused.as_ref().is_some_and(|it| *it != Mismatch::Nodes);
     if other.is_some_and(runs) {
-        return Some(format!(
-            "{} is not taken over: {why}. It runs, but its frames are not taken: see what is said \
-             of {owner} here.",
-            group.name
-        ));
+        return Some(msg!(held_back_rejected, group = group.name, why, owner));
     }
-    let cure = if super::own_links::deaf(report) || why.sign == Some(LifeSign::OwnNetwork) {
-        "Look at this node's network cable and switch"
+    let suspect = if super::own_links::deaf(report) || why.is(ids::held_back_references) {
+        "network"
     } else if report.copied {
-        "Look first whether it is the other cluster that is told of here"
+        "copy"
     } else {
-        "Look at the heartbeat links"
+        "links"
     };
-    Some(format!(
-        "{} is not taken over although its owner is silent: {why}. {cure}. To take it over all the \
-         same: make sure that {owner} is off (pull its plug), then here: latido confirm-dead \
-         {owner}",
-        group.name
-    ))
+    Some(msg!(held_back_problem, group = group.name, why, suspect, owner))
 }
 
 /// The line of a reference on the screen, without its indent.
-pub fn line(reference: &ReferenceReport) -> String {
-    let since = reference.since_ms.map(|ms| span(Duration::from_millis(ms))).unwrap_or_default();
-    let rtt =
-        reference.rtt_us.map(|us| format!(", round trip {}", span(Duration::from_micros(us))));
-    let why = reference.why.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
-    let text = match reference.reached {
-        Some(true) => format!("reached for {since}{}", rtt.unwrap_or_default()),
-        Some(false) => format!("not reached for {since}{why}"),
-        None => format!("not known yet{why}"),
+pub fn line(reference: &ReferenceReport) -> Message {
+    let since = reference.since_ms.map(|ms| span_message(Duration::from_millis(ms)));
+    let rtt = reference.rtt_us.map(|us| span_message(Duration::from_micros(us)));
+    let why = &reference.why;
+    let state = match reference.reached {
+        Some(true) => msg!(reference_reached, since, rtt),
+        Some(false) => msg!(reference_not_reached, since, why),
+        None => msg!(reference_unknown, why),
     };
-    if reference.node {
-        format!("{text}; a node: it does not count when one is silent")
-    } else {
-        text
-    }
+    if reference.node { msg!(reference_is_node, state) } else { state }
 }

@@ -1,4 +1,5 @@
 //! Modem lines in a report.
+use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
 /// The peer's modem lines, as a serial port of this node has seen them since it was opened.
@@ -16,21 +17,15 @@ pub struct LinesReport {
 impl LinesReport {
     /// For people.
     pub fn line(&self, link: &str) -> String {
-        if self.wired.is_empty() {
-            return format!("{link}: no modem lines seen: the peer is off, or they are not wired");
-        }
+        self.message(link).into()
+    }
+
+    /// The same as a message.
+    pub fn message(&self, link: &str) -> Message {
+        let list = |names: &[String]| (!names.is_empty()).then(|| names.join(", "));
+        let Some(wired) = list(&self.wired) else { return msg!(modem_no_lines, link) };
         let down = |name: &&String| !self.up.contains(name) && !self.ignored.contains(name);
-        let down: Vec<&str> = self.wired.iter().filter(down).map(String::as_str).collect();
-        let mut text = format!("{link}: modem lines seen: {}", self.wired.join(", "));
-        if !down.is_empty() {
-            text.push_str(&format!("; down now: {}", down.join(", ")));
-        }
-        if !self.ignored.is_empty() {
-            text.push_str(&format!(
-                "; not believed, they drop on and on: {}",
-                self.ignored.join(", ")
-            ));
-        }
-        text
+        let down: Vec<String> = self.wired.iter().filter(down).cloned().collect();
+        msg!(modem_lines, link, wired, down = list(&down), ignored = list(&self.ignored))
     }
 }

@@ -1,6 +1,7 @@
 //! The names of nodes, links and groups, by the core's numbers.
 use latido_config::NodeConfig;
 use latido_core::id::{GroupId, LinkId, NodeId, Term};
+use latido_messages::{Message, msg};
 
 /// The names that the core knows only as numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -40,8 +41,12 @@ impl Names {
 
     /// `node pi`, or `witness pico`.
     pub fn voter(&self, node: NodeId) -> String {
-        let what = if node.index() < self.nodes.len() { "node" } else { "witness" };
-        format!("{what} {}", self.node(node))
+        self.voter_message(node).into()
+    }
+
+    /// The same as a part of a message.
+    pub fn voter_message(&self, node: NodeId) -> Message {
+        msg!(voter_name, witness = node.index() >= self.nodes.len(), name = self.node(node))
     }
 
     /// A link's name.

@@ -4,9 +4,7 @@ use super::report::{LinkReport, NodeReport, Report};
 use super::states::{Mismatch, StateWord};
 use crate::SilenceCause;
 use latido_core::io::{LinkState, NodeState};
-
-/// What it means that a cable from machine to machine has no carrier.
-pub const GONE: &str = "the other end is gone (it has no power, or the cable is out)";
+use latido_messages::{Message, msg};
 
 /// None of this node's links works, and nobody is heard.
 pub(super) fn deaf(report: &Report) -> bool {
@@ -23,20 +21,28 @@ pub fn explain(report: &mut Report) {
         let Some(why) = node.why.as_mut().filter(|why| why.cause == SilenceCause::Silent) else {
             continue;
         };
-        let what = match node.refused.as_ref().and_then(StateWord::known) {
-            _ if deaf => "no link of this node works",
-            Some(Mismatch::Name | Mismatch::Nodes) => "it runs, but its frames are not taken",
+        let reason = match node.refused.as_ref().and_then(StateWord::known) {
+            _ if deaf => msg!(silence_no_link),
+            Some(Mismatch::Name | Mismatch::Nodes) => msg!(silence_rejected),
             _ => continue,
         };
-        why.text = format!("why {} is silent: {what}, see the problems above", node.name);
+        why.text = report.messages.add(&msg!(silence_why, voter = node.name, why = reason));
     }
 }
 
-/// The problem of this node's own links. It comes first: while none works, nothing is known of the
-/// other nodes.
-pub(super) fn problem(report: &Report) -> Option<String> {
+/// That this node is cut off, or that none of its links works. It comes first: until it is fixed,
+/// nothing is known of the other nodes.
+pub(super) fn problem(report: &Report) -> Option<Message> {
+    let (node, cut_off) = (&report.node, report.cut_off);
+    let down = report.links.iter().filter(|link| !link.up);
+    let down = down.map(|link| msg!(labelled, label = link.name, text = why(link, report)));
     if !deaf(report) {
-        return None;
+        return cut_off.then(|| {
+            let signs: Vec<Message> =
+                super::guards::reached(report).into_iter().chain(down).collect();
+            let signs = (!signs.is_empty()).then(|| Message::join(signs, "; "));
+            msg!(link_cut_off, node, signs)
+        });
     }
     let others: Vec<&str> = report
         .nodes
@@ -45,33 +51,23 @@ pub(super) fn problem(report: &Report) -> Option<String> {
         .filter(|node| !node.me && node.state != NodeState::Left)
         .map(|node| node.name.as_str())
         .collect();
-    let links: Vec<String> =
-        report.links.iter().map(|link| format!("{}: {}", link.name, why(link))).collect();
-    let others = if others.is_empty() { "anybody".to_owned() } else { others.join(" and ") };
-    Some(format!(
-        "no link of this node works, so it cannot hear {others}: {}. Mend that first: nothing is \
-         known of {others} until then. (A cable straight to a machine that is off has no carrier \
-         either.)",
-        links.join("; ")
-    ))
+    Some(msg!(link_all_down, node, cut_off, others, links = Message::join(down, "; ")))
 }
 
 /// Links that are down here, where others work.
-pub(super) fn problems(report: &Report) -> Vec<String> {
+pub(super) fn problems(report: &Report) -> Vec<Message> {
     if deaf(report) {
         return Vec::new();
     }
     let mut problems = switched(report);
     let down = report.links.iter().filter(|link| !link.up);
-    let say = |link: &LinkReport| {
-        format!("link {} is down here: {}. Look at its cable and its name.", link.name, why(link))
-    };
+    let say = |link: &LinkReport| msg!(link_down_here, link = link.name, why = why(link, report));
     problems.extend(down.map(say));
     problems
 }
 
 /// Links that are said to be a cable from machine to machine, on which two machines are heard.
-fn switched(report: &Report) -> Vec<String> {
+fn switched(report: &Report) -> Vec<Message> {
     let others = || report.nodes.iter().chain(&report.witnesses).filter(|node| !node.me);
     let mut problems = Vec::new();
     for link in report.links.iter().filter(|link| link.direct) {
@@ -80,17 +76,12 @@ fn switched(report: &Report) -> Vec<String> {
         };
         let heard: Vec<&str> = others().filter(heard).map(|node| node.name.as_str()).collect();
         if heard.len() > 1 {
-            problems.push(format!(
-                "link {} is no cable from machine to machine: {} are heard on it, so there is a \
-                 switch. Remove `direct = true`: its carrier says nothing of another node.",
-                link.name,
-                heard.join(" and ")
-            ));
+            problems.push(msg!(link_not_direct, link = link.name, nodes = heard));
         }
     }
     problems
 }
 
-fn why(link: &LinkReport) -> &str {
-    link.error.as_deref().unwrap_or("no carrier, or the device is missing")
+fn why(link: &LinkReport, report: &Report) -> Message {
+    link.error.as_ref().map_or_else(|| msg!(link_down_unexplained), |why| report.messages.get(why))
 }

@@ -76,7 +76,9 @@ pub use mac::Mac;
 pub use migrate::{KEYS_FILE, migrate, migrate_with_keys};
 pub use monitoring::{Monitoring, Stray};
 pub use outline::Cost;
-pub use outline::{ConfigDifference, differences as file_differences, identity, resources_told};
+pub use outline::{
+    ConfigDifference, differences as file_differences, group_setting, identity, resources_told,
+};
 pub use panel::{Panel, Wire};
 pub use programs::Program;
 pub use references::References;

@@ -17,7 +17,9 @@ const TEXT_MAX: usize = 16 * 1024;
 const SEPARATOR: char = '\t';
 /// What a line is called that lists a group's resources, before the group's name.
 const RESOURCES_OF: &str = "resources of group ";
-/// Between two of them.
+/// Between a group's setting and the group's name, in what a line is called.
+const OF_GROUP: &str = " of group ";
+/// Between two resources.
 const THEN: &str = ", then ";
 
 impl NodeConfig {
@@ -93,7 +95,7 @@ impl NodeConfig {
             let nodes = group.prefer.iter().filter_map(|node| self.nodes.get(*node)).cloned();
             let nodes: Vec<String> = nodes.collect();
             let resources: Vec<String> = group.resources.iter().map(identity).collect();
-            let about = |what: &str| format!("{what} of group {}", group.name);
+            let about = |what: &str| format!("{what}{OF_GROUP}{}", group.name);
             let resources_of = format!("{RESOURCES_OF}{}", group.name);
             lines.extend([
                 line(Cost::Group, &resources_of, resources.join(THEN)),
@@ -110,6 +112,12 @@ pub fn resources_told(what: &str, value: Option<&str>) -> Option<(String, Vec<St
     let group = what.strip_prefix(RESOURCES_OF)?;
     let resources = value.into_iter().flat_map(|value| value.split(THEN)).map(str::to_owned);
     Some((group.to_owned(), resources.collect()))
+}
+
+/// The setting and the group, if a line called `what` is about a group. Nodes exchange these names:
+/// they never change.
+pub fn group_setting(what: &str) -> Option<(&str, &str)> {
+    what.split_once(OF_GROUP)
 }
 
 /// What a resource is, wherever it runs. Nodes compare hashes of this text, also nodes of different

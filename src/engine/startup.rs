@@ -365,9 +365,10 @@ fn fences(config: &NodeConfig, me: usize) -> io::Result<(Fences, Mailbox<FenceRe
 
 /// Whoever finds out why a peer is silent tells it by the log.
 fn inquest(config: &NodeConfig, guards: &Guards, teller: &Logger) -> io::Result<Diagnoser> {
-    let teller = teller.clone();
+    let (teller, names) = (teller.clone(), latido_api::Names::of(config));
     Diagnoser::start(config, guards.board(), move |found| {
-        teller.explain(Level::Error, found.text.clone(), found.cause.word());
+        let node = Some(names.node(found.node).to_owned());
+        teller.explain_silence(Level::Error, found.message.clone(), node, found.cause.word());
     })
 }
 

@@ -102,7 +102,7 @@ fn problems_stand_first_with_what_to_do() {
     let expected = "\
 PROBLEMS
   ! ftp is blocked on pi: a resource could not be stopped, so nobody may start
-    it. Stop it there by hand, then there: latido failback --group ftp
+    it. Stop it there by hand, then there: `latido failback --group ftp`
   ! debian is dead: silent on every link for 12 s. Look at its power and its
     cables; until it is back there is no second node. If it runs: look at the
     firewalls (UDP port 694, if no other is configured), at the key and at the
@@ -298,7 +298,7 @@ fn a_node_whose_frames_come_is_neither_dead_nor_stopped() {
     for (why, words) in [
         ("key", "our key does not open its frames"),
         ("cluster", "calls its cluster by another name"),
-        ("nodes", "by a file that calls the nodes otherwise"),
+        ("nodes", "its file has other node names"),
         ("name", "another machine sends with our key as pi: most likely that is debian"),
     ] {
         for state in ["dead", "left", "unknown"] {

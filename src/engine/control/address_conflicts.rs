@@ -10,7 +10,7 @@ use latido_platform::netlink::NetlinkSocket;
 /// The rivals that are known.
 pub(super) fn known(nodes: &[NodeReport], snapshot: &Snapshot, facts: &Facts) -> Vec<RivalReport> {
     let heard = nodes.iter().all(|node| node.me || node.is_heard());
-    // A rival that may have been the silent node is forgotten when that node is heard again.
+    // A rival that may have been the other node counts only while that node is silent.
     let lasts = |rival: &Rival| rival.certain || !heard;
     let mut rivals = facts.references.rivals(snapshot.at);
     rivals.retain(lasts);

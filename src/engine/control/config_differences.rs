@@ -145,7 +145,8 @@ mod tests {
             differences: differences.collect(),
             ..NodeReport::default()
         };
-        problems(&node, &Report { node: "alfa".into(), ..Report::default() })
+        let report = Report { node: "alfa".into(), ..Report::default() };
+        problems(&node, &report).into_iter().map(String::from).collect()
     }
 
     #[test]

@@ -72,6 +72,8 @@ pub struct LinkProblem {
     pub why: String,
     /// What to do about it.
     pub cure: String,
+    /// Both in one message.
+    pub message: Message,
 }
 
 impl LinkProblems {

@@ -7,6 +7,7 @@ use latido_api::states::Mismatch;
 use latido_core::id::NodeId;
 use latido_core::io::{NodeState, Stranger};
 use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, msg};
 use latido_node::reachability::Origin;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -15,7 +16,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 const STRANGER: Duration = Duration::from_millis(600_000);
 
 /// The sentence about another cluster that was heard lately with our key, or with our name, too.
-pub(super) fn stranger(snapshot: &Snapshot, facts: &Facts) -> Option<String> {
+pub(super) fn stranger(snapshot: &Snapshot, facts: &Facts) -> Option<Message> {
     let stranger = lately(snapshot).filter(|it| facts.authenticated || it.same_voters)?;
     let other = &snapshot.status.nodes[stranger.node.index()];
     let missing = !matches!(other.state, NodeState::Alive | NodeState::Late);
@@ -25,22 +26,15 @@ pub(super) fn stranger(snapshot: &Snapshot, facts: &Facts) -> Option<String> {
         latido_node::logging::other_cluster(stranger, &facts.names)
     };
     Some(match facts.copy.words().filter(|_| is_copied(snapshot, facts)) {
-        Some(sender) => format!("{text}. Its frames come from {sender}"),
+        Some(sender) => msg!(stranger_with_sender, stranger = text, sender),
         None => text,
     })
 }
 
-/// Somebody has our cluster's name and our key, and its number is that of a node that we miss.
+/// A machine has our cluster's name and our key, and its number is that of a node that we miss.
 /// Mostly it is that node, and its file writes the nodes' names in another way.
-fn other_names(node: NodeId, names: &Names) -> String {
-    let (node, nodes) = (names.node(node), names.nodes.join(", "));
-    format!(
-        "somebody runs with our cluster's name and key, but by a file that calls the nodes \
-         otherwise than this one ({nodes}): most likely {node}, with or without a domain or with \
-         other capitals there. Write the same names into both files, each as `uname -n` prints it \
-         on that node, and start Latido anew where you changed them. Only if it is another cluster \
-         (a copied file): give that one another name in [cluster], and a key of its own"
-    )
+fn other_names(node: NodeId, names: &Names) -> Message {
+    msg!(stranger_other_node_names, node = names.node(node), nodes = names.nodes.join(", "))
 }
 
 /// Whether the stranger that was heard has our cluster's name, too.
@@ -101,7 +95,7 @@ impl CopySender {
     }
 
     /// Its address, and the Ethernet address of the machine, as far as they are known.
-    pub(crate) fn words(&self) -> Option<String> {
+    pub(crate) fn words(&self) -> Option<Message> {
         let known = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.and_then(latido_node::logging::origin)
     }
@@ -146,7 +140,7 @@ mod tests {
         assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Nodes));
     }
 
-    fn stranger_text(snapshot: &Snapshot, facts: &Facts) -> String {
+    fn stranger_text(snapshot: &Snapshot, facts: &Facts) -> Message {
         stranger(snapshot, facts).expect("it is told")
     }
 

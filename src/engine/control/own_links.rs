@@ -1,6 +1,6 @@
 //! The network interfaces of this node's links, and what keeps them from carrying frames.
-use latido_api::own_links::GONE;
 use latido_config::Medium;
+use latido_messages::{Message, msg};
 use latido_platform::netlink::{Interface, NetlinkSocket};
 use std::net::IpAddr;
 
@@ -40,7 +40,7 @@ impl LinkInterface {
     }
 
     /// Why nothing can arrive there; `None`: it can, as far as is known.
-    pub(super) fn obstacle(&self) -> Option<String> {
+    pub(super) fn obstacle(&self) -> Option<Message> {
         let name = &self.interface;
         let mut socket = NetlinkSocket::open().ok()?;
         let link = socket.link(name).ok()?;
@@ -49,33 +49,28 @@ impl LinkInterface {
         let why = in_the_way(name, link.as_ref(), master.as_ref());
         if let Some(why) = why {
             let dark = self.direct && link.is_some_and(|link| link.up && !link.carrier);
-            return Some(if dark { format!("{why}: {GONE}") } else { why });
+            return Some(if dark { msg!(link_other_end_gone, why) } else { why });
         }
         let (v4, index) = (self.address?, link?.index);
         let own = socket.addresses().ok()?;
         let there = own.iter().any(|own| own.index == index && own.address.is_ipv4() == v4);
         let kind = if v4 { "IPv4" } else { "IPv6" };
-        (!there).then(|| {
-            format!("{name} has no {kind} address, and the others send to one; see `ip address`")
-        })
+        (!there).then(|| msg!(link_interface_no_address, name, kind))
     }
 }
 
-fn in_the_way(name: &str, link: Option<&Interface>, master: Option<&Interface>) -> Option<String> {
+fn in_the_way(name: &str, link: Option<&Interface>, master: Option<&Interface>) -> Option<Message> {
     let Some(link) = link else {
-        return Some(format!("there is no interface {name}; see `ip link` for its name"));
+        return Some(msg!(link_interface_missing, name));
     };
     if let Some(master) = master.filter(|master| takes_all(master)) {
         let (kind, master) = (master.kind.as_deref().unwrap_or("bridge"), &master.name);
-        return Some(format!(
-            "{name} is a port of the {kind} {master}, which takes what arrives; write {master} in \
-             its place"
-        ));
+        return Some(msg!(link_interface_enslaved, name, kind, master));
     }
     if !link.up {
-        return Some(format!("{name} is switched off; `ip link set {name} up`"));
+        return Some(msg!(link_interface_off, name));
     }
-    (!link.carrier).then(|| format!("{name} has no carrier"))
+    (!link.carrier).then(|| msg!(link_interface_no_carrier, name))
 }
 
 #[cfg(test)]

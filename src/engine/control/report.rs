@@ -31,6 +31,16 @@ pub fn report(
     events: Vec<PastEvent>,
     log_trouble: Option<String>,
 ) -> Report {
+    build(snapshot, facts, events, log_trouble.map(Message::from))
+}
+
+/// The same with the log file's problem as a message.
+pub(super) fn build(
+    snapshot: &Snapshot,
+    facts: &Facts,
+    events: Vec<PastEvent>,
+    log_trouble: Option<Message>,
+) -> Report {
     let status = &snapshot.status;
     let me = status.me;
     let nodes = (0..facts.names.nodes.len()).filter_map(NodeId::new);
@@ -55,7 +65,7 @@ pub fn report(
             .supervisor
             .is_some_and(|pid| pid != std::os::unix::process::parent_id()),
         namesake: namesake(snapshot),
-        log_trouble,
+        log_trouble: log_trouble.map(|why| messages.add(&why)),
         problems: Vec::new(),
         ready: status.ready,
         cut_off: false,
@@ -70,14 +80,14 @@ pub fn report(
         authenticated: facts.authenticated,
         key: status.key,
         trial: trial(snapshot, facts),
-        stranger: duplicate_cluster::stranger(snapshot, facts),
+        stranger: duplicate_cluster::stranger(snapshot, facts).map(|who| messages.add(&who)),
         copied: duplicate_cluster::is_copied(snapshot, facts),
         nodes,
         witnesses,
-        links: links.map(|link| own_link(link, snapshot, facts)).collect(),
+        links: links.map(|link| own_link(link, snapshot, facts, &mut messages)).collect(),
         references: guards::references(&facts.references, snapshot.at),
         groups: groups
-            .map(|group| group_report(group, &status.groups[group.index()], facts))
+            .map(|group| group_report(group, &status.groups[group.index()], facts, &mut messages))
             .collect(),
         counters: counters(status.counters),
         gate: facts.gate.report(&mut messages),
@@ -89,8 +99,8 @@ pub fn report(
         uplinks: facts.told.uplinks(),
         watches: facts.told.watches(),
         blocking: messages.add_all(&facts.defects.messages(true)),
-        defects: [messages.add_all(&facts.defects.messages(false)), facts.references.warnings()]
-            .concat(),
+        defects: messages
+            .add_all(facts.defects.messages(false).iter().chain(&facts.references.problems())),
         rivals,
         realtime: facts.realtime.clone(),
         events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
@@ -126,7 +136,12 @@ fn event_report(past: PastEvent, messages: &mut MessageTable) -> EventReport {
     }
 }
 
-fn own_link(link: LinkId, snapshot: &Snapshot, facts: &Facts) -> LinkReport {
+fn own_link(
+    link: LinkId,
+    snapshot: &Snapshot,
+    facts: &Facts,
+    messages: &mut MessageTable,
+) -> LinkReport {
     let works = |known: &PeerLink| known.state == LinkState::Up;
     let mut peers = snapshot.status.nodes.iter();
     let mut up = snapshot.status.links_up.contains(link);
@@ -136,10 +151,10 @@ fn own_link(link: LinkId, snapshot: &Snapshot, facts: &Facts) -> LinkReport {
     let obstacle = asked.and_then(own_links::LinkInterface::obstacle);
     up &= obstacle.is_none();
     let errno = snapshot.link_errno[link.index()];
-    let trouble = facts.troubles.of(link);
-    let trouble = trouble.map(|trouble| format!("{}; {}", trouble.why, trouble.cure));
-    let lost = || std::io::Error::from_raw_os_error(errno).to_string();
+    let trouble = facts.troubles.of(link).map(|trouble| trouble.message);
+    let lost = || std::io::Error::from_raw_os_error(errno).to_string().into();
     let error = trouble.or(obstacle).or_else(|| (errno != 0).then(lost)).filter(|_| !up);
+    let error = error.map(|why| messages.add(&why));
     let modem = snapshot.lines[link.index()].map(lines_report);
     let direct = card.is_some_and(own_links::LinkInterface::is_direct);
     LinkReport { name: facts.names.link(link).to_owned(), up, error, direct, modem }
@@ -193,11 +208,9 @@ fn node_report(
             })
             .collect(),
         refused: duplicate_cluster::refused(node, snapshot, facts).map(StateWord::Known),
-        why: facts
-            .inquests
-            .of(node)
-            .filter(|_| known.state == NodeState::Dead && !known.deaf)
-            .map(|found| WhyReport { cause: found.cause.into(), text: found.text }),
+        why: facts.inquests.of(node).filter(|_| known.state == NodeState::Dead && !known.deaf).map(
+            |found| WhyReport { cause: found.cause.into(), text: messages.add(&found.message) },
+        ),
     }
 }
 
@@ -228,7 +241,12 @@ fn link_report(name: &str, peer: &PeerLink, quality: &LinkQuality) -> PeerLinkRe
     }
 }
 
-fn group_report(group: GroupId, known: &GroupStatus, facts: &Facts) -> GroupReport {
+fn group_report(
+    group: GroupId,
+    known: &GroupStatus,
+    facts: &Facts,
+    messages: &mut MessageTable,
+) -> GroupReport {
     let names = &facts.names;
     let configured = |node: &NodeId| node.index() < names.nodes.len();
     GroupReport {
@@ -245,7 +263,7 @@ fn group_report(group: GroupId, known: &GroupStatus, facts: &Facts) -> GroupRepo
             .map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)),
         blind_left_ms: known.blind_left.map(|left| left.millis()),
         failed_here: known.failed_here,
-        held_back: guards::held_back(known, names),
+        held_back: guards::held_back(known, names, messages),
         pinned: known.pinned,
         stopped_by_hand: known.by_hand,
         may_still_run_on: known.left.iter().map(|node| names.node(node).to_owned()).collect(),

@@ -1,7 +1,7 @@
 //! The control socket's server, on a thread of its own.
 use super::engine_channel::{EnginePort, ServerPort, Snapshot, Wakeups, connect, hush, ring};
 use super::facts::Facts;
-use super::report::report;
+use super::report;
 use super::{companions, direct_requests, fence, history, link_stats, watchdog};
 use latido_api::Level;
 use latido_api::companions::{SyncSettings, UplinkSettings};
@@ -653,7 +653,7 @@ impl ServerLoop {
             return;
         }
         let events = self.teller.history().last(HISTORY);
-        let reply = report(&snapshot, &self.facts, events, self.teller.trouble());
+        let reply = report::build(&snapshot, &self.facts, events, self.teller.file_problem());
         for client in self.clients.iter_mut().filter(|client| waits(client)) {
             client.reply(&reply);
         }

@@ -3,6 +3,7 @@ use super::Engine;
 use crate::control::LinkProblem;
 use latido_core::id::{LinkId, LinkSet};
 use latido_core::io::Input;
+use latido_node::link::OpenError;
 use latido_node::link::{LossCause, Received};
 use latido_node::logging::Notice;
 use latido_node::reachability::Origin;
@@ -63,8 +64,8 @@ impl Engine {
                     let up = self.carrier.contains(link);
                     self.feed(Input::Link { link, up }, memory);
                 }
-                Err(error) => {
-                    let trouble = LinkProblem { why: error.why, cure: error.cure };
+                Err(OpenError { why, cure, message, .. }) => {
+                    let trouble = LinkProblem { why, cure, message };
                     self.parts.troubles.note(link, Some(trouble));
                 }
             }

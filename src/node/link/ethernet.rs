@@ -11,6 +11,7 @@ use super::udp::{PRIORITY, RECEIVE_BUFFER};
 use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
 use latido_config::Mac;
 use latido_core::limits::FRAME_MAX;
+use latido_messages::msg;
 use latido_platform::filter::{EthernetForm, HeaderFilter};
 use latido_platform::{netlink, packet};
 use rustix::fd::{AsFd, BorrowedFd};
@@ -87,8 +88,8 @@ impl Ethernet {
             listen(index, &form, filter).map_err(|error| obstacle(interface, &error))?;
         let Some(mac) = mac else {
             return Err(OpenFailure::new(
-                format!("{interface} is no Ethernet"),
-                "name an interface that has `link/ether` in `ip link`; for others use udp",
+                msg!(link_not_ethernet, interface),
+                msg!(link_not_ethernet_fix),
             ));
         };
         let mut to: Vec<_> = peers.iter().map(|peer| EthernetAddress(peer.octets())).collect();
@@ -193,22 +194,19 @@ fn errno(error: &io::Error) -> Option<Errno> {
 
 /// The index of an interface that can carry our frames.
 pub(super) fn suitable(interface: &str) -> Result<u32, OpenFailure> {
-    let look = |error: String| OpenFailure::new(error, "Latido goes on trying");
+    let look = |error: String| OpenFailure::new(error.into(), msg!(link_retrying));
     let mut netlink = netlink::NetlinkSocket::open().map_err(|error| look(error.to_string()))?;
     let Some(link) = netlink.link(interface).map_err(|error| look(error.to_string()))? else {
         return Err(OpenFailure::new(
-            format!("there is no interface {interface} now"),
-            "check its name with `ip link`; Latido goes on trying",
+            msg!(link_no_interface, interface),
+            msg!(link_no_interface_fix),
         ));
     };
     let needed = PREFIX + FRAME_MAX;
     if (link.mtu as usize) < needed {
         return Err(OpenFailure::new(
-            format!(
-                "{interface} carries at most {} bytes (its MTU), a frame may need {needed}",
-                link.mtu
-            ),
-            format!("`ip link set {interface} mtu 1500`, on both ends of the cable"),
+            msg!(link_mtu, interface, mtu = link.mtu, needed),
+            msg!(link_mtu_fix, interface),
         ));
     }
     let master = link.master.and_then(|index| netlink.link_by_index(index).ok().flatten());
@@ -221,8 +219,8 @@ pub(super) fn suitable(interface: &str) -> Result<u32, OpenFailure> {
             ) =>
         {
             Err(OpenFailure::new(
-                format!("{interface} is a port of {}, which takes what arrives", master.name),
-                format!("write `ethernet = \"{}\"`", master.name),
+                msg!(link_enslaved, interface, master = master.name),
+                msg!(link_enslaved_fix, master = master.name),
             ))
         }
         _ => Ok(link.index),
@@ -254,17 +252,15 @@ fn listen(
 /// What an error while opening means.
 fn obstacle(interface: &str, error: &io::Error) -> OpenFailure {
     match errno(error) {
-        Some(Errno::ACCESS | Errno::PERM) => OpenFailure::new(
-            format!("raw Ethernet on {interface} is not permitted ({error})"),
-            "run latido as root, or grant CAP_NET_RAW",
-        ),
-        Some(Errno::AFNOSUPPORT) => OpenFailure::new(
-            format!("this kernel has no packet sockets ({error})"),
-            "`modprobe af_packet`, or use another kind of link",
-        ),
+        Some(Errno::ACCESS | Errno::PERM) => {
+            OpenFailure::new(msg!(link_raw_denied, interface, error), msg!(link_raw_denied_fix))
+        }
+        Some(Errno::AFNOSUPPORT) => {
+            OpenFailure::new(msg!(link_no_packet_sockets, error), msg!(link_no_packet_sockets_fix))
+        }
         _ => OpenFailure::new(
-            format!("raw Ethernet on {interface}: {error}"),
-            format!("check `ip link show {interface}`; Latido goes on trying"),
+            msg!(link_raw_error, interface, error),
+            msg!(link_raw_error_fix, interface),
         ),
     }
 }

@@ -24,6 +24,7 @@ pub use witness_board::BoardCable;
 
 use latido_config::Medium;
 use latido_core::limits::FRAME_MAX;
+use latido_messages::Message;
 use latido_platform::filter::HeaderFilter;
 use rustix::fd::BorrowedFd;
 use rustix::io::Errno;
@@ -118,6 +119,8 @@ pub struct OpenError {
     pub why: String,
     /// What to do about it.
     pub cure: String,
+    /// Both in one message.
+    pub message: Message,
 }
 
 impl fmt::Display for OpenError {
@@ -136,17 +139,18 @@ pub fn unsuitable(link: &latido_config::Link) -> Option<OpenError> {
 
 /// An [`OpenError`] whose link the caller knows.
 struct OpenFailure {
-    why: String,
-    cure: String,
+    why: Message,
+    cure: Message,
 }
 
 impl OpenFailure {
-    fn new(why: impl Into<String>, cure: impl Into<String>) -> Self {
-        OpenFailure { why: why.into(), cure: cure.into() }
+    fn new(why: Message, cure: Message) -> Self {
+        OpenFailure { why, cure }
     }
 
     fn of(self, link: &latido_config::Link) -> OpenError {
-        OpenError { link: link.name.clone(), why: self.why, cure: self.cure }
+        let message = Message::join([&self.why, &self.cure], "; ");
+        OpenError { link: link.name.clone(), why: self.why.into(), cure: self.cure.into(), message }
     }
 }
 

@@ -13,6 +13,7 @@ use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
 use latido_config::{Flow, Modem, SerialLine};
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use latido_core::limits::FRAME_MAX;
+use latido_messages::msg;
 use latido_platform::modem::{self, FileLines, Lines};
 use latido_platform::tty;
 use rustix::event::Timespec;
@@ -96,12 +97,11 @@ impl Serial {
         line: &SerialLine,
         priority: Option<u8>,
     ) -> Result<Self, OpenFailure> {
-        let shown = device.display();
         check_device(device)?;
         let Some(path) = device.to_str() else {
             return Err(OpenFailure::new(
-                format!("the path {shown} is not UTF-8"),
-                "name the device by another path, such as a link in /dev/serial/by-id",
+                msg!(link_path_not_utf8, device),
+                msg!(link_path_not_utf8_fix),
             ));
         };
         let port = open_tty(serialport::new(path, baud), line.flow)
@@ -110,8 +110,8 @@ impl Serial {
         // Beyond 3 % the stop bit is missed.
         if u64::from(real.abs_diff(baud)) * 100 > u64::from(baud) * 3 {
             return Err(OpenFailure::new(
-                format!("{shown} cannot do {baud} baud; the nearest is {real}"),
-                "choose a speed that both ends can do, such as 115200",
+                msg!(link_baud_inexact, device, baud, real),
+                msg!(link_baud_inexact_fix),
             ));
         }
         // Pseudo-terminals have none.
@@ -119,10 +119,7 @@ impl Serial {
         let bus = line.bus.map(|bus| BusAccess::new(&bus, baud, tty::descriptor(&port)));
         let port = Arc::new(port);
         let kernel = |error: std::io::Error| {
-            OpenFailure::new(
-                format!("{shown}: {error}"),
-                "raise the limit of open files (`ulimit -n`) or of threads (`ulimit -u`)",
-            )
+            OpenFailure::new(msg!(labelled, label = device, text = error), msg!(link_limits_fix))
         };
         let intake =
             SerialReader::start(Arc::clone(&port), priority, bus.is_some()).map_err(kernel)?;
@@ -370,20 +367,16 @@ fn loss(error: Errno) -> LossCause {
 
 /// Whether `device` is there at all and something that can be a serial line.
 pub(super) fn check_device(device: &Path) -> Result<(), OpenFailure> {
-    let shown = device.display();
     match rustix::fs::stat(device) {
         Ok(stat) if FileType::from_raw_mode(stat.st_mode) == FileType::CharacterDevice => Ok(()),
-        Ok(_) => Err(OpenFailure::new(
-            format!("{shown} is not a serial device"),
-            "name a device such as /dev/ttyUSB0, /dev/ttyS0 or /dev/serial0",
-        )),
-        Err(Errno::NOENT) => Err(OpenFailure::new(
-            format!("there is no {shown} now"),
-            "plug the adapter in, or look for its name in /dev/serial/by-id; Latido goes on trying",
-        )),
-        Err(error) => {
-            Err(OpenFailure::new(format!("{shown}: {error}"), "check the path and its permissions"))
+        Ok(_) => Err(OpenFailure::new(msg!(link_not_serial, device), msg!(link_not_serial_fix))),
+        Err(Errno::NOENT) => {
+            Err(OpenFailure::new(msg!(link_no_device, device), msg!(link_no_device_fix)))
         }
+        Err(error) => Err(OpenFailure::new(
+            msg!(labelled, label = device, text = error.to_string()),
+            msg!(link_path_fix),
+        )),
     }
 }
 
@@ -436,25 +429,22 @@ fn watch_lines(port: &Arc<TTYPort>, line: &SerialLine, ready: &OwnedFd) -> Optio
 }
 
 pub(super) fn explain(device: &Path, baud: u32, error: &serialport::Error) -> OpenFailure {
-    let shown = device.display();
     match error.kind() {
-        serialport::ErrorKind::NoDevice => OpenFailure::new(
-            format!("{shown} is in use by another program"),
-            format!("find it with `fuser -v {shown}`; a login console (getty) is a frequent one"),
-        ),
+        serialport::ErrorKind::NoDevice => {
+            OpenFailure::new(msg!(link_device_busy, device), msg!(link_device_busy_fix, device))
+        }
         serialport::ErrorKind::Io(std::io::ErrorKind::PermissionDenied) => OpenFailure::new(
-            format!("{shown} may not be opened ({error})"),
-            "run latido as root, or as a member of the device's group (often `dialout`)",
+            msg!(link_device_denied, device, error = error.to_string()),
+            msg!(link_device_denied_fix),
         ),
         serialport::ErrorKind::InvalidInput
         | serialport::ErrorKind::Io(std::io::ErrorKind::InvalidInput) => OpenFailure::new(
-            format!("{shown} does not take {baud} baud ({error})"),
-            "choose a speed that both ends can do: 115200 always works, and most USB adapters \
-             take 921600; a UART does its base clock divided by 16 and a whole number",
+            msg!(link_baud_refused, device, baud, error = error.to_string()),
+            msg!(link_baud_refused_fix),
         ),
         serialport::ErrorKind::Io(_) | serialport::ErrorKind::Unknown => OpenFailure::new(
-            format!("{shown} cannot be set up: {error}"),
-            "check the adapter (`dmesg`), and that it can do this speed; Latido goes on trying",
+            msg!(link_device_error, device, error = error.to_string()),
+            msg!(link_device_error_fix),
         ),
     }
 }

@@ -2,6 +2,7 @@
 use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
 use latido_config::Medium;
 use latido_core::limits::FRAME_MAX;
+use latido_messages::msg;
 use latido_platform::filter::{Cast, HeaderFilter};
 use latido_platform::local_addresses;
 use rustix::fd::{AsFd, BorrowedFd};
@@ -177,8 +178,8 @@ impl Udp {
         let (v4, v6) = (*v4, *v6);
         if !v4 && !v6 {
             return Err(OpenFailure::new(
-                format!("no address is known for {}", unknown.join(", ")),
-                "write the peer's address instead of its name, or put the name in /etc/hosts",
+                msg!(link_peer_unknown, names = unknown),
+                msg!(link_peer_unknown_fix),
             ));
         }
         let domain = if v6 { Domain::IPV6 } else { Domain::IPV4 };
@@ -217,14 +218,13 @@ impl Udp {
         let socket = Socket::new(domain, Type::DGRAM.nonblocking().cloexec(), Some(Protocol::UDP))
             .map_err(|error| {
                 let family = if domain == Domain::IPV6 { "IPv6" } else { "IPv4" };
-                let cure = format!("enable {family} in the kernel or use another kind of link");
-                OpenFailure::new(format!("no {family} socket: {error}"), cure)
+                OpenFailure::new(
+                    msg!(link_no_socket, family, error),
+                    msg!(link_no_socket_fix, family),
+                )
             })?;
         let index = netdevice::name_to_index(&socket, interface).map_err(|_| {
-            OpenFailure::new(
-                format!("there is no interface {interface} now"),
-                "check its name with `ip link`; Latido goes on trying",
-            )
+            OpenFailure::new(msg!(link_no_interface, interface), msg!(link_no_interface_fix))
         })?;
         let udp = Udp { socket, interface: interface.into(), index, to, from: None };
         udp.prepare(domain).map_err(|error| udp.obstacle(&error, 0))?;
@@ -269,29 +269,25 @@ impl Udp {
         let interface = &self.interface;
         match error.raw_os_error().map(Errno::from_raw_os_error) {
             Some(Errno::ACCESS | Errno::PERM) => OpenFailure::new(
-                format!("UDP port {port} on {interface} is not permitted ({error})"),
-                "run latido as root, or grant CAP_NET_BIND_SERVICE and CAP_NET_RAW",
+                msg!(link_port_denied, port, interface, error),
+                msg!(link_port_denied_fix),
             ),
             Some(Errno::ADDRINUSE) => OpenFailure::new(
-                format!("UDP port {port} on {interface} is taken by another program"),
-                format!("find it with `ss -ulnp sport = :{port}`, stop it or choose another port"),
+                msg!(link_port_busy, port, interface),
+                msg!(link_port_busy_fix, port),
             ),
             Some(Errno::NODEV | Errno::NXIO | Errno::INVAL | Errno::ADDRNOTAVAIL) => {
                 OpenFailure::new(
-                    format!("{interface} cannot carry this kind of link now ({error})"),
-                    format!(
-                        "check `ip addr show {interface}`: it must exist, have multicast for a \
-                     multicast link, and IPv6 (sysctl disable_ipv6) for an IPv6 link"
-                    ),
+                    msg!(link_unsupported, interface, error),
+                    msg!(link_unsupported_fix, interface),
                 )
             }
-            Some(Errno::NOBUFS) => OpenFailure::new(
-                "too many multicast groups on this machine",
-                "raise sysctl net.ipv4.igmp_max_memberships",
-            ),
+            Some(Errno::NOBUFS) => {
+                OpenFailure::new(msg!(link_multicast_limit), msg!(link_multicast_limit_fix))
+            }
             _ => OpenFailure::new(
-                format!("UDP on {interface}: {error}"),
-                format!("check `ip addr show {interface}`; Latido goes on trying"),
+                msg!(link_udp_error, interface, error),
+                msg!(link_udp_error_fix, interface),
             ),
         }
     }

@@ -1,56 +1,42 @@
 //! Log messages about unexpected senders: who has our key under another cluster's name, and from
 //! where frames come.
-use super::text::{LogMessage, say};
 use crate::reachability::Origin;
-use latido_api::{Level, Names};
+use latido_api::Names;
 use latido_config::{other_spelling, tag_of};
 use latido_core::io::Stranger;
+use latido_messages::{Message, msg};
 use latido_platform::neighbour;
 
 /// That one is heard on this link.
-pub(super) fn heard(link: &str, stranger: Stranger, names: &Names) -> LogMessage {
-    say(Level::Error, format!("link {link}: {}", other_cluster(stranger, names)))
+pub(super) fn heard(link: &str, stranger: Stranger, names: &Names) -> Message {
+    msg!(event_link_stranger, link, stranger = other_cluster(stranger, names))
 }
 
 /// Who has our key and another cluster's name, and what to do.
-pub fn other_cluster(stranger: Stranger, names: &Names) -> String {
+pub fn other_cluster(stranger: Stranger, names: &Names) -> Message {
     let ours = &names.cluster;
     if stranger.tag == tag_of(ours) {
-        return format!(
-            "another cluster is on this network that has our name, \"{ours}\", and our key, but \
-             other nodes (a copied file?); its frames are ignored. Give one of the two another \
-             name in [cluster], and a key of its own"
-        );
+        return msg!(stranger_copied, ours);
     }
+    let hash = |tag| format!("{tag:08x}");
     let theirs = match other_spelling(ours, stranger.tag) {
-        Some(name) => format!("calls its cluster \"{name}\""),
-        None => format!(
-            "calls its cluster by another name (its hash is {:08x}, that of ours is {:08x})",
-            stranger.tag,
-            tag_of(ours)
-        ),
+        Some(name) => msg!(stranger_cluster_name, name),
+        None => msg!(stranger_cluster_hash, theirs = hash(stranger.tag), ours = hash(tag_of(ours))),
     };
-    if stranger.same_voters {
-        let node = names.node(stranger.node);
-        return format!(
-            "{node} has the right key, but {theirs}; this node calls it \"{ours}\": write the \
-             same name on both"
-        );
+    match stranger.same_voters {
+        true => msg!(stranger_same_voters, node = names.node(stranger.node), theirs, ours),
+        false => msg!(stranger_other_voters, theirs, ours),
     }
-    format!(
-        "somebody has our key, but {theirs} and has other nodes; this node's is \"{ours}\": if it \
-         is meant to be of this cluster, write the same name and nodes on both; if not, give it \
-         a key of its own"
-    )
 }
 
 /// From where frames come: the address, and the Ethernet address, as far as they are known.
-pub fn origin(origin: Origin) -> Option<String> {
+pub fn origin(origin: Origin) -> Option<Message> {
     let address = origin.address.map(|address| address.ip().to_canonical());
     let mac = origin.mac.or_else(|| neighbour::learnt(address?));
-    let mac = mac.map(|mac| format!("Ethernet address {}", neighbour::show(mac)));
-    let parts: Vec<String> = address.map(|it| it.to_string()).into_iter().chain(mac).collect();
-    (!parts.is_empty()).then(|| parts.join(", "))
+    let mac = mac.map(|mac| msg!(stranger_mac, mac = neighbour::show(mac)));
+    let parts: Vec<Message> =
+        address.map(|it| it.to_string().into()).into_iter().chain(mac).collect();
+    (!parts.is_empty()).then(|| Message::join(parts, ", "))
 }
 
 #[cfg(test)]
@@ -82,6 +68,6 @@ mod tests {
         let text = other_cluster(stranger("office", true), &names);
         assert!(text.contains(&format!("{:08x}", tag_of("office"))), "{text}");
         let text = other_cluster(stranger("office", false), &names);
-        assert!(text.starts_with("somebody has our key") && text.contains("of its own"), "{text}");
+        assert!(text.starts_with("another machine has") && text.contains("of its own"), "{text}");
     }
 }

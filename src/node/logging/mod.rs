@@ -9,7 +9,6 @@ mod heartbeat;
 mod hooks;
 mod keys;
 mod limit;
-mod local_node;
 mod nodes;
 mod record;
 mod sink;

@@ -82,12 +82,12 @@ impl RecordBuilder {
         notice: Notice,
         at: Instant,
         names: &Names,
-        sentence: LogMessage,
+        sentence: &LogMessage,
     ) -> Option<Record> {
         let level = word(sentence.level);
         let event = match notice {
             Notice::Core(event) => event,
-            Notice::AskedToEnd => return Some(Record::new("ending", level, sentence.text)),
+            Notice::AskedToEnd => return Some(Record::saying("ending", level, &sentence.says())),
             _ => return None,
         };
         let (kind, details) = self.judge(event, at)?;
@@ -105,7 +105,7 @@ impl RecordBuilder {
             cause: details.cause.map(str::to_owned),
             took_ms: since(details.since),
             lost_ms: since(details.unserved),
-            ..Record::new(kind, level, sentence.text)
+            ..Record::saying(kind, level, &sentence.says())
         })
     }
 
@@ -267,7 +267,7 @@ mod tests {
     fn told(recorder: &mut RecordBuilder, event: Event, ms: u64) -> Option<Record> {
         let at = Instant::from_micros(ms * 1000);
         let sentence = crate::logging::event(event, &names());
-        recorder.of(Notice::Core(event), at, &names(), sentence)
+        recorder.of(Notice::Core(event), at, &names(), &sentence)
     }
 
     #[test]
@@ -281,6 +281,7 @@ mod tests {
         let claim = Event::Claim(group, term, Reason::OwnerDead(debian));
         let taken = told(&mut recorder, claim, 5001).expect("a record");
         assert_eq!((taken.event.as_str(), taken.peer.as_deref()), ("takeover", Some("debian")));
+        assert!(taken.says().is(latido_messages::ids::event_claimed_takeover));
         assert_eq!(taken.term.expect("a term").to_string(), "4/pi");
         let runs = told(&mut recorder, Event::Running(group, term), 5250).expect("a record");
         assert_eq!((runs.event.as_str(), runs.lost_ms), ("group-running", Some(1250.0)));

@@ -3,6 +3,7 @@ use super::heartbeat::{self, HeartbeatLine};
 use latido_api::Level;
 use latido_config::Log;
 use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, msg};
 use latido_platform::calendar::Calendar;
 use latido_platform::clock;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -58,7 +59,7 @@ struct LogFile {
     file: Option<File>,
     tried: Option<Instant>,
     /// Why the last line is not in it.
-    trouble: Option<String>,
+    trouble: Option<Message>,
 }
 
 impl LogFile {
@@ -91,13 +92,8 @@ impl LogFile {
             self.open();
         }
         let (Some(file), Some(path)) = (&mut self.file, &self.path) else { return };
-        self.trouble = file.write_all(text).err().map(|error| {
-            format!(
-                "log file {}: {error}; lines are missing there: make room (`df`) or mend its \
-                 directory",
-                path.display()
-            )
-        });
+        self.trouble =
+            file.write_all(text).err().map(|error| msg!(log_file_write_failed, path, error));
     }
 }
 
@@ -170,7 +166,7 @@ impl Sinks {
     }
 
     /// Why a log file is not written, if it is not.
-    pub(super) fn trouble(&self) -> Option<String> {
+    pub(super) fn trouble(&self) -> Option<Message> {
         self.file.trouble.clone().or_else(|| self.debug_file.trouble.clone())
     }
 
@@ -223,13 +219,13 @@ fn is_at(file: &File, path: &Path) -> bool {
     }
 }
 
-fn append_to(path: &Path) -> Result<File, String> {
-    OpenOptions::new().append(true).create(true).mode(0o640).open(path).map_err(|error| {
-        format!(
-            "log file {}: {error}; the log goes on without it: make its directory writable",
-            path.display()
-        )
-    })
+fn append_to(path: &Path) -> Result<File, Message> {
+    OpenOptions::new()
+        .append(true)
+        .create(true)
+        .mode(0o640)
+        .open(path)
+        .map_err(|error| msg!(log_file_open_failed, path, error))
 }
 
 /// `2026-11-03 12:00:01.123 latido: warning: …`

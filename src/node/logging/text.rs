@@ -1,8 +1,10 @@
-//! Events as English sentences: which node, link and group, why, and what to do about it.
-use super::{Notice, groups, keys, local_node, nodes};
-use latido_api::{Level, Names, span};
+//! Events as messages: which node, link and group, why, and what to do about it.
+use super::{Notice, groups, keys, nodes};
+use latido_api::{Level, Names, span_message as span};
 use latido_core::io::Event;
+use latido_messages::{Message, MessageSource, msg};
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io;
 use std::mem::discriminant;
 
 /// A line for people.
@@ -10,134 +12,121 @@ use std::mem::discriminant;
 pub struct LogMessage {
     /// How much it matters.
     pub level: Level,
-    /// What happened, and what to do if somebody has to.
+    /// What happened, and what to do about it.
     pub text: String,
+    /// The id and the arguments of the text.
+    pub message: Option<MessageSource>,
 }
 
-pub(super) fn say(level: Level, text: impl Into<String>) -> LogMessage {
-    LogMessage { level, text: text.into() }
+impl LogMessage {
+    fn new((level, message): (Level, Message)) -> LogMessage {
+        LogMessage { level, message: message.source().cloned(), text: message.into() }
+    }
+
+    /// What it says, in any language.
+    pub fn says(&self) -> Message {
+        Message::from_parts(&self.text, self.message.as_ref())
+    }
 }
 
-/// The sentence for one of the core's events. They stand in the order of their subjects.
+/// The line for one of the core's events.
 pub fn event(event: Event, names: &Names) -> LogMessage {
-    use Level::{Info, Notice, Warning};
-    let (node, voter) = (|id| names.node(id), |id| names.voter(id));
-    let (link, group, term) = (|id| names.link(id), |id| names.group(id), |term| names.term(term));
+    LogMessage::new(describe(event, names))
+}
+
+/// The events stand in the order of their subjects.
+fn describe(event: Event, names: &Names) -> (Level, Message) {
+    use Level::{Error, Info, Notice, Warning};
+    let (n, v) = (|id| names.node(id), |id| names.voter_message(id));
+    let (l, g, t) = (|id| names.link(id), |id| names.group(id), |it| groups::term_name(it, names));
     match event {
         // A node, or a witness.
-        Event::NodeSeen(id) => {
-            say(Info, format!("{} is heard, but does not hear us yet", voter(id)))
+        Event::NodeSeen(id) => (Info, msg!(event_node_seen, voter = v(id))),
+        Event::NodeAlive(id) => (Notice, msg!(event_node_alive, voter = v(id))),
+        Event::NodeLate(id, time) => {
+            (Warning, msg!(event_node_late, voter = v(id), silence = span(time)))
         }
-        Event::NodeAlive(id) => say(Notice, format!("{} is alive", voter(id))),
-        Event::NodeLate(id, silence) => nodes::late(&voter(id), silence),
-        Event::NodeDead(id, silence) => nodes::dead(&voter(id), silence),
-        Event::NodeDeaf(id) => nodes::deaf(&voter(id)),
-        Event::NodeLeft(id) => {
-            say(Notice, format!("node {} said goodbye: it owns nothing now", node(id)))
+        Event::NodeDead(id, time) => {
+            (Error, msg!(event_node_dead, voter = v(id), silence = span(time)))
         }
-        Event::NodeRestarted(id) => {
-            say(Notice, format!("node {}: its daemon was restarted", node(id)))
+        Event::NodeDeaf(id) => (Error, msg!(event_node_deaf, voter = v(id))),
+        Event::NodeLeft(id) => (Notice, msg!(event_node_left, node = n(id))),
+        Event::NodeRestarted(id) => (Notice, msg!(event_node_restarted, node = n(id))),
+        Event::ConfigurationDiffers(id) => (Error, msg!(event_config_differs, node = n(id))),
+        Event::ConfigurationAgrees(id) => (Notice, msg!(event_config_agrees, node = n(id))),
+        Event::PeerKey(id, key) => (Notice, msg!(event_node_key, voter = v(id), key)),
+        Event::Unsealed(id, on) => (Error, msg!(event_node_wrong_key, node = n(id), link = l(on))),
+        Event::Twins(id) => (Error, msg!(event_node_twins, node = n(id))),
+        Event::Fencing(id) => (Warning, msg!(event_fencing, node = n(id))),
+        Event::FenceWaits(id, time) => {
+            (Warning, msg!(event_fence_waits, node = n(id), delay = span(time)))
         }
-        Event::ConfigurationDiffers(id) => nodes::configuration_differs(node(id)),
-        Event::ConfigurationAgrees(id) => {
-            say(Notice, format!("the configuration of node {} agrees with ours", node(id)))
-        }
-        Event::PeerKey(id, key) => {
-            say(Notice, format!("{} seals its frames with key {key} from now on", voter(id)))
-        }
-        Event::Unsealed(id, on) => nodes::unsealed(node(id), link(on)),
-        Event::Twins(id) => nodes::twins(node(id)),
-        Event::Fencing(id) => nodes::fencing(node(id)),
-        Event::FenceWaits(id, delay) => nodes::fence_waits(node(id), delay),
-        Event::FenceFailed(id) => nodes::fence_failed(node(id)),
-        Event::FenceUnseen(id) => nodes::fence_unseen(node(id)),
-        Event::FenceLate(id) => nodes::fence_late(node(id)),
-        Event::Proven(id, proof) => nodes::proven(node(id), proof),
-        Event::Refuted(id, proof) => nodes::refuted(node(id), proof),
-        // One link to one node.
-        Event::PeerLink(id, on, state) => nodes::link(node(id), link(on), state),
-        // One of this node's links.
-        Event::LinkUp(id) => say(Notice, format!("link {} is open", link(id))),
-        Event::LinkDown(id) => local_node::link_down(link(id)),
-        Event::HungUp(id) => local_node::hung_up(link(id)),
-        Event::CarrierLost(id) => local_node::carrier_lost(link(id)),
-        Event::OtherCluster(id, stranger) => keys::heard(link(id), stranger, names),
+        Event::FenceFailed(id) => (Error, msg!(event_fence_failed, node = n(id))),
+        Event::FenceUnseen(id) => (Error, msg!(event_fence_unseen, node = n(id))),
+        Event::FenceLate(id) => (Warning, msg!(event_fence_late, node = n(id))),
+        Event::Proven(id, proof) => nodes::proven(n(id), proof),
+        Event::Refuted(id, proof) => nodes::refuted(n(id), proof),
+        // Links.
+        Event::PeerLink(id, on, state) => nodes::link(n(id), l(on), state),
+        Event::LinkUp(id) => (Notice, msg!(event_link_open, link = l(id))),
+        Event::LinkDown(id) => (Warning, msg!(event_link_lost, link = l(id))),
+        Event::HungUp(id) => (Warning, msg!(event_link_hung_up, link = l(id))),
+        Event::CarrierLost(id) => (Warning, msg!(event_link_no_carrier, link = l(id))),
+        Event::OtherCluster(id, stranger) => (Error, keys::heard(l(id), stranger, names)),
         // A group.
-        Event::Claim(id, term, reason) => groups::claimed(group(id), term, reason, names),
-        Event::ClaimWithdrawn(id) => groups::claim_withdrawn(group(id)),
-        Event::Starting(id, _) => say(Info, format!("group {}: starting here", group(id))),
-        Event::Running(id, of) => {
-            say(Notice, format!("group {}: running here, {}", group(id), term(of)))
+        Event::Claim(id, term, reason) => (Notice, groups::claimed(g(id), term, reason, names)),
+        Event::ClaimWithdrawn(id) => (Notice, msg!(event_claim_withdrawn, group = g(id))),
+        Event::Starting(id, _) => (Info, msg!(event_group_starting, group = g(id))),
+        Event::Running(id, of) => (Notice, msg!(event_group_running, group = g(id), term = t(of))),
+        Event::Adopted(id, of) => (Notice, msg!(event_group_adopted, group = g(id), term = t(of))),
+        Event::Completing(id, of) => {
+            (Notice, msg!(event_group_completing, group = g(id), term = t(of)))
         }
-        Event::Adopted(id, of) => groups::adopted(group(id), &term(of)),
-        Event::Completing(id, of) => groups::completing(group(id), &term(of)),
-        Event::Stopping(id, reason) => groups::stopping(group(id), reason, names),
-        Event::Released(id) => {
-            say(Notice, format!("group {}: stopped here and released", group(id)))
+        Event::Stopping(id, reason) => (Notice, groups::stopping(g(id), reason, names)),
+        Event::Released(id) => (Notice, msg!(event_group_released, group = g(id))),
+        Event::ByHand(id, true) => (Notice, msg!(event_group_stopped_by_hand, group = g(id))),
+        Event::ByHand(id, false) => (Notice, msg!(event_group_may_run, group = g(id))),
+        Event::StartFailed(id) => (Error, msg!(event_group_start_failed, group = g(id))),
+        Event::StopFailed(id, true) => (Error, msg!(event_group_stop_failed, group = g(id))),
+        Event::StopFailed(id, false) => (Error, msg!(event_group_blocked, group = g(id))),
+        Event::Reset(id) => (Error, msg!(event_group_reset, group = g(id))),
+        Event::SwitchoverRefused(id, to) => {
+            (Error, msg!(event_switchover_refused, group = g(id), node = n(to)))
         }
-        Event::ByHand(id, stopped) => groups::by_hand(group(id), stopped),
-        Event::StartFailed(id) => groups::start_failed(group(id)),
-        Event::StopFailed(id, released) => groups::stop_failed(group(id), released),
-        Event::Reset(id) => groups::reset(group(id)),
-        Event::SwitchoverRefused(id, to) => groups::switchover_refused(group(id), node(to)),
-        Event::NobodyAble(id) => groups::nobody_able(group(id)),
-        Event::HeldBack(id, from, doubt) => groups::held_back(group(id), node(from), doubt),
-        Event::Rival(id, by, term, held) => groups::rival(group(id), by, term, held, names),
+        Event::NobodyAble(id) => (Error, msg!(event_group_nowhere, group = g(id))),
+        Event::HeldBack(id, from, doubt) => (Error, groups::held_back(g(id), n(from), doubt)),
+        Event::Rival(id, by, term, held) => (Error, groups::rival(g(id), by, term, held, names)),
         // This node itself.
-        Event::Ready => say(Notice, "ready: from now on this node claims groups"),
-        Event::InForce => local_node::in_force(),
-        Event::Stalled(by) => local_node::stalled(by),
-        Event::NotRemembered => local_node::not_remembered(),
-        Event::Clone(told_by) => local_node::cloned(node(told_by)),
-        Event::Namesake(me) => local_node::namesake(node(me)),
-        Event::Lost(count) => say(Warning, format!("{count} events were lost: too many at once")),
+        Event::Ready => (Notice, msg!(event_ready)),
+        Event::InForce => (Notice, msg!(event_voters_in_force)),
+        Event::Stalled(by) => (Warning, msg!(event_stalled, time = span(by))),
+        Event::NotRemembered => (Error, msg!(event_state_not_saved)),
+        Event::Clone(reporter) => (Error, msg!(event_clone, node = n(reporter))),
+        Event::Namesake(me) => (Error, msg!(event_namesake, node = n(me))),
+        Event::Lost(count) => (Warning, msg!(event_overflow, count)),
     }
 }
 
-/// The sentence for one of the engine's notices.
+/// The line for one of the engine's notices.
 pub(super) fn notice(notice: Notice, names: &Names) -> LogMessage {
-    match notice {
-        Notice::Core(inner) => event(inner, names),
-        Notice::LinkTrouble(link, errno) => say(
-            Level::Warning,
-            format!(
-                "link {}: {}; it is tried again and again",
-                names.link(link),
-                std::io::Error::from_raw_os_error(errno)
-            ),
-        ),
-        Notice::CopyFrom(link, origin) => {
-            let sender = super::origin(origin);
-            say(
-                Level::Error,
-                format!(
-                    "link {}: the frames of the other cluster that is called \"{}\", too, come \
-                     from {}",
-                    names.link(link),
-                    names.cluster,
-                    sender.as_deref().unwrap_or("an unknown machine")
-                ),
-            )
+    LogMessage::new(match notice {
+        Notice::Core(inner) => describe(inner, names),
+        Notice::LinkTrouble(link, errno) => {
+            let (link, error) = (names.link(link), io::Error::from_raw_os_error(errno));
+            (Level::Warning, msg!(event_link_error, link, error))
         }
-        Notice::Overslept(by) => say(
-            Level::Warning,
-            format!("the engine woke {} too late: the machine is overloaded or paused", span(by)),
-        ),
-        Notice::SupervisorGone => say(
-            Level::Error,
-            "the supervisor is gone: what runs here goes on, but nobody starts the engine again if \
-             it dies; `latido stop`, then start the service again at a quiet moment. (A service \
-             manager ends all of it now, and starts the service anew.)",
-        ),
-        Notice::CannotRemember(errno) => say(
-            Level::Error,
-            format!(
-                "cannot write to the runtime directory: {}; make room there",
-                std::io::Error::from_raw_os_error(errno)
-            ),
-        ),
-        Notice::AskedToEnd => say(Level::Notice, "asked to end: handing over and releasing"),
-    }
+        Notice::CopyFrom(link, origin) => {
+            let (link, sender) = (names.link(link), super::origin(origin));
+            (Level::Error, msg!(event_copy_origin, link, cluster = names.cluster, sender))
+        }
+        Notice::Overslept(by) => (Level::Warning, msg!(event_overslept, time = span(by))),
+        Notice::SupervisorGone => (Level::Error, msg!(event_supervisor_gone)),
+        Notice::CannotRemember(errno) => {
+            let error = io::Error::from_raw_os_error(errno);
+            (Level::Error, msg!(event_runtime_dir_error, error))
+        }
+        Notice::AskedToEnd => (Level::Notice, msg!(event_asked_to_end)),
+    })
 }
 
 /// What a notice is about, for the rate limit: the same kind about the same thing.
@@ -215,7 +204,8 @@ mod tests {
             ),
         ];
         for (input, level, text) in cases {
-            assert_eq!(event(input, &names()), say(level, text));
+            let line = event(input, &names());
+            assert_eq!((line.level, line.text.as_str()), (level, text));
         }
     }
 
@@ -302,7 +292,7 @@ mod tests {
     #[test]
     fn every_event_has_the_words_that_were_released() {
         let line = |one| {
-            let LogMessage { level, text } = event(one, &names());
+            let LogMessage { level, text, .. } = event(one, &names());
             format!("{level:?}: {text}\n")
         };
         let told: String = samples().into_iter().map(line).collect();
@@ -374,7 +364,7 @@ mod tests {
             (11_520_000_000, "3 h 12 min"),
             (864_000_000_000, "10 days"),
         ] {
-            assert_eq!(span(Duration::from_micros(us)), text);
+            assert_eq!(latido_api::span(Duration::from_micros(us)), text);
         }
     }
 }

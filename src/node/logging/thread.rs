@@ -146,6 +146,11 @@ impl Logger {
 
     /// Why a log file is not written, if it is not.
     pub fn trouble(&self) -> Option<String> {
+        self.file_problem().map(String::from)
+    }
+
+    /// The same as a message.
+    pub fn file_problem(&self) -> Option<Message> {
         self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
@@ -273,7 +278,7 @@ struct LoggerShared {
     names: Mutex<Arc<Names>>,
     history: History,
     /// Why a log file is not written, if it is not.
-    trouble: Mutex<Option<String>>,
+    trouble: Mutex<Option<Message>>,
     hooks: Mutex<Option<HookSender>>,
     journal: OnceLock<Journal>,
 }
@@ -386,11 +391,9 @@ impl LogWriter {
         }
         while let Some((at, notice)) = self.notices.dequeue() {
             let names = self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
-            let LogMessage { level, text } = text::notice(notice, &names);
-            let past =
-                PastEvent { wall: SystemTime::now(), at, level, text, cause: None, message: None };
+            let (sentence, wall) = (text::notice(notice, &names), SystemTime::now());
             let uptime = at.since(Instant::default());
-            let written = self.put(level, text::source(notice), &past.text, uptime);
+            let written = self.put(sentence.level, text::source(notice), &sentence.text, uptime);
             if written {
                 self.repeat(|chronicle| match notice {
                     Notice::Core(event) => chronicle.of(event, &names, at),
@@ -398,11 +401,11 @@ impl LogWriter {
                     _ => Vec::new(),
                 });
             }
-            let sentence = LogMessage { level, text: past.text.clone() };
             self.call_hooks(|hooks| hooks.tell(notice, &names, &sentence).err());
-            let record = self.recorder.of(notice, at, &names, sentence);
+            let record = self.recorder.of(notice, at, &names, &sentence);
             self.note(record.filter(|record| written || record.is_of_group()));
-            self.shared.history.push(past);
+            let LogMessage { level, text, message } = sentence;
+            self.shared.history.push(PastEvent { wall, at, level, text, cause: None, message });
         }
         let now = latido_platform::clock::now();
         self.repeat(|chronicle| chronicle.quiet(now).into_iter().collect());
@@ -477,7 +480,7 @@ impl LogWriter {
         }
         self.told = Some(now);
         self.put(Level::Warning, kin(&text), &text, uptime());
-        self.keep(Level::Warning, text.into(), None);
+        self.keep(Level::Warning, text, None);
     }
 
     /// Whether the line was written.

@@ -2,10 +2,14 @@
 use latido_core::id::GroupId;
 use latido_core::time::{Duration, Instant};
 use latido_platform::neighbour::AddressHolder;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// How long a claim counts. Every minute the address is asked for, and who has it claims it again.
 const LATELY: Duration = Duration::from_millis(150_000);
+/// How long after a split brain the loser's claims are expected: its kernel answers for the address
+/// until the group's services have stopped, and a claim is noted up to ten seconds after it came.
+const LETTING_GO: Duration = Duration::from_millis(150_000);
 /// Rivals that are kept; more would help nobody.
 const MOST: usize = 32;
 
@@ -20,7 +24,7 @@ pub struct Rival {
     pub holder: AddressHolder,
     /// When it claimed it last.
     pub at: Instant,
-    /// The other node was heard then, so it was not that one.
+    /// The other node was heard then, and was not giving the address up: it was not that one.
     pub certain: bool,
     /// How many claims followed each other.
     count: u32,
@@ -28,11 +32,15 @@ pub struct Rival {
 
 /// Noted by the thread that keeps the addresses.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Rivals(Arc<Mutex<Vec<Rival>>>);
+pub(super) struct Rivals {
+    known: Arc<Mutex<Vec<Rival>>>,
+    /// Until when claims may be left over from a split brain, in microseconds.
+    letting_go: Arc<AtomicU64>,
+}
 
 impl Rivals {
     pub(super) fn note(&self, new: Rival) {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         known.retain(|one| new.at.since(one.at) < LATELY);
         let same = |one: &&mut Rival| {
             (one.holder.address, one.holder.mac) == (new.holder.address, new.holder.mac)
@@ -44,11 +52,20 @@ impl Rivals {
         }
     }
 
-    /// Those that claim an address again and again: once is what a handover may look like.
-    pub(super) fn at(&self, now: Instant) -> Vec<Rival> {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+    /// The other node is back, and may have our addresses.
+    pub(super) fn note_reunion(&self, now: Instant) {
+        self.letting_go.store(now.micros() + LETTING_GO.micros(), Ordering::Relaxed);
+    }
+
+    /// Those that claim an address again and again: once is what a switchover may look like.
+    pub(super) fn at(&self, now: Instant, may_be_peer: impl Fn(&Rival) -> bool) -> Vec<Rival> {
+        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let lasting = |one: &&Rival| one.count > 1 && now.since(one.at) < LATELY;
-        known.iter().filter(lasting).copied().collect()
+        // Judged here, because a claim may be noted before the engine knows of the reunion.
+        let letting_go = self.letting_go.load(Ordering::Relaxed);
+        let excused = |one: &Rival| one.at.micros() < letting_go && may_be_peer(one);
+        let judged = |one: &Rival| Rival { certain: one.certain && !excused(one), ..*one };
+        known.iter().filter(lasting).map(judged).collect()
     }
 }
 
@@ -79,16 +96,42 @@ mod tests {
             rivals.note(Rival::new(GroupId::default(), 2, holder, second(at), true));
         };
         claim(100, 1);
-        assert!(rivals.at(second(101)).is_empty(), "a handover");
+        assert!(rivals.at(second(101), |_| false).is_empty(), "a handover");
         claim(110, 1);
         claim(111, 2);
-        let found = rivals.at(second(112));
+        let found = rivals.at(second(112), |_| false);
         assert_eq!(found.iter().map(|one| one.holder.mac[5]).collect::<Vec<_>>(), [1]);
-        assert!(rivals.at(second(300)).is_empty(), "it is over");
+        assert!(rivals.at(second(300), |_| false).is_empty(), "it is over");
         for last in 0..=u8::MAX {
             claim(400, last);
             claim(401, last);
         }
-        assert_eq!(rivals.at(second(402)).len(), MOST);
+        assert_eq!(rivals.at(second(402), |_| false).len(), MOST);
+    }
+
+    #[test]
+    fn the_loser_of_a_split_brain_is_not_taken_for_another_machine() {
+        const PEER: u8 = 1;
+        const STRANGER: u8 = 2;
+        let rivals = Rivals::default();
+        let second = |second: u64| Instant::from_micros(second * 1_000_000);
+        let claim = |at: u64| {
+            for last in [PEER, STRANGER] {
+                let mac = [2, 0, 0, 0, 0, last];
+                let holder = AddressHolder { address: [10, 0, 0, 20].into(), mac, sender: mac };
+                rivals.note(Rival::new(GroupId::default(), 2, holder, second(at), true));
+            }
+        };
+        let blamed = |at: u64| -> Vec<u8> {
+            let all = rivals.at(second(at), |one| one.holder.mac[5] == PEER);
+            all.iter().filter(|one| one.certain).map(|one| one.holder.mac[5]).collect()
+        };
+        claim(100);
+        rivals.note_reunion(second(101));
+        claim(110);
+        assert_eq!(blamed(111), [STRANGER]);
+        assert_eq!(blamed(255), [STRANGER], "nor later, for what it claimed then");
+        claim(256);
+        assert_eq!(blamed(257), [PEER, STRANGER], "it has kept the address");
     }
 }

@@ -5,10 +5,12 @@
 //! this node's references, and joins the answers with what the engine knows of its links.
 use super::peer_identity::PeerAddresses;
 use super::status::ReferenceStatus;
-use latido_api::SilenceCause;
+use super::symptoms::{Symptoms, judge};
+use latido_api::{Names, SilenceCause};
 use latido_config::{Link, Medium, NodeConfig};
 use latido_core::id::{LinkId, LinkSet, NodeId};
 use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
+use latido_messages::{Message, msg};
 use latido_platform::echo::{self, EchoId, EchoReply, MESSAGE_MAX};
 use latido_platform::icmp::IcmpSocket;
 use latido_platform::neighbour::{self, ARP_SENDER_AT, ETHERTYPE_ARP};
@@ -64,6 +66,8 @@ pub struct PeerDiagnosis {
     pub cause: SilenceCause,
     /// In words, for people.
     pub text: String,
+    /// The same as a message.
+    pub message: Message,
 }
 
 /// What was found out last about each peer. The engine never takes its lock.
@@ -102,13 +106,11 @@ impl Diagnoser {
         let (cases, received) = sync_channel(CASES);
         let board = Diagnoses::default();
         let back = Arc::new(AtomicU32::new(0));
-        let names = config.nodes.clone();
         let examiner = DiagnosisWorker {
             cases: received,
             back: Arc::clone(&back),
             board: board.clone(),
-            names,
-            witnesses: config.witnesses.clone(),
+            names: Names::of(config),
             links: config.links.clone(),
             moving: config.addresses().map(|it| (it.address, it.interface.clone())).collect(),
             references,
@@ -139,41 +141,11 @@ struct DiagnosisWorker {
     /// Peers that were heard since, a bit for each.
     back: Arc<AtomicU32>,
     board: Diagnoses,
-    names: Vec<String>,
-    witnesses: Vec<String>,
+    names: Names,
     links: Vec<Link>,
     /// Addresses that move with a group, and their interfaces: whoever runs it answers for them.
     moving: Vec<(IpAddr, Option<String>)>,
     references: ReferenceStatus,
-}
-
-/// What was seen.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Symptoms {
-    /// Addresses of the peer that were asked.
-    pub(super) asked: Vec<IpAddr>,
-    /// Those that answered an echo request.
-    pub(super) echoed: Vec<IpAddr>,
-    /// Those whose kernel answered an ARP request.
-    pub(super) resolved: Vec<IpAddr>,
-    /// How many references were asked.
-    pub(super) references: usize,
-    /// How many of them answered.
-    pub(super) reached: usize,
-    /// Names of links without a carrier.
-    pub(super) no_carrier: Vec<String>,
-    /// There are several links with interfaces, and none of these has a carrier.
-    pub(super) all_carriers: bool,
-    /// Names of serial links whose lines dropped.
-    pub(super) lines_down: Vec<String>,
-    /// The link on which frames in its name come that our key does not open.
-    pub(super) unsealed: Option<String>,
-    /// Names of serial links on which only noise comes.
-    pub(super) noise: Vec<String>,
-    /// UDP ports that heartbeats come by.
-    pub(super) ports: Vec<u16>,
-    /// They come by other ways, too, where no firewall is.
-    pub(super) beside: bool,
 }
 
 impl DiagnosisWorker {
@@ -193,7 +165,7 @@ impl DiagnosisWorker {
             hung.retain(|other| other.node != case.node);
             let before = if case.again { self.board.of(case.node) } else { None };
             self.board.note(case.node, before.clone());
-            let found = judge(case.node, &self.voter(case.node), &self.examine(&case));
+            let found = self.diagnose(&case);
             let back = self.back.load(Ordering::Acquire) >> case.node.index() & 1 != 0;
             if back {
                 continue;
@@ -208,15 +180,10 @@ impl DiagnosisWorker {
         }
     }
 
-    fn voter(&self, node: NodeId) -> String {
-        let mut witnesses = self.witnesses.iter().enumerate();
-        let witness =
-            witnesses.find(|(index, _)| latido_core::Config::witness(*index) == Some(node));
-        match (self.names.get(node.index()), witness) {
-            (Some(name), _) => format!("node {name}"),
-            (None, Some((_, name))) => format!("witness {name}"),
-            (None, None) => "an unknown node".to_owned(),
-        }
+    fn diagnose(&self, case: &SilentPeer) -> PeerDiagnosis {
+        let (cause, why) = judge(&self.examine(case));
+        let message = msg!(silence_why, voter = self.names.voter_message(case.node), why);
+        PeerDiagnosis { node: case.node, cause, text: message.to_string(), message }
     }
 
     fn names_of(&self, links: LinkSet) -> Vec<String> {
@@ -286,7 +253,7 @@ impl DiagnosisWorker {
             let Some(interface) = link.medium.interface() else { continue };
             // A peer that was never heard: where a pair's unicast link sends to.
             let named = match &link.medium {
-                Medium::Unicast { peers, .. } if self.names.len() == 2 => {
+                Medium::Unicast { peers, .. } if self.names.nodes.len() == 2 => {
                     let peers = peers.iter().filter_map(|peer| peer.parse::<IpAddr>().ok());
                     peers.map(|peer| SocketAddr::new(peer, 0)).collect()
                 }
@@ -484,198 +451,9 @@ impl<'a> PeerProbes<'a> {
     }
 }
 
-/// Why no heartbeat comes from a machine that is there, and what to do.
-fn unheard(seen: &Symptoms) -> String {
-    const DAEMON: &str =
-        "its daemon hangs or was stopped: look there at `latido status` and the log";
-    let Some(port) = seen.ports.first() else { return format!("no heartbeat comes: {DAEMON}") };
-    let ports: Vec<String> = seen.ports.iter().map(ToString::to_string).collect();
-    let ports = ports.join(" and ");
-    let firewall = format!(
-        "a firewall, there or here, drops UDP port {ports} (`ufw allow {port}/udp`, `firewall-cmd \
-         --add-port={port}/udp`, or `nft insert rule inet filter input udp dport {port} accept`)"
-    );
-    // A firewall alone cannot silence a serial line or raw Ethernet.
-    match seen.beside {
-        false => format!("no heartbeat comes. Mostly {firewall}; or {DAEMON}"),
-        true => format!("no heartbeat comes on any link: {DAEMON}; or {firewall}"),
-    }
-}
-
-/// What may be the matter with a machine that cannot be asked.
-fn blind(seen: &Symptoms) -> String {
-    let firewall = match seen.ports.first() {
-        Some(port) => format!(", does a firewall drop UDP port {port}"),
-        None => String::new(),
-    };
-    format!("is it on, does latido run there{firewall}, are the cables plugged in?")
-}
-
-/// What follows from what was seen.
-pub(super) fn judge(node: NodeId, name: &str, seen: &Symptoms) -> PeerDiagnosis {
-    let list = |addresses: &[IpAddr]| {
-        addresses.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-    };
-    let lost_references = seen.references > 0 && seen.reached == 0;
-    let carrier = seen.no_carrier.join(", ");
-    let (cause, what) = if let Some(link) = &seen.unsealed {
-        let text = format!(
-            "frames in its name come on {link}, but our key does not open them: the same key file \
-             on both? (`latido key list`)"
-        );
-        (SilenceCause::Key, text)
-    } else if !seen.echoed.is_empty() || !seen.resolved.is_empty() {
-        let by = match (seen.echoed.is_empty(), seen.resolved.is_empty()) {
-            (false, _) => format!("ICMP from {}", list(&seen.echoed)),
-            (true, _) => format!("ARP for {}", list(&seen.resolved)),
-        };
-        (SilenceCause::Hung, format!("its machine still answers ({by}), but {}", unheard(seen)))
-    } else if lost_references || seen.all_carriers {
-        let references = match seen.references {
-            0 => String::new(),
-            count => format!("none of our own references answers either (0 of {count}); "),
-        };
-        let cable = match carrier.as_str() {
-            "" => String::new(),
-            links => format!("no carrier here on {links}; "),
-        };
-        let text = format!("{references}{cable}it is us: look at this node's cables and switch");
-        (SilenceCause::Us, text)
-    } else if !seen.noise.is_empty() {
-        let links = seen.noise.join(", ");
-        let text = format!(
-            "bytes come on {links}, but no frames: another speed there, a login or kernel console, \
-             or a bad cable; `latido link test` tells which"
-        );
-        (SilenceCause::Noise, text)
-    } else if !carrier.is_empty() {
-        let lines = match seen.lines_down.is_empty() {
-            true => String::new(),
-            false => format!(", the modem lines of {} dropped", seen.lines_down.join(", ")),
-        };
-        let text = format!(
-            "no carrier on {carrier}{lines}, and nothing on any other path: its power is off, or \
-             its cables are pulled"
-        );
-        (SilenceCause::Carrier, text)
-    } else if !seen.lines_down.is_empty() {
-        let text = format!(
-            "the modem lines of {} dropped, and nothing comes on any other path: its power is off, \
-             or its cables are pulled",
-            seen.lines_down.join(", ")
-        );
-        (SilenceCause::Lines, text)
-    } else {
-        if seen.asked.is_empty() {
-            let text =
-                format!("nothing comes on any path, and its address is not known: {}", blind(seen));
-            return PeerDiagnosis {
-                node,
-                cause: SilenceCause::Silent,
-                text: format!("why {name} is silent: {text}"),
-            };
-        }
-        let asked = format!("{} answers neither ICMP nor ARP", list(&seen.asked));
-        let ours = match seen.references {
-            0 => String::new(),
-            count => format!(", while {} of our {count} references answer", seen.reached),
-        };
-        let text = format!(
-            "nothing at all on any path: {asked}{ours}; its power is off, or every cable to it is \
-             cut"
-        );
-        (SilenceCause::Silent, text)
-    };
-    PeerDiagnosis { node, cause, text: format!("why {name} is silent: {what}") }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn cause(seen: &Symptoms) -> (SilenceCause, String) {
-        let found = judge(NodeId::default(), "node pi", seen);
-        (found.cause, found.text)
-    }
-
-    fn asked() -> Symptoms {
-        Symptoms { asked: vec!["10.77.0.1".parse().unwrap()], ..Symptoms::default() }
-    }
-
-    #[test]
-    fn what_is_seen_names_the_cause() {
-        let address = asked().asked;
-        let carrier = vec!["eth1 broadcast".to_owned()];
-        let lines = vec!["/dev/ttyUSB0".to_owned()];
-        let lost = Symptoms { references: 2, ..asked() };
-        let cases = [
-            (asked(), SilenceCause::Silent, "10.77.0.1 answers neither ICMP nor ARP"),
-            (Symptoms::default(), SilenceCause::Silent, "its address is not known"),
-            (
-                Symptoms { reached: 1, ..lost.clone() },
-                SilenceCause::Silent,
-                "1 of our 2 references",
-            ),
-            (
-                Symptoms { echoed: address.clone(), ..asked() },
-                SilenceCause::Hung,
-                "ICMP from 10.77.0.1",
-            ),
-            (
-                Symptoms { resolved: address.clone(), ..asked() },
-                SilenceCause::Hung,
-                "ARP for 10.77.0.1",
-            ),
-            (lost.clone(), SilenceCause::Us, "0 of 2"),
-            (
-                Symptoms { no_carrier: carrier.clone(), ..asked() },
-                SilenceCause::Carrier,
-                "eth1 broadcast",
-            ),
-            (
-                Symptoms { lines_down: lines.clone(), ..asked() },
-                SilenceCause::Lines,
-                "/dev/ttyUSB0",
-            ),
-            (
-                Symptoms { noise: lines.clone(), ..asked() },
-                SilenceCause::Noise,
-                "bytes come on /dev/ttyUSB0",
-            ),
-            (
-                Symptoms { noise: lines.clone(), no_carrier: carrier.clone(), ..asked() },
-                SilenceCause::Noise,
-                "no frames",
-            ),
-            (
-                Symptoms { unsealed: Some("eth0".into()), echoed: address.clone(), ..asked() },
-                SilenceCause::Key,
-                "come on eth0, but our key",
-            ),
-            // What says more comes first.
-            (
-                Symptoms { no_carrier: carrier.clone(), ..lost.clone() },
-                SilenceCause::Us,
-                "no carrier here",
-            ),
-            (Symptoms { echoed: address, ..lost }, SilenceCause::Hung, "ICMP"),
-            (
-                Symptoms { no_carrier: carrier.clone(), all_carriers: true, ..asked() },
-                SilenceCause::Us,
-                "it is us",
-            ),
-            (
-                Symptoms { no_carrier: carrier, lines_down: lines, ..asked() },
-                SilenceCause::Carrier,
-                "no carrier on eth1",
-            ),
-        ];
-        for (seen, expected, words) in cases {
-            let (cause, text) = cause(&seen);
-            assert_eq!(cause, expected, "{seen:?}: {text}");
-            assert!(text.starts_with("why node pi is silent: ") && text.contains(words), "{text}");
-        }
-    }
 
     #[test]
     fn a_source_is_asked_without_its_port_and_as_the_family_it_is() {

@@ -17,6 +17,7 @@ mod prober;
 mod resolver;
 mod saved_addresses;
 mod status;
+mod symptoms;
 
 #[cfg(test)]
 mod tests;
@@ -233,6 +234,9 @@ impl Guards {
             whereabouts.heard(now.micros());
             let before = std::mem::replace(&mut self.heard_at, now.micros());
             news = now.micros() > before + dead;
+            if news && before > 0 {
+                self.note_reunion(now);
+            }
         }
         let noted = &mut self.origins[usize::from(!opened)][link.index()];
         // Nearly always it is the same as before.
@@ -245,6 +249,12 @@ impl Guards {
             self.shared.prober.set();
             self.shared.pinger.set();
         }
+    }
+
+    /// The other node is back, and may have owned our groups meanwhile. Never blocks, never
+    /// allocates.
+    pub fn note_reunion(&self, now: Instant) {
+        self.board.rivals.note_reunion(now);
     }
 
     /// Whether a finding belongs to the present asking.

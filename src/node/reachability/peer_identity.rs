@@ -9,6 +9,7 @@
 //! The rule `assume-dead` has exactly two nodes: "the other node" is always the same one.
 use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
+use latido_messages::Message;
 use latido_platform::neighbour::AddressHolder;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -51,7 +52,7 @@ struct KnownAddresses {
     /// References that were found to be the other node's machine.
     found: Vec<IpAddr>,
     neighbourhoods: Vec<Neighbourhood>,
-    warnings: Vec<String>,
+    warnings: Vec<Message>,
 }
 
 /// Which machines are on the Ethernet of one interface.
@@ -169,13 +170,13 @@ impl PeerAddresses {
         certain || place.is_none_or(|place| place.believes(holder))
     }
 
-    /// What was noticed that somebody should mend.
-    pub(super) fn warnings(&self) -> Vec<String> {
+    /// What was noticed that should be fixed.
+    pub(super) fn warnings(&self) -> Vec<Message> {
         self.lock().warnings.clone()
     }
 
     /// Returns those that are new.
-    pub(super) fn warn(&self, warnings: Vec<String>) -> Vec<String> {
+    pub(super) fn warn(&self, warnings: Vec<Message>) -> Vec<Message> {
         let mut known = self.lock();
         let news = warnings.iter().filter(|one| !known.warnings.contains(one)).cloned().collect();
         known.warnings = warnings;

@@ -9,8 +9,8 @@
 use super::peer_identity::{AddressRole, Neighbourhood, PeerAddresses, SeenClaim};
 use super::probe_sockets::{AddressProbe, Planner, ProbeSettings, ProbeSocket};
 use super::{GuardFinding, GuardsShared, ReferenceStatus, peer_identity};
-use latido_api::address_conflicts::LEAVE_IT;
 use latido_core::id::GroupId;
+use latido_messages::{Message, msg};
 use latido_platform::neighbour::{AddressHolder, show};
 use latido_platform::netlink::{NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
@@ -298,7 +298,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             // What was just found out needs no questions of its own.
             self.shared.pinger.set();
         }
-        warnings.sort_unstable();
+        warnings.sort_unstable_by(|one, other| one.as_str().cmp(other));
         warnings.dedup();
         for warning in self.whereabouts.warn(warnings) {
             warn!(target: "reference", "{warning}");
@@ -337,31 +337,22 @@ fn references_of(claims: &[SeenClaim], known: &Neighbourhood) -> Vec<IpAddr> {
     all.filter(|one| known.peer.contains(&one.mac)).map(|one| one.address).collect()
 }
 
-fn answers_for_everybody(interface: &str, mac: [u8; 6]) -> String {
-    format!(
-        "a machine on {interface} ({}) answers ARP for addresses that are not its own: a router \
-         with proxy ARP, or an access point? Its answers do not hold back a takeover, but clients \
-         may send to it instead of to the owner: switch proxy ARP off there",
-        show(mac)
-    )
+fn answers_for_everybody(interface: &str, mac: [u8; 6]) -> Message {
+    msg!(rival_proxy_arp, interface, mac = show(mac))
 }
 
-fn second_holder(place: &ProbeSocket, mac: [u8; 6]) -> String {
+fn second_holder(place: &ProbeSocket, mac: [u8; 6]) -> Message {
     let claimed =
         place.claims.iter().filter(|one| one.role == AddressRole::Group && one.mac == mac);
     let addresses: Vec<IpAddr> = claimed.map(|one| one.address).collect();
     let routers = NetlinkSocket::open().map(|mut socket| socket.gateways()).unwrap_or_default();
-    let who = format!("besides its owner another machine on {} ({})", place.name, show(mac));
-    if let Some(router) = addresses.iter().find(|address| routers.contains(address)) {
-        return format!("{who} answers for {router}: it is this network's router; {LEAVE_IT}");
+    let (interface, mac) = (&place.name, show(mac));
+    match addresses.iter().find(|address| routers.contains(address)) {
+        Some(address) => {
+            msg!(rival_probed_router, interface, mac, address, fix = msg!(rival_router_fix))
+        }
+        None => msg!(rival_probed, interface, mac, addresses),
     }
-    let addresses: Vec<String> = addresses.iter().map(IpAddr::to_string).collect();
-    format!(
-        "{who} answers for {}, so clients may send to the wrong one: find the machine with that \
-         Ethernet address. If it is the owner itself (`ip link` there), leave it as it is; else \
-         take the address or the ARP entry away there",
-        addresses.join(", ")
-    )
 }
 
 fn tell_of(holder: AddressHolder) {

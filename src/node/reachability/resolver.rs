@@ -89,5 +89,7 @@ impl ResolverShared {
 
 fn look_up(name: &str) -> LookupResult {
     let mut all = (name, 0).to_socket_addrs().map_err(|error| format!("{name}: {error}"))?;
-    all.next().map(|address| address.ip()).ok_or_else(|| format!("{name} has no address"))
+    all.next()
+        .map(|address| address.ip())
+        .ok_or_else(|| format!("{name}: {}", io::ErrorKind::AddrNotAvailable))
 }

@@ -3,6 +3,7 @@ use super::address_conflicts::{Rival, Rivals};
 use super::peer_identity::PeerAddresses;
 use latido_config::References;
 use latido_core::time::Instant;
+use latido_messages::Message;
 use latido_platform::neighbour::AddressHolder;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,7 +14,7 @@ pub struct ReferenceStatus {
     seen: Arc<Mutex<Vec<ReferenceState>>>,
     /// What is known of the other node's machine.
     pub(super) whereabouts: PeerAddresses,
-    rivals: Rivals,
+    pub(super) rivals: Rivals,
 }
 
 /// One reference.
@@ -62,7 +63,7 @@ impl ReferenceStatus {
 
     /// Those that do so again and again.
     pub fn rivals(&self, now: Instant) -> Vec<Rival> {
-        self.rivals.at(now)
+        self.rivals.at(now, |one| self.whereabouts.speaks_for_the_peer(one.interface, &one.holder))
     }
 
     /// All references, in the order of the configuration.
@@ -70,8 +71,13 @@ impl ReferenceStatus {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// What was noticed on the LAN that somebody should mend, each with what to do.
+    /// What was noticed on the LAN that should be fixed, each with what to do.
     pub fn warnings(&self) -> Vec<String> {
+        self.problems().into_iter().map(String::from).collect()
+    }
+
+    /// The same as messages.
+    pub fn problems(&self) -> Vec<Message> {
         self.whereabouts.warnings()
     }
 

@@ -74,6 +74,29 @@ fn a_client_misled_during_a_partition_is_led_back_when_it_heals() {
 }
 
 #[test]
+fn a_loser_that_is_slow_to_let_go_is_not_reported_as_another_machine() {
+    let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
+    pair.trouble("pi", "slow-stop", true);
+    split(&pair, true);
+    pair.wait("both nodes to own the group", || (pair.holders().len() == 2).then_some(()));
+    pair.wait_status("laptop", "it runs", |status| {
+        (status["groups"][0]["local"] == "running").then_some(())
+    });
+    split(&pair, false);
+    // Both claims come while the loser is heard and still has the address.
+    pair.wait("the loser to be heard", || (pair.peer_state("laptop") == "alive").then_some(()));
+    for _ in 0..2 {
+        announce(&pair.lab, "pi");
+        std::thread::sleep(ms(200));
+    }
+    pair.settled("laptop");
+    // A claim that follows another one is noted ten seconds later.
+    std::thread::sleep(ms(11_000));
+    let status = pair.wait_status("laptop", "its report", |status| Some(status.clone()));
+    assert!(status["rivals"].is_null(), "{}", status["problems"]);
+}
+
+#[test]
 fn nodes_that_start_at_the_same_time_agree_on_one_owner() {
     for _ in 0..3 {
         let mut pair = Pair::powered(Setup::default());

@@ -83,6 +83,7 @@ case $1 in
     echo "not running"; exit 3;;
   start|stop)
     echo "$LATIDO_NODE $1" >> "$lab/record"
+    if [ -e "$here/slow-$1" ]; then sleep 2; fi
     if [ -e "$here/hang-$1" ]; then exec sleep 300; fi
     if [ -e "$here/fail-$1" ]; then echo "made to fail"; exit 1; fi
     if [ "$1" = start ]; then : > "$here/service"; else rm -f "$here/service"; fi;;

@@ -17,9 +17,9 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
     let moved = pair.lab.ownership().of(crate::world::VIRTUAL).last().unwrap().from - begin;
     assert!(moved >= ms(1_500), "{moved:?}: not before it has settled");
     pair.logged("pi", from, &["web", "it goes to a better connected node"]);
-    pair.wait_status("pi", "that it is us", |status| {
+    pair.wait_status("pi", "that the fault is its own", |status| {
         let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
-        problems.find(|one| one.contains("this node reaches 0 of 1 references: it is us")).map(drop)
+        problems.find(|one| one.contains("this node reaches 0 of 1 references")).map(drop)
     });
     // It is as good as the other again: nothing moves back by that.
     for other in [CLIENT, GATEWAY] {
@@ -67,7 +67,11 @@ fn an_isolated_node_takes_nothing_over() {
     let pair = Pair::running(Setup::default());
     let (begin, from) = (Instant::now(), pair.end_of_log("laptop"));
     pair.isolate("laptop", true);
-    pair.logged("laptop", from, &["this node reaches 0 references", "it is us; not taken over"]);
+    pair.logged(
+        "laptop",
+        from,
+        &["this node reaches 0 references", "on this side; not taken over"],
+    );
     wait::never(pair.setup.dead * 5, "another owner", || {
         let holders = pair.holders();
         (holders != ["pi"]).then_some(holders)

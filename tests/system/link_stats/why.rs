@@ -115,5 +115,10 @@ fn who_is_cut_off_says_that_it_is_us() {
     laptop.set_cable(LAN, false).unwrap();
     laptop.set_cable(CROSSOVER, false).unwrap();
     cut_serial(&scene);
-    said(&scene, from, "us", &["0 of 1", "no carrier here on eth0 broadcast", "it is us"]);
+    said(
+        &scene,
+        from,
+        "us",
+        &["0 of 1", "no carrier here on eth0 broadcast", "the fault is on this side"],
+    );
 }

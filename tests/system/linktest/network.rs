@@ -52,8 +52,8 @@ fn a_daemon_at_the_other_end_answers_and_the_one_here_is_asked() {
             })
         });
     }
-    assert!(!scene.log("laptop").contains("somebody else sends"), "{}", scene.log("laptop"));
-    assert!(!scene.log("pi").contains("somebody else sends"), "{}", scene.log("pi"));
+    assert!(!scene.log("laptop").contains("sends with our key as"), "{}", scene.log("laptop"));
+    assert!(!scene.log("pi").contains("sends with our key as"), "{}", scene.log("pi"));
     scene.lab.split(LAN, true).expect("it is a network");
     scene.wait("the daemon to say so", || {
         let (code, verdict) = test(&scene, "pi", &["udp", "eth0"]);

@@ -1,0 +1,133 @@
+//! Problems of groups: why one is blocked, has failed, runs nowhere or could not be taken over.
+use super::votes;
+use crate::report::{GroupReport, NodeReport, Report};
+use crate::span_message;
+use latido_core::Rule;
+use latido_core::io::{NodeState, Phase};
+use latido_core::time::Duration;
+use latido_messages::{Message, msg};
+
+/// What is wrong with a group, and what to do.
+pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Message> {
+    let name = &group.name;
+    let is_known = |node: &&String| !report.cut_off || **node == report.node;
+    let owner = Some(group.owner.as_ref().unwrap_or(&report.node)).filter(is_known);
+    if let Some(node) = owner.filter(|_| group.state == Phase::Blocked) {
+        return Some(msg!(problem_group_blocked, group = name, node));
+    }
+    if let Some(node) = group.may_still_run_on.iter().find(is_known) {
+        return Some(left_problem(group, node, report));
+    }
+    if group.stopped_by_hand {
+        // On purpose: the line of the group says so.
+        return None;
+    }
+    if group.failed_here {
+        let failed = group.resources.iter().filter_map(|resource| {
+            Some((&resource.last_failure_time, &resource.name, resource.last_failure.as_ref()?))
+        });
+        let why = failed
+            .max()
+            .map(|(_, label, why)| msg!(labelled, label, text = report.messages.get(why)));
+        return Some(msg!(problem_group_failed, group = name, why));
+    }
+    if report.cut_off {
+        return None;
+    }
+    let mine = group.prefer.contains(&report.node);
+    let unable =
+        (mine && !group.able && report.ready).then(|| msg!(problem_group_unable, group = name));
+    if unable.is_some() && group.candidates.is_empty() {
+        return unable;
+    }
+    if group.owner.is_none() && report.ready && !report.shutting_down {
+        return Some(nowhere(group, report));
+    }
+    alone(group, report).or(unable)
+}
+
+/// Why a group has no owner.
+fn nowhere(group: &GroupReport, report: &Report) -> Message {
+    let name = &group.name;
+    let silent = report.nodes.iter().find(|node| {
+        let away = matches!(node.state.known(), Some(NodeState::Dead | NodeState::Seen));
+        node.name != report.node && away && group.prefer.contains(&node.name)
+    });
+    if let Some(why) = crate::copies::why_not_started(group, report) {
+        why
+    } else if group.candidates.is_empty() {
+        msg!(problem_group_no_candidate, group = name)
+    } else if let Some(node) = silent {
+        silent_owner(group, node, report)
+    } else if let Some((votes, voters)) = minority(report) {
+        msg!(problem_group_minority, group = name, votes, voters, needed = voters / 2 + 1)
+    } else if let Some(nodes) = without_it(group, report) {
+        msg!(problem_group_not_in_files, group = name, nodes)
+    } else if let Some(left) = group.blind_left_ms.map(Duration::from_millis) {
+        msg!(problem_group_no_vote_yet, group = name, time = span_message(left))
+    } else {
+        msg!(problem_group_not_yet, group = name)
+    }
+}
+
+/// The group may run on a node that is not heard.
+fn silent_owner(group: &GroupReport, node: &NodeReport, report: &Report) -> Message {
+    // Then its lease is over.
+    let majority = report.quorum.rule == Rule::Majority;
+    let times = group.takeover_ms.zip(node.silence_ms).filter(|_| majority);
+    let left = times.and_then(|(longest, silent)| longest.checked_sub(silent));
+    let left = left.map(|ms| span_message(Duration::from_millis(ms)));
+    let dead = node.state == NodeState::Dead;
+    msg!(problem_group_silent_owner, group = group.name, node = node.name, dead, left)
+}
+
+/// The group runs here, and no other node could take it although one is there for that.
+fn alone(group: &GroupReport, report: &Report) -> Option<Message> {
+    let ours = group.owner.as_ref() == Some(&report.node) && group.state == Phase::Running;
+    if !ours || !report.ready || report.shutting_down {
+        return None;
+    }
+    let may = |node: &&NodeReport| !node.me && group.prefer.contains(&node.name);
+    // Of what is not alive, on standby or by another file something else is said.
+    let there = |node: &&NodeReport| {
+        node.state == NodeState::Alive
+            && !node.standby
+            && !node.config_differs
+            && !node.links.is_empty()
+            && !group.copy_on(&node.name).is_some_and(|copy| copy.barred)
+    };
+    let others: Vec<&NodeReport> = report.nodes.iter().filter(may).collect();
+    let could = |node: &&NodeReport| group.candidates.contains(&node.name);
+    if others.iter().any(could) {
+        return None;
+    }
+    let nodes: Vec<&String> = others.into_iter().filter(there).map(|node| &node.name).collect();
+    (!nodes.is_empty()).then(|| msg!(problem_group_no_standby, group = group.name, nodes))
+}
+
+/// A resource could not be stopped on `node`, and the group was released all the same.
+fn left_problem(group: &GroupReport, node: &str, report: &Report) -> Message {
+    let owner = group.owner.as_deref().filter(|owner| *owner != node && !report.cut_off);
+    let risk = msg!(problem_group_left_over, group = group.name, node, owner);
+    if report.nodes.iter().any(|known| known.name == node && known.state == NodeState::Left) {
+        return msg!(problem_group_left_at_end, risk, node);
+    }
+    msg!(problem_group_not_stopped, risk, node, here = node == report.node, group = group.name)
+}
+
+/// The votes and the voters, where the votes are too few.
+fn minority(report: &Report) -> Option<(usize, usize)> {
+    let (votes, voters) = votes(report);
+    (report.quorum.rule == Rule::Majority && votes <= voters / 2).then_some((votes, voters))
+}
+
+/// Who is there and has no such group in its file, where therefore too few vote for it.
+fn without_it(group: &GroupReport, report: &Report) -> Option<Message> {
+    let (votes, voters) = votes(report);
+    let there = |node: &&NodeReport| node.is_heard();
+    let without = report.nodes.iter().filter(there);
+    let without = without.filter(|node| crate::config_differences::lacks(node, &group.name));
+    let without: Vec<&str> = without.map(|node| node.name.as_str()).collect();
+    let few = report.quorum.rule == Rule::Majority && votes - without.len() <= voters / 2;
+    (few && !without.is_empty()).then(|| Message::join(without, ", "))
+}

@@ -1,0 +1,34 @@
+//! Problems of this node's daemon and conditions.
+use crate::report::Report;
+use crate::states::Mismatch;
+use crate::{ConditionReport, Quality};
+use latido_messages::{Message, msg};
+
+/// Conditions that are bad, and those that nothing sets although a group needs them.
+pub(super) fn condition_problems(report: &Report) -> Vec<Message> {
+    let problem = |condition: &ConditionReport| {
+        let (name, node) = (&condition.name, &report.node);
+        let groups = Message::join(&condition.needed_by, ", ");
+        let why = (!condition.why.is_empty()).then(|| report.messages.get(&condition.why));
+        match condition.state.known()? {
+            _ if condition.needed_by.is_empty() => None,
+            Quality::Good => None,
+            Quality::Bad => Some(msg!(problem_condition_bad, name, node, why, groups)),
+            Quality::Unknown => Some(msg!(problem_condition_unknown, name, node, groups)),
+        }
+    };
+    report.conditions.iter().filter_map(problem).collect()
+}
+
+pub(super) fn daemon_problems(report: &Report) -> Vec<Message> {
+    let mut problems = Vec::new();
+    if report.supervisor_gone {
+        problems.push(msg!(problem_supervisor_gone));
+    }
+    // Where it is most likely a certain node, that node has the problem.
+    let known = report.nodes.iter().any(|node| node.refused == Some(Mismatch::Name.into()));
+    if let Some(time) = report.namesake.as_ref().filter(|_| !known) {
+        problems.push(msg!(problem_namesake, node = report.node, time));
+    }
+    problems
+}

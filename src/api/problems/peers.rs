@@ -1,0 +1,134 @@
+//! Problems of other nodes and witnesses, and of the links to them.
+use super::votes;
+use crate::guards::LifeSign;
+use crate::report::{GroupReport, NodeReport, PeerLinkReport, Report};
+use crate::states::Mismatch;
+use crate::{SilenceCause, fence, own_links, span_message};
+use latido_core::Rule;
+use latido_core::io::{LinkState, NodeState};
+use latido_core::time::Duration;
+use latido_messages::{Message, msg};
+
+pub(super) fn problems(report: &Report) -> Vec<Message> {
+    let deaf = own_links::deaf(report);
+    let mut problems = Vec::new();
+    for node in report.nodes.iter().filter(|node| !node.me) {
+        problems.extend(fence::problems(node, report));
+        if !deaf {
+            problems.extend(node_problems(node, report));
+        }
+    }
+    let witnesses = report.witnesses.iter().filter(|_| !deaf);
+    problems.extend(witnesses.filter_map(|witness| witness_problem(witness, report)));
+    problems
+}
+
+pub(super) fn standby_problems(report: &Report) -> impl Iterator<Item = Message> {
+    // A node that is not fit goes to standby by itself; of a dead one nothing is known.
+    let counts =
+        |node: &&NodeReport| if node.me { report.unfit.is_empty() } else { node.is_heard() };
+    let nodes = report.nodes.iter().filter(|node| node.standby).filter(counts);
+    nodes.map(|node| msg!(problem_standby, node = node.name))
+}
+
+fn silence(node: &NodeReport) -> Message {
+    let time = node.silence_ms.map(Duration::from_millis);
+    time.map_or_else(|| msg!(problem_a_while), span_message)
+}
+
+/// A witness that does not vote: what the next failure costs.
+fn witness_problem(witness: &NodeReport, report: &Report) -> Option<Message> {
+    let state = match witness.state.known()? {
+        NodeState::Dead => "dead",
+        NodeState::Seen => "seen",
+        NodeState::Unknown if report.ready => "unknown",
+        _ => return None,
+    };
+    let (left, voters) = votes(report);
+    let (spare, silence) = (left.checked_sub(voters / 2 + 1), silence(witness));
+    Some(msg!(problem_witness, name = witness.name, state, silence, spare, left, voters))
+}
+
+fn node_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
+    let count = report.counters.unsealed;
+    let mut problems = Vec::new();
+    if let Some(why) = &node.refused {
+        problems.push(refused_problem(node, why.known(), &report.node));
+    } else {
+        problems.extend(state_problem(node, report));
+        if count > 0 && !node.is_accounted_for() {
+            problems.push(msg!(problem_node_unsealed, count, node = node.name));
+        }
+    }
+    if node.is_heard() {
+        problems.extend(link_problems(node, report));
+    }
+    problems
+}
+
+/// Its frames come, so that it has power, and its cables carry them.
+fn refused_problem(peer: &NodeReport, why: Option<Mismatch>, me: &str) -> Message {
+    let (node, restarted) = (&peer.name, peer.state == NodeState::Left);
+    match why {
+        Some(Mismatch::Name) => msg!(problem_node_our_name, node, me),
+        Some(Mismatch::Nodes) => msg!(problem_node_other_names, node, restarted),
+        Some(Mismatch::Cluster) => msg!(problem_node_other_cluster, node, restarted),
+        Some(Mismatch::Key) | None => msg!(problem_node_other_key, node, restarted),
+    }
+}
+
+/// What its state says, if that needs attention.
+fn state_problem(peer: &NodeReport, report: &Report) -> Option<Message> {
+    let (node, silence) = (&peer.name, silence(peer));
+    // With Heartbeat's files the cluster is called after its nodes, and the keys follow from their
+    // names.
+    let (heartbeat, foreign) = (report.config.heartbeat, report.counters.foreign);
+    let hint = (report.counters.unsealed == 0).then(|| msg!(problem_node_if_running, heartbeat));
+    // A machine that answers has power.
+    let mut held_back = report.groups.iter().filter_map(|group| group.held_back.as_ref());
+    let answers = peer.why.as_ref().is_some_and(|why| why.cause == SilenceCause::Hung)
+        || held_back.any(|why| why.sign == Some(LifeSign::Answers));
+    Some(match peer.state.known()? {
+        NodeState::Dead | NodeState::Unknown if heartbeat && foreign > 0 => {
+            msg!(problem_node_foreign, node, count = foreign)
+        }
+        NodeState::Dead if answers => msg!(problem_node_hung, node, silence, hint),
+        NodeState::Dead => msg!(problem_node_dead, node, silence, hint),
+        NodeState::Late => msg!(problem_node_late, node, silence),
+        NodeState::Left => msg!(problem_node_left, node),
+        NodeState::Seen => {
+            let ours = |group: &GroupReport| group.owner.as_ref() == Some(&report.node);
+            let owns =
+                (report.quorum.rule == Rule::AssumeDead).then(|| report.groups.iter().any(ours));
+            msg!(problem_node_deaf, node, owns)
+        }
+        NodeState::Unknown if report.ready => msg!(problem_node_never_heard, node),
+        _ => return None,
+    })
+}
+
+/// Links that do not work both ways, to a node that is heard.
+fn link_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
+    let name = &node.name;
+    let one_way =
+        || node.links.iter().filter(|link| link.state == LinkState::OneWay && !link.fresh);
+    let mut problems = Vec::new();
+    // It hears us and we hear it, yet on no link both: broken twice, or taken for another.
+    let crossed =
+        one_way().count() > 1 && node.links.iter().all(|link| link.state != LinkState::Up);
+    if crossed {
+        let names: Vec<&str> = one_way().map(|link| link.name.as_str()).collect();
+        problems.push(msg!(problem_links_crossed, links = names, node = name));
+    }
+    let told = |link: &PeerLinkReport| {
+        link.state == LinkState::Up || crossed && link.state == LinkState::OneWay
+    };
+    // Of what is down here that is said, whoever is at the other end.
+    let down = |name: &str| report.links.iter().any(|link| link.name == name && !link.up);
+    let settled = node.links.iter().filter(|link| !link.fresh && !down(&link.name));
+    for link in settled.filter(|link| !told(link)) {
+        let one_way = link.state == LinkState::OneWay;
+        problems.push(msg!(problem_link_broken, link = link.name, node = name, one_way));
+    }
+    problems
+}

@@ -1,0 +1,168 @@
+//! The cause of a peer's silence, as it follows from what was seen.
+use latido_api::SilenceCause;
+use latido_messages::{Message, ToArgument, msg};
+use std::net::IpAddr;
+
+/// What was seen.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Symptoms {
+    /// Addresses of the peer that were asked.
+    pub(super) asked: Vec<IpAddr>,
+    /// Those that answered an echo request.
+    pub(super) echoed: Vec<IpAddr>,
+    /// Those whose kernel answered an ARP request.
+    pub(super) resolved: Vec<IpAddr>,
+    /// How many references were asked.
+    pub(super) references: usize,
+    /// How many of them answered.
+    pub(super) reached: usize,
+    /// Names of links without a carrier.
+    pub(super) no_carrier: Vec<String>,
+    /// There are several links with interfaces, and none of these has a carrier.
+    pub(super) all_carriers: bool,
+    /// Names of serial links whose lines dropped.
+    pub(super) lines_down: Vec<String>,
+    /// The link on which frames in its name come that our key does not open.
+    pub(super) unsealed: Option<String>,
+    /// Names of serial links on which only noise comes.
+    pub(super) noise: Vec<String>,
+    /// UDP ports that heartbeats come by.
+    pub(super) ports: Vec<u16>,
+    /// They come by other ways, too, where no firewall is.
+    pub(super) beside: bool,
+}
+
+/// Why no heartbeat comes from a machine that is there, and what to do.
+fn unheard(seen: &Symptoms) -> Message {
+    let daemon = msg!(silence_daemon);
+    let Some(port) = seen.ports.first() else { return msg!(silence_without_udp, daemon) };
+    let firewall = msg!(silence_firewall, ports = seen.ports, port);
+    // A firewall alone cannot silence a serial line or raw Ethernet.
+    match seen.beside {
+        false => msg!(silence_only_udp, firewall, daemon),
+        true => msg!(silence_all_media, firewall, daemon),
+    }
+}
+
+/// `a, b`; none if there are none.
+fn list<T: ToArgument>(all: &[T]) -> Option<Message> {
+    (!all.is_empty()).then(|| Message::join(all, ", "))
+}
+
+/// What follows from what was seen.
+pub(super) fn judge(seen: &Symptoms) -> (SilenceCause, Message) {
+    let (count, reached) = (seen.references, seen.reached);
+    let (carrier, lines) = (list(&seen.no_carrier), list(&seen.lines_down));
+    if let Some(link) = &seen.unsealed {
+        (SilenceCause::Key, msg!(silence_key, link))
+    } else if let Some(addresses) = list(&seen.echoed).or_else(|| list(&seen.resolved)) {
+        let icmp = !seen.echoed.is_empty();
+        (SilenceCause::Hung, msg!(silence_answers, icmp, addresses, why = unheard(seen)))
+    } else if count > 0 && reached == 0 || seen.all_carriers {
+        let parts = [
+            (count > 0).then(|| msg!(silence_no_references, count)),
+            carrier.map(|links| msg!(silence_no_carrier_here, links)),
+            Some(msg!(silence_own_fault)),
+        ];
+        (SilenceCause::Us, Message::join(parts.iter().flatten(), "; "))
+    } else if let Some(links) = list(&seen.noise) {
+        (SilenceCause::Noise, msg!(silence_noise, links))
+    } else if let Some(links) = carrier {
+        (SilenceCause::Carrier, msg!(silence_carrier, links, lines))
+    } else if let Some(lines) = lines {
+        (SilenceCause::Lines, msg!(silence_lines, lines))
+    } else if let Some(addresses) = list(&seen.asked) {
+        (SilenceCause::Silent, msg!(silence_total, addresses, reached, count))
+    } else {
+        (SilenceCause::Silent, msg!(silence_no_address, port = seen.ports.first()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn cause(seen: &Symptoms) -> (SilenceCause, String) {
+        let (cause, why) = judge(seen);
+        (cause, why.into())
+    }
+
+    fn asked() -> Symptoms {
+        Symptoms { asked: vec!["10.77.0.1".parse().unwrap()], ..Symptoms::default() }
+    }
+
+    #[test]
+    fn what_is_seen_names_the_cause() {
+        let address = asked().asked;
+        let carrier = vec!["eth1 broadcast".to_owned()];
+        let lines = vec!["/dev/ttyUSB0".to_owned()];
+        let lost = Symptoms { references: 2, ..asked() };
+        let cases = [
+            (asked(), SilenceCause::Silent, "10.77.0.1 answers neither ICMP nor ARP"),
+            (Symptoms::default(), SilenceCause::Silent, "its address is not known"),
+            (
+                Symptoms { reached: 1, ..lost.clone() },
+                SilenceCause::Silent,
+                "1 of our 2 references",
+            ),
+            (
+                Symptoms { echoed: address.clone(), ..asked() },
+                SilenceCause::Hung,
+                "ICMP from 10.77.0.1",
+            ),
+            (
+                Symptoms { resolved: address.clone(), ..asked() },
+                SilenceCause::Hung,
+                "ARP for 10.77.0.1",
+            ),
+            (lost.clone(), SilenceCause::Us, "0 of 2"),
+            (
+                Symptoms { no_carrier: carrier.clone(), ..asked() },
+                SilenceCause::Carrier,
+                "eth1 broadcast",
+            ),
+            (
+                Symptoms { lines_down: lines.clone(), ..asked() },
+                SilenceCause::Lines,
+                "/dev/ttyUSB0",
+            ),
+            (
+                Symptoms { noise: lines.clone(), ..asked() },
+                SilenceCause::Noise,
+                "bytes come on /dev/ttyUSB0",
+            ),
+            (
+                Symptoms { noise: lines.clone(), no_carrier: carrier.clone(), ..asked() },
+                SilenceCause::Noise,
+                "no frames",
+            ),
+            (
+                Symptoms { unsealed: Some("eth0".into()), echoed: address.clone(), ..asked() },
+                SilenceCause::Key,
+                "come on eth0, but our key",
+            ),
+            // What says more comes first.
+            (
+                Symptoms { no_carrier: carrier.clone(), ..lost.clone() },
+                SilenceCause::Us,
+                "no carrier here",
+            ),
+            (Symptoms { echoed: address, ..lost }, SilenceCause::Hung, "ICMP"),
+            (
+                Symptoms { no_carrier: carrier.clone(), all_carriers: true, ..asked() },
+                SilenceCause::Us,
+                "the fault is on this side",
+            ),
+            (
+                Symptoms { no_carrier: carrier, lines_down: lines, ..asked() },
+                SilenceCause::Carrier,
+                "no carrier on eth1",
+            ),
+        ];
+        for (seen, expected, words) in cases {
+            let (cause, text) = cause(&seen);
+            assert_eq!(cause, expected, "{seen:?}: {text}");
+            assert!(text.contains(words), "{text}");
+        }
+    }
+}
