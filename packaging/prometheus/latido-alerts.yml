@@ -1,24 +1,24 @@
-# Alerting rules for Prometheus: docs/metrics.md. Each node tells what it sees, so `max by` and `min by`
-# make one alert of what both say.
+# Alerting rules for Prometheus: docs/metrics.md. Each node reports what it sees, so `max by` and `min by`
+# make one alert of what both report. The scrape job must be named `latido`.
 groups:
   - name: latido
     rules:
       - alert: LatidoGroupNotRunning
-        expr: max by (group) (latido_group_state{state="running"}) == 0 unless max by (group) (latido_group_stopped_by_hand) == 1
+        expr: max by (group) (latido_group_health{state=~"starting|failing|down"}) == 1 unless max by (group) (latido_group_serving) == 1
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "Nobody serves {{ $labels.group }}"
+          summary: "{{ $labels.group }} is not serving"
           description: "`latido status` on any node says why, and what to do."
       - alert: LatidoTwoOwners
-        expr: count by (group, resource) (latido_resource_state{kind="address", state="running"} == 1) > 1
+        expr: count by (group, resource, position) (latido_resource_state{kind="address", state="running"} == 1) > 1
         for: 5s
         labels: { severity: critical }
         annotations:
           summary: "Two nodes serve {{ $labels.group }}"
-          description: "Every path between them is cut. Mend a cable: one of them lets go then."
+          description: "Every path between them is cut. Repair a cable: one of them then releases the group."
       - alert: LatidoNodeDown
-        expr: max by (node) (latido_node_state{state="dead"}) == 1
+        expr: max by (node) (latido_node_state{state="dead"} unless on (instance) latido_cut_off == 1) == 1
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -31,6 +31,27 @@ groups:
         annotations:
           summary: "Latido does not answer on {{ $labels.instance }}"
           description: "See `systemctl status latido` there."
+      - alert: LatidoNotScraped
+        expr: up{job="latido"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The metrics of {{ $labels.instance }} cannot be scraped"
+          description: "The node is off, Latido does not run there, or the network to it is down."
+      - alert: LatidoAllNodesDown
+        expr: absent(latido_engine_up == 1)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Latido answers on no node"
+          description: "Probably no group is served. Look at the nodes' power and network."
+      - alert: LatidoCutOff
+        expr: latido_cut_off == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is cut off from the other nodes"
+          description: "`latido status` there says which links are down."
       - alert: LatidoNobodyToTakeOver
         expr: max by (group) (latido_group_candidates) < 2
         for: 5m
@@ -50,14 +71,33 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The way out {{ $labels.uplink }} does not work on {{ $labels.instance }}"
+          summary: "The uplink {{ $labels.uplink }} does not work on {{ $labels.instance }}"
           description: "`latido uplink status` there says whether it is the router or the line."
+      - alert: LatidoCertificateExpires
+        expr: max by (group, resource, question) (latido_check_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.question }} expires within 14 days, or has expired"
+          description: "Renew it on every node that can run {{ $labels.group }}."
+      - alert: LatidoWatchCertificateExpires
+        expr: max by (watch, service) (latido_watch_certificate_expiry_timestamp_seconds unless latido_watch_silenced == 1) - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.watch }}/{{ $labels.service }} expires within 14 days, or has expired"
+          description: "Renew it. `latido status` shows the date."
+      - alert: LatidoWatchFailing
+        expr: max by (watch, service) (latido_watch_state{state="failing"} unless ignoring (state) latido_watch_silenced == 1) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The watched service {{ $labels.watch }}/{{ $labels.service }} fails"
+          description: "`latido monitor list` says why."
       - alert: LatidoProblem
         expr: latido_problems > 0
         for: 15m
         labels: { severity: info }
         annotations:
-          summary: "{{ $value }} things need somebody on {{ $labels.instance }}"
+          summary: "{{ $value }} problems on {{ $labels.instance }}"
           description: "`latido status` there names them."
       - alert: LatidoObjectiveMissed
         expr: min by (group) (latido_availability_ratio{window="30d"}) < on (group) max by (group) (latido_availability_objective)

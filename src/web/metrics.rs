@@ -1,10 +1,21 @@
 //! Figures for Prometheus and for whatever else reads its format. docs/metrics.md lists them all.
+mod services;
+
 use super::state::WebState;
-use latido_api::report::{GroupReport, NodeReport, Report, ResourceReport};
-use latido_api::states::{ResourceState, SelfTest, StateWord, WatchdogKind, Worded};
+use latido_api::health::HealthState;
+use latido_api::history::EVENTS;
+use latido_api::report::{GroupReport, NodeReport, Report};
+use latido_api::states::{SelfTest, StateWord, WatchdogKind, Worded};
 use latido_api::{Quality, SyncPeerReport, SyncRole, UplinkReport, UplinkState};
 use latido_core::io::{LinkState, NodeState, Phase};
 use std::fmt::Write;
+use std::time::Duration;
+
+/// The route has just asked the engine: an older status is that of one that does not answer.
+const UNANSWERED: Duration = Duration::from_secs(2);
+/// Events that are always about a group, beside `group-…`; and those that may be.
+const OF_GROUPS: [&str; 4] = ["takeover", "switchover", "split-brain", "health"];
+const OF_EITHER: [&str; 4] = ["held-back", "resource", "data", "command"];
 
 /// Families of series: each with its type and its help once.
 struct MetricsWriter {
@@ -58,12 +69,12 @@ fn escape(text: &str) -> String {
 }
 
 /// Everything, in the format that is asked for.
-pub(super) fn text(desk: &WebState, open: bool) -> String {
+pub(super) async fn text(desk: &WebState, open: bool) -> String {
     let mut figures = MetricsWriter { text: String::new(), open };
     figures.family("latido_build_info", MetricKind::Gauge, "The version of Latido on this node.");
     let build = [("version", env!("CARGO_PKG_VERSION")), ("node", desk.node())];
     figures.put("latido_build_info", &build, 1.0);
-    let status = desk.status().filter(|(_, age)| age.as_secs() < 30);
+    let status = desk.status().filter(|(_, age)| *age < UNANSWERED);
     figures.family(
         "latido_engine_up",
         MetricKind::Gauge,
@@ -74,7 +85,8 @@ pub(super) fn text(desk: &WebState, open: bool) -> String {
         own(&mut figures, report);
         nodes(&mut figures, report);
         groups(&mut figures, report);
-        resources(&mut figures, report);
+        services::resources(&mut figures, report);
+        services::checks(&mut figures, report);
         around(&mut figures, report);
         files(&mut figures, report);
         uplinks(&mut figures, report);
@@ -89,6 +101,7 @@ pub(super) fn text(desk: &WebState, open: bool) -> String {
         figures.put("latido_desk_up", &[("node", &name)], truth(other.is_there()));
     }
     happened(&mut figures, desk);
+    services::watches(&mut figures, desk).await;
     if open {
         figures.text.push_str("# EOF\n");
     }
@@ -101,8 +114,10 @@ fn own(figures: &mut MetricsWriter, report: &Report) {
         figures.put(name, &[], value);
     };
     let problems = report.problems.len() as f64;
-    gauge("latido_problems", "What needs somebody: the sentences in `latido status`.", problems);
+    gauge("latido_problems", "What needs attention: the sentences in `latido status`.", problems);
     gauge("latido_ready", "Whether this node may claim groups.", truth(report.ready));
+    let cut_off = truth(report.cut_off);
+    gauge("latido_cut_off", "Whether this node hears no other, by its own fault.", cut_off);
     let uptime = report.uptime_s as f64;
     gauge("latido_engine_uptime_seconds", "Time since the engine was started.", uptime);
     let safe = truth(report.quorum.safe);
@@ -252,8 +267,28 @@ fn groups(figures: &mut MetricsWriter, report: &Report) {
     for group in &report.groups {
         figures.states::<Phase>("latido_group_state", &[("group", &group.name)], &group.state);
     }
+    figures.family("latido_group_health", MetricKind::Gauge, "Whether a group is served.");
+    for group in &report.groups {
+        figures.states("latido_group_health", &[("group", &group.name)], &group.health.state);
+    }
+    group_values(figures, report);
+}
+
+/// `None`: this node cannot know.
+fn known_health(group: &GroupReport) -> Option<HealthState> {
+    group.health.state.known().filter(|state| *state != HealthState::Unknown)
+}
+
+fn group_values(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&GroupReport) -> Option<f64>;
-    let families: [(&str, &str, Value); 5] = [
+    let families: [(&str, &str, Value); 7] = [
+        ("latido_group_serving", "Whether a group runs, and its checks pass.", |group| {
+            Some(truth(known_health(group)? == HealthState::Serving))
+        }),
+        ("latido_group_outage_seconds", "How long the present outage has lasted.", |group| {
+            known_health(group)?;
+            Some(if group.health.is_outage() { group.health.since_s as f64 } else { 0.0 })
+        }),
         ("latido_group_able", "Whether this node could run a group.", |group| {
             Some(truth(group.able && !group.failed_here))
         }),
@@ -280,49 +315,11 @@ fn groups(figures: &mut MetricsWriter, report: &Report) {
     }
 }
 
-fn resources(figures: &mut MetricsWriter, report: &Report) {
-    let all = || {
-        report.groups.iter().flat_map(|group| group.resources.iter().map(move |one| (group, one)))
-    };
-    figures.family("latido_resource_state", MetricKind::Gauge, "How a resource is on this node.");
-    for (group, one) in all().filter(|(_, one)| !one.state.is_unsaid()) {
-        let kind = one.kind.as_str();
-        let labels = [("group", group.name.as_str()), ("resource", &one.name), ("kind", kind)];
-        figures.states::<ResourceState>("latido_resource_state", &labels, &one.state);
-    }
-    figures.family(
-        "latido_resource_restarts",
-        MetricKind::Gauge,
-        "How often it was started again lately.",
-    );
-    let names = |group: &GroupReport, one: &ResourceReport| {
-        [("group", group.name.clone()), ("resource", one.name.clone())]
-    };
-    for (group, one) in all() {
-        let [a, b] = names(group, one);
-        let labels = [(a.0, a.1.as_str()), (b.0, b.1.as_str())];
-        figures.put("latido_resource_restarts", &labels, f64::from(one.restarts));
-    }
-    figures.family(
-        "latido_check_well",
-        MetricKind::Gauge,
-        "Whether the last answer to a check was good.",
-    );
-    for (group, one) in all() {
-        for (number, check) in one.checks.iter().enumerate() {
-            let number = number.to_string();
-            let labels =
-                [("group", group.name.as_str()), ("resource", &one.name), ("check", &number)];
-            figures.put("latido_check_well", &labels, truth(check.ok));
-        }
-    }
-}
-
 fn around(figures: &mut MetricsWriter, report: &Report) {
     figures.family(
         "latido_condition",
         MetricKind::Gauge,
-        "What is told of this node from outside.",
+        "The state of each condition of this node.",
     );
     for condition in &report.conditions {
         let labels = [("condition", condition.name.as_str())];
@@ -347,7 +344,7 @@ fn around(figures: &mut MetricsWriter, report: &Report) {
     }
 }
 
-/// How far the copies of each group's files are behind. The owner tells it of all others, each of
+/// How far the copies of each group's files are behind. The owner reports it of all others, each of
 /// these of itself.
 fn files(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&SyncPeerReport) -> u64;
@@ -367,11 +364,7 @@ fn files(figures: &mut MetricsWriter, report: &Report) {
         }
     }
     let name = "latido_files_put_aside";
-    figures.family(
-        name,
-        MetricKind::Gauge,
-        "Files that the owner has never had, kept on this node.",
-    );
+    figures.family(name, MetricKind::Gauge, "Conflict copies on this node.");
     for sync in &report.syncs {
         figures.put(name, &[("group", &sync.group)], sync.kept as f64);
     }
@@ -380,7 +373,7 @@ fn files(figures: &mut MetricsWriter, report: &Report) {
 fn uplinks(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&UplinkReport) -> bool;
     let families: [(&str, &str, Value); 2] = [
-        ("latido_uplink_up", "Whether the Internet answers by a way out.", |way| {
+        ("latido_uplink_up", "Whether the Internet answers through an uplink.", |way| {
             way.state == UplinkState::Up
         }),
         ("latido_uplink_used", "Whether packets leave by it.", |way| way.used),
@@ -409,20 +402,28 @@ fn served(figures: &mut MetricsWriter, desk: &WebState, report: &Report) {
     }
 }
 
-/// What has happened since this process was started.
+/// What has happened since this process was started. Each counter begins at 0, or Prometheus'
+/// `increase` would miss its first step.
 fn happened(figures: &mut MetricsWriter, desk: &WebState) {
+    let (mut events, mut lost) = (desk.happened(), desk.lost());
+    let status = desk.status();
+    let groups = || status.iter().flat_map(|(report, _)| &report.groups).map(|it| it.name.clone());
+    for (event, _) in EVENTS {
+        let of_groups = event.starts_with("group-") || OF_GROUPS.contains(&event);
+        let groups = groups().filter(|_| of_groups || OF_EITHER.contains(&event));
+        for group in groups.chain((!of_groups).then(String::new)) {
+            events.entry((event.to_owned(), group)).or_default();
+        }
+    }
+    groups().for_each(|group| _ = lost.entry(group).or_default());
     let name = "latido_events_total";
     figures.family(name, MetricKind::Counter, "What has happened on this node, by kind and group.");
-    for ((event, group), count) in desk.happened() {
+    for ((event, group), count) in events {
         figures.put(name, &[("event", &event), ("group", &group)], count as f64);
     }
     let name = "latido_outage_seconds_total";
-    figures.family(
-        name,
-        MetricKind::Counter,
-        "For so long nobody served a group that this node took.",
-    );
-    for (group, seconds) in desk.lost() {
+    figures.family(name, MetricKind::Counter, "The length of the outages that ended on this node.");
+    for (group, seconds) in lost {
         figures.put(name, &[("group", &group)], seconds);
     }
 }

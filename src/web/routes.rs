@@ -131,7 +131,7 @@ pub(super) async fn answer(
     match (head.method, path.as_str()) {
         (Method::GET | Method::HEAD, "/metrics") if scope.metrics && !asked.is_kept_out() => {
             desk.refresh().await;
-            asked.metrics()
+            asked.metrics().await
         }
         (Method::GET | Method::HEAD, "/health") if scope.health => asked.health().await,
         _ if !scope.page => asked.nothing(&path),
@@ -202,14 +202,14 @@ impl WebRequest<'_> {
         plain(status, "text/plain; charset=utf-8", text)
     }
 
-    fn metrics(&self) -> WebResponse {
+    async fn metrics(&self) -> WebResponse {
         let accepts = self.head.get(ACCEPT).and_then(|value| value.to_str().ok());
         let open = accepts.is_some_and(|types| types.contains("application/openmetrics-text"));
         let kind = match open {
             true => "application/openmetrics-text; version=1.0.0; charset=utf-8",
             false => "text/plain; version=0.0.4; charset=utf-8",
         };
-        plain(StatusCode::OK, kind, metrics::text(self.desk, open))
+        plain(StatusCode::OK, kind, metrics::text(self.desk, open).await)
     }
 
     /// Sends the changing part of the page whenever it has changed.

@@ -260,7 +260,7 @@ impl WebState {
         lock(&self.counts).events.clone()
     }
 
-    /// For how many seconds nobody served the groups that this node took.
+    /// The seconds of the outages that ended on this node, by group.
     pub(super) fn lost(&self) -> BTreeMap<String, f64> {
         lock(&self.counts).lost.clone()
     }
@@ -269,7 +269,10 @@ impl WebState {
         let mut counts = lock(&self.counts);
         for record in records {
             let group = record.group.clone().unwrap_or_default();
-            if let Some(lost) = record.lost_ms.filter(|_| record.event == "group-running") {
+            // Every node notes the end of an outage; it counts where the group is served again.
+            let is_end = record.event == "health" && record.cause.as_deref() == Some("serving");
+            let is_here = record.peer.as_deref() == Some(self.node());
+            if let Some(lost) = record.lost_ms.filter(|_| is_end && is_here) {
                 *counts.lost.entry(group.clone()).or_default() += lost / 1e3;
             }
             *counts.events.entry((record.event.clone(), group)).or_default() += 1;

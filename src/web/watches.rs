@@ -54,6 +54,6 @@ pub(super) async fn carry_out(
 
 async fn ask(desk: &WebState, commands: Vec<String>) -> Result<String, Message> {
     let place = watched::place(&desk.known.place);
-    let asked = tokio::task::spawn_blocking(move || watched::ask(&place, &commands)).await;
-    Ok(asked.map_err(|error| error.to_string())??)
+    let asked = tokio::task::spawn_blocking(move || watched::ask_watcher(&place, &commands)).await;
+    asked.map_err(|error| error.to_string())?
 }

@@ -255,7 +255,7 @@ fn a_report_fits_into_a_request_whatever_is_wrong() {
     for number in 0..100 {
         let text =
             msg!(watch_not_asked, name = "w/w", why = format!("{number}{}", "\"€".repeat(999)));
-        board.complain(&number.to_string(), text, 60, &site.now);
+        board.troubles.insert(number.to_string(), (text.one_line(super::TROUBLE_MAX), u64::MAX));
     }
     let json = serde_json::to_vec(&board.report(&site.now)).expect("plain data");
     assert!(json.len() < latido_api::protocol::REQUEST_MAX - 500, "{}", json.len());

@@ -1,5 +1,7 @@
 //! The figures, as Prometheus' own program reads them.
 use super::scene::{ADDRESS, curl, pair, until};
+use crate::world::{PAIR, Scene};
+use latido_testing::TempDir;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::Path;
@@ -37,6 +39,14 @@ fn prometheus_reads_every_figure_and_the_manual_names_it() {
     };
     let reply = until(&scene, &[&url], "figures", whole);
     promtool(&["check", "metrics"], &reply.body);
+    // Or `increase` misses their first step.
+    for series in [
+        "latido_outage_seconds_total{group=\"web\"} ",
+        "latido_events_total{event=\"takeover\",group=\"web\"} 0\n",
+        "latido_events_total{event=\"node-dead\",group=\"\"} 0\n",
+    ] {
+        assert!(reply.body.contains(series), "{series}: {}", reply.body);
+    }
     let families = reply.body.lines().filter_map(|line| line.strip_prefix("# TYPE "));
     let families: BTreeSet<_> = families.filter_map(|line| line.split(' ').next()).collect();
     let rows = MANUAL.lines().filter_map(|line| line.strip_prefix("| `latido_")?.split_once('`'));
@@ -57,4 +67,73 @@ fn prometheus_reads_every_figure_and_the_manual_names_it() {
     for name in names(&alerts).into_iter().chain(names(DASHBOARD)) {
         assert!(rows.contains(&name), "there is no series {name}");
     }
+}
+
+#[test]
+fn the_rules_fire_when_they_should() {
+    let scenes = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/web/alerts.yml");
+    promtool(&["test", "rules", &scenes.display().to_string()], "");
+}
+
+/// The value of the first series that begins so.
+fn value(body: &str, series: &str) -> Option<f64> {
+    body.lines().find(|line| line.starts_with(series))?.rsplit_once(' ')?.1.parse().ok()
+}
+
+#[test]
+fn an_outage_a_certificate_and_a_watch_are_in_the_figures() {
+    let (scene, dir) = (Scene::pair(), TempDir::new());
+    let make = "openssl req -x509 -newkey ed25519 -nodes -days 9 -subj /CN=web -keyout - >pem";
+    let made = Command::new("sh").args(["-c", make]).current_dir(&dir).output().expect("a shell");
+    assert!(made.status.success(), "{made:?}");
+    let (broken, place) = (dir.join("broken"), dir.display());
+    let (head, _) = PAIR.split_once("resources").expect("a group");
+    scene.toml(&format!(
+        r#"{head}resources = [
+  {{ address = "10.77.0.100/24", interface = "eth0" }},
+  {{ run = ["/usr/bin/openssl", "s_server", "-www", "-quiet", "-accept", "443",
+    "-cert", "{place}/pem"], on_failure = "report", check = [
+    {{ https = "10.77.0.100", verify = false, every = "500ms" }},
+    {{ exec = ["/bin/sh", "-c", "test ! -e {place}/broken || exit 2"], every = "200ms" }},
+  ] }},
+]
+[metrics]
+listen = "0.0.0.0:7694"
+[[watch]]
+name = "site"
+hosts = ["10.77.0.100"]
+check = {{ https = "{{host}}", verify = false, every = "1s" }}
+"#
+    ));
+    scene.start_and_settle();
+    let url = format!("{ADDRESS}/metrics");
+    let when = |series: &str, fine: &dyn Fn(f64) -> bool| {
+        until(&scene, &[&url], series, |reply| value(&reply.body, series).is_some_and(fine)).body
+    };
+    let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs_f64();
+    for kind in ["check", "watch"] {
+        let expiry = format!("latido_{kind}_certificate_expiry_timestamp_seconds");
+        when(&expiry, &|at| (at - now - 9.0 * 86_400.0).abs() < 600.0);
+        when(&format!("latido_{kind}_response_seconds"), &|took| took > 0.0);
+    }
+    let body = when("latido_group_serving", &|serving| serving == 1.0);
+    promtool(&["check", "metrics"], &body);
+    let before = value(&body, "latido_outage_seconds_total").expect("a counter");
+    let events = "latido_events_total{event=\"watch\"";
+    when(events, &|count| count >= 1.0);
+    scene.wait_status("laptop", "the certificate of the watch", |status| {
+        status["problems"].to_string().contains("service site/site expires on").then_some(())
+    });
+
+    std::fs::write(&broken, "").expect("written");
+    let body = when("latido_group_outage_seconds", &|seconds| seconds >= 3.0);
+    let failing = "latido_group_health{group=\"web\",state=\"failing\"}";
+    let check = "latido_check_well{group=\"web\",resource=\"openssl\",check=\"1\"}";
+    let values = [failing, "latido_group_serving", check].map(|series| value(&body, series));
+    assert_eq!(values, [Some(1.0), Some(0.0), Some(0.0)], "{body}");
+    std::fs::remove_file(broken).expect("removed");
+    when("latido_outage_seconds_total", &|total| total >= before + 3.0);
+    when("latido_group_outage_seconds", &|seconds| seconds == 0.0);
+    let (_, history) = scene.latido("pi", &["events"]);
+    assert_eq!(history.matches("site/site expires on").count(), 1, "{history}");
 }

@@ -1,0 +1,184 @@
+//! Figures of resources, of their checks, and of watched services.
+use super::super::state::WebState;
+use super::{Labels, MetricKind, MetricsWriter, truth};
+use latido_api::report::{CheckReport, GroupReport, Report, ResourceReport};
+use latido_api::states::ResourceState;
+use latido_api::watched::{WatchReport, WatchedService};
+use std::time::Duration;
+
+/// A watcher that hangs must not cost the scrape, which Prometheus ends after 10 s.
+const WATCHER_PATIENCE: Duration = Duration::from_secs(3);
+
+/// Visits each resource, with the labels that tell it from all others.
+fn each_resource(
+    report: &Report,
+    visit: &mut dyn FnMut(&GroupReport, &ResourceReport, &Labels<'_>),
+) {
+    for group in &report.groups {
+        for (position, one) in group.resources.iter().enumerate() {
+            let position = position.to_string();
+            let mut labels = vec![("group", group.name.as_str()), ("resource", &one.name)];
+            if group.resources.iter().filter(|other| other.name == one.name).count() > 1 {
+                labels.push(("position", &position));
+            }
+            visit(group, one, &labels);
+        }
+    }
+}
+
+pub(super) fn resources(figures: &mut MetricsWriter, report: &Report) {
+    let name = "latido_resource_state";
+    figures.family(name, MetricKind::Gauge, "How a resource is on this node.");
+    each_resource(report, &mut |_, one, labels| {
+        if !one.state.is_unsaid() {
+            figures.states(name, &[labels, &[("kind", one.kind.as_str())]].concat(), &one.state);
+        }
+    });
+    let name = "latido_resource_restarts";
+    figures.family(name, MetricKind::Gauge, "How often it was restarted lately.");
+    each_resource(report, &mut |_, one, labels| figures.put(name, labels, one.restarts.into()));
+}
+
+/// Of the groups that this node owns: what it remembers of others is not the present.
+pub(super) fn checks(figures: &mut MetricsWriter, report: &Report) {
+    type Value = fn(&ResourceReport, &CheckReport) -> Option<f64>;
+    const WELL: &str = "latido_check_well";
+    let families: [(&str, &str, Value); 3] = [
+        (WELL, "Whether a check passes.", |one, check| Some(truth(passes(one, check)))),
+        ("latido_check_response_seconds", "How long the last answer took.", |one, check| {
+            last_seconds(&check.times_us).filter(|_| passes(one, check))
+        }),
+        (
+            "latido_check_certificate_expiry_timestamp_seconds",
+            "When the certificate of the server expires.",
+            |_, check| check.certificate_expires.map(|at| at as f64),
+        ),
+    ];
+    for (name, help, value) in families {
+        figures.family(name, MetricKind::Gauge, help);
+        each_resource(report, &mut |group, one, labels| {
+            let is_ours = group.owner.as_ref() == Some(&report.node);
+            for (number, check) in one.checks.iter().enumerate().filter(|_| is_ours) {
+                let (number, question) = (number.to_string(), without_secrets(&check.question));
+                let mut labels = [labels, &[("check", &number)]].concat();
+                labels.extend((name != WELL).then_some(("question", question.as_str())));
+                value(one, check).into_iter().for_each(|value| figures.put(name, &labels, value));
+            }
+        });
+    }
+}
+
+/// The last answer before a service died was a good one.
+fn passes(resource: &ResourceReport, check: &CheckReport) -> bool {
+    use ResourceState::{Failed, LeftAlone, Stopped};
+    check.ok && !matches!(resource.state.known(), Some(Failed | LeftAlone | Stopped))
+}
+
+fn last_seconds(times_us: &[Option<u32>]) -> Option<f64> {
+    times_us.last().copied().flatten().map(|us| f64::from(us) / 1e6)
+}
+
+/// A program without its arguments, an address without its login and query: figures are often open
+/// to more people than the configuration is.
+fn without_secrets(question: &str) -> String {
+    if question.starts_with('/') {
+        return question.split(' ').next().unwrap_or_default().to_owned();
+    }
+    let Some((scheme, rest)) = question.split_once("://") else { return question.to_owned() };
+    let rest = rest.split(['?', '#']).next().unwrap_or_default();
+    let (site, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    format!("{scheme}://{}{path}", site.rsplit('@').next().unwrap_or_default())
+}
+
+pub(super) async fn watches(figures: &mut MetricsWriter, desk: &WebState) {
+    let name = "latido_watches_up";
+    figures.family(name, MetricKind::Gauge, "Whether the watcher of this node answers.");
+    if !desk.known.watches {
+        return watched_services(figures, &[]);
+    }
+    let known = tokio::time::timeout(WATCHER_PATIENCE, super::super::watches::look(desk)).await;
+    let overview = known.as_ref().ok().and_then(|known| known.as_ref().as_ref().ok());
+    figures.put(name, &[], truth(overview.is_some()));
+    watched_services(figures, overview.map_or(&[], |overview| &overview.watches));
+}
+
+fn watched_services(figures: &mut MetricsWriter, watches: &[WatchReport]) {
+    let all = || watches.iter().flat_map(|watch| watch.services.iter().map(move |it| (watch, it)));
+    let name = "latido_watch_state";
+    figures.family(name, MetricKind::Gauge, "How a watched service is.");
+    for (watch, one) in all() {
+        figures.states(name, &[("watch", &watch.name), ("service", &one.name)], &one.state);
+    }
+    type Value = fn(&WatchReport, &WatchedService) -> Option<f64>;
+    let families: [(&str, &str, Value); 3] = [
+        ("latido_watch_silenced", "Whether it is acknowledged or disabled.", |watch, one| {
+            Some(truth([&watch.disabled, &one.disabled, &one.acknowledged] != [&None; 3]))
+        }),
+        ("latido_watch_response_seconds", "How long the last answer took.", |_, one| {
+            last_seconds(&one.times_us)
+        }),
+        (
+            "latido_watch_certificate_expiry_timestamp_seconds",
+            "When the first certificate of its hosts expires.",
+            |_, one| one.certificate_expires.map(|at| at as f64),
+        ),
+    ];
+    for (name, help, value) in families {
+        figures.family(name, MetricKind::Gauge, help);
+        for (watch, one) in all() {
+            if let Some(value) = value(watch, one) {
+                figures.put(name, &[("watch", &watch.name), ("service", &one.name)], value);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    /// The series of a group with two resources of one name, of which the second has failed.
+    fn series(owner: &str) -> Vec<String> {
+        let check = json!({ "ok": true, "question": "tcp a:1", "times_us": [null, 1500] });
+        let one = |state| json!({ "name": "IPaddr2", "state": state, "checks": [check] });
+        let resources = [one("running"), one("failed"), json!({ "name": "nginx" })];
+        let group = json!({ "name": "web", "owner": owner, "resources": resources });
+        let report = serde_json::from_value(json!({ "node": "pi", "groups": [group] }));
+        let (report, mut figures) =
+            (report.expect("a report"), MetricsWriter { text: String::new(), open: false });
+        super::resources(&mut figures, &report);
+        checks(&mut figures, &report);
+        figures.text.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn resources_of_one_name_have_series_of_their_own() {
+        let all = series("pi");
+        let names = all.iter().filter_map(|line| Some(line.rsplit_once(' ')?.0));
+        assert_eq!(names.collect::<std::collections::BTreeSet<_>>().len(), all.len());
+        let alone = r#"latido_resource_restarts{group="web",resource="nginx"} 0"#;
+        assert!(all.iter().any(|line| line == alone), "{all:#?}");
+    }
+
+    #[test]
+    fn an_old_good_answer_is_not_shown() {
+        let values = |owner| {
+            let all = series(owner).into_iter().filter(|line| line.starts_with("latido_check"));
+            Vec::from_iter(all.filter_map(|line| Some(line.rsplit_once(' ')?.1.to_owned())))
+        };
+        assert_eq!(values("pi"), ["1", "0", "0.0015"]);
+        assert!(values("laptop").is_empty());
+    }
+
+    #[test]
+    fn a_question_is_shown_without_its_secrets() {
+        for (question, shown) in [
+            ("https://me:secret@web/a@b?key=secret", "https://web/a@b"),
+            ("/usr/bin/check_pgsql -p secret", "/usr/bin/check_pgsql"),
+            ("smtp 192.168.0.20:25", "smtp 192.168.0.20:25"),
+        ] {
+            assert_eq!(without_secrets(question), shown);
+        }
+    }
+}
