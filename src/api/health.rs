@@ -1,6 +1,12 @@
 //! The health of a group in a report. Every view shows this one; the core computes it.
+use super::report::{GroupReport, Report};
 use super::states::StateWord;
+use super::{Names, span_message};
+use latido_core::health::HealthReason;
 pub use latido_core::health::HealthState;
+use latido_core::id::{GroupId, NodeId};
+use latido_core::time::Duration;
+use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
 /// Whether a group's clients are served. Nodes that hear each other report the same.
@@ -42,3 +48,81 @@ impl HealthReport {
 
 /// A planned outage that takes so many seconds is a problem and an incident like any other.
 pub const PLANNED_GRACE_S: u64 = 10;
+
+/// The word of a reason in reports and events.
+pub fn reason_word(reason: HealthReason) -> &'static str {
+    match reason {
+        HealthReason::Check(_) => "check",
+        HealthReason::Resource(_) => "resource",
+        HealthReason::Unreachable => "unreachable",
+        HealthReason::Starting | HealthReason::NoAnswerYet(_) => "starting",
+        HealthReason::Restart(_) => "restart",
+        HealthReason::Unchecked => "unchecked",
+        HealthReason::Switchover => "hand-over",
+        HealthReason::Shutdown => "shutdown",
+        HealthReason::ByHand => "by-hand",
+        HealthReason::Boot => "boot",
+        HealthReason::OwnerDead(_) => "node-dead",
+        HealthReason::StartFailed => "start-failed",
+        HealthReason::StopFailed => "stop-failed",
+        HealthReason::NoQuorum => "lease-over",
+        HealthReason::Condition => "unsuited",
+        HealthReason::TwoOwners => "rival",
+        HealthReason::BetterFiles => "better-files",
+        HealthReason::NoNode => "nowhere",
+        HealthReason::CutOff => "cut-off",
+        HealthReason::Silent(_) => "silent",
+    }
+}
+
+/// Whether an outage that has this word as its cause was asked for.
+pub fn is_planned(cause: &str) -> bool {
+    ["starting", "restart", "hand-over", "connected", "shutdown", "by-hand", "boot"]
+        .contains(&cause)
+}
+
+/// A reason in a few words.
+pub fn reason_message(
+    reason: HealthReason,
+    (group, owner): (GroupId, Option<NodeId>),
+    names: &Names,
+) -> Message {
+    let node = owner.map(|node| names.node(node));
+    let name = |place: u16| {
+        let resources = names.resources.get(group.index());
+        resources.and_then(|all| all.get(usize::from(place))).map_or("?", String::as_str)
+    };
+    match reason {
+        HealthReason::Check(place) => msg!(health_check, resource = name(place), node),
+        HealthReason::Resource(place) => msg!(health_resource, resource = name(place), node),
+        HealthReason::Unreachable => msg!(health_unreachable, node),
+        HealthReason::Starting => msg!(health_starting, node),
+        HealthReason::NoAnswerYet(place) => msg!(health_no_answer, resource = name(place), node),
+        HealthReason::Restart(place) => msg!(health_restart, resource = name(place), node),
+        HealthReason::Unchecked => msg!(health_unchecked),
+        HealthReason::Switchover => msg!(health_switchover),
+        HealthReason::Shutdown => msg!(health_shutdown, node),
+        HealthReason::ByHand => msg!(health_by_hand),
+        HealthReason::Boot => msg!(health_boot),
+        HealthReason::OwnerDead(dead) => msg!(health_owner_dead, node = names.node(dead)),
+        HealthReason::StartFailed => msg!(health_start_failed, node),
+        HealthReason::StopFailed => msg!(health_stop_failed, node),
+        HealthReason::NoQuorum => msg!(health_no_quorum),
+        HealthReason::Condition => msg!(health_condition),
+        HealthReason::TwoOwners => msg!(health_two_owners),
+        HealthReason::BetterFiles => msg!(health_better_files),
+        HealthReason::NoNode => msg!(health_no_node),
+        HealthReason::CutOff => msg!(health_cut_off),
+        HealthReason::Silent(silent) => msg!(health_silent, node = names.node(silent)),
+    }
+}
+
+/// One problem for each group whose clients are without service.
+pub(super) fn problems(report: &Report) -> impl Iterator<Item = Message> {
+    let alarming = report.groups.iter().filter(|group| group.health.is_alarming());
+    alarming.map(|GroupReport { name, health, owner, .. }| {
+        let lasts = span_message(Duration::from_millis(health.since_s.saturating_mul(1000)));
+        let (why, node) = (report.messages.get(&health.why), owner.as_deref());
+        msg!(health_problem, group = name, lasts, why, node)
+    })
+}

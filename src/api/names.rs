@@ -1,5 +1,5 @@
 //! The names of nodes, links and groups, by the core's numbers.
-use latido_config::NodeConfig;
+use latido_config::{GroupConfig, NodeConfig};
 use latido_core::id::{GroupId, LinkId, NodeId, Term};
 use latido_messages::{Message, msg};
 
@@ -16,17 +16,22 @@ pub struct Names {
     pub links: Vec<String>,
     /// Of the groups, in the order of `GroupId`.
     pub groups: Vec<String>,
+    /// Of the resources of each group.
+    pub resources: Vec<Vec<String>>,
 }
 
 impl Names {
     /// Those of a configuration.
     pub fn of(config: &NodeConfig) -> Names {
+        let resources =
+            |group: &GroupConfig| group.resources.iter().map(|it| it.name.clone()).collect();
         Names {
             cluster: config.cluster.clone(),
             nodes: config.nodes.clone(),
             witnesses: config.witnesses.clone(),
             links: config.links.iter().map(|link| link.name.clone()).collect(),
             groups: config.groups.iter().map(|group| group.name.clone()).collect(),
+            resources: config.groups.iter().map(resources).collect(),
         }
     }
 

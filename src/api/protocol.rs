@@ -50,6 +50,9 @@ pub struct ControlRequest {
     /// For these two: it ends by itself after so many milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub for_ms: Option<u64>,
+    /// For `maintenance`: on all nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub everywhere: bool,
     /// For `checked`: what a check has come to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finding: Option<CheckFinding>,
@@ -92,6 +95,7 @@ impl ControlRequest {
             state: None,
             why: None,
             for_ms: None,
+            everywhere: false,
             finding: None,
             since: None,
             follow: false,
@@ -148,7 +152,7 @@ pub enum Order {
     Maintenance,
     /// Stop a resource that runs here, and start it again.
     RestartResource,
-    /// Forget how often a resource has failed here.
+    /// Forget the failures of a group on all nodes; the name is its own, or a resource's.
     ClearResource,
     /// List the checks; for the companion that asks them.
     Checks,

@@ -1,41 +1,54 @@
 //! Single resources in a report: the state of each on this node, and problems that need attention.
-use super::report::{GroupReport, Report, ResourceReport};
+use super::report::{CheckReport, GroupReport, Report, ResourceReport};
 use super::states::ResourceState;
-use crate::span;
+use crate::span_message;
 use latido_core::time::Duration;
+use latido_messages::{Message, ToArgument, msg};
+use std::time::SystemTime;
+
+/// A certificate is a problem from so many days before it expires.
+pub const CERTIFICATE_WARNING_DAYS: i64 = 14;
 
 /// What is wrong with single resources, each with what to do.
-pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<String> {
-    let problem = |resource: &ResourceReport| {
-        let name = format!("{}/{}", group.name, resource.name);
-        let why = resource.why.as_deref().unwrap_or("nobody knows why");
-        let for_long = || {
-            let since = resource.since_s.unwrap_or(0).saturating_mul(1000);
-            span(Duration::from_millis(since))
-        };
-        Some(match resource.state.known()? {
-            ResourceState::Failed => format!(
-                "{name} does not work on {}, for {}: {why}. It is started again and again{}. Look \
-                 at its own log, mend it, then: latido resource restart {name}",
-                report.node,
-                for_long(),
-                if group.failing { ", because no other node can run the group" } else { "" }
-            ),
-            ResourceState::LeftAlone => format!(
-                "{name} does not work on {}, and nothing is done about it because of the \
-                 maintenance: {why}",
-                report.node
-            ),
-            ResourceState::Unknown => format!("{name} cannot be watched: {why}"),
-            ResourceState::Stray => format!(
-                "{name} runs on {} although the group does not: only Latido may start it. Stop it \
-                 there; if it starts with the machine: systemctl disable {}",
-                report.node, resource.name
-            ),
+pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
+    let node = &report.node;
+    let problem = |one: &ResourceReport| {
+        let resource = format!("{}/{}", group.name, one.name);
+        let why = report.messages.get(one.why.as_deref().unwrap_or("?"));
+        let since = Duration::from_millis(one.since_s.unwrap_or(0).saturating_mul(1000));
+        Some(match one.state.known()? {
+            ResourceState::Failed => {
+                let (lasts, stays) = (span_message(since), group.failing);
+                msg!(resource_problem_failed, resource, node, lasts, why, stays)
+            }
+            ResourceState::LeftAlone => {
+                let maintenance = report.maintenance.is_some();
+                msg!(resource_problem_left, resource, node, maintenance, why)
+            }
+            ResourceState::Unknown => msg!(resource_problem_unwatched, resource, why),
+            ResourceState::Stray => msg!(resource_problem_stray, resource, node, name = one.name),
             ResourceState::Running | ResourceState::Stopped | ResourceState::Unpromoted => {
                 return None;
             }
         })
     };
-    group.resources.iter().filter_map(problem).collect()
+    let certificates = expiring_certificates(group).map(|(_, message)| message);
+    group.resources.iter().filter_map(problem).chain(certificates).collect()
+}
+
+/// The checks of a group whose server's certificate expires soon, each with a warning.
+pub fn expiring_certificates(group: &GroupReport) -> impl Iterator<Item = (&CheckReport, Message)> {
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
+    let checks = group.resources.iter().flat_map(|it| it.checks.iter().map(move |one| (it, one)));
+    checks.filter_map(move |(resource, check)| {
+        let days = check.certificate_expires?.saturating_sub(now).div_euclid(86_400);
+        let days = match days {
+            ..0 => "expired".to_argument(),
+            0..CERTIFICATE_WARNING_DAYS => days.to_argument(),
+            _ => return None,
+        };
+        let (resource, question) = (format!("{}/{}", group.name, resource.name), &check.question);
+        Some((check, msg!(resource_problem_certificate, resource, question, days)))
+    })
 }

@@ -13,18 +13,24 @@ pub struct RiseFall {
 }
 
 impl RiseFall {
-    /// Counts one more answer. A bad one does not count as long as the resource is `young` and has
+    /// Counts one more answer. Bad ones make no failure as long as the resource is `young` and has
     /// not answered well yet.
     pub fn count(&mut self, well: bool, (rise, fall): (u32, u32), young: bool) {
         self.proven |= well;
-        if well != self.failed || (young && !self.proven) {
+        if well != self.failed {
             self.against = 0;
             return;
         }
-        self.against += 1;
-        if self.against >= if well { rise } else { fall } {
+        self.against = self.against.saturating_add(1);
+        let is_starting = young && !self.proven;
+        if !is_starting && self.against >= if well { rise } else { fall } {
             (self.failed, self.against) = (!well, 0);
         }
+    }
+
+    /// Whether it waits for a good answer: after its start, or after a failure.
+    pub(super) fn awaits_good_answer(&self) -> bool {
+        self.failed || !self.proven
     }
 
     /// Counts as failed at once, and needs `rise` good answers from now on.

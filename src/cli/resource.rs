@@ -18,13 +18,13 @@ const PATIENCE: std::time::Duration = std::time::Duration::from_secs(60);
 const LOOK: std::time::Duration = std::time::Duration::from_millis(50);
 
 const AFTER: &str = "\
-A resource that fails is started again where it is, with what stands behind it in its group; after
-`restarts` times within `restart_window` the group goes to another node that is able.
+A resource that fails is restarted where it is, with what follows it in its group. The group goes to
+another node if that brings no good answer, or after `restarts` times within `restart_window`.
 
 Examples:
   latido resource list
   latido resource restart web/nginx
-  latido resource clear nginx        forget its failures, so that it has all its restarts again
+  latido resource clear web          forget the failures of the group, on all nodes
 
 Exit codes: 0 done, 1 refused, 3 no daemon runs here";
 
@@ -48,9 +48,9 @@ enum ResourceCommand {
         /// Its name, or GROUP/NAME.
         name: String,
     },
-    /// Forget how often a resource has failed here.
+    /// Forget the failures of a group, on all nodes.
     Clear {
-        /// Its name, or GROUP/NAME.
+        /// The group, or one of its resources.
         name: String,
     },
 }

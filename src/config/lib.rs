@@ -74,7 +74,7 @@ pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
 pub use locate::about;
 pub use mac::Mac;
 pub use migrate::{KEYS_FILE, migrate, migrate_with_keys};
-pub use monitoring::{Monitoring, Stray};
+pub use monitoring::{Monitoring, OnFailure, Stray};
 pub use outline::Cost;
 pub use outline::{
     ConfigDifference, differences as file_differences, group_setting, identity, resources_told,

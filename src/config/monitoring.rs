@@ -15,10 +15,31 @@ pub struct Monitoring {
     pub window: Duration,
     /// A node that has given the group away for it does not take it back sooner.
     pub failure_timeout: Duration,
+    /// What is done when it fails.
+    pub on_failure: OnFailure,
     /// What is done when it runs where its group does not.
     pub stray: Stray,
     /// How long it may take to end it when the group's lease is over. `None`: what its kind needs.
     pub kill_timeout: Option<Duration>,
+}
+
+/// What is done with a resource that fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OnFailure {
+    /// It is restarted; if that does not help, its group moves.
+    Restart,
+    /// Its group is failing, and people are notified.
+    Report,
+}
+
+impl OnFailure {
+    /// How it is written.
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            OnFailure::Restart => "restart",
+            OnFailure::Report => "report",
+        }
+    }
 }
 
 /// What is done with a resource that runs on a node that does not own its group.
@@ -38,6 +59,7 @@ impl Default for Monitoring {
             restarts: 3,
             window: Duration::from_secs(3600),
             failure_timeout: Duration::from_secs(300),
+            on_failure: OnFailure::Restart,
             stray: Stray::Report,
             kill_timeout: None,
         }
@@ -51,6 +73,7 @@ impl Monitoring {
         TomlEntries::default()
             .changed("monitor", OrFalse(self.every), OrFalse(usual.every))
             .changed("restarts", self.restarts, usual.restarts)
+            .changed("on_failure", self.on_failure.word(), usual.on_failure.word())
             .changed("stray", self.stray.word(), usual.stray.word())
             .changed("monitor_timeout", self.timeout, usual.timeout)
             .changed("restart_window", self.window, usual.window)

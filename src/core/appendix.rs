@@ -16,6 +16,8 @@ pub(super) enum Mark {
     Replicas = 0xd2,
     /// Requests to mark replicated disks as outdated, and their answers: `outdating.rs`.
     Disks = 0xd8,
+    /// Why groups are not served, and orders for all nodes: `health_frames.rs`.
+    Health = 0xd9,
 }
 
 impl Mark {

@@ -19,6 +19,7 @@ use super::foreign_frames::Strangers;
 use super::group::{Group, JobKind};
 use super::guard::Guard;
 use super::hangup::HungUp;
+use super::health::HealthTable;
 use super::id::LinkSet;
 use super::io::{Counters, Deadline, Input, Output, Reply, Timer};
 use super::jobs::Jobs;
@@ -66,6 +67,9 @@ pub struct Cluster {
     /// All nodes' copies of the groups' files. Saved apart: `snapshot.rs`.
     #[cfg_attr(feature = "_record", serde(skip))]
     pub(super) replicas: Replicas,
+    /// Saved apart, too.
+    #[cfg_attr(feature = "_record", serde(skip))]
+    pub(super) health: HealthTable,
 
     // What this node does.
     pub(super) groups: [Group; GROUPS_MAX],
@@ -119,6 +123,7 @@ impl Cluster {
             guard: Guard::default(),
             strangers: Strangers::default(),
             replicas: Replicas::default(),
+            health: HealthTable::default(),
             groups: Default::default(),
             standby: false,
             maintained: false,
@@ -203,7 +208,11 @@ impl Cluster {
                 }
             }
             Input::Maintained { on } => {
-                changed |= core::mem::replace(&mut self.maintained, on) != on;
+                changed |= self.maintain(on);
+            }
+            Input::Health { group, health } => {
+                self.take_health(group, health);
+                changed = true;
             }
             Input::Report { group, job, outcome } => {
                 self.report(group, job, outcome);
@@ -299,6 +308,9 @@ impl Cluster {
         if let Some(number) = self.unwritten_note() {
             return Some(Output::Note { number });
         }
+        if let Some(order) = self.health.orders.unissued.take() {
+            return Some(Output::Obey(order));
+        }
         if let Some((id, reply)) = self.reply.take() {
             return Some(Output::Reply { id, reply });
         }
@@ -370,6 +382,7 @@ impl Cluster {
         for group in self.config.group_ids() {
             self.decide(group);
         }
+        self.watch_health();
         self.watch_end();
         self.due = self.next_due();
         self.check_invariants();

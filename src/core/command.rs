@@ -40,6 +40,10 @@ impl Cluster {
             Command::TryKey(key) => return self.try_key(key),
             Command::KeepStopped(groups) => return self.say(chosen(groups), true),
             Command::Start(groups) => return self.say(chosen(groups), false),
+            Command::Everywhere(order) => {
+                self.order_all(order);
+                return Ok(());
+            }
             Command::Force(groups) => {
                 chosen(groups).iter().for_each(|id| self.force(id));
                 return Ok(());
@@ -75,6 +79,7 @@ impl Cluster {
             | Command::Start(_)
             | Command::Force(_)
             | Command::CallOff(_)
+            | Command::Everywhere(_)
             | Command::TryKey(_) => Ok(()),
         }?;
         all.iter().for_each(|id| self.try_again(id));
@@ -175,12 +180,10 @@ impl Cluster {
         group.declined = false;
         // Somebody has looked, as the message asked.
         group.left = false;
-        group.failed.forget();
-        group.fitness.moved = None;
-        group.back_off_until = None;
         if group.claim.is_none() && (pin || preferred) {
             group.wanted = Some((until, pin));
         }
+        self.clear_failures(id);
     }
 
     /// The preferred node of a group, if it is not this one.

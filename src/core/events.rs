@@ -3,8 +3,9 @@ use super::io::Event;
 use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use heapless::Deque;
 
-/// A node's death, its links' among it, and for each group a claim, a start and one more.
-const EVENTS_MAX: usize = VOTERS_MAX * (LINKS_MAX + 4) + 3 * GROUPS_MAX;
+/// A node's death, its links' among it, and for each group a claim, a start, an outage and
+/// one more.
+const EVENTS_MAX: usize = VOTERS_MAX * (LINKS_MAX + 4) + 4 * GROUPS_MAX;
 
 // Everything is taken from everybody at once, and nothing of that is lost.
 const _: () = assert!(EVENTS_MAX >= 2 * GROUPS_MAX + VOTERS_MAX * (LINKS_MAX + 1));

@@ -1,9 +1,12 @@
-//! Retries of a group whose start failed here, when no other node can run it.
+//! Retries of a group that has failed here, when no other node serves it (rule 15).
 //!
 //! While another node serves, or could, a failure is remembered and nothing moves: a group that
-//! fails must not move back and forth. But where no other node can run it, one more try costs
-//! nothing. The first comes as soon as the node that served it is gone or can no longer serve, the
-//! next ones after pauses that grow. Of several nodes that all failed, the best placed one tries.
+//! fails must not move back and forth. Where it runs nowhere, one more try costs nothing. The first
+//! comes as soon as the node that served it is gone, the next ones after pauses that grow. Each
+//! node has its own pauses, so that they try in turns.
+//!
+//! Where it runs and fails its checks, the check may be what is wrong, and each try interrupts the
+//! clients. Then every node gets one try at once, and further ones seldom.
 use super::cluster::Cluster;
 use super::group::{Group, part};
 use super::id::{GroupId, GroupSet, NodeId};
@@ -15,6 +18,13 @@ use super::time::{Duration, Instant};
 pub(super) const FORGOTTEN: Duration = Duration::from_millis(300_000);
 /// The first pause; it doubles with each failure.
 const FIRST_PAUSE: Duration = Duration::from_millis(5_000);
+
+/// The longest pause, and for so many tries: about an hour. Then it is [`FORGOTTEN`], or the tries
+/// would fill the history.
+const QUICK_TRIES: (Duration, u32) = (Duration::from_millis(40_000), 90);
+/// A node waits for its next turn so many times as long as the outage has lasted; at least its
+/// rest, and at most so many rests.
+const TURN_FACTORS: (u64, u64) = (8, 12);
 
 /// What is kept of a group's failures on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -51,11 +61,36 @@ impl Cluster {
     /// A start of `id` failed here.
     pub(super) fn start_failed(&mut self, id: GroupId) {
         let Group { failed, fitness, .. } = &mut self.groups[id.index()];
-        let pause = FIRST_PAUSE.times(1 << failed.count.min(6)).min(FORGOTTEN);
+        let quick = FIRST_PAUSE.times(1 << failed.count.min(6)).min(QUICK_TRIES.0);
+        let pause = if failed.count < QUICK_TRIES.1 { quick } else { FORGOTTEN };
         failed.until = Some(self.now + FORGOTTEN);
         failed.retry_at = self.now + pause;
         failed.count = failed.count.saturating_add(1);
         (failed.ran, failed.unsuited) = (false, fitness.unsuited);
+        self.end_turn(id, FORGOTTEN);
+    }
+
+    /// This node has had its try in the present outage.
+    fn end_turn(&mut self, id: GroupId, rest: Duration) {
+        let entry = &mut self.health.groups[id.index()];
+        if let Some(outage) = entry.outage() {
+            let pause = self.now.since(outage.since).times(TURN_FACTORS.0);
+            entry.turn_at = self.now + pause.min(rest.times(TURN_FACTORS.1)).max(rest);
+        }
+    }
+
+    /// An administrator says that what failed here is fixed.
+    pub(super) fn clear_failures(&mut self, id: GroupId) {
+        let group = &mut self.groups[id.index()];
+        group.failed.forget();
+        (group.fitness.moved, group.back_off_until) = (None, None);
+        self.health.groups[id.index()].turn_at = Instant::default();
+    }
+
+    /// Whether `id` is here, a restart has not helped, and another node may try.
+    pub(super) fn is_stuck(&self, id: GroupId) -> bool {
+        let failing = self.groups[id.index()].fitness.failing.is_some();
+        failing && self.health.groups[id.index()].local.restart_failed
     }
 
     /// Every condition that `id` needs is good here. A start that failed while one was bad has
@@ -73,6 +108,7 @@ impl Cluster {
         let failed = &mut self.groups[id.index()].failed;
         (failed.until, failed.ran, failed.unsuited) = (Some(self.now + rest), true, false);
         failed.retry_at = self.now;
+        self.end_turn(id, rest);
     }
 
     /// A stop of `id` failed here; `released`: others may have it all the same.
@@ -108,12 +144,13 @@ impl Cluster {
         };
         let served = self.config.others().any(runs);
         let now = self.now;
+        let rested = now >= self.health.groups[id.index()].turn_at;
         let failed = &mut self.groups[id.index()].failed;
         if served {
             // Should that node go, this one tries at once.
             (failed.retry_at, failed.count) = (now, 0);
         }
-        if (!owned || failed.ran) && failed.until.is_some_and(|until| now >= until) {
+        if (!owned || failed.ran && rested) && failed.until.is_some_and(|until| now >= until) {
             (failed.until, failed.ran) = (None, false);
         }
     }
@@ -128,7 +165,9 @@ impl Cluster {
     /// Whether `node` runs `id` and cannot serve it: it keeps the group for want of a better one.
     fn serves_in_vain(&self, id: GroupId, node: NodeId) -> bool {
         let part = part(&self.peers[node.index()].body, id);
-        part.phase == Phase::Running && part.score == 0
+        let entry = &self.health.groups[id.index()];
+        let our_turn = entry.stuck.contains(node) && self.now >= entry.turn_at;
+        our_turn || part.phase == Phase::Running && part.score == 0
     }
 
     /// Whether no other node that is there can run `id`, has something of it that it could serve
@@ -136,13 +175,15 @@ impl Cluster {
     fn is_last(&self, id: GroupId) -> bool {
         let before = |node: NodeId| {
             let prefer = self.config.prefer(id).iter();
-            let mut both = prefer.filter(|listed| [node, self.config.me].contains(listed));
-            both.next() == Some(&node)
+            let both = prefer.filter(|listed| [node, self.config.me].contains(listed));
+            // Who has had it last comes last.
+            both.min_by_key(|listed| **listed == self.groups[id.index()].term.node) == Some(&node)
         };
         let could = |node: NodeId| {
-            let peer = &self.peers[node.index()];
-            let tries = part(&peer.body, id).flags.failed() && before(node);
-            tries && peer.alive(self.now, self.dead(node)) || self.rank(id, node).is_some()
+            let failed = part(&self.peers[node.index()].body, id).flags.failed();
+            self.rank(id, node).is_some()
+                && (!failed || before(node))
+                && !self.serves_in_vain(id, node)
         };
         let has = |node| self.is_still_at(id, node) && !self.serves_in_vain(id, node);
         !self.config.others().any(|node| has(node) || could(node))

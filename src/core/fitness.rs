@@ -5,7 +5,8 @@
 //! than to have it nowhere. So such a node has a low score, and not none.
 //!
 //! A group that fails everywhere must not go round: in the time that was told with
-//! [`Input::Failing`](super::io::Input::Failing) it moves once at most for that (rule 15).
+//! [`Input::Failing`](super::io::Input::Failing) it moves once at most for that, as long as
+//! restarts bring it back (rule 15).
 use super::cluster::Cluster;
 use super::group::part;
 use super::id::GroupId;
@@ -54,7 +55,8 @@ impl Cluster {
             return Some((StopReason::HandOver, 0));
         }
         let fitness = &self.groups[id.index()].fitness;
-        if fitness.may_leave_at().is_some_and(|at| self.now >= at) {
+        // Where clients get nothing, the other nodes set the pace by their turns.
+        if self.is_stuck(id) || fitness.may_leave_at().is_some_and(|at| self.now >= at) {
             return Some((StopReason::Failing, SCORE_FAILING));
         }
         fitness.unsuited.then_some((StopReason::Unsuited, SCORE_UNSUITED))

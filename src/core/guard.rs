@@ -95,6 +95,13 @@ impl Cluster {
         (self.config.rule.presumes_death() && !self.ready).then_some(early)
     }
 
+    /// Whether this node has references besides the nodes, and reaches none of them.
+    pub(super) fn reaches_no_reference(&self) -> bool {
+        let (reached, of) =
+            self.guard.apart.unwrap_or((self.guard.references, self.config.references));
+        reached == 0 && of > 0
+    }
+
     /// The most references that a silent node said it reaches.
     fn told_references(&self) -> u8 {
         let told = |node: NodeId| self.peers[node.index()].body.references;

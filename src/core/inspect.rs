@@ -98,6 +98,8 @@ impl Cluster {
             fences,
             // Neither the simulator nor the search has any.
             disks: _,
+            // The search never tells how resources are.
+            health: _,
             // Which files differ follows from the peers' frames.
             peer_configs: PeerConfigs { another: _, theirs, letter: _, left: _, telling: _ },
             list,

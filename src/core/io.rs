@@ -1,4 +1,6 @@
 //! The whole surface of the core: what goes in, what comes out, and what can be looked at.
+use super::cluster_orders::ClusterOrder;
+use super::health::{GroupHealth, HealthChange, LocalHealth};
 use super::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term};
 use super::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use super::replica::Replica;
@@ -162,6 +164,14 @@ pub enum Input<'a> {
         /// What.
         step: super::outdating::Step,
     },
+    /// How the resources of a group are here. From the first of these on, the health of all groups
+    /// is computed, sent and told.
+    Health {
+        /// Which group.
+        group: GroupId,
+        /// How they are. To be told before the report of their start.
+        health: LocalHealth,
+    },
     /// From now on these keys: nothing else changes, no frame is left out and none repeats.
     // Never saved as an input; the others keep their numbers because this one is the last.
     #[cfg_attr(feature = "_record", serde(skip))]
@@ -227,6 +237,8 @@ pub enum Command {
     Force(GroupSet),
     /// Takes back what was asked for of those of these groups that have not moved yet.
     CallOff(GroupSet),
+    /// Every node that is heard does this.
+    Everywhere(ClusterOrder),
 }
 
 /// The answer to a command. `Ok` means begun: the outcome is seen in [`Status`].
@@ -371,6 +383,8 @@ pub enum Output {
         /// The number the answer must carry.
         job: JobId,
     },
+    /// Do for this node's resources what was ordered for all nodes, here or on another one.
+    Obey(ClusterOrder),
 }
 
 /// What the watchdog is told.
@@ -494,6 +508,8 @@ pub enum Event {
     // A group again: records number the events by their order.
     /// A group stays here, because its files could not be copied to this node.
     SwitchoverRefused(GroupId, NodeId),
+    /// An outage of a group begins or ends.
+    Health(GroupId, HealthChange),
 }
 
 /// What an event is about.
@@ -555,6 +571,7 @@ impl Event {
             | Event::Reset(group)
             | Event::NobodyAble(group)
             | Event::SwitchoverRefused(group, _)
+            | Event::Health(group, _)
             | Event::HeldBack(group, ..)
             | Event::Rival(group, ..) => Subject::Group(group),
             Event::Ready
@@ -764,6 +781,10 @@ pub enum Phase {
 /// A snapshot for people: what [`Cluster::status`](super::Cluster::status) returns.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Status {
+    /// This node hears nobody, and the fault is on its own side.
+    pub cut_off: bool,
+    /// The nodes that are in maintenance, as far as they are heard.
+    pub maintained: NodeSet,
     /// This node.
     pub me: NodeId,
     /// Its incarnation.
@@ -854,6 +875,8 @@ pub struct PeerLink {
 /// What is known of one group.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct GroupStatus {
+    /// Whether its clients are served.
+    pub health: GroupHealth,
     /// Who owns it: the node with a claim, a phase other than stopped, and the highest term.
     pub owner: Option<NodeId>,
     /// What the owner does with it; ours if nobody owns it.

@@ -537,7 +537,7 @@ impl Cluster {
     }
 
     /// What falls due for a group.
-    pub(super) fn group_deadlines(&self, id: GroupId) -> [Option<(Instant, Timer)>; 16] {
+    pub(super) fn group_deadlines(&self, id: GroupId) -> [Option<(Instant, Timer)>; 17] {
         let group = &self.groups[id.index()];
         let [failed, again] = group.failed.deadlines();
         let placement = |at: Option<Instant>| at.map(|at| (at, Timer::Placement));
@@ -551,6 +551,7 @@ impl Cluster {
         [
             placement(failed),
             placement(again),
+            placement(Some(self.health.groups[id.index()].turn_at)),
             placement(group.back_off_until),
             placement(group.wanted.map(|(until, _)| until)),
             placement(group.retry_at),

@@ -1,4 +1,5 @@
 //! Frame reception: from the bytes of a link to the tables.
+use super::appendix::{self, Mark};
 use super::cluster::Cluster;
 use super::id::{GroupSet, LinkId};
 use super::io::Event;
@@ -68,10 +69,19 @@ impl Cluster {
         };
         let witness = body.flags.witness();
         let restarted = self.peers[header.node.index()].incarnation != Some(header.incarnation);
-        let places = self.places(&body).filter(|_| !witness);
+        let health = appendix::read(Mark::Health, rest).filter(|_| self.health.used);
+        let needed = health.is_some() || !self.replicas.used.is_empty();
+        let places = (needed && !witness).then(|| self.places(&body));
+        let booted = restarted && body.predecessor.is_none();
         let changed = self.take(link, &header, &mut body, rest);
         if let Some(places) = &places {
             self.learn_replicas(&header, (places, rest), restarted);
+        }
+        let peer = &self.peers[header.node.index()];
+        let newest =
+            (peer.incarnation, peer.sequence) == (Some(header.incarnation), header.sequence);
+        if changed && newest && self.health.used && !witness {
+            self.learn_health(header.node, places.as_ref().zip(health), booted);
         }
         self.learn_disks(&header, rest, restarted);
         self.take_board(&header, Health::behind(rest).filter(|_| witness));

@@ -159,12 +159,12 @@ impl Cluster {
     }
 
     /// Where the groups of `body` are in our list. To be called before it is aligned.
-    pub(super) fn places(&self, body: &Body) -> Option<Places> {
+    pub(super) fn places(&self, body: &Body) -> Places {
         let ours = |place: usize| {
             let name = body.groups.get(place)?.name;
             self.config.names().position(|own| own == name).and_then(GroupId::new)
         };
-        (!self.replicas.used.is_empty()).then(|| core::array::from_fn(ours))
+        core::array::from_fn(ours)
     }
 
     /// Takes over what the newest frame of a node says of its copies. `renewed`: it is the first

@@ -59,6 +59,9 @@ impl Cluster {
         if !self.disks.is_empty() {
             len += save_section(Mark::Disks, &self.disks, out.get_mut(len..)?)?;
         }
+        if self.health.used {
+            len += save_section(Mark::Health, &self.health, out.get_mut(len..)?)?;
+        }
         let (used, rest) = (!self.replicas.used.is_empty(), out.get_mut(len..)?);
         Some(len + if used { save_section(Mark::Replicas, &self.replicas, rest)? } else { 0 })
     }
@@ -76,6 +79,9 @@ impl Cluster {
         }
         if let Some(disks) = appendix::find(Mark::Disks, rest) {
             cluster.disks = postcard::from_bytes(disks).ok()?;
+        }
+        if let Some(health) = appendix::find(Mark::Health, rest) {
+            cluster.health = postcard::from_bytes(health).ok()?;
         }
         appendix::is_sections(rest).then_some(cluster)
     }

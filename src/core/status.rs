@@ -10,6 +10,7 @@ impl Cluster {
     pub fn status(&self) -> Status {
         let mut status = Status {
             me: self.config.me,
+            cut_off: self.health.cut_off,
             incarnation: self.own.incarnation,
             ready: self.ready,
             standby: self.standby,
@@ -59,6 +60,10 @@ impl Cluster {
                 links,
             };
         }
+        for node in self.health.orders.maintained.iter() {
+            status.maintained.set(node, self.peers[node.index()].speaks(self.now, self.dead(node)));
+        }
+        status.maintained.set(self.config.me, self.maintained);
         for id in self.config.group_ids() {
             status.groups[id.index()] = self.group_status(id);
         }
@@ -81,6 +86,7 @@ impl Cluster {
             }
         }
         GroupStatus {
+            health: self.group_health(id),
             owner: owner.map(|owner| owner.1),
             phase: owner.map_or(group.phase, |owner| owner.2),
             local: group.phase,

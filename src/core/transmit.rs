@@ -107,7 +107,8 @@ impl Cluster {
 
     /// Writes the sections that end a frame into `out`; their length.
     fn sections(&self, out: &mut [u8]) -> usize {
-        let len = self.write_disks(out);
+        let mut len = self.write_disks(out);
+        len += self.write_health(out.get_mut(len..).unwrap_or_default());
         len + self.write_replicas(out.get_mut(len..).unwrap_or_default())
     }
 

@@ -10,7 +10,7 @@ use super::interfaces::SensorEvent;
 use super::recorder_dumps::DumpSender;
 use super::watchdog::WatchdogFeeder;
 use super::wires::Wires;
-use crate::control::{EnginePort, LinkProblems, Snapshot};
+use crate::control::{EnginePort, LinkProblems, NOBODY, Snapshot};
 
 use latido_core::MEMORY_MAX;
 use latido_core::id::{GroupSet, JobId, LinkSet, NodeId};
@@ -41,8 +41,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Events taken from the kernel at once: all descriptors there are.
 const EVENTS: usize = 2 * LINKS_MAX + 8;
-/// The id of commands that come from a signal: nobody waits for their reply.
-const NOBODY: u32 = u32::MAX;
 
 /// Tokens of the descriptors in the epoll set; links are `0..LINKS_MAX`.
 const OPENER: u64 = 100;
@@ -204,6 +202,8 @@ impl Engine {
             [Event { flags: EventFlags::empty(), data: EventData::new_u64(0) }; EVENTS];
         self.now = clock::now();
         self.inherit_leases();
+        let (group, health) = Default::default();
+        self.parts.cluster.handle(self.now, Input::Health { group, health });
         // What was sensed and opened before the loop began belongs before the first frame.
         self.senses();
         self.take_opened(memory);
@@ -361,6 +361,9 @@ impl Engine {
                 SensorEvent::Failing(group, failing) => {
                     self.parts.cluster.handle(self.now, Input::Failing { group, failing });
                 }
+                SensorEvent::Health(group, health) => {
+                    self.parts.cluster.handle(self.now, Input::Health { group, health });
+                }
                 SensorEvent::Maintained(on) => {
                     self.parts.cluster.handle(self.now, Input::Maintained { on });
                 }
@@ -488,6 +491,7 @@ impl Engine {
                 }
                 Output::Ask { on, groups, every } => self.parts.guards.ask(on, groups, every),
                 Output::Announce { group } => self.parts.resources.announce(group),
+                Output::Obey(order) => self.parts.control.obey(order),
                 Output::Reply { id: NOBODY, reply: _ } => {}
                 Output::Reply { id, reply } => self.parts.control.answer(id, reply),
                 Output::Event(event) => {

@@ -36,6 +36,8 @@ pub(super) enum SensorEvent {
     Suits(GroupId, bool),
     /// A resource of a group fails again and again, or does not any more.
     Failing(GroupId, Option<Duration>),
+    /// The resources of a group serve, or do not.
+    Health(GroupId, latido_core::health::LocalHealth),
     /// People are at work on this machine, or are done.
     Maintained(bool),
     /// This node's copy of a group's files.

@@ -327,8 +327,10 @@ impl Startup<'_> {
     }
 }
 
-/// What fails too often makes this node a poor place for its group.
+/// The core hears whether each group is served, and what fails too often here.
 fn tell_troubles(resources: &Resources, senses: Sender<SensorEvent>) {
+    let health = senses.clone();
+    resources.tell_health(move |group, local| _ = health.put(SensorEvent::Health(group, local)));
     resources.tell_troubles(move |trouble| {
         let failing = trouble.failing.map(latido_config::span);
         let _ = senses.put(SensorEvent::Failing(trouble.group, failing));

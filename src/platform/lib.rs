@@ -33,6 +33,7 @@ pub mod permissions;
 pub mod prepared_command;
 mod private_env;
 pub mod process;
+pub mod process_list;
 pub mod process_tree;
 pub mod reset;
 pub mod runner;

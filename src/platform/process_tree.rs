@@ -101,11 +101,7 @@ impl Family {
         let orphans = all
             .iter()
             .filter(|pid| state_of(**pid).is_some_and(|(_, parent)| !all.contains(&parent)));
-        let open = |pid: &i32| {
-            let fd = pidfd_open(Pid::from_raw(*pid)?, PidfdFlags::empty()).ok()?;
-            Some(WatchedProcess { fd })
-        };
-        orphans.take(HEADS_MAX).filter_map(open).collect()
+        orphans.take(HEADS_MAX).copied().filter_map(WatchedProcess::open).collect()
     }
 
     /// Asks all of them to end (SIGTERM).
@@ -162,6 +158,7 @@ impl Family {
 /// A process whose end is watched.
 #[derive(Debug)]
 pub struct WatchedProcess {
+    pid: i32,
     fd: OwnedFd,
 }
 
@@ -173,6 +170,16 @@ impl AsFd for WatchedProcess {
 }
 
 impl WatchedProcess {
+    pub(super) fn open(pid: i32) -> Option<WatchedProcess> {
+        let fd = pidfd_open(Pid::from_raw(pid)?, PidfdFlags::empty()).ok()?;
+        Some(WatchedProcess { pid, fd })
+    }
+
+    /// Its number.
+    pub fn pid(&self) -> i32 {
+        self.pid
+    }
+
     /// Whether it has ended.
     pub fn has_ended(&self) -> bool {
         use rustix::event::{PollFd, PollFlags, Timespec, poll};

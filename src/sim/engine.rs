@@ -176,6 +176,8 @@ impl World {
                     self.send(node, links, &frame[..usize::from(len)]);
                 }
                 Output::Copy { to, job, .. } => self.copy_first(node, to, job),
+                // Its workers count no restarts that could be cleared.
+                Output::Obey(_) => {}
                 Output::InForce => self.note_in_force(node),
                 Output::Note { number } => self.note_leases(node, number),
                 Output::Fence { node: target, request } => self.fence(node, target, request),

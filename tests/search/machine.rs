@@ -411,7 +411,7 @@ impl SimMachine {
             }
             Output::Announce { .. } | Output::Reply { .. } | Output::InForce => {}
             // No group has files here.
-            Output::Copy { .. } => {}
+            Output::Copy { .. } | Output::Obey(_) => {}
             // All have the same leases.
             Output::Note { .. } => {}
             Output::Fence { node, request } => turn.fences.push((node, request)),

@@ -1,6 +1,7 @@
 //! Availability of a group, computed from the nodes' records.
 use super::Record;
-use std::collections::{BTreeMap, BTreeSet};
+use super::outages::OutageTracker;
+use std::collections::BTreeMap;
 
 /// A stretch of time, in seconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -24,7 +25,7 @@ impl Span {
     }
 }
 
-/// A time in which nobody served a group.
+/// A time in which a group's clients were not served.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outage {
     /// From when until when.
@@ -83,7 +84,7 @@ impl Availability {
     /// The same in nines: 3.0 for 99.9 %. `None`: there was no outage, or nothing is known.
     pub fn nines(&self) -> Option<f64> {
         let ratio = self.ratio().filter(|ratio| *ratio < 1.0)?;
-        Some(-(1.0 - ratio).log10())
+        Some(0.0 - (1.0 - ratio).log10())
     }
 
     /// The longest outage.
@@ -108,33 +109,6 @@ impl Availability {
     }
 }
 
-/// Who serves the group at a moment, as far as the records tell.
-#[derive(Clone, Debug, PartialEq)]
-enum ServedBy {
-    Unknown,
-    /// This node does, or one whose records are not here.
-    By(Option<String>),
-    /// Nobody, since then.
-    Nobody {
-        since: f64,
-        planned: bool,
-        cause: String,
-    },
-}
-
-/// By so much the clocks of two nodes may differ, in seconds.
-const CLOCKS: f64 = 10.0;
-
-/// Follows the records of one group.
-struct OutageTracker<'a> {
-    nodes: BTreeSet<&'a str>,
-    service: ServedBy,
-    /// How long the last stop took, in seconds.
-    stop: f64,
-    outages: Vec<Outage>,
-    moves: Vec<(f64, String)>,
-}
-
 /// The availability of a group within `wanted`, by the [merged](super::merge()) records of the
 /// nodes.
 pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availability {
@@ -142,118 +116,21 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
     if timed().next().is_none() {
         return Availability::default();
     }
-    let mut story = OutageTracker {
-        nodes: records.iter().map(|record| record.node.as_str()).collect(),
-        service: ServedBy::Unknown,
-        stop: 0.0,
-        outages: Vec::new(),
-        moves: Vec::new(),
-    };
-    let mut begun = None;
-    for record in timed().take_while(|record| record.time <= wanted.to) {
+    let (mut tracker, mut moves) = (OutageTracker::new(records), BTreeMap::new());
+    // An outage that has begun within `wanted` may have been noticed only after it.
+    for record in timed() {
         let about = record.group.as_deref() == Some(group);
-        if about || record.event == "started" {
-            story.take(record);
-        }
-        if about && begun.is_none() && story.service != ServedBy::Unknown {
-            // Whoever was taken over from had served it until then.
-            begun = story.outages.first().map(|outage| outage.span.from).or(Some(record.time));
-        }
-    }
-    if let ServedBy::Nobody { since, planned, cause } = story.service {
-        let span = Span { from: since, to: wanted.to };
-        story.outages.push(Outage { span, lasts: true, planned, cause });
-    }
-    let known = Span { from: begun.unwrap_or(wanted.to), to: wanted.to }.within(wanted);
-    story.outages.retain(|outage| outage.span.within(known).seconds() > 0.0);
-    let mut moves = BTreeMap::new();
-    for (_, cause) in story.moves.into_iter().filter(|(at, _)| *at >= wanted.from) {
-        *moves.entry(cause).or_default() += 1;
-    }
-    Availability { known, outages: story.outages, moves }
-}
-
-impl OutageTracker<'_> {
-    fn take(&mut self, record: &Record) {
-        let cause = record.cause.clone().unwrap_or_default();
-        let lost = record.lost_ms.unwrap_or(0.0) / 1e3;
-        match record.event.as_str() {
-            "takeover" | "switchover" => self.moves.push((record.time, record.event.clone())),
-            "group-running" => self.runs(record, &cause, lost),
-            "group-stopping" => {
-                let here = match &self.service {
-                    ServedBy::By(Some(node)) => *node == record.node,
-                    ServedBy::By(None) | ServedBy::Unknown => true,
-                    ServedBy::Nobody { .. } => false,
-                };
-                if here {
-                    let planned = is_planned(&cause);
-                    self.service = ServedBy::Nobody { since: record.time, planned, cause };
-                }
-            }
-            "group-stopped" => {
-                self.stop = record.took_ms.unwrap_or(0.0) / 1e3;
-                // Where the other node's records are missing, it has most likely taken the group.
-                let away = ["hand-over", "connected", "failing", "unsuited"].contains(&&*cause);
-                if let ServedBy::Nobody { since, planned, cause } = self.service.clone()
-                    && away
-                    && self.nodes.len() == 1
-                {
-                    self.end(Span { from: since, to: record.time }, planned, cause);
-                    self.service = ServedBy::By(None);
-                }
-            }
-            "group-nowhere" if !matches!(self.service, ServedBy::Nobody { .. }) => {
-                let (since, cause) = (record.time, "nowhere".to_owned());
-                self.service = ServedBy::Nobody { since, planned: false, cause };
-            }
-            // It was off, or its daemon was, and nobody has taken the group meanwhile.
-            "started" if self.service == ServedBy::By(Some(record.node.clone())) => {
-                let (since, cause) = (record.time - lost, "power".to_owned());
-                self.service = ServedBy::Nobody { since, planned: false, cause };
-            }
-            _ => {}
+        let is_move = ["takeover", "switchover"].contains(&record.event.as_str());
+        if about && is_move && (wanted.from..=wanted.to).contains(&record.time) {
+            *moves.entry(record.event.clone()).or_default() += 1;
+        } else if about || record.event == "started" {
+            tracker.take(record);
         }
     }
-
-    fn runs(&mut self, record: &Record, why: &str, lost: f64) {
-        let node = Some(record.node.clone());
-        match self.service.clone() {
-            _ if why == "owner-dead" => {
-                let span = Span { from: record.time - lost, to: record.time };
-                self.end(span, false, "node-dead".to_owned());
-            }
-            ServedBy::Nobody { since, planned, cause } if why == "handed-over" => {
-                // By two clocks that need not agree: how long each of the two nodes took.
-                let took = lost + self.stop;
-                if record.time - since < took + CLOCKS {
-                    let span = Span { from: record.time - took, to: record.time };
-                    self.end(span, planned, cause);
-                } else {
-                    // It was to go to another node, and none could take it.
-                    self.end(Span { from: since, to: record.time }, false, "nowhere".to_owned());
-                }
-            }
-            ServedBy::Nobody { since, planned, cause } => {
-                self.end(Span { from: since, to: record.time }, planned, cause);
-            }
-            ServedBy::By(known) if known != node && lost > 0.0 => {
-                let span = Span { from: record.time - lost, to: record.time };
-                self.end(span, why == "handed-over", why.to_owned());
-            }
-            ServedBy::By(_) | ServedBy::Unknown => {}
-        }
-        self.service = ServedBy::By(node);
-    }
-
-    fn end(&mut self, span: Span, planned: bool, cause: String) {
-        self.outages.push(Outage { span, lasts: false, planned, cause });
-    }
-}
-
-/// Whether somebody wanted the group to stop for this reason.
-fn is_planned(cause: &str) -> bool {
-    ["hand-over", "by-hand", "shutdown", "connected"].contains(&cause)
+    let (known, mut outages) = tracker.finish(wanted.to);
+    let known = known.within(wanted);
+    outages.retain(|outage| outage.span.within(known).seconds() > 0.0);
+    Availability { known, outages, moves }
 }
 
 #[cfg(test)]
@@ -346,5 +223,66 @@ mod tests {
         assert_eq!((found.known.seconds(), found.ratio()), (10.0, Some(1.0)));
         assert_eq!(availability(&[], "web", Span { from: T, to: T + 1.0 }).ratio(), None);
         assert_eq!(of(&[at(10.0, "a", "link-up", "")], 20.0).ratio(), None);
+    }
+
+    /// A node says at `time` that something began `ago` seconds before.
+    fn health(time: f64, node: &str, cause: &str, owner: &str, ago: f64) -> Record {
+        let (peer, took_ms) = (Some(owner.to_owned()), Some(ago * 1e3));
+        Record { peer, took_ms, ..at(time, node, "health", cause) }
+    }
+
+    fn ends(time: f64, node: &str, owner: &str, lasted: f64) -> Record {
+        Record { lost_ms: Some(lasted * 1e3), ..health(time, node, "serving", owner, 0.0) }
+    }
+
+    fn booted(time: f64, node: &str, away: f64) -> Record {
+        Record { group: None, lost_ms: Some(away * 1e3), ..at(time, node, "started", "boot") }
+    }
+
+    fn lengths(records: &[Record]) -> Vec<(String, bool, i64)> {
+        let outages = of(records, 1000.0).outages.into_iter();
+        outages.map(|it| (it.cause, it.planned, it.span.seconds().round() as i64)).collect()
+    }
+
+    #[test]
+    fn an_outage_counts_once_from_the_first_bad_answer_to_the_first_good_one() {
+        let records = [
+            health(0.0, "a", "serving", "a", 0.0),
+            health(0.1, "b", "serving", "a", 0.0),
+            health(120.0, "a", "check", "a", 20.0),
+            health(120.1, "b", "check", "a", 20.0),
+            at(130.0, "a", "group-stopping", "failing"),
+            at(131.0, "b", "group-running", "handed-over"),
+            ends(140.0, "b", "b", 40.0),
+            ends(140.1, "a", "b", 40.0),
+            health(900.0, "b", "hand-over", "b", 0.0),
+            health(901.0, "b", "start-failed", "a", 1.0),
+        ];
+        let expected = [("check".into(), false, 40), ("start-failed".into(), false, 100)];
+        assert_eq!(lengths(&records), expected);
+        let one = |node: &str| Vec::from_iter(records.iter().filter(|it| it.node == node).cloned());
+        assert_eq!(lengths(&one("b")), expected);
+    }
+
+    #[test]
+    fn a_blackout_lasts_from_the_end_of_the_last_owner() {
+        let mut records = vec![
+            health(0.0, "a", "serving", "a", 0.0),
+            // It has been off since 100, and boots alone.
+            booted(500.0, "b", 400.0),
+            health(510.0, "b", "boot", "b", 0.0),
+            ends(512.0, "b", "b", 2.0),
+        ];
+        assert_eq!(lengths(&records), [("power".into(), false, 412)]);
+        records.extend([booted(600.0, "a", 300.0), health(601.0, "a", "serving", "b", 89.0)]);
+        assert_eq!(lengths(&records), [("power".into(), false, 212)], "a served until 300");
+    }
+
+    #[test]
+    fn a_node_that_was_away_claims_no_outage() {
+        let served = health(0.0, "a", "serving", "a", 0.0);
+        let joins = health(600.0, "a", "serving", "b", 200.0);
+        assert_eq!(lengths(&[served.clone(), booted(599.0, "a", 300.0), joins.clone()]), []);
+        assert_eq!(lengths(&[served, health(100.0, "a", "node-dead", "b", 1.0), joins]), []);
     }
 }

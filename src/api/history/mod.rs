@@ -9,6 +9,7 @@
 mod availability;
 mod journal;
 mod merge;
+mod outages;
 mod record;
 mod ring;
 

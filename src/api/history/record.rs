@@ -4,13 +4,14 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// What can have happened, and in a few words what it means. docs/history.md has them, too.
-pub const EVENTS: [(&str, &str); 30] = [
+pub const EVENTS: [(&str, &str); 31] = [
     ("takeover", "this node takes a group from a dead one"),
     ("switchover", "this node takes a group that was handed over"),
     ("group-running", "a group runs here"),
     ("group-stopping", "a group is being stopped here"),
     ("group-stopped", "it is stopped here"),
     ("group-failed", "it could not be started or stopped here, or fails again and again"),
+    ("health", "an outage of a group begins or ends"),
     ("group-nowhere", "no node is able and willing to run it"),
     ("group-by-hand", "somebody has stopped it on purpose, or lets it run again"),
     ("held-back", "a silent node is not taken over from"),

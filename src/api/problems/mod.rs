@@ -28,6 +28,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
     let group_problem = |group| group_problem_message(group, report);
     let mut problems: Vec<Message> = report.blocking.iter().map(sentence).collect();
     problems.extend(own_links::problem(report));
+    problems.extend(super::health::problems(report));
     problems.extend(local_node::daemon_problems(report));
     problems.extend(super::watchdog::problems(report));
     let unfit = report.unfit.iter().map(|why| report.messages.get(why));
@@ -38,7 +39,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
     let (urgent, later): (Vec<_>, Vec<_>) = report.groups.iter().partition(urgent);
     problems.extend(urgent.into_iter().filter_map(group_problem));
     for group in &report.groups {
-        problems.extend(super::resources::problems(group, report).into_iter().map(Message::from));
+        problems.extend(super::resources::problems(group, report));
     }
     problems.extend(local_node::condition_problems(report));
     problems.extend(super::file_problems(report));

@@ -1,18 +1,22 @@
 //! The check loop: it runs each check when it is due, and reports the result to the engine.
-use crate::{CheckError, CheckResult, RiseFall};
+use crate::{CheckOutcome, CheckVerdict, RiseFall};
 use latido_api::checks::{CheckFinding, CheckId, PlacedCheck};
 use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_config::Question;
+use latido_messages::msg;
 use latido_platform::{clock, thread};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 /// Between two looks at the list of checks.
 const LOOK: Duration = Duration::from_secs(1);
-/// What has not changed is told again after this time.
-const REMIND: Duration = Duration::from_secs(60);
+/// Response times are reported after this time, if nothing else has changed.
+const REMIND: Duration = Duration::from_secs(10);
+/// While a good answer is awaited, a check is repeated after a tenth of the time that it has been
+/// bad, but no sooner than this and no later than usual: its first good answer ends an outage.
+const QUICKEST: Duration = Duration::from_millis(250);
 /// The first questions of all checks are spread over so much time, at most.
-const SPREAD: Duration = Duration::from_secs(1);
+const SPREAD: Duration = Duration::from_millis(250);
 /// Questions under way at once: each takes a thread.
 const THREADS_MAX: usize = 128;
 /// Bytes of such a thread's stack; only what is used takes memory.
@@ -26,12 +30,16 @@ struct ActiveCheck {
     /// A question is under way.
     waits: bool,
     verdict: RiseFall,
+    /// When the first of the present bad answers was asked for.
+    bad_since: Option<Instant>,
+    /// The response times that the engine has not heard of.
+    times_us: Vec<Option<u32>>,
     /// What the engine has heard of it, and when.
     told: Option<(CheckFinding, Instant)>,
 }
 
 /// An answer, and to which run of which check.
-type FinishedCheck = (CheckId, u64, CheckResult);
+type FinishedCheck = (CheckId, u64, CheckOutcome);
 
 /// All the checks of this process.
 pub(super) struct CheckLoop {
@@ -69,7 +77,7 @@ impl CheckLoop {
         }
     }
 
-    /// What is asked from now on. A resource that was started anew since the last look is another
+    /// What is asked from now on. A resource that was restarted since the last look is another
     /// one: what was counted before says nothing about it.
     fn look(&mut self) -> Result<(), ClientError> {
         let listed = self.client.checks()?.checks;
@@ -80,13 +88,18 @@ impl CheckLoop {
             if !placed.active || !self.is_ours(&placed) {
                 continue;
             }
-            let same = |one: &ActiveCheck| one.placed.place == placed.place && one.placed == placed;
+            let same = |one: &ActiveCheck| {
+                let PlacedCheck { place, run, check, .. } = &one.placed;
+                (*place, *run, check) == (placed.place, placed.run, &placed.check)
+            };
             let known = before.iter().position(same).map(|at| before.swap_remove(at));
             self.checks.push(known.unwrap_or_else(|| ActiveCheck {
                 next: now + offset(&placed),
                 placed,
                 waits: false,
                 verdict: RiseFall::default(),
+                bad_since: None,
+                times_us: Vec::new(),
                 told: None,
             }));
         }
@@ -110,7 +123,7 @@ impl CheckLoop {
             one.next = now + one.placed.check.every;
             let (place, run) = (one.placed.place, one.placed.run);
             let (check, sender) = (one.placed.check.clone(), self.sender.clone());
-            let question = move || _ = sender.send((place, run, crate::ask(&check, None)));
+            let question = move || _ = sender.send((place, run, crate::examine(&check, None)));
             match thread::start("check", STACK, question) {
                 Ok(_) => {
                     one.waits = true;
@@ -122,49 +135,61 @@ impl CheckLoop {
         true
     }
 
-    fn take(&mut self, (place, run, answer): FinishedCheck) -> Result<(), ClientError> {
+    fn take(&mut self, (place, run, outcome): FinishedCheck) -> Result<(), ClientError> {
         let same = |one: &&mut ActiveCheck| one.placed.place == place && one.placed.run == run;
-        let Some(one) = self.checks.iter_mut().find(same) else { return Ok(()) };
-        one.waits = false;
-        let (counts, text) = match answer {
-            Ok(text) => (Some(true), text.into()),
-            Err(CheckError::Bad(text)) => (Some(false), text.into()),
-            Err(CheckError::NotAsked(text)) => (None, format!("not asked: {text}")),
-        };
-        let news = one.told.as_ref().is_none_or(|(told, _)| told.text != text);
-        let steps = (one.placed.check.rise, one.placed.check.fall);
-        match counts {
-            Some(well) => one.verdict.count(well, steps, is_young(&one.placed)),
-            None if news => say(&one.placed, &text),
-            None => {}
-        }
-        let failed = one.verdict.failed;
-        let finding = CheckFinding {
-            place,
-            run,
-            text,
-            well: counts == Some(true),
-            failed,
-            ..CheckFinding::default()
-        };
-        let known =
-            |(told, at): &(CheckFinding, Instant)| *told == finding && at.elapsed() < REMIND;
-        let tells = match failed {
-            // Each time: a maintenance may have ended, in which nothing was done about it.
-            true => counts == Some(false),
-            false => !one.told.as_ref().is_some_and(known),
-        };
-        if !tells {
+        let Some(request) = self.checks.iter_mut().find(same).and_then(|one| one.take(outcome))
+        else {
             return Ok(());
-        }
-        let request =
-            ControlRequest { finding: Some(finding.clone()), ..ControlRequest::of(Order::Checked) };
-        one.told = Some((finding, Instant::now()));
+        };
         match self.client.send(&request) {
             // The list has changed meanwhile: the next look shows it.
             Ok(_) | Err(ClientError::Refused(_)) => Ok(()),
             Err(lost) => Err(lost),
         }
+    }
+}
+
+impl ActiveCheck {
+    /// Counts an answer. Returns what the engine is to hear of it.
+    fn take(&mut self, outcome: CheckOutcome) -> Option<ControlRequest> {
+        let CheckOutcome { verdict, mut message, took, certificate_expires } = outcome;
+        let (now, well, check) =
+            (Instant::now(), verdict == CheckVerdict::Good, &self.placed.check);
+        self.waits = false;
+        if verdict == CheckVerdict::NotAsked {
+            message = msg!(resource_check_not_asked, why = message);
+            if self.told.as_ref().is_none_or(|(told, _)| told.text != *message) {
+                say(&self.placed, &message);
+            }
+        } else {
+            self.verdict.count(well, (check.rise, check.fall), is_young(&self.placed));
+            self.times_us.push(well.then(|| u32::try_from(took.as_micros()).unwrap_or(u32::MAX)));
+            let asked = now.checked_sub(took).unwrap_or(now);
+            self.bad_since = self.bad_since.or(Some(asked)).filter(|_| !well);
+            if self.verdict.awaits_good_answer() {
+                let bad_for = self.bad_since.map_or(Duration::ZERO, |since| now - since);
+                self.next = self.next.min(asked + QUICKEST.max(bad_for / 10));
+            }
+        }
+        let mut request = ControlRequest::of(Order::Checked);
+        let PlacedCheck { place, run, .. } = self.placed;
+        let failed = self.verdict.failed && verdict != CheckVerdict::NotAsked;
+        let text = request.messages.add(&message);
+        let said = CheckFinding { place, run, text, well, failed, ..CheckFinding::default() };
+        let known = |(told, at): &(CheckFinding, Instant)| *told == said && now - *at < REMIND;
+        // A failure each time: a maintenance may have ended, in which nothing was done about it.
+        if !failed && self.told.as_ref().is_some_and(known) {
+            return None;
+        }
+        self.told = Some((said.clone(), now));
+        let bad_for = self.bad_since.filter(|_| verdict == CheckVerdict::Bad).map(|it| now - it);
+        request.finding = Some(CheckFinding {
+            bad_for_ms: bad_for.map(|span| u64::try_from(span.as_millis()).unwrap_or(u64::MAX)),
+            times_us: std::mem::take(&mut self.times_us),
+            certificate_expires,
+            ..said
+        });
+        Some(request)
     }
 }
 

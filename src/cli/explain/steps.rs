@@ -157,6 +157,7 @@ fn told(input: Input<'_>, names: &Names) -> String {
                 yes(all, "are copied", "are not")
             )
         }
+        Input::Health { group: id, health } => format!("{} here: {health:?}", group(id)),
         Input::Disk { step } => format!("DRBD: {step:?}"),
         Input::Maintained { on } => format!("maintenance is {}", yes(on, "on", "off")),
         Input::Report { group: id, job, outcome } => {
@@ -196,6 +197,7 @@ fn asked(command: Command, names: &Names) -> String {
         Command::KeepStopped(set) => format!("stop {} everywhere", groups(set, names)),
         Command::Start(set) => format!("let {} run again", groups(set, names)),
         Command::Force(set) => format!("move {} without its files", groups(set, names)),
+        Command::Everywhere(order) => format!("on all nodes: {order:?}"),
         Command::CallOff(set) => format!("do not move {}", groups(set, names)),
         Command::TryKey(number) => format!("try key {number}"),
         Command::Shutdown => "end".into(),
@@ -213,6 +215,7 @@ fn said(output: Output, names: &Names) -> String {
         }
         Output::Transmit { len, .. } => format!("send {len} bytes"),
         Output::Start { group: id, job } => format!("job {}: start {}", job.0, group(id)),
+        Output::Obey(order) => format!("as ordered for all nodes: {order:?}"),
         Output::Copy { group: id, to, job } => {
             format!("job {}: copy the files of {} to {}", job.0, group(id), names.node(to))
         }

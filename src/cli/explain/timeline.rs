@@ -166,6 +166,7 @@ impl Timeline {
 fn names(record: &Dump) -> Names {
     let head = record.head.clone();
     Names {
+        resources: Vec::new(),
         cluster: head.cluster,
         nodes: head.nodes,
         witnesses: head.witnesses,

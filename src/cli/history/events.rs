@@ -120,7 +120,7 @@ pub(in crate::cli) fn moment(seconds: f64) -> String {
 /// What it has cost the clients.
 fn cost(record: &Record) -> String {
     let ms = |ms: f64| span(latido_core::time::Duration::from_micros((ms * 1e3) as u64));
-    match record.lost_ms.filter(|lost| *lost >= 0.1) {
+    match record.lost_ms.filter(|lost| *lost >= 0.1 && record.event != "health") {
         Some(lost) if record.event == "started" => format!(", after {}", ms(lost)),
         Some(lost) => format!(" (nobody served it for {})", ms(lost)),
         None => String::new(),

@@ -2,18 +2,19 @@
 //! `[resources]`.
 use super::super::diagnostic::Diagnostics;
 use super::super::suggest::did_you_mean;
-use super::super::{Monitoring, Stray};
+use super::super::{Monitoring, OnFailure, Stray};
 use super::table::{TomlTable, keys_of};
 use std::time::Duration;
 use toml::de::DeValue;
 
 /// All of these keys.
-pub(super) const KEYS: [&str; 7] = [
+pub(super) const KEYS: [&str; 8] = [
     "monitor",
     "monitor_timeout",
     "restarts",
     "restart_window",
     "failure_timeout",
+    "on_failure",
     "stray",
     "kill_timeout",
 ];
@@ -52,6 +53,17 @@ pub(super) fn read(table: &TomlTable, usual: &Monitoring, report: &mut Diagnosti
     monitoring.kill_timeout = kill.or(monitoring.kill_timeout);
     if let Some(restarts) = table.integer("restarts", 0..=1000, report) {
         monitoring.restarts = restarts;
+    }
+    if let Some(word) = table.string("on_failure", report) {
+        match word.value.as_str() {
+            "restart" => monitoring.on_failure = OnFailure::Restart,
+            "report" => monitoring.on_failure = OnFailure::Report,
+            other => {
+                let cure = "\"restart\" (and move the group) or \"report\" (only notify)";
+                let cure = did_you_mean(other, &["restart", "report"], cure);
+                report.error(word.at, format!("on_failure cannot be \"{other}\""), cure);
+            }
+        }
     }
     if let Some(word) = table.string("stray", report) {
         match word.value.as_str() {

@@ -2,7 +2,8 @@
 use latido_api::checks::{CheckId, PlacedCheck};
 use latido_config::NodeConfig;
 use latido_core::id::GroupId;
-use latido_node::resource::{ResourceHealth, ResourceTable};
+use latido_node::resource::ResourceTable;
+use std::time::Duration;
 
 /// All of them.
 pub(super) fn placed(config: &NodeConfig) -> Vec<PlacedCheck> {
@@ -27,8 +28,9 @@ pub(super) fn placed(config: &NodeConfig) -> Vec<PlacedCheck> {
 pub(super) fn current(checks: &[PlacedCheck], board: &ResourceTable) -> Vec<PlacedCheck> {
     let one = |check: &PlacedCheck| {
         let known = board.of(check.place.0).into_iter().nth(check.place.1).unwrap_or_default();
-        let active = known.is_up() && !matches!(known.health, ResourceHealth::Failed(_));
-        PlacedCheck { active, run: known.run, ..check.clone() }
+        let patience = known.checks_patience.map(|it| Duration::from_micros(it.micros()));
+        let (active, patience) = (patience.is_some(), patience.unwrap_or(check.patience));
+        PlacedCheck { active, patience, run: known.run, ..check.clone() }
     };
     checks.iter().map(one).collect()
 }

@@ -4,26 +4,53 @@ use super::facts::Facts;
 use latido_api::checks::CheckFinding;
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
 use latido_api::states::StateWord;
-use latido_api::{ChecksReport, ConditionReport, Quality, span};
-use latido_core::id::GroupId;
+use latido_api::{ChecksReport, ConditionReport, Quality, span_message};
+use latido_core::cluster_orders::ClusterOrder;
+use latido_core::id::{GroupId, GroupSet};
+use latido_core::io::Command;
 use latido_core::time::Duration;
+use latido_messages::msg;
+use latido_node::resource::{CheckAnswer, CheckStatus};
 use latido_platform::clock;
 
 /// The longest time that somebody can name.
 const LONGEST: u64 = 366 * 86_400_000;
 
-/// The answer, if it takes no engine.
-pub(super) fn answer(
-    request: &ControlRequest,
-    facts: &Facts,
-) -> Option<Result<ControlReply, ControlReply>> {
+/// A reply, and what all nodes are to do.
+type DirectAnswer = Result<(ControlReply, Option<ClusterOrder>), ControlReply>;
+
+/// The answer, if it need not wait for the engine.
+pub(super) fn answer(request: &ControlRequest, facts: &Facts) -> Option<DirectAnswer> {
     Some(match request.command {
-        Order::Condition => condition(request, facts),
+        Order::Condition => condition(request, facts).map(|reply| (reply, None)),
         Order::Maintenance => maintenance(request, facts),
-        Order::RestartResource | Order::ClearResource => resource(request, facts),
-        Order::Checked => checked(request, facts),
+        Order::RestartResource => restart(request, facts).map(|reply| (reply, None)),
+        Order::ClearResource => clear(request, facts),
+        Order::Checked => checked(request, facts).map(|reply| (reply, None)),
         _ => return None,
     })
+}
+
+/// Does for this node's resources what was ordered for all nodes.
+pub(super) fn obey(order: ClusterOrder, facts: &Facts) {
+    match order {
+        ClusterOrder::ClearFailures(groups) => clear_restarts(groups, facts),
+        ClusterOrder::Maintenance(lasts) => {
+            let is_limited = |lasts: &Duration| lasts.millis() < LONGEST;
+            facts.conditions.maintain(lasts.map(|lasts| Some(lasts).filter(is_limited)));
+        }
+    }
+}
+
+/// What goes with a command for the core: a failback forgets restarts, as it does failures.
+pub(super) fn prepare(command: Command, facts: &Facts) {
+    if let Command::Failback(groups) = command {
+        clear_restarts(groups, facts);
+    }
+}
+
+fn clear_restarts(groups: GroupSet, facts: &Facts) {
+    facts.orders.iter().for_each(|orders| groups.iter().for_each(|id| orders.clear_group(id)));
 }
 
 /// The checks, for the companion.
@@ -61,12 +88,8 @@ fn condition(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Co
         }
         _ => return Err(ControlReply::no("a condition is good, bad or unknown", SAMPLE)),
     };
-    let why = request.why.as_deref().unwrap_or_default();
-    let told = facts.conditions.tell(name, bad, why, lasts(request)?);
-    told.map_err(|why| {
-        let (why, cure) = why.split_once("; ").unwrap_or((&why, SAMPLE));
-        ControlReply::no(why, cure)
-    })?;
+    let why = request.messages.get(request.why.as_deref().unwrap_or_default());
+    facts.conditions.set(name, bad, &why, lasts(request)?)?;
     let by: Vec<&str> = facts
         .needs
         .iter()
@@ -80,93 +103,93 @@ fn condition(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Co
     Ok(ControlReply::done(Some(note)))
 }
 
-fn maintenance(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
-    let note = match request.state.as_deref() {
+fn maintenance(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
+    let everywhere = request.everywhere;
+    let (lasts, note) = match request.state.as_deref() {
         Some("on") => {
             let lasts = lasts(request)?;
-            facts.conditions.maintain(Some(lasts));
-            match lasts {
-                Some(lasts) => {
-                    format!("nothing is done about what fails here, for {}", span(lasts))
-                }
-                None => {
-                    "nothing is done about what fails here, until `latido maintenance off`".into()
-                }
-            }
+            (Some(lasts), msg!(maintenance_begun, everywhere, lasts = lasts.map(span_message)))
         }
-        Some("off") => {
-            facts.conditions.maintain(None);
-            "what fails here is started again, or moved".to_owned()
-        }
+        Some("off") => (None, msg!(maintenance_ended, everywhere)),
         _ => {
             let sample = r#"send {"command":"maintenance","state":"on","for_ms":3600000}"#;
             return Err(ControlReply::no("maintenance is on or off", sample));
         }
     };
-    Ok(ControlReply::done(Some(note)))
+    facts.conditions.maintain(lasts);
+    let unlimited = Duration::from_micros(u64::MAX);
+    let order = ClusterOrder::Maintenance(lasts.map(|lasts| lasts.unwrap_or(unlimited)));
+    Ok((ControlReply::noted(&note), everywhere.then_some(order)))
 }
 
-/// The resource that is meant: its name, or `GROUP/NAME`.
-fn resource(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
-    let name = request.name.as_deref().unwrap_or_default();
+/// The resource that is meant, by its name or by `GROUP/NAME`: its group, its place, and the latter.
+fn find(name: &str, facts: &Facts) -> Result<(GroupId, usize, String), ControlReply> {
     let mut found = Vec::new();
-    for (group, resources) in facts.resources.iter().enumerate() {
-        let title = facts.names.groups.get(group).map_or("", String::as_str);
+    for (id, resources) in GroupId::all().zip(&facts.resources) {
         for (place, resource) in resources.iter().enumerate() {
-            if resource.name == name || format!("{title}/{}", resource.name) == name {
-                found.push((group, place, format!("{title}/{}", resource.name)));
+            let title = format!("{}/{}", facts.names.group(id), resource.name);
+            if resource.name == name || title == name {
+                found.push((id, place, title));
             }
         }
     }
-    let [(group, place, title)] = &found[..] else {
-        let why = match found.len() {
-            0 => format!("there is no resource {name}"),
-            _ => format!("{} groups have a resource {name}", found.len()),
-        };
-        return Err(ControlReply::no(why, "`latido resource list` names them: write GROUP/NAME"));
+    let count = found.len();
+    found.pop().filter(|_| count == 1).ok_or_else(|| {
+        ControlReply::refused(msg!(resource_none_such, count, name), msg!(resource_none_such_fix))
+    })
+}
+
+fn clear(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
+    let name = request.name.as_deref().unwrap_or_default();
+    let named = facts.names.groups.iter().position(|group| group == name).and_then(GroupId::new);
+    let id = find(name, facts).map(|(id, ..)| id).or_else(|refusal| named.ok_or(refusal))?;
+    let groups = GroupSet::EMPTY.with(id);
+    clear_restarts(groups, facts);
+    let note = msg!(resource_cleared, group = facts.names.group(id));
+    Ok((ControlReply::noted(&note), Some(ClusterOrder::ClearFailures(groups))))
+}
+
+fn restart(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
+    let (id, place, resource) = find(request.name.as_deref().unwrap_or_default(), facts)?;
+    let runs = facts.resource_board.of(id.index()).get(place).is_some_and(|known| known.is_up());
+    let Some(orders) = facts.orders.as_ref().filter(|_| runs) else {
+        let why = msg!(resource_not_here, resource);
+        return Err(ControlReply::refused(why, msg!(resource_not_here_fix)));
     };
-    let (Some(id), Some(orders)) = (GroupId::new(*group), &facts.orders) else {
-        return Err(ControlReply::no("the engine has no resources", "start Latido anew"));
-    };
-    if request.command == Order::ClearResource {
-        orders.clear(id, *place);
-        let group = facts.names.groups.get(*group).map_or("", String::as_str);
-        return Ok(ControlReply::done(Some(format!(
-            "{title}: its failures are forgotten. If {group} has left this node because of them: \
-             latido failback --group {group}"
-        ))));
-    }
-    let runs = facts.resource_board.of(*group).get(*place).is_some_and(|known| known.is_up());
-    if !runs {
-        let cure = "ask the node that owns its group: `latido status`";
-        return Err(ControlReply::no(format!("{title} does not run here"), cure));
-    }
-    orders.restart(id, *place);
-    Ok(ControlReply::done(Some(format!(
-        "{title} is being started again, with what depends on it: `latido resource list` tells how \
-         it goes"
-    ))))
+    orders.restart(id, place);
+    Ok(ControlReply::noted(&msg!(resource_restart_begun, resource)))
 }
 
 fn checked(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
     let finding = request.finding.clone().unwrap_or_default();
-    let CheckFinding { place, run, text, well, failed, .. } = finding;
+    let CheckFinding { place, run, well, times_us, certificate_expires, .. } = finding;
     let known = facts.checks.iter().find(|check| check.place == place);
     let (Some(known), Some(group), Some(orders)) = (known, checks::group_of(place), &facts.orders)
     else {
         return Err(ControlReply::no("there is no such check", "ask for the list again"));
     };
-    // The resource was started anew since: whether it works is not known yet.
+    // The resource was restarted since: whether it works is not known yet.
     if facts.resource_board.of(place.0).get(place.1).is_none_or(|known| known.run != run) {
         return Err(ControlReply::no(
             "that was asked before its last start",
             "ask for the list again",
         ));
     }
-    let question = known.check.question.text();
-    let why = failed.then(|| format!("check {question}: {text}"));
-    facts.resource_board.checked(place.0, place.1, place.2, (format!("{question}: {text}"), well));
-    orders.checked(group, (place.1, run), place.2, why);
+    let (question, answer) = (known.check.question.text(), request.messages.get(&finding.text));
+    let message = msg!(labelled, label = question, text = answer);
+    let answer = match finding.bad_for_ms {
+        _ if finding.failed && well => CheckAnswer::Bad,
+        ago if finding.failed => {
+            let since = clock::now() - Duration::from_millis(ago.unwrap_or(0));
+            CheckAnswer::Failed(msg!(resource_check_failed, question, answer), since)
+        }
+        _ if well => CheckAnswer::Good,
+        Some(_) => CheckAnswer::Bad,
+        None => CheckAnswer::NotAsked,
+    };
+    let news = CheckStatus { question, message, times_us, certificate_expires };
+    facts.resource_board.note_check((place.0, place.1), place.2, news, well);
+    orders.answered(group, (place.1, run), place.2, answer);
     Ok(ControlReply::done(None))
 }
 

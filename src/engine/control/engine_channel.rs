@@ -1,6 +1,7 @@
-//! The channel between the engine and the server's thread: three bounded wait-free queues, and a
+//! The channel between the engine and the server's thread: bounded wait-free queues, and a
 //! wake-up signal each way.
 use heapless::spsc::{Consumer, Producer, Queue};
+use latido_core::cluster_orders::ClusterOrder;
 use latido_core::io::{Command, Reply, Status};
 use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
 use latido_core::time::Instant;
@@ -16,6 +17,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 const QUEUE: usize = 32;
 /// Snapshots that may be under way at once.
 const SNAPSHOTS: usize = 3;
+
+/// The id of commands for whose reply nobody waits.
+pub(crate) const NOBODY: u32 = u32::MAX;
 
 /// What the engine knows at one moment.
 #[derive(Clone, Copy, Debug, Default)]
@@ -66,6 +70,7 @@ pub struct EnginePort {
     commands: Consumer<'static, (u32, Command)>,
     replies: Producer<'static, (u32, Reply)>,
     snapshots: Producer<'static, Snapshot>,
+    orders: Producer<'static, ClusterOrder>,
     bells: Arc<Wakeups>,
 }
 
@@ -74,6 +79,7 @@ pub(super) struct ServerPort {
     pub(super) commands: Producer<'static, (u32, Command)>,
     pub(super) replies: Consumer<'static, (u32, Reply)>,
     pub(super) snapshots: Consumer<'static, Snapshot>,
+    pub(super) orders: Consumer<'static, ClusterOrder>,
     pub(super) bells: Arc<Wakeups>,
 }
 
@@ -91,6 +97,8 @@ pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
     let commands: &'static mut Queue<(u32, Command), QUEUE> = Box::leak(Box::default());
     let replies: &'static mut Queue<(u32, Reply), QUEUE> = Box::leak(Box::default());
     let snapshots: &'static mut Queue<Snapshot, SNAPSHOTS> = Box::leak(Box::default());
+    let orders: &'static mut Queue<ClusterOrder, QUEUE> = Box::leak(Box::default());
+    let (orders_in, orders) = orders.split();
     let (commands_in, commands_out) = commands.split();
     let (replies_in, replies_out) = replies.split();
     let (snapshots_in, snapshots_out) = snapshots.split();
@@ -98,10 +106,16 @@ pub(super) fn connect() -> io::Result<(EnginePort, ServerPort)> {
         commands: commands_out,
         replies: replies_in,
         snapshots: snapshots_in,
+        orders: orders_in,
         bells: bells.clone(),
     };
-    let peer =
-        ServerPort { commands: commands_in, replies: replies_out, snapshots: snapshots_out, bells };
+    let peer = ServerPort {
+        commands: commands_in,
+        replies: replies_out,
+        snapshots: snapshots_out,
+        orders,
+        bells,
+    };
     Ok((port, peer))
 }
 
@@ -127,6 +141,13 @@ impl EnginePort {
     pub fn answer(&mut self, id: u32, reply: Reply) {
         // There are fewer clients than places, and each has one command under way.
         let _ = self.replies.enqueue((id, reply));
+        ring(&self.bells.server);
+    }
+
+    /// Has the server carry out an order for all nodes.
+    pub fn obey(&mut self, order: ClusterOrder) {
+        // People give them: there is room.
+        let _ = self.orders.enqueue(order);
         ring(&self.bells.server);
     }
 

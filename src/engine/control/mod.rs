@@ -32,5 +32,6 @@ pub use conditions::Conditions;
 pub use config_differences::OtherFiles;
 pub use defects::{Defects, LinkProblem, LinkProblems};
 pub use duplicate_cluster::CopySender;
+pub(crate) use engine_channel::NOBODY;
 pub use engine_channel::{EnginePort, Snapshot};
 pub use server::{Reloaded, Server, ServerHooks};

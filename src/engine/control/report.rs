@@ -68,7 +68,7 @@ pub(super) fn build(
         log_trouble: log_trouble.map(|why| messages.add(&why)),
         problems: Vec::new(),
         ready: status.ready,
-        cut_off: false,
+        cut_off: status.cut_off,
         shutting_down: status.shutting_down,
         uptime_s: snapshot.at.since(facts.started).micros() / 1_000_000,
         config: ConfigReport {
@@ -189,7 +189,7 @@ fn node_report(
         }
         .into(),
         me: is_me,
-        maintenance: false,
+        maintenance: snapshot.status.maintained.contains(node),
         standby: if is_me { snapshot.status.standby } else { known.standby },
         silence_ms: heard.then(|| known.silence.millis()),
         config_differs: known.differs,
@@ -253,7 +253,7 @@ fn group_report(
         name: names.group(group).to_owned(),
         owner: known.owner.map(|node| names.node(node).to_owned()),
         state: known.phase.into(),
-        health: Default::default(),
+        health: resources::health(group, known, facts, messages),
         term: TermReport { count: known.term.count, node: names.node(known.term.node).to_owned() },
         local: known.local.into(),
         lease_left_ms: known.lease_left.map(|left| left.millis()),
@@ -279,7 +279,7 @@ fn group_report(
         prefer: facts.prefer.get(group.index()).cloned().unwrap_or_default(),
         objective: facts.objectives.get(group.index()).copied().flatten(),
         waits_for: known.waits_for.map(|node| names.node(node).to_owned()),
-        resources: resources::report(group, facts),
+        resources: resources::report(group, facts, messages),
         copies: super::copies::report(&known.copies, names),
     }
 }

@@ -11,6 +11,7 @@ use latido_api::protocol::{
 };
 use latido_api::watched::MonitorSettings;
 use latido_api::web::DeskReport;
+use latido_core::io::Command;
 use latido_messages::msg;
 use latido_node::logging::Logger;
 use latido_platform::process::Wake;
@@ -467,7 +468,12 @@ impl ServerLoop {
             return client.reply(&direct_requests::list(&self.facts));
         }
         if let Some(answer) = direct_requests::answer(request, &self.facts) {
-            return client.reply(&answer.unwrap_or_else(|refusal| refusal));
+            let (answer, order) = answer.unwrap_or_else(|refusal| (refusal, None));
+            if let Some(order) = order {
+                let _ = self.peer.commands.enqueue((super::NOBODY, Command::Everywhere(order)));
+                ring(&self.peer.bells.engine);
+            }
+            return client.reply(&answer);
         }
         let command = match request.command {
             Order::Fence | Order::ConfirmDead => fence::command(request, &self.facts).map(Some),
@@ -479,6 +485,7 @@ impl ServerLoop {
         };
         match (request.command, command) {
             (_, Some(command)) => {
+                direct_requests::prepare(command, &self.facts);
                 let id = self.next;
                 self.next = self.next.wrapping_add(1);
                 if self.peer.commands.enqueue((id, command)).is_err() {
@@ -631,6 +638,9 @@ impl ServerLoop {
 
     /// Passes on what the engine has answered.
     fn answers(&mut self) {
+        while let Some(order) = self.peer.orders.dequeue() {
+            direct_requests::obey(order, &self.facts);
+        }
         while let Some((id, reply)) = self.peer.replies.dequeue() {
             let answer = match reply {
                 Ok(()) => ControlReply::done(None),

@@ -5,6 +5,7 @@
 //! something to say ever waits: what does not fit is counted, and the count is told.
 mod event_log;
 mod groups;
+mod health;
 mod heartbeat;
 mod hooks;
 mod keys;

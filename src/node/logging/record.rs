@@ -86,6 +86,12 @@ impl RecordBuilder {
     ) -> Option<Record> {
         let level = word(sentence.level);
         let event = match notice {
+            Notice::Core(Event::Health(id, change)) => {
+                return Some(Record {
+                    up_us: at.micros(),
+                    ..super::health::record(id, change, names)
+                });
+            }
             Notice::Core(event) => event,
             Notice::AskedToEnd => return Some(Record::saying("ending", level, &sentence.says())),
             _ => return None,

@@ -96,6 +96,7 @@ fn describe(event: Event, names: &Names) -> (Level, Message) {
         Event::NobodyAble(id) => (Error, msg!(event_group_nowhere, group = g(id))),
         Event::HeldBack(id, from, doubt) => (Error, groups::held_back(g(id), n(from), doubt)),
         Event::Rival(id, by, term, held) => (Error, groups::rival(g(id), by, term, held, names)),
+        Event::Health(id, change) => super::health::changed(id, change, names),
         // This node itself.
         Event::Ready => (Notice, msg!(event_ready)),
         Event::InForce => (Notice, msg!(event_voters_in_force)),
@@ -163,6 +164,7 @@ mod tests {
 
     fn names() -> Names {
         Names {
+            resources: Vec::new(),
             cluster: String::new(),
             nodes: vec!["debian".into(), "pi".into()],
             links: vec!["eth0 broadcast".into(), "/dev/ttyUSB0".into()],

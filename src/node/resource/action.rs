@@ -85,7 +85,11 @@ impl<R: Fn(JobResult)> Worker<R> {
         let end = Instant::now() + resource.start_timeout;
         // How its status ended, if that could not tell.
         let mut unable = None;
-        if !matches!(program, ScriptKind::Unit(_)) {
+        if self.is_mute(resource) {
+            if self.has_run(resource) {
+                return Ok(());
+            }
+        } else if !matches!(program, ScriptKind::Unit(_)) {
             // Heartbeat's order: what runs already is not started again.
             let limit = Instant::now() + (resource.start_timeout / 2).min(STATUS_LIMIT);
             let ran = self.act(label, None, &program, "status", limit, ScriptAbort::OnStop);
@@ -184,7 +188,11 @@ impl<R: Fn(JobResult)> Worker<R> {
             };
             warn!(target: "resource", "{label}: stop, attempt {attempt}: {why}");
             let limit = end.max(Instant::now() + STOP_PAUSE);
-            match self.status(label, &program, limit, abort) {
+            let status = match self.is_mute(resource) {
+                true => Ok(ScriptStatus::Stopped),
+                false => self.status(label, &program, limit, abort),
+            };
+            match status {
                 Ok(ScriptStatus::Stopped) => {
                     warn!(target: "resource", "{label}: counts as stopped, its status says so, \
                         though its stop failed; the script should end with 0 when there is nothing \
@@ -210,6 +218,19 @@ impl<R: Fn(JobResult)> Worker<R> {
             }
         }
         Err(why)
+    }
+
+    /// Whether it is a script for Heartbeat that does not know `status`. Such a one may ignore its
+    /// argument, and do its work whenever it is called.
+    pub(super) fn is_mute(&self, resource: &Resource) -> bool {
+        match ScriptKind::locate(&resource.kind) {
+            Ok(ScriptKind::Script { path, heartbeat, .. })
+                if heartbeat || self.ha_dir.is_some() =>
+            {
+                !super::script::knows_status(&path)
+            }
+            _ => false,
+        }
     }
 
     /// Waits, unless the daemon ends.
@@ -238,6 +259,9 @@ impl<R: Fn(JobResult)> Worker<R> {
                 return Ok(ScriptStatus::Stopped);
             }
         };
+        if self.is_mute(resource) {
+            return Ok(if ran { ScriptStatus::Running } else { ScriptStatus::Stopped });
+        }
         let limit = Instant::now() + resource.start_timeout.min(STATUS_LIMIT);
         let state = self.status(label, &program, limit, ScriptAbort::OnStop);
         let state = state.map_err(|why| format!("its status {why}"))?;

@@ -62,6 +62,7 @@ pub(super) type ConflictFn = Box<dyn Fn(AddressConflict) + Send + Sync>;
 
 /// Hears of resources that fail again and again.
 pub(super) type FailureFn = Box<dyn Fn(RepeatedFailure) + Send + Sync>;
+type HealthFn = Box<dyn Fn(GroupId, latido_core::health::LocalHealth) + Send + Sync>;
 
 /// What the workers and the keeper share. A group's lock is held while its addresses are changed,
 /// so that no renewal brings back what a stop has just removed.
@@ -80,6 +81,8 @@ pub(super) struct ResourcesShared {
     pub(super) environment: OnceLock<Vec<(String, String)>>,
     /// Who is told of resources that fail again and again.
     pub(super) listener: OnceLock<FailureFn>,
+    /// Hears whether each group is served.
+    pub(super) health_listener: OnceLock<HealthFn>,
     /// By what this daemon's processes are told from another one's.
     tag: OnceLock<String>,
     announce: AtomicU32,
@@ -131,6 +134,7 @@ impl ResourcesShared {
             maintained: AtomicBool::new(false),
             environment: OnceLock::new(),
             listener: OnceLock::new(),
+            health_listener: OnceLock::new(),
             tag: OnceLock::new(),
             announce: AtomicU32::new(0),
             stopping: AtomicU32::new(0),

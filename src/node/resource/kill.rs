@@ -58,7 +58,8 @@ impl<R: Fn(JobResult)> Worker<R> {
             // The voters have renewed it all the same.
             let first = self.group.resources.iter().position(|one| !one.is_address());
             if let Some(first) = first {
-                self.failed(first, "it was killed because its lease seemed to be over");
+                let why = "it was killed because its lease seemed to be over";
+                self.failed(first, super::serving::ResourceFailure::now(why));
             }
         }
         over

@@ -12,6 +12,7 @@ mod claim;
 pub mod drbd;
 mod environment;
 mod held_address;
+mod intervention;
 mod kill;
 mod leftover;
 mod listeners;
@@ -30,6 +31,7 @@ mod route;
 mod run;
 mod run_markers;
 mod script;
+mod serving;
 mod source;
 mod status;
 mod sync_hooks;
@@ -52,9 +54,11 @@ pub use partial_change::{GroupChange, GroupChanger};
 pub use preflight::{missing, own_address, processes_of, refuse_own, started_at_boot};
 pub use promotable::Roles;
 pub use recover::RepeatedFailure;
-pub use status::{ResourceHealth, ResourceStatus, ResourceTable};
+pub use serving::CheckAnswer;
+pub use status::{CheckStatus, ResourceHealth, ResourceStatus, ResourceTable};
 pub use sync_hooks::DataPhase;
 
+use latido_core::health::LocalHealth;
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
 use latido_core::time::Instant;
@@ -310,6 +314,11 @@ impl Resources {
     pub fn tell_troubles(&self, listener: impl Fn(RepeatedFailure) + Send + Sync + 'static) {
         // The first one stays: an engine has one core.
         let _ = self.shared.listener.set(Box::new(listener));
+    }
+
+    /// The same whenever a group's resources begin or cease to serve.
+    pub fn tell_health(&self, listener: impl Fn(GroupId, LocalHealth) + Send + Sync + 'static) {
+        let _ = self.shared.health_listener.set(Box::new(listener));
     }
 
     /// When the lease of a group ends: what is left of it then is killed. `None`: there is none.

@@ -1,6 +1,6 @@
 //! Orders of users and checks for single resources, handed to the group's worker.
 use super::address_upkeep::ResourcesShared;
-use super::status::ResourceHealth;
+use super::serving::{CheckAnswer, ResourceFailure};
 use super::worker::Worker;
 use super::{JobResult, Resources, WorkerSlots};
 use latido_core::id::GroupId;
@@ -9,18 +9,19 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
 /// More of them than this wait for no worker: the oldest are of no use any more.
-const WAITING_MAX: usize = 64;
+const WAITING_MAX: usize = 4096;
 
 /// One of them. The numbers are those of resources in their group.
 pub(super) enum ResourceOrder {
     Restart(usize),
-    Clear(usize),
-    /// A check has failed, for this reason, or is well again.
+    /// Forget the failures of this one; `None`: of all.
+    Clear(Option<usize>),
+    /// The last answer of a check.
     Checked {
         resource: usize,
         run: u64,
         check: usize,
-        failed: Option<String>,
+        answer: CheckAnswer,
     },
     /// Where the promotable ones run.
     Roles(super::promotable::Roles),
@@ -57,7 +58,12 @@ impl Orders {
 
     /// Forgets how often it has failed.
     pub fn clear(&self, group: GroupId, resource: usize) {
-        self.give(group, ResourceOrder::Clear(resource));
+        self.give(group, ResourceOrder::Clear(Some(resource)));
+    }
+
+    /// The same for all resources of a group.
+    pub fn clear_group(&self, group: GroupId) {
+        self.give(group, ResourceOrder::Clear(None));
     }
 
     /// A check of a resource has failed so often that it counts, for this reason; or is well again.
@@ -69,7 +75,20 @@ impl Orders {
         check: usize,
         failed: Option<String>,
     ) {
-        self.give(group, ResourceOrder::Checked { resource, run, check, failed });
+        let failed =
+            failed.map(|why| CheckAnswer::Failed(why.into(), latido_platform::clock::now()));
+        self.answered(group, (resource, run), check, failed.unwrap_or(CheckAnswer::Good));
+    }
+
+    /// The same for any answer.
+    pub fn answered(
+        &self,
+        group: GroupId,
+        (resource, run): (usize, u64),
+        check: usize,
+        answer: CheckAnswer,
+    ) {
+        self.give(group, ResourceOrder::Checked { resource, run, check, answer });
     }
 
     /// Whether nothing is to be done about what fails.
@@ -99,56 +118,43 @@ impl<R: Fn(JobResult)> Worker<R> {
             match order {
                 ResourceOrder::Restart(index) if self.up && index < self.watched.len() => {
                     let label = self.label(&self.group.resources[index]);
-                    log::info!(target: "resource", "{label}: somebody wants it started again");
+                    log::info!(target: "resource", "{label}: a restart was asked for");
                     let first = self.waits(index).unwrap_or(index);
                     match self.restart_on_request(first) {
                         Ok(()) => {}
                         // The engine's job comes first.
                         Err(_) if self.slots.job_waits() || self.slots.quits() => {}
-                        Err(why) => self.failed(first, &why),
+                        Err(why) => self.failed(first, ResourceFailure::now(why)),
                     }
                 }
-                ResourceOrder::Clear(index) if index < self.watched.len() => {
-                    self.watched[index].restarts = Default::default();
-                    self.shared.board.clear((self.id.index(), index));
-                    if self.up && self.waits(index).is_none() {
-                        // What stands behind it was not watched, either, while it had failed.
-                        for place in index..self.watched.len() {
-                            self.watched[place].begin(&self.group.resources[place].monitoring);
-                            self.board(place, ResourceHealth::Runs);
-                        }
+                ResourceOrder::Clear(one) => {
+                    let all = 0..self.watched.len();
+                    for index in all.filter(|index| one.is_none_or(|one| one == *index)) {
+                        self.watched[index].restarts.clear();
+                        self.shared.board.clear((self.id.index(), index));
                     }
                 }
-                ResourceOrder::Checked { resource, run, check, failed }
+                ResourceOrder::Checked { resource, run, check, answer }
                     if self.watched.get(resource).is_some_and(|watched| watched.run == run) =>
                 {
-                    self.take_check(resource, check, failed);
+                    self.take_check(resource, check, answer);
                 }
                 ResourceOrder::Roles(roles) => self.take_roles(roles),
-                // It does not run here, is not there any more, or was started anew meanwhile.
-                ResourceOrder::Restart(_)
-                | ResourceOrder::Clear(_)
-                | ResourceOrder::Checked { .. } => {}
+                // It does not run here, is not there any more, or was restarted meanwhile.
+                ResourceOrder::Restart(_) | ResourceOrder::Checked { .. } => {}
             }
         }
     }
 
     /// A failed check is as good as a status that says so.
-    fn take_check(&mut self, index: usize, check: usize, failed: Option<String>) {
-        let watched = &mut self.watched[index];
-        if watched.failed_checks.len() <= check {
-            watched.failed_checks.resize(check + 1, None);
-        }
-        let before = std::mem::replace(&mut watched.failed_checks[check], failed.clone());
-        let answers = watched.answers();
-        if !self.up || self.waits(index).is_some() {
-            return;
-        }
-        match failed {
-            Some(why) => self.failed(index, &why),
-            // It was left alone because of a maintenance, and has recovered.
-            None if before.is_some() && answers => self.board(index, ResourceHealth::Runs),
-            None => {}
+    fn take_check(&mut self, index: usize, check: usize, answer: CheckAnswer) {
+        self.watched[index].serving.note_answer(check, answer.clone());
+        let is_watched = self.waits(index).is_none() && self.watched[index].intervention.is_none();
+        if let CheckAnswer::Failed(why, since) = answer
+            && self.up
+            && is_watched
+        {
+            self.failed(index, ResourceFailure { why, since, by_check: true });
         }
     }
 }

@@ -230,7 +230,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         let started = self.start_resource(&label, index, &resource);
         started.map_err(|why| self.tell(format!("{label} could not be started: {why}")))?;
         if let Some(watched) = self.watched.get_mut(index) {
-            watched.begin(&resource.monitoring);
+            watched.begin(&resource);
             self.board(index, ResourceHealth::Runs);
         }
         Ok(())

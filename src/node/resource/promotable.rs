@@ -219,7 +219,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             Some(StatusResult::Runs) => {
                 "it is promoted, and its group does not run here".to_owned()
             }
-            Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why,
+            Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why.into(),
         };
         self.unpromoted_failed(index, &why);
     }
@@ -231,7 +231,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         self.unpromoted.settled.remove(&index);
         self.watched[index].rest();
         self.watched[index].restarts.next(&monitoring, Instant::now());
-        self.board(index, ResourceHealth::Failed(why.to_owned()));
+        let why = self.shared.board.explain((self.id.index(), index), &why.into(), true);
+        self.board(index, ResourceHealth::Failed(why));
     }
 
     /// Has it run here, or not.
@@ -251,7 +252,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                     self.watched[index].rest();
                     return self.board(index, ResourceHealth::Stopped);
                 }
-                self.watched[index].begin(&resource.monitoring);
+                self.watched[index].begin(&resource);
                 self.board(index, ResourceHealth::Unpromoted);
                 let promoted = self.unpromoted.told.as_ref().and_then(|it| it.promoted.clone());
                 if let Some(node) = promoted {

@@ -1,13 +1,18 @@
-//! Recovery of a failed resource: it is started again where it is, with what depends on it; if that
-//! happens too often, its group goes to another node that is able, or stays and is tried again.
+//! Recovery of a failed resource: it is restarted where it is, with what depends on it. If that
+//! brings no good answer, or is needed too often, its group goes to another node, or stays and is
+//! retried.
 use super::JobResult;
-use super::status::{ResourceHealth, ResourceStatus};
+use super::serving::{ResourceFailure, ServingState};
+use super::status::ResourceHealth;
 use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
-use latido_config::{Monitoring, format_duration};
+use latido_api::Level;
+use latido_config::{Monitoring, OnFailure, Resource, format_duration};
 use latido_core::id::GroupId;
+use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
-use log::{error, info, warn};
+use latido_platform::clock;
+use log::info;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
@@ -74,6 +79,16 @@ impl Restarts {
         (self.again, self.vain) = (None, 0);
     }
 
+    /// An administrator has fixed it: what waits is tried at once.
+    pub(super) fn clear(&mut self) {
+        *self = Restarts { again: self.again.map(|_| Instant::now()), ..Restarts::default() };
+    }
+
+    /// The next one comes no sooner than after so long.
+    fn delay(&mut self, pause: Duration) {
+        self.again = self.again.max(Some(Instant::now() + pause));
+    }
+
     /// The next one has to wait.
     pub(super) fn postpone(&mut self) {
         self.again = Some(Instant::now() + PAUSES.first);
@@ -93,39 +108,75 @@ impl Restarts {
 
 impl<R: Fn(JobResult)> Worker<R> {
     /// A resource has failed.
-    pub(super) fn failed(&mut self, index: usize, why: &str) {
-        let resource = &self.group.resources[index];
-        let (label, monitoring) = (self.label(resource), resource.monitoring.clone());
-        if self.shared.is_maintained() {
-            let known = self.shared.board.of(self.id.index());
-            let is_told =
-                |known: &ResourceStatus| matches!(known.health, ResourceHealth::LeftAlone(_));
-            if !known.get(index).is_some_and(is_told) {
-                warn!(target: "resource", "{label}: {why}; left alone, because of `latido \
-                    maintenance on`");
-            }
-            return self.board(index, ResourceHealth::LeftAlone(why.to_owned()));
+    pub(super) fn failed(&mut self, index: usize, failure: ResourceFailure) {
+        if self.finds_intervention(index) {
+            return;
         }
-        // Until it runs again there is no news of it, nor of what is started again after it.
+        let resource = self.group.resources[index].clone();
+        let is_left = self.is_left_alone(index);
+        if std::mem::take(&mut self.watched[index].excused) && !failure.by_check && !is_left {
+            self.log(
+                Level::Warning,
+                index,
+                &msg!(resource_stopped_by_hand, group = self.group.name),
+            );
+            return self.try_again(index);
+        }
+        let (why, by_check) = (failure.why.clone(), failure.by_check);
+        let is_news = self.watched[index].serving.failure().is_none();
+        let unanswered = self.watched[index].serving.fail(failure);
+        self.shared.board.explain((self.id.index(), index), &why, true);
+        if is_left {
+            let message = match self.shared.is_maintained() {
+                true => msg!(resource_left_in_maintenance, why),
+                false => msg!(resource_left_reported, why),
+            };
+            if is_news {
+                self.log(Level::Warning, index, &message);
+            }
+            return self.board(index, ResourceHealth::Runs);
+        }
+        // Until it runs again there is no news of it, nor of what is restarted after it.
         self.watched.iter_mut().skip(index).for_each(WatchedResource::rest);
         self.watched.iter_mut().skip(index + 1).for_each(|one| one.restarts.succeeded());
-        let left = self.watched[index].restarts.next(&monitoring, Instant::now());
-        let count = self.watched[index].restarts.count();
-        if left {
-            warn!(target: "resource", "{label}: {why}; started again ({count} of {} times within \
-                {})", monitoring.restarts, format_duration(monitoring.window));
-        } else if !std::mem::replace(&mut self.failing, true) {
-            error!(target: "resource", "{label}: {why}; it was started again {count} times within \
-                {} already: the group goes to another node that is able, and is tried again here \
-                if there is none", format_duration(monitoring.window));
-            self.shared.tell(RepeatedFailure {
-                group: self.id,
-                failing: Some(monitoring.failure_timeout),
-            });
+        let watched = &mut self.watched[index];
+        let left = watched.restarts.next(&resource.monitoring, Instant::now()) && !unanswered;
+        if unanswered {
+            watched.serving.restart_failed = true;
+            // Another node may try. What is only slow gets all of its time here meanwhile.
+            let ran = Duration::from_micros(clock::now().since(watched.serving.started).micros());
+            let rest =
+                if by_check { resource.start_timeout.saturating_sub(ran) } else { Duration::ZERO };
+            watched.restarts.delay(rest.max(PAUSES.first));
         }
-        self.board(index, ResourceHealth::Failed(why.to_owned()));
+        self.board(index, ResourceHealth::Runs);
+        self.judge_serving();
+        self.tell_failure(index, &why, (left, unanswered));
         if self.watched[index].restarts.is_due() {
             self.try_again(index);
+        }
+    }
+
+    /// Whether nothing is done when this resource fails.
+    pub(super) fn is_left_alone(&self, index: usize) -> bool {
+        let on_failure = self.group.resources[index].monitoring.on_failure;
+        self.shared.is_maintained() || on_failure == OnFailure::Report
+    }
+
+    /// Logs what follows from a failure. If no restart is `left`, the engine hears of it.
+    fn tell_failure(&mut self, index: usize, why: &Message, (left, unanswered): (bool, bool)) {
+        let Monitoring { restarts: most, window, failure_timeout, .. } =
+            self.group.resources[index].monitoring;
+        let (count, window) = (self.watched[index].restarts.count(), format_duration(window));
+        if left {
+            self.log(Level::Warning, index, &msg!(resource_restarting, why, count, most, window));
+        } else if !std::mem::replace(&mut self.failing, true) {
+            let message = match unanswered {
+                true => msg!(resource_restart_failed, why),
+                false => msg!(resource_restarts_used, why, count, window),
+            };
+            self.log(Level::Error, index, &message);
+            self.shared.tell(RepeatedFailure { group: self.id, failing: Some(failure_timeout) });
         }
     }
 
@@ -136,7 +187,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             Ok(()) => info!(target: "resource", "{label}: runs again"),
             // The engine's job comes first.
             Err(_) if self.slots.job_waits() || self.slots.quits() => {}
-            Err(why) => self.failed(index, &why),
+            Err(why) => self.failed(index, ResourceFailure::now(why)),
         }
     }
 
@@ -149,70 +200,80 @@ impl<R: Fn(JobResult)> Worker<R> {
 
     /// Stops a resource and what depends on it, last first, and starts them again. `failed`: it
     /// does not work, so that no long stop is waited for.
-    pub(super) fn restart_from(&mut self, index: usize, failed: bool) -> Result<(), String> {
+    pub(super) fn restart_from(&mut self, index: usize, failed: bool) -> Result<(), Message> {
+        self.watched[index].serving.started = clock::now();
         self.stop_from(index, failed).map_err(|(_, why)| why)?;
         self.start_from(index, index)
     }
 
     /// Starts again what somebody wants to be started again. What does not stop goes on, with what
     /// depends on it: to give the group away would need the same stop.
-    pub(super) fn restart_on_request(&mut self, index: usize) -> Result<(), String> {
+    pub(super) fn restart_on_request(&mut self, index: usize) -> Result<(), Message> {
+        let serving = &mut self.watched[index].serving;
+        if serving.failure().is_none() {
+            serving.state = ServingState::Restarting(clock::now());
+            self.judge_serving();
+        }
         let Err((place, why)) = self.stop_from(index, false) else {
             return self.start_from(index, index);
         };
         if self.slots.stop_waits() || self.slots.quits() {
             return Ok(());
         }
-        error!(target: "resource", "{}: {why}; it is left as it is", self.group.name);
-        let monitoring = self.group.resources[place].monitoring.clone();
-        self.watched[place].begin(&monitoring);
-        self.board(place, ResourceHealth::Failed(why));
-        self.board(place, ResourceHealth::Runs);
+        crate::logging::log_event(Level::Error, &self.group.name, &msg!(resource_left_as_is, why));
+        self.shared.board.explain((self.id.index(), place), &why, true);
+        for place in index..=place {
+            self.watched[place].begin(&self.group.resources[place]);
+            self.board(place, ResourceHealth::Runs);
+        }
         self.start_from(place + 1, index)
     }
 
     /// Stops a resource and what depends on it, last first. An error has the place of what does not
     /// stop.
-    fn stop_from(&mut self, index: usize, failed: bool) -> Result<(), (usize, String)> {
+    fn stop_from(&mut self, index: usize, failed: bool) -> Result<(), (usize, Message)> {
         let resources = self.group.resources.clone();
         for (place, resource) in resources.iter().enumerate().skip(index).rev() {
             if self.slots.stop_waits() {
-                return Err((place, "a stop is wanted".to_owned()));
+                return Err((place, msg!(resource_stop_wanted)));
             }
-            let (label, mut resource) = (self.label(resource), resource.clone());
-            if failed && place == index {
-                resource.stop_timeout = resource.stop_timeout.min(STOP_LIMIT);
-                if self.watched[index].family.is_frozen() {
-                    // It would hear no request.
-                    self.watched[index].family.kill();
-                }
-            }
+            let label = self.label(resource);
+            let resource = self.to_stop(place, failed && place == index);
             self.watched[place].rest();
             let started = self.started[place];
             self.stop_resource(&label, Some(place), &resource, started, ScriptAbort::OnStop)
-                .map_err(|why| (place, format!("{label} could not be stopped: {why}")))?;
+                .map_err(|why| (place, msg!(resource_not_stopped, resource = label, why)))?;
         }
         Ok(())
     }
 
+    /// A resource that is about to be stopped. For one that has `failed` no long stop is waited for.
+    pub(super) fn to_stop(&self, index: usize, failed: bool) -> Resource {
+        let mut resource = self.group.resources[index].clone();
+        if failed {
+            resource.stop_timeout = resource.stop_timeout.min(STOP_LIMIT);
+            if self.watched[index].family.is_frozen() {
+                // It would hear no request.
+                self.watched[index].family.kill();
+            }
+        }
+        resource
+    }
+
     /// Starts everything from this place on, first first. `index`: of what it is about.
-    fn start_from(&mut self, first: usize, index: usize) -> Result<(), String> {
+    fn start_from(&mut self, first: usize, index: usize) -> Result<(), Message> {
         let resources = self.group.resources.clone();
         for (place, resource) in resources.iter().enumerate().skip(first) {
             if self.slots.stop_waits() {
-                return Err("a stop is wanted".to_owned());
+                return Err(msg!(resource_stop_wanted));
             }
             let label = self.label(resource);
-            self.start_resource(&label, place, resource).map_err(|why| match place == index {
-                true => format!("it could not be started: {why}"),
-                false => format!("{label} could not be started: {why}"),
+            self.start_resource(&label, place, resource).map_err(|why| {
+                msg!(resource_not_started, resource = (place != index).then_some(&label), why)
             })?;
-            self.watched[place].begin(&resource.monitoring);
+            self.watched[place].begin(resource);
             self.watched[place].restarts.succeeded();
             self.board(place, ResourceHealth::Runs);
-        }
-        if std::mem::take(&mut self.failing) {
-            self.shared.tell(RepeatedFailure { group: self.id, failing: None });
         }
         Ok(())
     }

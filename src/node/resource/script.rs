@@ -5,6 +5,7 @@ use latido_config::ResourceSpec;
 use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{ChildExit, printed_by};
 use latido_platform::user_program;
+use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -241,6 +242,24 @@ impl ScriptKind {
             }
         }
     }
+}
+
+/// Whether a script has the word `status` outside its comments, or leaves its argument to something
+/// that does. What is no text, or cannot be read, is taken to know it.
+pub(super) fn knows_status(path: &Path) -> bool {
+    const READ: u64 = 256 << 10;
+    let mut text = String::new();
+    let file = std::fs::File::open(path);
+    if file.and_then(|file| file.take(READ).read_to_string(&mut text)).is_err() {
+        return true;
+    }
+    let knows = |line: &str| {
+        let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
+        let passes_on = has(&["$@", "$*", "$1"]) && has(&["exec ", "init.d/", "resource.d/"]);
+        passes_on || has(&["status", "init-d-script", "init-functions", "openrc-run", "rc.common"])
+    };
+    let is_comment = |line: &&str| line.starts_with('#') && !line.starts_with("#!");
+    text.lines().map(str::trim_start).filter(|line| !is_comment(line)).any(knows)
 }
 
 /// Whether a script's status has failed, and says nothing of its resource. In LSB 1 to 3 are kinds

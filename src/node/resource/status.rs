@@ -1,8 +1,12 @@
 //! The reported status of each resource of this node.
 use super::lock;
-use latido_core::time::Instant;
+use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, MessageTable};
 use latido_platform::clock;
 use std::sync::{Arc, Mutex};
+
+/// Response times that are kept of each check.
+const TIMES: usize = 30;
 
 /// How a resource is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -14,9 +18,10 @@ pub enum ResourceHealth {
     Runs,
     /// It does not run, as it should be: its group does not run here.
     Stopped,
-    /// It has failed, for this reason, and is being started again.
+    /// It has failed, for this reason, and has not worked since.
     Failed(String),
-    /// It has failed, for this reason, and nothing is done about it: `latido maintenance`.
+    /// It has failed, for this reason, and nothing is done about it: `latido maintenance`, or
+    /// `on_failure = "report"`.
     LeftAlone(String),
     /// It cannot be asked, for this reason.
     Unknown(String),
@@ -43,6 +48,34 @@ pub struct ResourceStatus {
     pub last: Option<(Instant, String)>,
     /// What its checks have said last: each in words, with whether it was well.
     pub checks: Vec<(String, bool)>,
+    /// More of each of them.
+    pub check_details: Vec<CheckStatus>,
+    /// Its checks are to be run; for so long after its start, bad answers do not count.
+    pub checks_patience: Option<Duration>,
+    /// The ids and arguments of its texts, but for those of checks.
+    pub messages: MessageTable,
+}
+
+/// What is known of one check.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CheckStatus {
+    /// What is asked.
+    pub question: String,
+    /// The question and its last answer.
+    pub message: Message,
+    /// The last response times in microseconds, oldest first; none for a bad answer.
+    pub times_us: Vec<Option<u32>>,
+    /// When the server's certificate expires, in seconds since 1970.
+    pub certificate_expires: Option<i64>,
+}
+
+/// What a worker says of a resource.
+pub(super) struct ResourceNote {
+    pub(super) health: ResourceHealth,
+    pub(super) run: u64,
+    pub(super) restarts: u32,
+    pub(super) means: Message,
+    pub(super) checks_patience: Option<Duration>,
 }
 
 impl ResourceStatus {
@@ -73,46 +106,64 @@ impl ResourceTable {
         lock(&self.0).get(group).cloned().unwrap_or_default()
     }
 
-    pub(super) fn note(
-        &self,
-        (group, resource): (usize, usize),
-        health: ResourceHealth,
-        (run, restarts): (u64, u32),
-        means: &str,
-    ) {
-        let mut all = lock(&self.0);
-        let Some(known) = all.get_mut(group).and_then(|group| group.get_mut(resource)) else {
-            return;
-        };
-        if known.health != health {
-            known.since = clock::now();
-        }
-        if health == ResourceHealth::Stopped {
-            known.checks.clear();
-        }
-        if let ResourceHealth::Failed(why) | ResourceHealth::LeftAlone(why) = &health {
-            known.last = Some((clock::now(), why.clone()));
-        }
-        (known.health, known.run, known.restarts) = (health, run, restarts);
-        known.means.clear();
-        known.means.push_str(means);
+    fn change(&self, (group, resource): (usize, usize), change: impl FnOnce(&mut ResourceStatus)) {
+        lock(&self.0).get_mut(group).and_then(|group| group.get_mut(resource)).map(change);
+    }
+
+    pub(super) fn note(&self, place: (usize, usize), note: ResourceNote) {
+        self.change(place, |known| {
+            if std::mem::discriminant(&known.health) != std::mem::discriminant(&note.health) {
+                known.since = clock::now();
+            }
+            if note.health == ResourceHealth::Stopped {
+                (known.checks, known.check_details) = (Vec::new(), Vec::new());
+            }
+            (known.health, known.run, known.restarts) = (note.health, note.run, note.restarts);
+            known.means = known.messages.add(&note.means);
+            known.checks_patience = note.checks_patience;
+        });
+    }
+
+    /// Why it has failed, or cannot be watched; the text for its [`ResourceHealth`].
+    pub(super) fn explain(&self, place: (usize, usize), why: &Message, failed: bool) -> String {
+        self.change(place, |known| {
+            if failed {
+                known.last = Some((clock::now(), why.to_string()));
+            }
+            let last = known.last.iter().map(|(_, last)| last);
+            let used = last.chain([&known.means]).map(|text| known.messages.get(text));
+            let mut messages = MessageTable::default();
+            messages.add_all(&[why.clone()].into_iter().chain(used).collect::<Vec<_>>());
+            known.messages = messages;
+        });
+        why.to_string()
     }
 
     /// Nothing is remembered of what has failed.
-    pub(super) fn clear(&self, (group, resource): (usize, usize)) {
-        if let Some(known) = lock(&self.0).get_mut(group).and_then(|it| it.get_mut(resource)) {
-            (known.last, known.restarts) = (None, 0);
-        }
+    pub(super) fn clear(&self, place: (usize, usize)) {
+        self.change(place, |known| (known.last, known.restarts) = (None, 0));
     }
 
     /// What a check has said.
     pub fn checked(&self, group: usize, resource: usize, check: usize, said: (String, bool)) {
-        let mut all = lock(&self.0);
-        let Some(known) = all.get_mut(group).and_then(|it| it.get_mut(resource)) else { return };
-        if known.checks.len() <= check {
-            known.checks.resize(check + 1, (String::new(), true));
-        }
-        known.checks[check] = said;
+        let news = CheckStatus { message: said.0.into(), ..CheckStatus::default() };
+        self.note_check((group, resource), check, news, said.1);
+    }
+
+    /// The same with the response times since the last time.
+    pub fn note_check(&self, place: (usize, usize), check: usize, mut news: CheckStatus, ok: bool) {
+        self.change(place, |known| {
+            if known.checks.len() <= check {
+                known.checks.resize(check + 1, (String::new(), true));
+                known.check_details.resize(check + 1, CheckStatus::default());
+            }
+            known.checks[check] = (news.message.to_string(), ok);
+            let before = std::mem::take(&mut known.check_details[check]);
+            news.times_us.splice(..0, before.times_us);
+            news.times_us.drain(..news.times_us.len().saturating_sub(TIMES));
+            news.certificate_expires = news.certificate_expires.or(before.certificate_expires);
+            known.check_details[check] = news;
+        });
     }
 
     /// Another list of resources.

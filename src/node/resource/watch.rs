@@ -8,16 +8,20 @@ use super::output_reader::OutputReader;
 use super::preflight::family_name;
 use super::recover::Restarts;
 use super::script::{LOOK_UP, ScriptKind, ScriptStatus, unit_of};
-use super::status::ResourceHealth;
+use super::serving::{ResourceFailure, ServingRecord, ServingState};
+use super::status::{ResourceHealth, ResourceNote};
 use super::worker::{ScriptAbort, Worker};
+use latido_api::Level;
 use latido_config::{Monitoring, Resource, ResourceSpec, Stray};
+use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::clock;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, printed_by};
+use latido_platform::process_list::ListedProcess;
 use latido_platform::process_tree::{Family, WatchedProcess};
-use log::{Level, warn};
 use rustix::fd::{AsFd, BorrowedFd};
+use std::ffi::OsString;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -39,6 +43,12 @@ pub(super) struct WatchedResource {
     pub(super) unit: Option<Family>,
     /// Processes whose end is news.
     heads: Vec<WatchedProcess>,
+    /// Their command lines: after a restart by hand, they belong to no family of ours.
+    head_lines: Vec<Vec<OsString>>,
+    /// All of them have ended since it last said that it runs.
+    replaced: bool,
+    /// Its script does not know `status`.
+    mute: bool,
     /// It has said that it runs, and none of its processes was found.
     headless: bool,
     /// When it is asked next.
@@ -66,8 +76,11 @@ pub(super) struct WatchedResource {
     pub(super) hit: bool,
     /// Another number after each start: what was asked of an earlier one says nothing.
     pub(super) run: u64,
-    /// Checks that have failed, by their place: why.
-    pub(super) failed_checks: Vec<Option<String>>,
+    pub(super) serving: ServingRecord,
+    /// Somebody else restarts it: since when, and when to look whether that is over.
+    pub(super) intervention: Option<(latido_core::time::Instant, Instant)>,
+    /// Somebody else has stopped it: if it stays so, it is started, and has not failed.
+    pub(super) excused: bool,
 }
 
 /// A status that was asked for and has not come yet.
@@ -84,6 +97,9 @@ impl WatchedResource {
             family: Family::new(tag, &family_name(resource)),
             unit: None,
             heads: Vec::new(),
+            head_lines: Vec::new(),
+            replaced: false,
+            mute: false,
             headless: false,
             next: None,
             asking: None,
@@ -99,7 +115,9 @@ impl WatchedResource {
             reader: None,
             hit: false,
             run: 0,
-            failed_checks: Vec::new(),
+            serving: ServingRecord::default(),
+            intervention: None,
+            excused: false,
         }
     }
 
@@ -108,19 +126,27 @@ impl WatchedResource {
         self.spoke = true;
     }
 
-    /// None of its checks has failed.
-    pub(super) fn answers(&self) -> bool {
-        self.failed_checks.iter().all(Option::is_none)
-    }
-
     /// It has been started, or found running: it is watched from now on.
-    pub(super) fn begin(&mut self, monitoring: &Monitoring) {
+    pub(super) fn begin(&mut self, resource: &Resource) {
+        let monitoring = &resource.monitoring;
         self.rest();
         (self.ready, self.doubtful, self.silent) = (false, false, 0);
-        self.headless = false;
+        (self.headless, self.replaced) = (false, false);
         (self.stray, self.denied, self.hit) = (false, false, false);
+        self.resume(monitoring);
+        self.run = clock::now().micros();
+        self.serving.begin(resource.checks.len(), self.spoke && monitoring.every.is_some());
+    }
+
+    /// Its status is asked again, after a [`rest`](Self::rest).
+    pub(super) fn resume(&mut self, monitoring: &Monitoring) {
         self.next = monitoring.every.map(|_| Instant::now());
-        (self.run, self.failed_checks) = (clock::now().micros(), Vec::new());
+    }
+
+    /// Its status is asked after so long at the latest.
+    pub(super) fn ask_within(&mut self, pause: Duration) {
+        let at = Instant::now() + pause;
+        self.next = Some(self.next.map_or(at, |next| next.min(at)));
     }
 
     /// It has been stopped.
@@ -129,7 +155,8 @@ impl WatchedResource {
         (self.spoke, self.doubtful) = (false, false);
         (self.stray, self.denied, self.unit) = (false, false, None);
         self.restarts.rest();
-        self.failed_checks = Vec::new();
+        self.serving.end();
+        (self.excused, self.head_lines) = (false, Vec::new());
         // Soon for once: what starts with the machine does so in these seconds.
         self.next = monitoring.every.map(|every| Instant::now() + every);
     }
@@ -141,7 +168,7 @@ impl WatchedResource {
 
     /// Nothing is asked of it, until it is begun with again.
     pub(super) fn rest(&mut self) {
-        (self.heads, self.next) = (Vec::new(), None);
+        (self.heads, self.next, self.intervention) = (Vec::new(), None, None);
         if let Some(mut asking) = self.asking.take() {
             // Else nobody would ever reap it.
             asking.child.kill(Duration::ZERO);
@@ -158,7 +185,24 @@ impl WatchedResource {
     /// When something is due without news.
     pub(super) fn due(&self) -> Option<Instant> {
         let asking = self.asking.as_ref().map(|asking| asking.deadline);
-        [asking.or(self.next), self.restarts.due()].into_iter().flatten().min()
+        [asking.or(self.next), self.restarts.due(), self.intervention.map(|(_, due)| due)]
+            .into_iter()
+            .flatten()
+            .min()
+    }
+
+    /// Remembers the command lines of its processes, or finds others that have these.
+    fn recognise_heads(&mut self) {
+        if !self.heads.is_empty() {
+            let all = self.heads.iter().filter_map(|head| ListedProcess::of(head.pid()));
+            self.head_lines = all.map(|process| process.arguments()).collect();
+        } else if !self.head_lines.is_empty() && self.unit.is_none() {
+            let same = |process: &ListedProcess| self.head_lines.contains(&process.arguments());
+            let found: Vec<ListedProcess> = ListedProcess::all().filter(same).collect();
+            let is_head = |one: &&ListedProcess| found.iter().all(|other| other.pid != one.parent);
+            let heads = found.iter().filter(is_head).take(self.head_lines.len());
+            self.heads = heads.filter_map(ListedProcess::watch).collect();
+        }
     }
 
     /// Kills what runs of it, as far as it is known.
@@ -174,15 +218,16 @@ impl WatchedResource {
     }
 
     /// In how many words: by what its end is noticed.
-    pub(super) fn means(&self, resource: &Resource) -> &'static str {
+    pub(super) fn means(&self, resource: &Resource) -> Message {
         match (resource.monitoring.every, self.heads.is_empty(), self.spoke) {
-            _ if resource.is_address() => "Latido itself, which puts it back",
-            (None, ..) => "nothing: `monitor = false`",
-            (_, false, true) => "its processes and its status",
-            (_, false, false) => "its processes",
-            (_, true, true) => "its status",
-            (_, true, false) if self.silent < EARLY.0 => "its status, once that says that it runs",
-            (_, true, false) => "nothing: its status has never said that it runs",
+            _ if resource.is_address() => msg!(watched_by_latido),
+            (None, ..) => msg!(watched_by_nothing),
+            _ if self.mute => msg!(watched_by_no_status),
+            (_, false, true) => msg!(watched_by_both),
+            (_, false, false) => msg!(watched_by_processes),
+            (_, true, true) => msg!(watched_by_status),
+            (_, true, false) if self.silent < EARLY.0 => msg!(watched_by_status_later),
+            (_, true, false) => msg!(watched_by_silent_status),
         }
     }
 }
@@ -193,9 +238,9 @@ pub(super) enum StatusResult {
     /// It runs, and waits for its promotion.
     Unpromoted,
     /// It does not run, for this reason as far as it is known.
-    Stopped(String),
+    Stopped(Message),
     /// It runs, or hangs, and does not work.
-    Failed(String),
+    Failed(Message),
 }
 
 impl<R: Fn(JobResult)> Worker<R> {
@@ -219,8 +264,10 @@ impl<R: Fn(JobResult)> Worker<R> {
                 break;
             }
         }
-        let lease = self.kill_due().filter(|_| self.up);
-        let due = self.watched.iter().filter_map(WatchedResource::due).chain(lease).min()?;
+        let proof = self.judge_serving().map(|at| at.since(clock::now()).micros());
+        let proof = proof.map(|micros| Instant::now() + Duration::from_micros(micros));
+        let others = [self.kill_due().filter(|_| self.up), proof].into_iter().flatten();
+        let due = self.watched.iter().filter_map(WatchedResource::due).chain(others).min()?;
         Some(due.saturating_duration_since(Instant::now()))
     }
 
@@ -235,22 +282,22 @@ impl<R: Fn(JobResult)> Worker<R> {
             // It is down, and waits for its next start.
             return;
         }
+        if self.watched[index].intervention.is_some() {
+            return self.await_intervention(index);
+        }
+        let heads = &self.watched[index].heads;
+        if heads.iter().any(WatchedProcess::has_ended) {
+            self.watched[index].replaced = heads.iter().all(WatchedProcess::has_ended);
+            if self.finds_intervention(index) {
+                return;
+            }
+        }
         let WatchedResource { spoke, ready, silent, .. } = self.watched[index];
         let is_program = matches!(self.group.resources[index].kind, ResourceSpec::Run(_));
         let starting = !ready && !is_program && (!spoke || silent < EARLY_AGAIN);
         let why = match self.news(index) {
             None => return,
-            Some(StatusResult::Runs) => {
-                let watched = &mut self.watched[index];
-                (watched.spoke, watched.ready, watched.doubtful) = (true, true, false);
-                watched.restarts.settle();
-                let answers = watched.answers();
-                self.look_for_heads(index);
-                if answers {
-                    self.board(index, ResourceHealth::Runs);
-                }
-                return;
-            }
+            Some(StatusResult::Runs) => return self.says_it_runs(index),
             // Some never say that it runs: then nothing follows from it.
             Some(StatusResult::Stopped(_) | StatusResult::Failed(_) | StatusResult::Unpromoted)
                 if starting =>
@@ -267,7 +314,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                 return;
             }
             Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why,
-            Some(StatusResult::Unpromoted) => "it runs, and is not promoted any more".to_owned(),
+            Some(StatusResult::Unpromoted) => msg!(resource_not_promoted),
         };
         if self.puts_back(index) {
             return;
@@ -277,10 +324,25 @@ impl<R: Fn(JobResult)> Worker<R> {
         let certain = matches!(kind, ResourceSpec::Run(_) | ResourceSpec::Ocf(_));
         let watched = &mut self.watched[index];
         if certain || std::mem::take(&mut watched.doubtful) {
-            self.failed(index, &why);
+            self.failed(index, ResourceFailure::now(why));
         } else {
             (watched.doubtful, watched.next) = (true, Some(Instant::now() + CONFIRM));
         }
+    }
+
+    fn says_it_runs(&mut self, index: usize) {
+        let (watched, resource) = (&mut self.watched[index], &self.group.resources[index]);
+        let served = matches!(watched.serving.state, ServingState::Serving(_));
+        if std::mem::take(&mut watched.replaced) && served && !resource.checks.is_empty() {
+            // It was restarted before anybody could be seen at it: it may need its time again.
+            watched.serving.state = ServingState::Restarting(clock::now());
+            watched.begin(resource);
+        }
+        (watched.spoke, watched.ready, watched.doubtful) = (true, true, false);
+        (watched.serving.runs, watched.excused) = (true, false);
+        watched.restarts.settle();
+        self.look_for_heads(index);
+        self.board(index, ResourceHealth::Runs);
     }
 
     /// A route or a source address that somebody has taken away is put back at once. What stands
@@ -288,15 +350,14 @@ impl<R: Fn(JobResult)> Worker<R> {
     fn puts_back(&mut self, index: usize) -> bool {
         let resource = self.group.resources[index].clone();
         if !matches!(resource.kind, ResourceSpec::Route(_) | ResourceSpec::Source(_))
-            || self.shared.is_maintained()
+            || self.is_left_alone(index)
         {
             return false;
         }
         let label = self.label(&resource);
         let done = self.start_resource(&label, index, &resource).is_ok();
         if done {
-            warn!(target: "resource", "{label}: somebody has taken it away: it is put back");
-            self.watched[index].begin(&resource.monitoring);
+            self.log(Level::Warning, index, &msg!(resource_put_back));
         }
         done
     }
@@ -352,25 +413,34 @@ impl<R: Fn(JobResult)> Worker<R> {
         if !watched.family.is_empty() && end.is_none_or(|end| end == ChildExit::Exited(0)) {
             return StatusResult::Runs;
         }
-        StatusResult::Stopped(self.how_it_ended(index).unwrap_or_else(|| "it has ended".to_owned()))
+        StatusResult::Stopped(
+            self.how_it_ended(index).map_or_else(|| msg!(resource_ended), Message::from),
+        )
     }
 
     /// Asks for the status of a resource.
     fn ask(&mut self, index: usize, limit: Duration) {
         let resource = &self.group.resources[index];
         let label = self.label(resource);
-        let asked = ScriptKind::locate(&resource.kind).and_then(|program| {
+        if self.is_mute(resource) {
+            (self.watched[index].mute, self.watched[index].next) = (true, None);
+            return if self.up {
+                self.board(index, ResourceHealth::Runs)
+            };
+        }
+        let asked = ScriptKind::locate(&resource.kind).map_err(Message::from).and_then(|program| {
             let (child, pipe) = self
                 .launch(Some(index), &program, "status", limit)
-                .map_err(|error| format!("its status could not be asked: {error}"))?;
-            let output = ScriptOutput::new(pipe, "resource", label.clone(), Level::Debug);
+                .map_err(|error| msg!(resource_status_not_run, error))?;
+            let output = ScriptOutput::new(pipe, "resource", label.clone(), log::Level::Debug);
             Ok(PendingStatus { child, output, program, deadline: Instant::now() + limit })
         });
         match asked {
             Ok(asking) => self.watched[index].asking = Some(asking),
             // It may run all the same: nothing is done about it.
             Err(why) => {
-                warn!(target: "resource", "{label}: {why}");
+                self.log(Level::Warning, index, &why);
+                let why = self.shared.board.explain((self.id.index(), index), &why, false);
                 self.board(index, ResourceHealth::Unknown(why));
             }
         }
@@ -388,26 +458,17 @@ impl<R: Fn(JobResult)> Worker<R> {
         let mut asking = watched.asking.take()?;
         let Some(end) = end else {
             asking.child.kill(Duration::ZERO);
-            return Some(StatusResult::Failed("its status does not answer in time".to_owned()));
+            return Some(StatusResult::Failed(msg!(resource_status_timeout)));
         };
         asking.output.finish();
         let last = asking.program.explain(end, asking.output.last());
+        let output = Some(last).filter(|last| !last.is_empty());
         Some(match asking.program.state(end, asking.output.head()) {
             ScriptStatus::Running => StatusResult::Runs,
             ScriptStatus::Unpromoted => StatusResult::Unpromoted,
-            ScriptStatus::Stopped => StatusResult::Stopped(asking.program.denial()),
-            ScriptStatus::Unknown if last.is_empty() => {
-                StatusResult::Failed("its status cannot tell whether it runs".to_owned())
-            }
-            ScriptStatus::Unknown => {
-                StatusResult::Failed(format!("its status cannot tell whether it runs: {last}"))
-            }
-            ScriptStatus::Failed if last.is_empty() => {
-                StatusResult::Failed("its status says that it does not work".to_owned())
-            }
-            ScriptStatus::Failed => {
-                StatusResult::Failed(format!("its status says that it does not work: {last}"))
-            }
+            ScriptStatus::Stopped => StatusResult::Stopped(asking.program.denial().into()),
+            ScriptStatus::Unknown => StatusResult::Failed(msg!(resource_status_unknown, output)),
+            ScriptStatus::Failed => StatusResult::Failed(msg!(resource_status_failed, output)),
         })
     }
 
@@ -421,6 +482,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         let watched = &mut self.watched[index];
         watched.heads = watched.families().flat_map(Family::heads).collect();
+        watched.recognise_heads();
         // Some have none. Others have ended since they said that they run, and nothing else would
         // tell that before the next regular question.
         let before = std::mem::replace(&mut watched.headless, watched.heads.is_empty());
@@ -461,7 +523,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         let resource = self.group.resources[index].clone();
         let label = self.label(&resource);
         if resource.monitoring.stray == Stray::Stop && !self.shared.is_maintained() {
-            warn!(target: "resource", "{label}: runs here although its group does not: stopped");
+            self.log(Level::Warning, index, &msg!(resource_stray_stopped));
             let stopped =
                 self.stop_resource(&label, Some(index), &resource, false, ScriptAbort::OnStop);
             if stopped.is_ok() {
@@ -469,8 +531,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             }
         }
         if !std::mem::replace(&mut self.watched[index].stray, true) {
-            warn!(target: "resource", "{label}: runs here although its group does not. Only Latido \
-                may start it: `systemctl disable` it, if it starts with the machine");
+            self.log(Level::Warning, index, &msg!(resource_stray));
             self.board(index, ResourceHealth::Stray);
         }
     }
@@ -488,12 +549,15 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
     }
 
-    /// Its group runs here from now on.
-    pub(super) fn begin_watching(&mut self) {
+    /// Its group runs here from now on. `adopted`: it was found running.
+    pub(super) fn begin_watching(&mut self, adopted: bool) {
         for index in 0..self.watched.len() {
-            self.watched[index].begin(&self.group.resources[index].monitoring);
+            let state = if adopted { ServingState::Adopted } else { ServingState::Starting };
+            self.watched[index].serving.state = state;
+            self.watched[index].begin(&self.group.resources[index]);
             self.board(index, ResourceHealth::Runs);
         }
+        self.judge_serving();
     }
 
     /// It does not any more.
@@ -506,12 +570,30 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
     }
 
-    /// Tells people about it.
+    /// Shows how it is. What runs and has not worked since its failure is shown as failed.
     pub(super) fn board(&self, index: usize, health: ResourceHealth) {
         let Some(resource) = self.group.resources.get(index) else { return };
         let Some(watched) = self.watched.get(index) else { return };
-        let counts = (watched.run, watched.restarts.count());
-        let means = if self.up { watched.means(resource) } else { "" };
-        self.shared.board.note((self.id.index(), index), health, counts, means);
+        let serving = &watched.serving;
+        let health = match serving.failure().filter(|_| health == ResourceHealth::Runs) {
+            Some(it) if self.is_left_alone(index) => ResourceHealth::LeftAlone(it.why.to_string()),
+            Some(it) => ResourceHealth::Failed(it.why.to_string()),
+            None => health,
+        };
+        let is_down = !serving.runs && watched.restarts.due().is_some();
+        let is_checked = self.up && !is_down && watched.intervention.is_none();
+        let note = ResourceNote {
+            health,
+            run: watched.run,
+            restarts: watched.restarts.count(),
+            means: if self.up { watched.means(resource) } else { Message::default() },
+            checks_patience: is_checked.then(|| serving.patience(resource)),
+        };
+        self.shared.board.note((self.id.index(), index), note);
+    }
+
+    /// Logs an event of a resource.
+    pub(super) fn log(&self, level: Level, index: usize, message: &Message) {
+        crate::logging::log_event(level, &self.label(&self.group.resources[index]), message);
     }
 }

@@ -7,9 +7,12 @@ use super::script::ScriptStatus;
 use super::status::ResourceHealth;
 use super::watch::WatchedResource;
 use super::{JobResult, WorkerJob, WorkerSlots, announce};
+use latido_api::Level;
 use latido_config::{GroupConfig, Resource, ResourceSpec};
+use latido_core::health::LocalHealth;
 use latido_core::id::GroupId;
 use latido_core::io::Outcome;
+use latido_messages::{Message, msg};
 use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use latido_platform::process::{Child, wait_readable};
 use latido_platform::thread::lock;
@@ -73,6 +76,10 @@ pub(super) struct Worker<R> {
     pub(super) unpromoted: Unpromoted,
     /// A resource fails again and again, and the engine was told.
     pub(super) failing: bool,
+    /// What the engine has heard last of whether the group is served.
+    pub(super) health: LocalHealth,
+    /// The last probe found all of it running.
+    found_running: bool,
     /// The lease was over before the group was stopped: its processes were killed.
     pub(super) killed: bool,
     /// The last change of what belongs to the group.
@@ -97,6 +104,8 @@ impl<R: Fn(JobResult)> Worker<R> {
             watched: Vec::new(),
             unpromoted: Unpromoted::default(),
             failing: false,
+            health: LocalHealth::default(),
+            found_running: false,
             killed: false,
             group,
             id,
@@ -120,14 +129,16 @@ impl<R: Fn(JobResult)> Worker<R> {
                 (self.failing, self.killed) = (false, false);
                 self.unsettle();
             }
+            let adopted = job.is_some() && std::mem::take(&mut self.found_running);
             let (job, outcome) = match job {
                 Some(WorkerJob::Start(job)) => {
                     self.begin();
+                    self.tell_health(LocalHealth::default());
                     self.data_begins();
                     let outcome = self.start();
                     self.up = outcome == Outcome::Running;
                     if self.up {
-                        self.begin_watching();
+                        self.begin_watching(adopted);
                     }
                     (job, outcome)
                 }
@@ -143,6 +154,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                     let outcome = self.probe();
                     // Else a start or a stop follows.
                     self.settled = outcome == Outcome::Stopped;
+                    self.found_running = outcome == Outcome::Running;
                     if self.settled {
                         self.end_watching(true);
                         self.watched.iter_mut().for_each(WatchedResource::deny);
@@ -214,7 +226,9 @@ impl<R: Fn(JobResult)> Worker<R> {
                 return Outcome::Failed;
             }
             if let Err(why) = self.start_resource(&label, index, resource) {
-                error!(target: "resource", "{label}: start failed: {why}");
+                let why = Message::from(why);
+                self.log(Level::Error, index, &msg!(resource_start_failed, why));
+                let why = self.shared.board.explain((self.id.index(), index), &why, true);
                 self.board(index, ResourceHealth::Failed(why));
                 return Outcome::Failed;
             }
@@ -316,7 +330,8 @@ impl<R: Fn(JobResult)> Worker<R> {
             give_way();
             let label = self.label(resource);
             let started = self.started[index];
-            match self.stop_resource(&label, Some(index), resource, started, ScriptAbort::OnQuit) {
+            let resource = self.to_stop(index, self.watched[index].serving.failure().is_some());
+            match self.stop_resource(&label, Some(index), &resource, started, ScriptAbort::OnQuit) {
                 Ok(()) => self.started[index] = false,
                 Err(why) => {
                     error!(target: "resource", "{label}: stop failed: {why}");

@@ -291,6 +291,7 @@ impl<N: Node> Play<N> {
                     self.jobs.push((group, job));
                 }
                 Output::Announce { group } => assert!(group.index() < self.config.groups.len()),
+                Output::Obey(_) => {}
                 Output::Copy { group, to, job } => {
                     assert!(group.index() < self.config.groups.len() && to != self.config.me);
                     self.copying = Some((group, job));

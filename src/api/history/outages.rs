@@ -1,0 +1,240 @@
+//! The outages of a group, from the records of one or more nodes.
+//!
+//! Every node notes each outage as the event `health`. Earlier releases noted only who started and
+//! stopped the group: their records still count, in stored histories and in a pair that is being
+//! upgraded.
+use super::{Outage, Record, Span};
+use crate::health::is_planned;
+use std::collections::BTreeSet;
+
+/// By so much the clocks of two nodes may differ, in seconds.
+const CLOCKS: f64 = 10.0;
+/// The same for nodes that exchange their records, and correct the times as they do.
+const EXCHANGED: f64 = 1.0;
+
+/// Who serves the group at a moment, as far as the records tell.
+#[derive(Clone, Debug, PartialEq)]
+enum ServedBy {
+    Unknown,
+    /// This node does, or one whose records are not here.
+    By(Option<String>),
+    /// Nobody, since then.
+    Nobody {
+        since: f64,
+        planned: bool,
+        cause: String,
+    },
+}
+
+/// Follows the records of one group.
+pub(super) struct OutageTracker<'a> {
+    nodes: BTreeSet<&'a str>,
+    /// Nodes that have noted the group's health since their last start.
+    note_health: BTreeSet<&'a str>,
+    service: ServedBy,
+    /// From when on something is known, and when the group was removed from the configuration.
+    known: (Option<f64>, Option<f64>),
+    /// When the node that has started last went off.
+    went_off: Option<f64>,
+    /// The owner before a blackout, until it has said when it went off; and which outage that is.
+    blackout: Option<(String, usize)>,
+    /// Who has noted the end of the last outage.
+    ended_by: &'a str,
+    /// How long the last stop took, in seconds.
+    stop: f64,
+    outages: Vec<Outage>,
+}
+
+impl<'a> OutageTracker<'a> {
+    pub(super) fn new(records: &'a [Record]) -> OutageTracker<'a> {
+        OutageTracker {
+            nodes: records.iter().map(|record| record.node.as_str()).collect(),
+            note_health: BTreeSet::new(),
+            service: ServedBy::Unknown,
+            known: (None, None),
+            went_off: None,
+            blackout: None,
+            ended_by: "",
+            stop: 0.0,
+            outages: Vec::new(),
+        }
+    }
+
+    /// The time that is known until `now`, and its outages.
+    pub(super) fn finish(mut self, now: f64) -> (Span, Vec<Outage>) {
+        let to = self.known.1.map_or(now, |removed| removed.min(now));
+        if let ServedBy::Nobody { since, planned, cause } = self.service {
+            let lasts = self.known.1.is_none();
+            self.outages.push(Outage { span: Span { from: since, to }, lasts, planned, cause });
+        }
+        (Span { from: self.known.0.unwrap_or(to), to }, self.outages)
+    }
+
+    /// Takes a record of the group, or of a node's start.
+    pub(super) fn take(&mut self, record: &'a Record) {
+        let cause = record.cause.as_deref().unwrap_or_default();
+        match record.event.as_str() {
+            "started" => self.started(record),
+            "health" => {
+                self.note_health.insert(&record.node);
+                self.known.1 = (cause == "removed").then_some(record.time);
+                match cause {
+                    "serving" => self.serving(record),
+                    "unknown" | "removed" => {}
+                    _ => self.not_serving(record, cause),
+                }
+            }
+            _ if self.note_health.contains(record.node.as_str()) => {}
+            _ => self.take_earlier(record, cause),
+        }
+        if self.known.0.is_none() && matches!(self.service, ServedBy::By(_)) {
+            // Whoever was taken over from had served it until then.
+            let first = self.outages.first().filter(|outage| outage.cause != "boot");
+            self.known.0 = Some(first.map_or(record.time, |outage| outage.span.from));
+        } else if let ServedBy::Nobody { since, planned: false, .. } = self.service {
+            self.known.0.get_or_insert(since);
+        }
+    }
+
+    /// A node was off, or its daemon was.
+    fn started(&mut self, record: &Record) {
+        self.note_health.remove(record.node.as_str());
+        let since = record.time - seconds(record.lost_ms);
+        self.went_off = Some(since);
+        if self.service == ServedBy::By(Some(record.node.clone())) {
+            self.service = ServedBy::Nobody { since, planned: false, cause: "power".to_owned() };
+        } else if let Some((_, index)) = self.blackout.take_if(|(node, _)| *node == record.node) {
+            match (self.outages.get_mut(index), &mut self.service) {
+                (Some(outage), _) => outage.span.from = since.min(outage.span.to),
+                (None, ServedBy::Nobody { since: open, .. }) => *open = since,
+                (None, _) => {}
+            }
+        }
+    }
+
+    fn not_serving(&mut self, record: &Record, cause: &str) {
+        let (began, planned) = (record.time - seconds(record.took_ms), is_planned(cause));
+        let new = ServedBy::Nobody { since: began, planned, cause: cause.to_owned() };
+        self.service = match self.service.clone() {
+            // The owner is not back to say when it went off: most likely, together with this node.
+            ServedBy::By(Some(owner)) if cause == "boot" && owner != record.node => {
+                self.blackout = Some((owner, self.outages.len()));
+                let after = self.outages.last().map_or(f64::MIN, |last| last.span.to);
+                let since = self.went_off.unwrap_or(began).max(after).min(began);
+                ServedBy::Nobody { since, planned: false, cause: "power".to_owned() }
+            }
+            ServedBy::Unknown | ServedBy::By(_) => new,
+            ServedBy::Nobody { since, planned: was, cause: before } => {
+                if (before == "by-hand") != (cause == "by-hand") && began > since + EXCHANGED {
+                    self.end(Span { from: since, to: began }, was, before);
+                    new
+                } else if was && !planned {
+                    ServedBy::Nobody { since: since.min(began), planned, cause: cause.to_owned() }
+                } else {
+                    ServedBy::Nobody { since: since.min(began), planned: was, cause: before }
+                }
+            }
+        };
+    }
+
+    fn serving(&mut self, record: &'a Record) {
+        let to = record.time - seconds(record.took_ms);
+        let from = to - seconds(record.lost_ms);
+        let is_seen = record.lost_ms.is_some();
+        let (since, planned, cause) =
+            match std::mem::replace(&mut self.service, ServedBy::By(record.peer.clone())) {
+                // This node only presumed that nobody served.
+                ServedBy::Nobody { cause, .. }
+                    if !is_seen && ["power", "node-dead"].contains(&cause.as_str()) =>
+                {
+                    return self.blackout = None;
+                }
+                ServedBy::Nobody { since, planned, cause } => (since.min(from), planned, cause),
+                // It was cut off meanwhile, or another node has noted the same outage.
+                ServedBy::Unknown | ServedBy::By(_) if is_seen => (from, false, "cut-off".into()),
+                ServedBy::Unknown | ServedBy::By(_) => return,
+            };
+        let other = std::mem::replace(&mut self.ended_by, &record.node) != record.node;
+        let is_known = |last: &Outage| other && (to - last.span.to).abs() < EXCHANGED;
+        if !self.outages.last().is_some_and(is_known) {
+            self.end(Span { from: since, to }, planned, cause);
+        }
+    }
+
+    /// A record of a node that notes no health, or has not yet since its start.
+    fn take_earlier(&mut self, record: &Record, cause: &str) {
+        match record.event.as_str() {
+            "group-running" => self.runs(record, cause),
+            "group-stopping" => {
+                let here = match &self.service {
+                    ServedBy::By(Some(node)) => *node == record.node,
+                    ServedBy::By(None) | ServedBy::Unknown => true,
+                    ServedBy::Nobody { .. } => false,
+                };
+                if here {
+                    let (planned, cause) = (is_planned(cause), cause.to_owned());
+                    self.service = ServedBy::Nobody { since: record.time, planned, cause };
+                }
+            }
+            "group-stopped" => {
+                self.stop = seconds(record.took_ms);
+                // Where the other node's records are missing, it has most likely taken the group.
+                let away = ["hand-over", "connected", "failing", "unsuited"].contains(&cause);
+                if let ServedBy::Nobody { since, planned, cause } = self.service.clone()
+                    && away
+                    && self.nodes.len() == 1
+                {
+                    self.end(Span { from: since, to: record.time }, planned, cause);
+                    self.service = ServedBy::By(None);
+                }
+            }
+            "group-nowhere" if !matches!(self.service, ServedBy::Nobody { .. }) => {
+                let (since, cause) = (record.time, "nowhere".to_owned());
+                self.service = ServedBy::Nobody { since, planned: false, cause };
+            }
+            _ => {}
+        }
+    }
+
+    fn runs(&mut self, record: &Record, why: &str) {
+        let (node, lost) = (Some(record.node.clone()), seconds(record.lost_ms));
+        let until_now = |from: f64| Span { from, to: record.time };
+        match self.service.clone() {
+            // Its checks have not spoken yet, and a node that notes health will say what they find.
+            ServedBy::Nobody { .. } if why == "adopted" && !self.note_health.is_empty() => return,
+            _ if why == "owner-dead" => {
+                self.end(until_now(record.time - lost), false, "node-dead".to_owned());
+            }
+            ServedBy::Nobody { since, planned, cause } if why == "handed-over" => {
+                // By two clocks that need not agree: how long each of the two nodes took.
+                let took = lost + self.stop;
+                if record.time - since < took + CLOCKS {
+                    self.end(until_now(record.time - took), planned, cause);
+                } else {
+                    // It was to go to another node, and none could take it.
+                    self.end(until_now(since), false, "nowhere".to_owned());
+                }
+            }
+            ServedBy::Nobody { since, planned, cause } => {
+                self.end(until_now(since), planned, cause)
+            }
+            ServedBy::By(known) if known != node && lost > 0.0 => {
+                self.end(until_now(record.time - lost), why == "handed-over", why.to_owned());
+            }
+            ServedBy::By(_) | ServedBy::Unknown => {}
+        }
+        self.service = ServedBy::By(node);
+    }
+
+    /// No time counts twice.
+    fn end(&mut self, mut span: Span, planned: bool, cause: String) {
+        span.from = self.outages.last().map_or(span.from, |last| last.span.to.max(span.from));
+        if span.seconds() > 0.0 {
+            self.outages.push(Outage { span, lasts: false, planned, cause });
+        }
+    }
+}
+
+fn seconds(millis: Option<f64>) -> f64 {
+    millis.unwrap_or(0.0) / 1e3
+}

@@ -1,0 +1,60 @@
+### The health of groups.
+
+health-check = { $resource } fails its check{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-resource = { $resource } has failed{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-unreachable = no network connection{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-starting = it is starting{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-no-answer = { $resource } has not answered since its start{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-restart = { $resource } is being restarted{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-unchecked = Latido has just started and has not checked it yet
+health-switchover = switchover to another node
+health-shutdown = Latido was stopped{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-by-hand = it was stopped on purpose
+health-boot = the nodes have just started
+health-owner-dead = { $node } is dead
+health-start-failed = it failed to start{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-stop-failed = it failed to stop{ $node ->
+        [none] {""}
+       *[other] {" "}on { $node }
+    }
+health-no-quorum = its owner lost the quorum
+health-condition = a condition that it needs is bad
+health-two-owners = two nodes had it
+health-better-files = another node has newer files
+health-no-node = no node can run it
+health-cut-off = this node is cut off
+health-silent = { $node } is silent and may still run it
+health-problem = { $group } has not been served for { $lasts }: { $why }.{ $node ->
+        [none] {""}
+       *[other] {" "}See `latido resource list` on { $node }.
+    }
+health-event-outage = group { $group }: not served: { $why }
+health-event-unknown = group { $group }: health unknown: this node is cut off
+health-event-serving = group { $group }: served by { $node }{ $lasted ->
+        [none] {""}
+       *[other] , after an outage of { $lasted }
+    }

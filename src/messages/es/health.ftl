@@ -1,0 +1,60 @@
+### La salud de los grupos.
+
+health-check = { $resource } no pasa su comprobación{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-resource = { $resource } ha fallado{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-unreachable = sin conexión de red{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-starting = está arrancando{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-no-answer = { $resource } no ha respondido desde que arrancó{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-restart = se está reiniciando { $resource }{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-unchecked = Latido acaba de arrancar y aún no lo ha comprobado
+health-switchover = cambio a otro nodo
+health-shutdown = se detuvo Latido{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-by-hand = se detuvo a propósito
+health-boot = los nodos acaban de arrancar
+health-owner-dead = { $node } ha caído
+health-start-failed = no pudo arrancar{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-stop-failed = no pudo detenerse{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-no-quorum = su dueño perdió el quórum
+health-condition = una condición que necesita está mal
+health-two-owners = dos nodos lo tenían
+health-better-files = otro nodo tiene archivos más recientes
+health-no-node = ningún nodo puede ejecutarlo
+health-cut-off = este nodo está aislado
+health-silent = { $node } no se oye y puede que aún lo ejecute
+health-problem = { $group } lleva { $lasts } sin dar servicio: { $why }.{ $node ->
+        [none] {""}
+       *[other] {" "}Vea `latido resource list` en { $node }.
+    }
+health-event-outage = grupo { $group }: sin servicio: { $why }
+health-event-unknown = grupo { $group }: estado desconocido: este nodo está aislado
+health-event-serving = grupo { $group }: lo sirve { $node }{ $lasted ->
+        [none] {""}
+       *[other] , tras una interrupción de { $lasted }
+    }

@@ -1,0 +1,84 @@
+### La vigilancia de los recursos y su recuperación.
+
+resource-works-again = vuelve a funcionar
+resource-restarted-by-hand = se está reiniciando a mano o por una actualización de paquetes: Latido espera
+resource-stopped-by-hand = se detuvo a mano, y Latido lo arranca; use `latido maintenance on` o `latido stop
+    --group { $group }` para dejarlo detenido
+resource-left-in-maintenance = { $why }; no se toca, por `latido maintenance on`
+resource-left-reported = { $why }; no se toca, por on_failure = "report"
+resource-restarting = { $why }; se reinicia ({ $count } de { $most } veces en { $window })
+resource-restarts-used = { $why }; ya se reinició { $count } veces en { $window }: el grupo pasa a otro nodo,
+    o se reintenta aquí si ninguno puede ejecutarlo
+resource-restart-failed = { $why }; no ha funcionado desde que arrancó: el grupo pasa a otro nodo, o se
+    reintenta aquí si ninguno puede ejecutarlo
+resource-left-as-is = { $why }; se deja como está
+resource-stop-wanted = se está deteniendo el grupo
+resource-not-stopped = no se pudo detener { $resource }: { $why }
+resource-not-started = no se pudo arrancar{ $resource ->
+        [none] {""}
+       *[other] {" "}{ $resource }
+    }: { $why }
+resource-check-failed = comprobación { $question }: { $answer }
+resource-check-not-asked = no se pudo comprobar: { $why }
+resource-not-promoted = funciona, y ya no está promovido
+resource-put-back = se había quitado, y se repone
+resource-ended = ha terminado
+resource-status-not-run = no se pudo consultar su estado: { $error }
+resource-status-timeout = su estado no responde a tiempo
+resource-status-unknown = su estado no sabe si funciona{ $output ->
+        [none] {""}
+       *[other] : { $output }
+    }
+resource-status-failed = su estado dice que no funciona{ $output ->
+        [none] {""}
+       *[other] : { $output }
+    }
+resource-stray-stopped = funciona aquí aunque su grupo no: se detiene
+resource-stray = funciona aquí aunque su grupo no. Solo Latido puede arrancarlo: use `systemctl disable` si
+    arranca con la máquina
+watched-by-latido = el propio Latido, que la repone
+watched-by-nothing = nada: `monitor = false`
+watched-by-both = sus procesos y su estado
+watched-by-processes = sus procesos
+watched-by-status = su estado
+watched-by-status-later = su estado, en cuanto diga que funciona
+watched-by-silent-status = nada: su estado nunca ha dicho que funciona
+watched-by-no-status = nada: su script no conoce `status`
+resource-problem-failed = { $resource } no funciona en { $node } desde hace { $lasts }: { $why }. Latido lo
+    reinicia{ $stays ->
+        [true] , porque ningún otro nodo puede ejecutar el grupo
+       *[other] {""}
+    }. Mire su registro, arréglelo y luego: `latido resource restart { $resource }`
+resource-problem-left = { $resource } no funciona en { $node }, y no se hace nada por { $maintenance ->
+        [true] el mantenimiento
+       *[other] on_failure = "report"
+    }: { $why }
+resource-problem-unwatched = no se puede vigilar { $resource }: { $why }
+resource-problem-stray = { $resource } funciona en { $node } aunque el grupo no: solo Latido puede arrancarlo.
+    Deténgalo allí; si arranca con la máquina: `systemctl disable { $name }`
+resource-problem-certificate = { $days ->
+        [expired] El certificado de { $question } ({ $resource }) ha caducado
+       *[other] El certificado de { $question } ({ $resource }) caduca en { $days } días
+    }. Renuévelo.
+resource-none-such = { $count ->
+        [0] no hay ningún recurso { $name }
+       *[other] { $count } grupos tienen un recurso { $name }
+    }
+resource-none-such-fix = `latido resource list` los enumera: escriba GRUPO/NOMBRE
+resource-not-here = { $resource } no funciona aquí
+resource-not-here-fix = diríjase al nodo dueño de su grupo: `latido status`
+resource-cleared = se olvidan los fallos de { $group } en todos los nodos que se oyen
+resource-restart-begun = se está reiniciando { $resource }, con lo que depende de él: vea `latido resource
+    list`
+maintenance-begun = no se hace nada con lo que falle { $everywhere ->
+        [true] en ningún nodo
+       *[other] aquí
+    }, { $lasts ->
+        [none] hasta `latido maintenance off`
+       *[other] durante { $lasts }
+    }
+maintenance-ended = lo que falle { $everywhere ->
+        [true] en cualquier nodo
+       *[other] aquí
+    } vuelve a reiniciarse o moverse
+resource-start-failed = falló el arranque: { $why }

@@ -1,0 +1,45 @@
+//! Log lines and records about the health of groups.
+use latido_api::health::{reason_message, reason_word};
+use latido_api::history::Record;
+use latido_api::{Level, Names, span_message};
+use latido_core::health::HealthChange;
+use latido_core::id::GroupId;
+use latido_core::time::Duration;
+use latido_messages::{Message, msg};
+
+/// What has changed, and how much it matters.
+pub(super) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Level, Message) {
+    let group = names.group(id);
+    match change {
+        HealthChange::Outage(cause, _, owner) => {
+            let why = reason_message(cause, (id, owner), names);
+            let level = if cause.is_planned() { Level::Info } else { Level::Warning };
+            (level, msg!(health_event_outage, group, why))
+        }
+        HealthChange::Unknown => (Level::Warning, msg!(health_event_unknown, group)),
+        HealthChange::Serving(node, _, lasted) => {
+            let (node, lasted) = (names.node(node), lasted.map(span_message));
+            let level = if lasted.is_some() { Level::Notice } else { Level::Info };
+            (level, msg!(health_event_serving, group, node, lasted))
+        }
+    }
+}
+
+/// The event `health`: docs/health.md.
+pub(super) fn record(id: GroupId, change: HealthChange, names: &Names) -> Record {
+    let (cause, owner, ago, lasted) = match change {
+        HealthChange::Outage(cause, ago, owner) => (reason_word(cause), owner, Some(ago), None),
+        HealthChange::Unknown => ("unknown", None, None, None),
+        HealthChange::Serving(node, ago, lasted) => ("serving", Some(node), Some(ago), lasted),
+    };
+    let millis = |span: Duration| span.micros() as f64 / 1e3;
+    let (level, message) = changed(id, change, names);
+    Record {
+        group: Some(names.group(id).to_owned()),
+        peer: owner.map(|node| names.node(node).to_owned()),
+        cause: Some(cause.to_owned()),
+        took_ms: ago.map(millis),
+        lost_ms: lasted.map(millis),
+        ..Record::saying("health", super::record::word(level), &message)
+    }
+}

@@ -1,0 +1,141 @@
+//! Restarts by an administrator or by a package upgrade, which are no failures: Latido waits for
+//! their end, and does not start the service beside them.
+use super::JobResult;
+use super::script::{LOOK_UP, unit_of};
+use super::serving::ServingState;
+use super::status::ResourceHealth;
+use super::watch::StatusResult;
+use super::worker::Worker;
+use latido_api::Level;
+use latido_config::{Resource, ResourceSpec};
+use latido_core::time::Instant;
+use latido_messages::msg;
+use latido_platform::clock;
+use latido_platform::process::printed_by;
+use latido_platform::process_list::ListedProcess;
+use std::ffi::OsString;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+/// Between two looks whether it is over.
+const LOOK: Duration = Duration::from_millis(250);
+/// What init scripts, `service`, `invoke-rc.d` and `systemctl` are told.
+const ACTIONS: [&str; 6] =
+    ["stop", "restart", "try-restart", "condrestart", "force-reload", "reload-or-restart"];
+/// They may stop a service before they unpack its files, and start it much later.
+const PACKAGE_MANAGERS: [&str; 6] = ["dpkg", "rpm", "dnf", "zypper", "apk", "pacman"];
+
+/// Who is at work on a service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Intervention {
+    /// Its script runs, or systemd has a job for it.
+    Command,
+    /// A package manager runs.
+    Upgrade,
+}
+
+impl Intervention {
+    /// What is under way, if it was begun by then.
+    fn of(resource: &Resource, begun: Instant) -> Option<Intervention> {
+        let name = match &resource.kind {
+            ResourceSpec::Service { name, .. } => Path::new(name).file_stem()?,
+            ResourceSpec::Script { script, .. } => script.file_stem()?,
+            _ => return None,
+        };
+        if let Some(unit) = unit_of(&resource.kind) {
+            let mut command = Command::new("systemctl");
+            command.args(["show", "--property=Job,Result", "--", &unit]);
+            let shown = printed_by(command, LOOK_UP)?;
+            let value = |key: &str| shown.lines().find_map(|line| line.strip_prefix(key));
+            if value("Result=") != Some("success") {
+                // It has crashed, whoever else is at work.
+                return None;
+            }
+            if value("Job=").is_some_and(|job| !job.is_empty()) {
+                return Some(Intervention::Command);
+            }
+        }
+        let mut upgrade = None;
+        for process in ListedProcess::all().filter(|process| process.started <= begun) {
+            // What a script leaves in the background keeps its command line.
+            let is_recent = begun.since(process.started) < limit(resource);
+            if is_recent && is_command(&process.arguments(), name) {
+                return Some(Intervention::Command);
+            }
+            if PACKAGE_MANAGERS.contains(&process.name.as_str()) {
+                upgrade = Some(Intervention::Upgrade);
+            }
+        }
+        upgrade
+    }
+}
+
+/// Whether a command line stops or restarts the service of this name.
+fn is_command(words: &[OsString], name: &std::ffi::OsStr) -> bool {
+    let names = |word: &OsString| Path::new(word).file_stem() == Some(name);
+    words.iter().any(names) && words.iter().any(|word| ACTIONS.iter().any(|action| word == action))
+}
+
+/// So long a restart is waited for.
+fn limit(resource: &Resource) -> latido_core::time::Duration {
+    latido_config::span(resource.stop_timeout + resource.start_timeout)
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    /// Whether a resource that has served until now is being restarted by somebody else; then that
+    /// is waited for.
+    pub(super) fn finds_intervention(&mut self, index: usize) -> bool {
+        let (watched, now) = (&mut self.watched[index], clock::now());
+        let resource = &self.group.resources[index];
+        let served = matches!(watched.serving.state, ServingState::Serving(_));
+        if !served || Intervention::of(resource, now).is_none() {
+            return false;
+        }
+        watched.rest();
+        watched.excused = true;
+        watched.intervention = Some((now, std::time::Instant::now() + LOOK));
+        (watched.serving.state, watched.serving.runs) = (ServingState::Restarting(now), false);
+        self.log(Level::Notice, index, &msg!(resource_restarted_by_hand));
+        self.board(index, ResourceHealth::Runs);
+        true
+    }
+
+    /// Looks whether that is over. From then on the resource is watched as after any start.
+    pub(super) fn await_intervention(&mut self, index: usize) {
+        let runs = matches!(self.news(index), Some(StatusResult::Runs));
+        let (watched, resource) = (&mut self.watched[index], &self.group.resources[index]);
+        let Some((since, due)) = &mut watched.intervention else { return };
+        let now = std::time::Instant::now();
+        if now < *due && !runs {
+            return;
+        }
+        *due = now + LOOK;
+        let lasts = clock::now().since(*since) < limit(resource);
+        match Intervention::of(resource, *since).filter(|_| lasts) {
+            Some(Intervention::Command) => {}
+            // The other packages may take long.
+            Some(Intervention::Upgrade) if !runs => watched.ask_within(LOOK),
+            Some(Intervention::Upgrade) | None => {
+                watched.begin(resource);
+                self.board(index, ResourceHealth::Runs);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_names_the_service_and_stops_it() {
+        let is = |line: &str| {
+            is_command(&line.split(' ').map(Into::into).collect::<Vec<_>>(), "nginx".as_ref())
+        };
+        assert!(is("/bin/sh /etc/init.d/nginx restart") && is("systemctl stop nginx.service"));
+        assert!(is("/bin/sh /usr/sbin/invoke-rc.d --skip-systemd-native nginx force-reload"));
+        assert!(!is("/bin/sh /etc/init.d/nginx status") && !is("/bin/sh /etc/init.d/nginx start"));
+        assert!(!is("/bin/sh /etc/init.d/mysql restart"));
+    }
+}

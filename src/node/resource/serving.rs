@@ -1,0 +1,253 @@
+//! Whether each resource serves its clients. A start does not prove that, and a restart clears no
+//! failure: only a good answer does.
+use super::JobResult;
+use super::recover::RepeatedFailure;
+use super::status::ResourceHealth;
+use super::worker::Worker;
+use latido_api::Level;
+use latido_config::Resource;
+use latido_core::health::{HealthReason, LocalHealth};
+use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, msg};
+use latido_platform::clock;
+
+/// Without a `start_timeout` of its own, so long may a resource take for its first good answer
+/// before another node tries. With the time to notice and to move, both stay within a minute.
+const AFTER_A_START: Duration = Duration::from_millis(45_000);
+/// The same after a failure; or twice as long as it took the last time, if that is more.
+const AFTER_A_FAILURE: Duration = Duration::from_millis(10_000);
+/// What has failed twice lately and has no check must run for so long to count as serving.
+const STAYS_UP: Duration = Duration::from_millis(1_000);
+/// A check that has said nothing so long after its timeout is not being run.
+const NOT_RUN: Duration = Duration::from_millis(5_000);
+
+/// The last answer of a check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CheckAnswer {
+    /// It passes.
+    Good,
+    /// It could not be run, which says nothing against the resource.
+    NotAsked,
+    /// It is bad, and not yet often enough to count.
+    Bad,
+    /// It fails, for this reason, since then.
+    Failed(Message, Instant),
+}
+
+/// Why a resource has failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ResourceFailure {
+    pub(super) why: Message,
+    /// The first bad answer.
+    pub(super) since: Instant,
+    /// It runs, and a check fails.
+    pub(super) by_check: bool,
+}
+
+impl ResourceFailure {
+    /// It does not run, or does not work, from now on.
+    pub(super) fn now(why: impl Into<Message>) -> ResourceFailure {
+        ResourceFailure { why: why.into(), since: clock::now(), by_check: false }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) enum ServingState {
+    /// Its group does not run here.
+    #[default]
+    Off,
+    /// It was found running when the engine started.
+    Adopted,
+    /// It was started, and has not answered well yet.
+    Starting,
+    /// An administrator restarts it, since then.
+    Restarting(Instant),
+    /// Since its first good answer.
+    Serving(Instant),
+    Failing(ResourceFailure),
+}
+
+/// What one resource has answered.
+#[derive(Debug, Default)]
+pub(super) struct ServingRecord {
+    pub(super) state: ServingState,
+    /// Its last start.
+    pub(super) started: Instant,
+    /// Its status does not say that it has ended.
+    pub(super) runs: bool,
+    /// Of each check since that start.
+    answers: Vec<Option<CheckAnswer>>,
+    /// One of them was bad.
+    was_bad: bool,
+    /// How long it took from a start to its first good answer, the last time.
+    usually_takes: Duration,
+    /// It has failed here, and has not answered well since: also before its group was away.
+    suspect: bool,
+    /// A start has brought no good answer.
+    pub(super) restart_failed: bool,
+}
+
+impl ServingRecord {
+    /// It has been started. `speaks`: its status will say whether it runs.
+    pub(super) fn begin(&mut self, checks: usize, speaks: bool) {
+        (self.started, self.answers, self.was_bad) = (clock::now(), vec![None; checks], false);
+        let interrupted =
+            matches!(self.state, ServingState::Failing(_) | ServingState::Restarting(_));
+        self.runs = !interrupted || !speaks;
+        if !interrupted && self.state != ServingState::Adopted {
+            self.state = ServingState::Starting;
+        }
+    }
+
+    /// Its group has been stopped.
+    pub(super) fn end(&mut self) {
+        (self.state, self.restart_failed) = (ServingState::Off, false);
+    }
+
+    /// It has failed. Whether that is without a good answer since its last start.
+    pub(super) fn fail(&mut self, mut failure: ResourceFailure) -> bool {
+        let unanswered = match &self.state {
+            ServingState::Off | ServingState::Adopted | ServingState::Serving(_) => false,
+            ServingState::Starting | ServingState::Restarting(_) => true,
+            ServingState::Failing(before) => {
+                failure.since = before.since;
+                self.started > before.since
+            }
+        };
+        self.runs &= failure.by_check;
+        (self.state, self.was_bad, self.suspect) = (ServingState::Failing(failure), true, true);
+        unanswered
+    }
+
+    pub(super) fn failure(&self) -> Option<&ResourceFailure> {
+        if let ServingState::Failing(failure) = &self.state { Some(failure) } else { None }
+    }
+
+    pub(super) fn note_answer(&mut self, check: usize, answer: CheckAnswer) {
+        let is_bad = matches!(answer, CheckAnswer::Bad | CheckAnswer::Failed(..));
+        self.was_bad |= is_bad;
+        if let Some(known) = self.answers.get_mut(check) {
+            *known = Some(answer);
+        }
+    }
+
+    /// For how long after its start bad answers do not count.
+    pub(super) fn patience(&self, resource: &Resource) -> Duration {
+        let usual = Resource::new(resource.kind.clone()).start_timeout;
+        let limit = latido_config::span(resource.start_timeout);
+        let after_a_failure = self.usually_takes.times(2).max(AFTER_A_FAILURE);
+        match self.suspect {
+            _ if resource.start_timeout != usual => limit,
+            true => after_a_failure.min(AFTER_A_START).min(limit),
+            false => AFTER_A_START.min(limit),
+        }
+    }
+
+    /// From when on it counts as serving, unless something else is heard. `None`: it serves
+    /// already, or something speaks against it. `again`: it has failed more than once lately.
+    fn proven_at(&self, resource: &Resource, again: bool) -> Option<Instant> {
+        if !self.runs || matches!(self.state, ServingState::Off | ServingState::Serving(_)) {
+            return None;
+        }
+        let stays = again && self.answers.is_empty() && self.failure().is_some();
+        let mut at = if stays { self.started + STAYS_UP } else { self.started };
+        for (answer, check) in self.answers.iter().zip(&resource.checks) {
+            match answer {
+                Some(CheckAnswer::Good | CheckAnswer::NotAsked) => {}
+                Some(CheckAnswer::Bad | CheckAnswer::Failed(..)) => return None,
+                None => at = at.max(self.started + latido_config::span(check.timeout) + NOT_RUN),
+            }
+        }
+        Some(at)
+    }
+
+    /// It serves. Where no answer was bad, it has done so since its start.
+    fn prove(&mut self) {
+        let since = if self.was_bad { clock::now() } else { self.started };
+        if self.failure().is_none() {
+            self.usually_takes = since.since(self.started);
+        }
+        (self.state, self.suspect, self.restart_failed) =
+            (ServingState::Serving(since), false, false);
+    }
+
+    /// What keeps it from serving, the worst the smallest, and since when.
+    fn fault(&self, place: usize) -> Option<(u8, Instant, HealthReason)> {
+        let place = u16::try_from(place).unwrap_or(u16::MAX);
+        Some(match &self.state {
+            ServingState::Off | ServingState::Serving(_) => return None,
+            ServingState::Failing(it) if it.by_check => (0, it.since, HealthReason::Check(place)),
+            ServingState::Failing(it) => (0, it.since, HealthReason::Resource(place)),
+            ServingState::Restarting(since) => (1, *since, HealthReason::Restart(place)),
+            ServingState::Starting => (2, self.started, HealthReason::NoAnswerYet(place)),
+            ServingState::Adopted if self.was_bad => {
+                (2, self.started, HealthReason::NoAnswerYet(place))
+            }
+            ServingState::Adopted => (3, self.started, HealthReason::Unchecked),
+        })
+    }
+}
+
+impl<R: Fn(JobResult)> Worker<R> {
+    /// Notes which resources have proven themselves, and tells the engine how the group is. Returns
+    /// when one of them will have, without further news.
+    pub(super) fn judge_serving(&mut self) -> Option<Instant> {
+        let mut next: Option<Instant> = None;
+        for index in (0..self.watched.len()).filter(|_| self.up).collect::<Vec<_>>() {
+            let (watched, resource) = (&self.watched[index], &self.group.resources[index]);
+            match watched.serving.proven_at(resource, watched.restarts.count() > 1) {
+                Some(at) if at <= clock::now() => self.proven(index),
+                Some(at) => next = Some(next.map_or(at, |next| next.min(at))),
+                None => {}
+            }
+        }
+        if self.up {
+            self.tell_health(self.local_health());
+        }
+        next
+    }
+
+    fn proven(&mut self, index: usize) {
+        self.watched[index].excused = false;
+        let had_failed = self.watched[index].serving.failure().is_some();
+        self.watched[index].serving.prove();
+        if self.watched[index].restarts.due().is_some() {
+            // It has recovered while it waited for its restart.
+            self.watched[index].restarts.succeeded();
+            let behind = self.watched.iter_mut().zip(&self.group.resources).skip(index);
+            behind.for_each(|(watched, resource)| watched.resume(&resource.monitoring));
+        }
+        if had_failed {
+            self.log(Level::Notice, index, &msg!(resource_works_again));
+            self.board(index, ResourceHealth::Runs);
+        }
+        let fails = self.watched.iter().any(|watched| watched.serving.failure().is_some());
+        if !fails && std::mem::take(&mut self.failing) {
+            self.shared.tell(RepeatedFailure { group: self.id, failing: None });
+        }
+    }
+
+    fn local_health(&self) -> LocalHealth {
+        let all = || self.watched.iter().map(|watched| &watched.serving);
+        let faults = all().enumerate().filter_map(|(place, serving)| serving.fault(place));
+        let fault = faults.min_by_key(|(rank, since, _)| (*rank, *since));
+        let serving = all().filter_map(|serving| match serving.state {
+            ServingState::Serving(since) => Some(since),
+            _ => None,
+        });
+        LocalHealth {
+            fault: fault.map(|(.., reason)| reason),
+            since: fault.map(|(_, since, _)| since).or(serving.max()).unwrap_or_default(),
+            restart_failed: all().any(|serving| serving.restart_failed),
+        }
+    }
+
+    /// Tells the engine, if it is news.
+    pub(super) fn tell_health(&mut self, health: LocalHealth) {
+        if std::mem::replace(&mut self.health, health) != health
+            && let Some(listener) = self.shared.health_listener.get()
+        {
+            listener(self.id, health);
+        }
+    }
+}

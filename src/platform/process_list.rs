@@ -1,0 +1,57 @@
+//! The processes that others have started on this machine, from /proc.
+use super::clock;
+use super::process_tree::WatchedProcess;
+use latido_core::time::Instant;
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
+
+/// One process, as it was a moment ago.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListedProcess {
+    /// Its number.
+    pub pid: i32,
+    /// That of its parent.
+    pub parent: i32,
+    /// The first 15 bytes of its program's name.
+    pub name: String,
+    /// When it was started.
+    pub started: Instant,
+}
+
+impl ListedProcess {
+    /// `None`: it has ended.
+    pub fn of(pid: i32) -> Option<ListedProcess> {
+        // proc_pid_stat(5). The name may contain anything.
+        let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
+        let stat = String::from_utf8_lossy(&stat);
+        let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
+        let mut fields = rest.split(' ');
+        fields.next().filter(|state| !matches!(*state, "Z" | "X"))?;
+        let parent = fields.next()?.parse().ok()?;
+        let ticks: u64 = fields.nth(17)?.parse().ok()?;
+        let micros = ticks.saturating_mul(1_000_000) / rustix::param::clock_ticks_per_second();
+        let started = Instant::from_micros(micros).min(clock::now());
+        Some(ListedProcess { pid, parent, name: name.to_owned(), started })
+    }
+
+    /// All in the network namespace of this one: those of containers are not this machine's.
+    pub fn all() -> impl Iterator<Item = ListedProcess> {
+        let own = fs::read_link("/proc/thread-self/ns/net").ok();
+        let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+        let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        let is_here = move |pid: &i32| fs::read_link(format!("/proc/{pid}/ns/net")).ok() == own;
+        pids.filter(is_here).filter_map(ListedProcess::of)
+    }
+
+    /// Its command line.
+    pub fn arguments(&self) -> Vec<std::ffi::OsString> {
+        let line = fs::read(format!("/proc/{}/cmdline", self.pid)).unwrap_or_default();
+        let words = line.split(|byte| *byte == 0).filter(|word| !word.is_empty());
+        words.map(|word| std::ffi::OsStr::from_bytes(word).to_owned()).collect()
+    }
+
+    /// What tells when it ends.
+    pub fn watch(&self) -> Option<WatchedProcess> {
+        WatchedProcess::open(self.pid)
+    }
+}
