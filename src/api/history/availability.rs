@@ -87,6 +87,15 @@ impl Availability {
         Some(0.0 - (1.0 - ratio).log10())
     }
 
+    /// The same of a group that is no longer configured: its last stop is its end, and no outage.
+    #[must_use]
+    pub fn until_removed(mut self) -> Availability {
+        if let Some(last) = self.outages.pop_if(|last| last.lasts) {
+            self.known.to = last.span.from.max(self.known.from);
+        }
+        self
+    }
+
     /// The longest outage.
     pub fn longest(&self) -> Option<&Outage> {
         let length = |outage: &&Outage| (outage.span.within(self.known).seconds() * 1e6) as u64;

@@ -32,8 +32,8 @@ pub(super) struct OutageTracker<'a> {
     /// Nodes that have noted the group's health since their last start.
     note_health: BTreeSet<&'a str>,
     service: ServedBy,
-    /// From when on something is known, and when the group was removed from the configuration.
-    known: (Option<f64>, Option<f64>),
+    /// From when on something is known.
+    known: Option<f64>,
     /// When the node that has started last went off.
     went_off: Option<f64>,
     /// The owner before a blackout, until it has said when it went off; and which outage that is.
@@ -51,7 +51,7 @@ impl<'a> OutageTracker<'a> {
             nodes: records.iter().map(|record| record.node.as_str()).collect(),
             note_health: BTreeSet::new(),
             service: ServedBy::Unknown,
-            known: (None, None),
+            known: None,
             went_off: None,
             blackout: None,
             ended_by: "",
@@ -60,14 +60,17 @@ impl<'a> OutageTracker<'a> {
         }
     }
 
-    /// The time that is known until `now`, and its outages.
-    pub(super) fn finish(mut self, now: f64) -> (Span, Vec<Outage>) {
-        let to = self.known.1.map_or(now, |removed| removed.min(now));
+    /// The time that is known until `to`, and its outages.
+    pub(super) fn finish(mut self, to: f64) -> (Span, Vec<Outage>) {
         if let ServedBy::Nobody { since, planned, cause } = self.service {
-            let lasts = self.known.1.is_none();
-            self.outages.push(Outage { span: Span { from: since, to }, lasts, planned, cause });
+            self.outages.push(Outage {
+                span: Span { from: since, to },
+                lasts: true,
+                planned,
+                cause,
+            });
         }
-        (Span { from: self.known.0.unwrap_or(to), to }, self.outages)
+        (Span { from: self.known.unwrap_or(to), to }, self.outages)
     }
 
     /// Takes a record of the group, or of a node's start.
@@ -77,22 +80,21 @@ impl<'a> OutageTracker<'a> {
             "started" => self.started(record),
             "health" => {
                 self.note_health.insert(&record.node);
-                self.known.1 = (cause == "removed").then_some(record.time);
                 match cause {
                     "serving" => self.serving(record),
-                    "unknown" | "removed" => {}
+                    "unknown" => {}
                     _ => self.not_serving(record, cause),
                 }
             }
             _ if self.note_health.contains(record.node.as_str()) => {}
             _ => self.take_earlier(record, cause),
         }
-        if self.known.0.is_none() && matches!(self.service, ServedBy::By(_)) {
+        if self.known.is_none() && matches!(self.service, ServedBy::By(_)) {
             // Whoever was taken over from had served it until then.
             let first = self.outages.first().filter(|outage| outage.cause != "boot");
-            self.known.0 = Some(first.map_or(record.time, |outage| outage.span.from));
+            self.known = Some(first.map_or(record.time, |outage| outage.span.from));
         } else if let ServedBy::Nobody { since, planned: false, .. } = self.service {
-            self.known.0.get_or_insert(since);
+            self.known.get_or_insert(since);
         }
     }
 

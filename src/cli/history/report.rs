@@ -3,6 +3,7 @@ use super::super::command::{CommandError, conclude};
 use super::{HistoryArgs, now, render};
 use latido_api::Order;
 use latido_api::history::{Availability, Objective, Record, Span, availability};
+use latido_api::report::Report;
 use latido_platform::calendar;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -83,6 +84,8 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     }
     let groups = objectives.into_iter().map(|(group, objective)| {
         let found = availability(&found.records, &group, span);
+        let lacks = |status: &Report| status.groups.iter().all(|known| known.name != group);
+        let found = if status.as_ref().is_some_and(lacks) { found.until_removed() } else { found };
         ReportRow { group, found, objective }
     });
     let groups: Vec<ReportRow> = groups.filter(|one| one.found.ratio().is_some()).collect();
