@@ -16,7 +16,7 @@ mod ring;
 pub use availability::{Availability, Day, Objective, Outage, Span, availability};
 pub use journal::{BATCH, Journal};
 pub use merge::{merge, settle_times};
-pub use record::{EVENTS, Record, RecordTerm};
+pub use record::{EVENTS, HEALTH_EVENT, Record, RecordTerm};
 pub use ring::Ring;
 
 use std::path::{Path, PathBuf};

@@ -3,7 +3,7 @@
 //! Every node notes each outage as the event `health`. Earlier releases noted only who started and
 //! stopped the group: their records still count, in stored histories and in a pair that is being
 //! upgraded.
-use super::{Outage, Record, Span};
+use super::{HEALTH_EVENT, Outage, Record, Span};
 use crate::health::is_planned;
 use std::collections::BTreeSet;
 
@@ -78,7 +78,7 @@ impl<'a> OutageTracker<'a> {
         let cause = record.cause.as_deref().unwrap_or_default();
         match record.event.as_str() {
             "started" => self.started(record),
-            "health" => {
+            HEALTH_EVENT => {
                 self.note_health.insert(&record.node);
                 match cause {
                     "serving" => self.serving(record),

@@ -4,14 +4,13 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// What can have happened, and in a few words what it means. docs/history.md has them, too.
-pub const EVENTS: [(&str, &str); 31] = [
+pub const EVENTS: [(&str, &str); 30] = [
     ("takeover", "this node takes a group from a dead one"),
     ("switchover", "this node takes a group that was handed over"),
     ("group-running", "a group runs here"),
     ("group-stopping", "a group is being stopped here"),
     ("group-stopped", "it is stopped here"),
     ("group-failed", "it could not be started or stopped here, or fails again and again"),
-    ("health", "an outage of a group begins or ends"),
     ("group-nowhere", "no node is able and willing to run it"),
     ("group-by-hand", "somebody has stopped it on purpose, or lets it run again"),
     ("held-back", "a silent node is not taken over from"),
@@ -38,6 +37,10 @@ pub const EVENTS: [(&str, &str); 31] = [
     ("watch", "an alert of a watched service, of which people are to be told"),
 ];
 
+/// One more event, which the released type of [`EVENTS`] has no room for: an outage of a group
+/// begins or ends.
+pub const HEALTH_EVENT: &str = "health";
+
 /// An event. Later versions add fields; a reader ignores those that it does not know.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -52,7 +55,7 @@ pub struct Record {
     pub boot: String,
     /// Microseconds since then.
     pub up_us: u64,
-    /// What has happened: one of [`EVENTS`].
+    /// What has happened: one of [`EVENTS`], or [`HEALTH_EVENT`].
     pub event: String,
     /// error, warning, notice or info.
     pub level: String,

@@ -1,7 +1,7 @@
 //! `latido events`: the event history, with causes and durations.
 use super::super::command::{CommandError, conclude};
 use super::{HistoryArgs, LoadedHistory, now};
-use latido_api::history::Record;
+use latido_api::history::{HEALTH_EVENT, Record};
 use latido_api::{Order, span};
 use latido_config::parse_duration;
 use latido_platform::calendar::Calendar;
@@ -120,7 +120,7 @@ pub(in crate::cli) fn moment(seconds: f64) -> String {
 /// What it has cost the clients.
 fn cost(record: &Record) -> String {
     let ms = |ms: f64| span(latido_core::time::Duration::from_micros((ms * 1e3) as u64));
-    match record.lost_ms.filter(|lost| *lost >= 0.1 && record.event != "health") {
+    match record.lost_ms.filter(|lost| *lost >= 0.1 && record.event != HEALTH_EVENT) {
         Some(lost) if record.event == "started" => format!(", after {}", ms(lost)),
         Some(lost) => format!(" (nobody served it for {})", ms(lost)),
         None => String::new(),

@@ -1,6 +1,6 @@
 //! Log lines and records about the health of groups.
 use latido_api::health::{reason_message, reason_word};
-use latido_api::history::Record;
+use latido_api::history::{HEALTH_EVENT, Record};
 use latido_api::{Level, Names, span_message};
 use latido_core::health::HealthChange;
 use latido_core::id::GroupId;
@@ -40,6 +40,6 @@ pub(super) fn record(id: GroupId, change: HealthChange, names: &Names) -> Record
         cause: Some(cause.to_owned()),
         took_ms: ago.map(millis),
         lost_ms: lasted.map(millis),
-        ..Record::saying("health", super::record::word(level), &message)
+        ..Record::saying(HEALTH_EVENT, super::record::word(level), &message)
     }
 }
