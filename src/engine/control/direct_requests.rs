@@ -89,7 +89,10 @@ fn condition(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Co
         _ => return Err(ControlReply::no("a condition is good, bad or unknown", SAMPLE)),
     };
     let why = request.messages.get(request.why.as_deref().unwrap_or_default());
-    facts.conditions.set(name, bad, &why, lasts(request)?)?;
+    facts
+        .conditions
+        .set(name, bad, &why, lasts(request)?)
+        .map_err(|why| ControlReply::no(why, SAMPLE))?;
     let by: Vec<&str> = facts
         .needs
         .iter()
