@@ -186,9 +186,10 @@ mod tests {
         use std::process::Command;
 
         /// A server on loopback whose certificate has `$1` days left; it prints its port.
-        const SERVER: &str = "cd \"$0\" && openssl req -new -newkey ed25519 -nodes -keyout key \
-            -subj /CN=localhost | openssl x509 -req -signkey key -days \"$1\" -outform DER -out der \
-            && exec openssl s_server -www -accept 127.0.0.1:0 -key key -cert der -certform DER";
+        const SERVER: &str = r#"cd "$0" &&
+            openssl req -new -newkey ed25519 -nodes -keyout key -subj /CN=localhost |
+            openssl x509 -req -signkey key -days "$1" -outform DER -out der &&
+            exec openssl s_server -www -accept 127.0.0.1:0 -key key -cert der -certform DER"#;
 
         #[test]
         fn a_servers_certificate_is_read_whether_it_is_accepted_or_not() {
