@@ -4,8 +4,9 @@ use super::command::{CommandError, conclude};
 use super::condition::send;
 use latido_api::report::{Report, ResourceReport};
 use latido_api::states::ResourceState;
-use latido_api::{Client, ControlRequest, Order, span};
+use latido_api::{Client, ControlRequest, Order, span_message};
 use latido_core::time::Duration;
+use latido_messages::{Language, msg};
 use latido_node::run_dir::DEFAULT_DIR;
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -69,7 +70,9 @@ pub(super) fn run(args: &ResourceArgs) -> ExitCode {
         ResourceCommand::List => {
             let status = Client::connect(&place.runtime_dir).and_then(|mut client| client.status());
             match status {
-                Ok(report) if super::show(&table(&report)) => ExitCode::from(super::DONE),
+                Ok(report) if super::show(&table(&report, Language::of_locale())) => {
+                    ExitCode::from(super::DONE)
+                }
                 Ok(_) => ExitCode::from(super::FAILED),
                 Err(error) => conclude(Order::Status, Err(error.into())),
             }
@@ -107,40 +110,36 @@ fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
 }
 
 /// Every resource, a line each, and below it what is to be said of it.
-fn table(report: &Report) -> String {
-    let mut text = format!("On {}:\n", report.node);
+fn table(report: &Report, language: Language) -> String {
+    let said = |field: &String| report.messages.get(field);
+    let mut text = msg!(resource_list_title, node = report.node).render(language) + "\n";
     for group in &report.groups {
         for resource in &group.resources {
             let name = format!("{}/{}", group.name, resource.name);
             let state =
                 if resource.state.is_unsaid() { "unknown" } else { resource.state.as_str() };
-            let since = resource.since_s.map_or(String::new(), |seconds| {
-                format!(" for {}", span(Duration::from_millis(seconds.saturating_mul(1000))))
-            });
+            let since = resource
+                .since_s
+                .map(|seconds| span_message(Duration::from_millis(seconds.saturating_mul(1000))));
+            let state = msg!(resource_list_state, state, since, restarts = resource.restarts);
             // Writing to a String cannot fail.
-            let _ = writeln!(text, "{name:<32} {state}{since}{}", restarts(resource));
-            let mut line = |line: String| text.push_str(&format!("    {line}\n"));
-            resource.why.iter().for_each(|why| line(why.clone()));
+            let _ = writeln!(text, "{name:<32} {}", state.render(language));
+            let mut lines = Vec::from_iter(resource.why.as_ref().map(said));
             if !resource.watched_by.is_empty() {
-                line(format!("watched by {}", resource.watched_by));
+                lines.push(msg!(resource_list_watched, means = said(&resource.watched_by)));
             }
             for check in &resource.checks {
-                line(format!("{} {}", if check.ok { "good:" } else { "not good:" }, check.text));
+                lines.push(msg!(resource_list_check, ok = check.ok, answer = said(&check.text)));
             }
             if let (Some(why), Some(time), None) =
                 (&resource.last_failure, &resource.last_failure_time, &resource.why)
             {
-                line(format!("failed last at {time}: {why}"));
+                lines.push(msg!(resource_list_failure, time, why = said(why)));
+            }
+            for line in lines {
+                let _ = writeln!(text, "    {}", line.render(language));
             }
         }
     }
     text
-}
-
-fn restarts(resource: &ResourceReport) -> String {
-    match resource.restarts {
-        0 => String::new(),
-        1 => ", started again once".to_owned(),
-        count => format!(", started again {count} times"),
-    }
 }

@@ -137,6 +137,8 @@ fn start(launch: &LabLaunch) -> LabResult<i32> {
     let errors = log.try_clone().doing("sharing the log")?;
     let child = Command::new(program)
         .args(args)
+        // What commands print is read by programs, whatever the developer's language is.
+        .env("LC_ALL", "C")
         .envs(launch.environment.iter().cloned())
         .stdin(Stdio::null())
         .stdout(log)

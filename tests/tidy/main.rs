@@ -4,6 +4,7 @@
 //! samples, good and bad.
 mod layers;
 mod links;
+mod messages;
 mod names;
 mod protocol;
 mod samples;

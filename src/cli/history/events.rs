@@ -2,8 +2,9 @@
 use super::super::command::{CommandError, conclude};
 use super::{HistoryArgs, LoadedHistory, now};
 use latido_api::history::{HEALTH_EVENT, Record};
-use latido_api::{Order, span};
+use latido_api::{Order, span_message};
 use latido_config::parse_duration;
+use latido_messages::{Language, Message, msg};
 use latido_platform::calendar::Calendar;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
@@ -62,6 +63,7 @@ pub(in crate::cli) fn run(args: &EventsArgs) -> ExitCode {
 
 fn show(args: &EventsArgs) -> Result<bool, CommandError> {
     let LoadedHistory { records, mut last, client, .. } = args.whose.read()?;
+    let language = Language::of_locale();
     let wanted = |record: &&Record| {
         args.group.is_none() || record.group == args.group || record.event == "started"
     };
@@ -72,9 +74,10 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
         .filter(|record| from.is_none_or(|from| record.time >= from))
         .collect();
     let skip = if from.is_some() { 0 } else { chosen.len().saturating_sub(USUAL) };
-    let text: String = chosen[skip..].iter().map(|record| line(record, args.json)).collect();
+    let text: String =
+        chosen[skip..].iter().map(|record| line(record, args.json, language)).collect();
     if chosen.is_empty() && !args.follow && !args.json {
-        return Ok(super::super::show("nothing has happened in this time\n"));
+        return Ok(super::super::show(&(msg!(history_no_events).render(language) + "\n")));
     }
     if !super::super::show(&text) || !args.follow {
         return Ok(!args.follow || client.is_some());
@@ -88,7 +91,7 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
             // Some were shown before it was asked to go on.
             let news = record.number > last;
             last = last.max(record.number);
-            if news && wanted(&record) && !super::super::show(&line(record, args.json)) {
+            if news && wanted(&record) && !super::super::show(&line(record, args.json, language)) {
                 return Ok(false);
             }
         }
@@ -97,33 +100,38 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
 }
 
 /// One event as a line.
-pub(super) fn line(record: &Record, json: bool) -> String {
+fn line(record: &Record, json: bool, language: Language) -> String {
     if json {
         return serde_json::to_string(record).unwrap_or_default() + "\n";
     }
-    let Record { number, node, text, .. } = record;
-    format!("{number:>6}  {}  {node:<10} {text}{}\n", moment(record.time), cost(record))
+    let Record { number, node, .. } = record;
+    let (time, text) = (moment_message(record.time), with_cost(record));
+    format!("{number:>6}  {:<19}  {node:<10} {}\n", time.render(language), text.render(language))
 }
 
-/// The date and time of day, or as many blanks.
+/// [`moment_message`] in English, always equally wide.
 pub(in crate::cli) fn moment(seconds: f64) -> String {
-    let at = SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.max(0.0));
-    match Calendar::local(at) {
-        Some(at) => format!(
-            "{}-{:02}-{:02} {:02}:{:02}:{:02}",
-            at.year, at.month, at.day, at.hour, at.minute, at.second
-        ),
-        None => "(clock not set)    ".to_owned(),
-    }
+    format!("{:<19}", moment_message(seconds))
 }
 
-/// What it has cost the clients.
-fn cost(record: &Record) -> String {
-    let ms = |ms: f64| span(latido_core::time::Duration::from_micros((ms * 1e3) as u64));
-    match record.lost_ms.filter(|lost| *lost >= 0.1 && record.event != HEALTH_EVENT) {
-        Some(lost) if record.event == "started" => format!(", after {}", ms(lost)),
-        Some(lost) => format!(" (nobody served it for {})", ms(lost)),
-        None => String::new(),
+/// The date and time of day.
+pub(super) fn moment_message(seconds: f64) -> Message {
+    let at = SystemTime::UNIX_EPOCH + Duration::from_secs_f64(seconds.max(0.0));
+    let Some(at) = Calendar::local(at) else { return msg!(history_no_clock) };
+    let date = format!("{}-{:02}-{:02}", at.year, at.month, at.day);
+    format!("{date} {:02}:{:02}:{:02}", at.hour, at.minute, at.second).into()
+}
+
+/// What an event says, and what it has cost the clients.
+fn with_cost(record: &Record) -> Message {
+    let event = record.says();
+    // The event `health` has its duration in its own words.
+    let lost = record.lost_ms.filter(|lost| *lost >= 0.1 && record.event != HEALTH_EVENT);
+    let lost = lost.map(|ms| latido_core::time::Duration::from_micros((ms * 1e3) as u64));
+    match lost.map(span_message) {
+        Some(lost) if record.event == "started" => msg!(history_started_after, event, lost),
+        Some(lost) => msg!(history_unserved_for, event, lost),
+        None => event,
     }
 }
 
@@ -139,11 +147,13 @@ mod tests {
             lost_ms: Some(1250.0),
             ..Record::new("group-running", "notice", "group web: running here, term 4/pi")
         };
-        let text = line(&record, false);
+        let text = line(&record, false, Language::English);
         let end = "pi         group web: running here, term 4/pi (nobody served it for 1.25 s)\n";
         assert!(text.starts_with("    12  (clock not set)") && text.ends_with(end), "{text}");
-        let json: serde_json::Value = serde_json::from_str(&line(&record, true)).expect("JSON");
+        let json: serde_json::Value =
+            serde_json::from_str(&line(&record, true, Language::Spanish)).expect("JSON");
         assert!(json["number"] == 12 && json["lost_ms"] == 1250.0 && json.get("peer").is_none());
+        assert!(line(&record, false, Language::Spanish).contains("sin servicio durante 1.25 s"));
         assert_eq!(long_time("2d"), Ok(Duration::from_secs(172_800)));
         assert!(long_time("soon").is_err());
     }

@@ -1,14 +1,15 @@
 //! Rendering of a report as text, as a page, as a table and as JSON.
-use super::events::moment;
+use super::events::{moment, moment_message};
 use super::report::ReportRow;
 use latido_api::history::{Outage, Span};
-use latido_api::span;
+use latido_api::span_message;
 use latido_core::time::Duration;
+use latido_messages::{Language, Message, msg};
 use std::fmt::Write;
 
 /// Seconds as people say them.
-fn long(seconds: f64) -> String {
-    span(Duration::from_micros((seconds * 1e6) as u64))
+fn long(seconds: f64) -> Message {
+    span_message(Duration::from_micros((seconds * 1e6) as u64))
 }
 
 /// `99.987 %`: as many decimals as it takes to see that something is missing.
@@ -21,119 +22,163 @@ fn percent(ratio: f64) -> String {
     format!("{:.places$} %", (ratio * 100.0 * scale + 1e-4).floor() / scale)
 }
 
-fn why(outage: &Outage) -> &'static str {
-    match outage.cause.as_str() {
-        "node-dead" => "its node died",
-        "power" => "its node was off, and nobody took it",
-        "hand-over" | "handed-over" | "connected" => "it was handed over",
-        "by-hand" => "somebody had stopped it",
-        "shutdown" => "Latido was stopped",
-        "failing" => "a resource had failed too often",
-        "start-failed" => "it could not be started",
-        "nowhere" => "no node could run it",
-        "unsuited" => "a condition was bad",
-        "lease-over" => "its lease was over: no majority",
-        "rival" | "contested" => "two nodes had it",
-        "watched" => "its monitor failed",
-        _ => "it was stopped",
+/// The cause of an outage, from its word in the history.
+fn why(cause: &str) -> Message {
+    match cause {
+        "node-dead" => msg!(outage_node_dead),
+        "hand-over" | "handed-over" | "connected" => msg!(outage_hand_over),
+        "rival" | "contested" => msg!(outage_rival),
+        "power" => msg!(outage_power),
+        "by-hand" => msg!(outage_by_hand),
+        "shutdown" => msg!(outage_shutdown),
+        "failing" => msg!(outage_failing),
+        "start-failed" => msg!(outage_start_failed),
+        "stop-failed" => msg!(outage_stop_failed),
+        "nowhere" => msg!(outage_nowhere),
+        "unsuited" => msg!(outage_unsuited),
+        "lease-over" => msg!(outage_lease_over),
+        "watched" => msg!(outage_watched),
+        "check" => msg!(outage_check),
+        "resource" => msg!(outage_resource),
+        "unreachable" => msg!(outage_unreachable),
+        "starting" => msg!(outage_starting),
+        "restart" => msg!(outage_restart),
+        "unchecked" => msg!(outage_unchecked),
+        "boot" => msg!(outage_boot),
+        "better-files" => msg!(outage_better_files),
+        "cut-off" => msg!(outage_cut_off),
+        "silent" => msg!(outage_silent),
+        _ => msg!(outage_stopped),
     }
 }
 
 /// How many outages there were of a kind, and how long they took.
-fn sum(one: &ReportRow, planned: bool) -> String {
-    match one.found.outages.iter().filter(|outage| outage.planned == planned).count() {
-        0 => "none".to_owned(),
-        count => format!("{count}, {} together", long(one.found.down(planned))),
-    }
+fn sum(one: &ReportRow, planned: bool) -> Message {
+    let count = one.found.outages.iter().filter(|outage| outage.planned == planned).count();
+    msg!(report_outages, count, total = long(one.found.down(planned)))
 }
 
-fn reached(one: &ReportRow) -> Option<String> {
+fn reached(one: &ReportRow) -> Option<Message> {
     let objective = one.objective?;
-    let verdict = if one.found.reaches(objective)? { "reached" } else { "MISSED" };
-    Some(format!("{} {verdict}", percent(objective.0)))
+    let reached = one.found.reaches(objective)?;
+    Some(msg!(report_verdict, objective = percent(objective.0), reached))
+}
+
+/// How long an outage took, and when it began.
+fn when(outage: &Outage) -> Message {
+    let (lasted, from) = (long(outage.span.seconds()), moment_message(outage.span.from));
+    msg!(report_outage_from, lasted, from)
+}
+
+fn lasting(outage: Message, lasts: bool) -> Message {
+    if lasts { msg!(report_lasts, outage) } else { outage }
 }
 
 /// For people, 80 columns wide.
-pub(super) fn text(title: &str, wanted: Span, groups: &[ReportRow]) -> String {
-    let mut text = format!("{title}\n");
+pub(super) fn text(
+    title: &Message,
+    wanted: Span,
+    groups: &[ReportRow],
+    language: Language,
+) -> String {
+    let mut text = title.render(language) + "\n";
     if groups.is_empty() {
-        text.push_str("nothing is known of this time: the history begins later, or is empty\n");
+        let _ = writeln!(text, "{}", msg!(report_empty).render(language));
     }
     for one in groups {
+        let _ = writeln!(text, "\n{}", one.group);
+        let mut line = |label: Message, value: Message| {
+            let _ = writeln!(text, "  {:<12} {}", label.render(language), value.render(language));
+        };
         let found = &one.found;
-        let nines = found.nines().map_or(String::new(), |nines| format!(" ({nines:.1} nines)"));
-        let served = percent(found.ratio().unwrap_or(0.0));
-        let _ = writeln!(text, "\n{}\n  served       {served}{nines}", one.group);
+        let percent = percent(found.ratio().unwrap_or(0.0));
+        let served = match found.nines() {
+            Some(nines) => msg!(report_nines, percent, nines = format!("{nines:.1}")),
+            None => percent.into(),
+        };
+        line(msg!(report_served), served);
         if let Some(reached) = reached(one) {
-            let _ = writeln!(text, "  objective    {reached}");
+            line(msg!(report_objective), reached);
         }
         if found.known.from > wanted.from + 1.0 {
-            let _ = writeln!(text, "  known since  {}", moment(found.known.from));
+            line(msg!(report_known_since), moment_message(found.known.from));
         }
-        let _ = writeln!(text, "  unplanned    {}", sum(one, false));
-        let _ = writeln!(text, "  planned      {}", sum(one, true));
+        line(msg!(report_unplanned), sum(one, false));
+        line(msg!(report_planned), sum(one, true));
         if let Some(outage) = found.longest() {
-            let (from, why) = (moment(outage.span.from), why(outage));
-            let _ = writeln!(text, "  longest      {} from {from}", long(outage.span.seconds()));
-            let lasts = if outage.lasts { ", and it lasts" } else { "" };
-            let _ = writeln!(text, "               ({why}{lasts})");
+            line(msg!(report_longest), when(outage));
+            let why = lasting(why(&outage.cause), outage.lasts).render(language);
+            line(Message::default(), format!("({why})").into());
         }
-        let moves: Vec<String> =
-            found.moves.iter().map(|(cause, count)| format!("{count} × {cause}")).collect();
-        if !moves.is_empty() {
-            let _ = writeln!(text, "  moved        {}", moves.join(", "));
+        if !found.moves.is_empty() {
+            let moves = found.moves.iter().map(|(kind, count)| msg!(report_moves, count, kind));
+            line(msg!(report_moved), Message::join(moves, ", "));
         }
     }
     text
 }
 
 /// Watched services, for people: there may be many, so each has one line.
-pub(super) fn table(services: &[ReportRow]) -> String {
-    let Some(width) = services.iter().map(|one| one.group.len().max(15)).max() else {
+pub(super) fn table(services: &[ReportRow], language: Language) -> String {
+    let headings = [
+        msg!(report_column_service),
+        msg!(report_column_well),
+        msg!(report_column_nines),
+        msg!(report_column_outages),
+    ];
+    let headings = headings.map(|heading| heading.render(language));
+    let [least, _, digits, _] = headings.each_ref().map(|heading| heading.chars().count());
+    let Some(width) = services.iter().map(|one| one.group.len().max(least)).max() else {
         return String::new();
     };
-    let line = |[name, well, nines, outages]: [&str; 4]| {
-        format!("{name:width$}  {well:12}  {nines:5}  {outages}\n")
+    let line = |[name, well, nines, outages]: [String; 4]| {
+        format!("{name:width$}  {well:12}  {nines:digits$}  {outages}\n")
     };
-    let mut text = "\n".to_owned() + &line(["watched service", "well", "nines", "outages"]);
+    let mut text = "\n".to_owned() + &line(headings);
     for one in services {
         let nines = one.found.nines().map_or(String::new(), |nines| format!("{nines:.1}"));
         let well = percent(one.found.ratio().unwrap_or(0.0));
         let lasts = one.found.outages.last().is_some_and(|outage| outage.lasts);
-        let outages = sum(one, false) + if lasts { ", and it lasts" } else { "" };
-        text.push_str(&line([&one.group, &well, &nines, &outages]));
+        let outages = lasting(sum(one, false), lasts).render(language);
+        text.push_str(&line([one.group.clone(), well, nines, outages]));
     }
     text
 }
 
 /// A page that stands alone.
-pub(super) fn html(title: &str, groups: &[ReportRow]) -> String {
-    let mut rows = String::new();
+pub(super) fn html(title: &Message, groups: &[ReportRow], language: Language) -> String {
+    let row = |tag: &str, cells: [Message; 6]| {
+        let cells = cells.map(|cell| format!("<{tag}>{}</{tag}>", escape(&cell.render(language))));
+        format!("<tr>{}</tr>\n", cells.concat())
+    };
+    let headings = [
+        msg!(report_page_group),
+        msg!(report_page_served),
+        msg!(report_page_objective),
+        msg!(report_page_unplanned),
+        msg!(report_page_planned),
+        msg!(report_page_longest),
+    ];
+    let mut rows = row("th", headings);
     for one in groups {
-        let longest = one.found.longest().map_or(String::new(), |outage| {
-            let from = moment(outage.span.from);
-            format!("{} from {from}: {}", long(outage.span.seconds()), why(outage))
-        });
+        let longest = one.found.longest();
+        let longest = longest.map(|it| msg!(labelled, label = when(it), text = why(&it.cause)));
         let cells = [
-            one.group.clone(),
-            percent(one.found.ratio().unwrap_or(0.0)),
+            one.group.as_str().into(),
+            percent(one.found.ratio().unwrap_or(0.0)).into(),
             reached(one).unwrap_or_default(),
             sum(one, false),
             sum(one, true),
-            longest,
+            longest.unwrap_or_default(),
         ];
-        let cells: String = cells.iter().map(|cell| format!("<td>{}</td>", escape(cell))).collect();
-        let _ = writeln!(rows, "<tr>{cells}</tr>");
+        rows.push_str(&row("td", cells));
     }
-    let title = escape(title);
+    let (title, code) = (escape(&msg!(report_page_title, title).render(language)), language.code());
     format!(
-        "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<title>Availability: \
-         {title}</title>\n<style>body{{font:1rem/1.5 system-ui;margin:2rem}}table{{border-collapse:\
-         collapse}}td,th{{padding:.4rem 1.2rem .4rem 0;text-align:left;border-bottom:1px solid \
-         #8888}}</style>\n<h1>Availability: {title}</h1>\n<table>\n<tr><th>Group</th>\
-         <th>Served</th><th>Objective</th><th>Unplanned outages</th><th>Planned</th>\
-         <th>Longest</th></tr>\n{rows}\
-         </table>\n</html>\n"
+        "<!doctype html>\n<html lang=\"{code}\">\n<meta charset=\"utf-8\">\n<title>{title}</title>\
+         \n<style>body{{font:1rem/1.5 system-ui;margin:2rem}}table{{border-collapse:collapse}}\
+         td,th{{padding:.4rem 1.2rem .4rem 0;text-align:left;border-bottom:1px solid #8888}}\
+         </style>\n<h1>{title}</h1>\n<table>\n{rows}</table>\n</html>\n"
     )
 }
 
@@ -237,9 +282,11 @@ mod tests {
         let found = Availability { known, outages: vec![outage], ..Availability::default() };
         let group = "=1+\"<b>".to_owned();
         let groups = [ReportRow { group, found, objective: Some(Objective(0.999)) }];
-        assert!(!html("x", &groups).contains("<b>"));
+        assert!(!html(&"x".into(), &groups, Language::English).contains("<b>"));
         assert!(csv(&groups).contains("\"'=1+\"\"<b>\""));
-        let text = text("2026-10", known, &groups);
+        let spanish = text(&"2026-10".into(), known, &groups, Language::Spanish);
+        assert!(spanish.contains("\n  imprevistas  1 interrupción, 20 s\n"), "{spanish}");
+        let text = text(&"2026-10".into(), known, &groups, Language::English);
         assert!(text.contains("99.9800 % (3.7 nines)"), "{text}");
         assert!(text.contains("99.900 % reached") && text.contains("its node died"), "{text}");
         let json: serde_json::Value =

@@ -4,6 +4,7 @@ use super::{HistoryArgs, now, render};
 use latido_api::Order;
 use latido_api::history::{Availability, Objective, Record, Span, availability};
 use latido_api::report::Report;
+use latido_messages::{Language, Message, msg};
 use latido_platform::calendar;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -90,12 +91,15 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     });
     let groups: Vec<ReportRow> = groups.filter(|one| one.found.ratio().is_some()).collect();
     let services: Vec<ReportRow> = found.places.iter().flat_map(|it| services(it, span)).collect();
+    let language = Language::of_locale();
     Ok(match (args.html, args.csv, args.json) {
         (.., true) => render::json(&title, span, &groups, &services),
-        (false, false, _) => render::text(&title, span, &groups) + &render::table(&services),
+        (false, false, _) => {
+            render::text(&title, span, &groups, language) + &render::table(&services, language)
+        }
         (html, ..) => {
             let all: Vec<ReportRow> = groups.into_iter().chain(services).collect();
-            if html { render::html(&title, &all) } else { render::csv(&all) }
+            if html { render::html(&title, &all, language) } else { render::csv(&all) }
         }
     })
 }
@@ -113,13 +117,13 @@ fn services(_history: &Path, _span: Span) -> Vec<ReportRow> {
 }
 
 /// The title of a report, and its time.
-fn wanted(args: &ReportArgs, now: f64) -> (String, Span) {
+fn wanted(args: &ReportArgs, now: f64) -> (Message, Span) {
     if let Some(days) = args.days {
         let from = now - f64::from(days) * DAY;
-        return (format!("The last {days} days"), Span { from, to: now });
+        return (msg!(report_last_days, days), Span { from, to: now });
     }
     let (year, month) = args.month.unwrap_or_else(|| calendar::month_of(now));
     let next = if month == 12 { (year + 1, 1) } else { (year, month + 1) };
     let (from, to) = (calendar::first_of(year, month), calendar::first_of(next.0, next.1));
-    (format!("{year}-{month:02}"), Span { from, to: to.min(now) })
+    (format!("{year}-{month:02}").into(), Span { from, to: to.min(now) })
 }

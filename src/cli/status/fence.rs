@@ -1,38 +1,42 @@
 //! The fence devices on the screen of `latido status`.
 use super::wrapped;
 use latido_api::report::Report;
-use latido_api::span;
+use latido_api::span_message;
 use latido_api::states::SelfTest;
 use latido_core::time::Duration;
+use latido_messages::{Language, msg};
 
 /// A line for each device, and one for the latest fence of each node.
-pub(super) fn lines(report: &Report) -> String {
+pub(super) fn lines(report: &Report, language: Language) -> String {
     let mut text = String::new();
-    let ago = |ms: u64| format!("{} ago", span(Duration::from_millis(ms)));
+    let time = |ms: u64| span_message(Duration::from_millis(ms));
+    let said = |field: &str| report.messages.get(field);
     for node in &report.nodes {
-        let name = &node.name;
-        for device in &node.fence.devices {
-            let tested = device.tested_ago_ms.map(ago).unwrap_or_default();
+        let devices = node.fence.devices.iter().map(|device| {
+            let ago = device.tested_ago_ms.map(time);
             let state = match (device.test.known(), &device.error) {
-                (Some(SelfTest::Passed), _) => format!("ready, tested {tested}"),
+                (Some(SelfTest::Passed), _) => msg!(status_fence_ready, ago),
                 (Some(SelfTest::Failed), Some(why)) => {
-                    format!("FAILED its self-test {tested}: {why}")
+                    msg!(status_fence_failed_test, ago, why = said(why))
                 }
-                _ => "is being tested".to_owned(),
+                _ => msg!(status_fence_testing),
             };
-            let head = format!("{name:<16} ");
-            text.push_str(&wrapped(&head, &" ".repeat(17), &format!("{}: {state}", device.name)));
-        }
-        if let Some(last) = &node.fence.last {
-            let outcome = if last.confirmed {
-                format!("fenced {} by {}", ago(last.ago_ms), last.text)
+            msg!(labelled, label = said(&device.name), text = state)
+        });
+        let last = node.fence.last.as_ref().map(|last| {
+            let ago = time(last.ago_ms);
+            if last.confirmed {
+                msg!(status_fenced, ago, device = said(&last.text))
             } else {
-                format!("a fence failed {}: {}", ago(last.ago_ms), last.text)
-            };
-            text.push_str(&wrapped(&format!("{name:<16} "), &" ".repeat(17), &outcome));
-        }
+                msg!(status_fence_failed, ago, why = said(&last.text))
+            }
+        });
+        let (head, indent) = (format!("{:<16} ", node.name), " ".repeat(17));
+        text.extend(devices.chain(last).map(|it| wrapped(&head, &indent, &it.render(language))));
     }
-    if text.is_empty() { text } else { format!("\nFENCING          DEVICE\n{text}") }
+    let [fencing, device] =
+        [msg!(status_column_fencing), msg!(status_column_device)].map(|it| it.render(language));
+    if text.is_empty() { text } else { format!("\n{fencing:<16} {device}\n{text}") }
 }
 
 #[cfg(test)]
@@ -43,7 +47,7 @@ mod tests {
 
     #[test]
     fn devices_and_fences_have_a_line_each_and_nothing_has_none() {
-        assert_eq!(lines(&Report::default()), "");
+        assert_eq!(lines(&Report::default(), Language::English), "");
         let device = |name: &str, test: &str, error: Option<&str>| DeviceReport {
             name: name.into(),
             test: test.into(),
@@ -61,7 +65,7 @@ mod tests {
         let fence = FenceReport { devices, last: Some(last), ..FenceReport::default() };
         let nodes = vec![NodeReport { name: "pi".into(), fence, ..NodeReport::default() }];
         assert_eq!(
-            lines(&Report { nodes, ..Report::default() }),
+            lines(&Report { nodes, ..Report::default() }, Language::English),
             "\nFENCING          DEVICE\n\
              pi               plug: ready, tested 2 min ago\n\
              pi               relay: FAILED its self-test 2 min ago: no such device\n\

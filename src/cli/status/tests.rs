@@ -1,9 +1,15 @@
 //! Tests of `latido status`.
-use super::*;
-use latido_api::RivalReport;
+use latido_api::health::HealthReport;
 use latido_api::report::{
-    EventReport, GateReport, LinkReport, PeerLinkReport, Quorum, ResourceReport, TermReport,
+    EventReport, GateReport, GroupReport, LinkReport, NodeReport, PeerLinkReport, Quorum, Report,
+    ResourceReport, TermReport,
 };
+use latido_api::{RivalReport, problems};
+use latido_messages::{Language, msg};
+
+fn screen(report: &Report, colour: bool) -> String {
+    super::screen(report, colour, Language::English)
+}
 
 fn resource(name: &str, kind: &str) -> ResourceReport {
     ResourceReport { name: name.into(), kind: kind.into(), ..ResourceReport::default() }
@@ -335,4 +341,48 @@ fn what_a_node_has_left_running_is_stopped_before_it_is_started_again() {
     assert!(text.contains("ftp may run twice, on debian and on pi"), "{text}");
     assert!(text.contains("Stop it there by hand, then start Latido there again"), "{text}");
     assert!(!text.contains("latido failback"), "nobody answers there: {text}");
+}
+
+#[test]
+fn a_group_reads_running_only_while_it_serves() {
+    let mut report = well();
+    let serving = HealthReport { state: "serving".into(), since_s: 42, ..HealthReport::default() };
+    report.groups[0].health = serving.clone();
+    let text = told(&report);
+    assert!(text.contains("ftp running pi") && text.contains("health: serving for 42 s"), "{text}");
+
+    let why = report.messages.add(&msg!(health_check, resource = "vsftpd", node = "pi"));
+    report.groups[0].health = HealthReport { state: "failing".into(), why, ..serving };
+    let text = screen(&report, false);
+    let expected = "
+ftp              failing    pi               3/pi
+  192.168.0.20/24, vsftpd
+  health: failing for 42 s: vsftpd fails its check on pi
+";
+    assert!(text.contains(expected), "{text}");
+    let text = super::screen(&report, false, Language::Spanish);
+    let expected = "
+GRUPO            ESTADO     DUEÑO            MANDATO
+ftp              fallando   pi               3/pi
+  192.168.0.20/24, vsftpd
+  salud: fallando desde hace 42 s: vsftpd no pasa su comprobación en pi
+";
+    assert!(text.starts_with("PROBLEMAS\n") && text.contains(expected), "{text}");
+    assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+}
+
+#[test]
+fn a_node_that_is_cut_off_calls_no_other_dead() {
+    let mut report = well();
+    report.nodes[0].state = "dead".into();
+    assert!(told(&report).contains("debian dead eth0"));
+    report.cut_off = true;
+    assert!(told(&report).contains("debian not heard eth0"));
+}
+
+#[test]
+fn the_maintenance_of_another_node_stands_first() {
+    let mut report = well();
+    report.nodes[0].maintenance = true;
+    assert!(told(&report).starts_with("MAINTENANCE on debian: "), "{}", told(&report));
 }

@@ -1,5 +1,6 @@
 //! The stored history, as shown by `latido events` and `latido report`.
 use super::scene::{ADDRESS, curl, pair, until};
+use crate::world::{PROGRAM, SOON};
 use serde_json::Value;
 
 /// Lines of JSON.
@@ -61,4 +62,50 @@ fn both_nodes_know_what_a_power_cut_has_cost_and_a_node_that_was_off_catches_up(
     assert!(open.head.contains("application/openmetrics-text; version=1.0.0"), "{}", open.head);
     assert!(open.body.ends_with("# EOF\n"));
     assert_eq!(curl(&scene, &[ADDRESS]).status, 404, "there is no page");
+}
+
+#[test]
+fn status_events_and_report_speak_the_language_of_the_locale() {
+    const ENGLISH: &str = "the is was has not and of for from with since ago here this node group \
+        link running started dead alive owner term state served safe lost up down";
+    let scene = pair("[metrics]\nlisten = \"0.0.0.0:7694\"\n");
+    scene.wait("the first owner's events", || {
+        let (_, text) = scene.latido("laptop", &["events", "--json"]);
+        let served = |event: &Value| event["event"] == "group-running" && event["node"] == "pi";
+        events(&text).iter().any(served).then_some(())
+    });
+    scene.lab.node("pi").power_cut().expect("it is off");
+    scene.settled("web", "laptop");
+    let runtime = scene.runtime_dir("laptop");
+    let spanish = |args: &[&str]| {
+        let env = ["env", "LC_ALL=", "LC_MESSAGES=", "LANGUAGE=", "LANG=es_ES.UTF-8", PROGRAM];
+        let command = [&env[..], args, &["--runtime-dir", runtime.as_str()]].concat();
+        scene.lab.node("laptop").run(command, SOON).expect("it ends").1
+    };
+    scene.wait("the takeover in the report", || {
+        spanish(&["report", "--days", "1"]).contains("1 × relevo por fallo").then_some(())
+    });
+    for (args, expected) in [
+        (&["status"][..], "PROBLEMAS"),
+        (&["events"], "grupo web"),
+        (&["report", "--days", "1"], "imprevistas"),
+    ] {
+        let text = spanish(args);
+        assert!(text.contains(expected), "{expected}: {text}");
+        // Commands, options and keys are not translated.
+        let prose = text.split('`').step_by(2).flat_map(str::split_whitespace);
+        let words = prose.map(|word| word.trim_matches(['(', ')', ',', '.', ':', ';']));
+        let is_english = |word: &&str| ENGLISH.split(' ').any(|it| word.eq_ignore_ascii_case(it));
+        let english: Vec<&str> = words.filter(is_english).collect();
+        assert!(english.is_empty(), "{english:?} in {args:?}: {text}");
+    }
+    assert!(spanish(&["report", "--html"]).contains("<h1>Disponibilidad: "));
+    for (args, expected) in [
+        (&["status", "--json"][..], "pi is dead"),
+        (&["events", "--json"], "group web"),
+        (&["report", "--days", "1", "--json"], "The last 1 days"),
+    ] {
+        let text = spanish(args);
+        assert!(text.contains(expected), "{expected}: {text}");
+    }
 }

@@ -504,7 +504,8 @@ pub fn node_of<'a>(status: &'a Value, name: &str) -> Option<&'a Value> {
 
 /// Runs the program outside of any node: exit code, standard output, standard error.
 pub fn run(args: &[&str]) -> (i32, String, String) {
-    let output = Command::new(PROGRAM).args(args).output().expect("the program runs");
+    let output =
+        Command::new(PROGRAM).args(args).env("LC_ALL", "C").output().expect("the program runs");
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     (output.status.code().unwrap_or(-1), text(&output.stdout), text(&output.stderr))
 }

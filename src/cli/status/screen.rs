@@ -1,0 +1,225 @@
+//! The screen of `latido status`, 80 columns wide.
+use super::{fence, wrapped};
+use crate::cli::{mon, sync, uplink};
+use latido_api::health::{HealthReport, HealthState};
+use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
+use latido_api::{guards, problem_messages, span, span_message};
+use latido_core::io::{LinkState, NodeState, Phase};
+use latido_core::time::Duration;
+use latido_messages::{Language, Message, msg};
+use std::fmt::Write;
+
+pub(super) fn screen(report: &Report, colour: bool, language: Language) -> String {
+    let say = |message: Message| message.render(language);
+    let paragraph = |message: Message| wrapped("", "  ", &say(message));
+    // Above all else: while nothing is done about failures, whoever looks must know.
+    let mut text: String = maintenance(report).map(paragraph).collect();
+    if !text.is_empty() {
+        text.push('\n');
+    }
+    let problems = problem_messages(report);
+    if !problems.is_empty() {
+        let (on, off) = if colour { ("\x1b[1;31m", "\x1b[0m") } else { ("", "") };
+        let _ = writeln!(text, "{on}{}{off}", say(msg!(status_problems)));
+        text.extend(problems.into_iter().map(|problem| wrapped("  ! ", "    ", &say(problem))));
+        text.push('\n');
+    }
+    text.push_str(&daemon_lines(report, language));
+    let state = say(msg!(status_column_state));
+    let (node, links) = (say(msg!(status_column_node)), say(msg!(status_column_links)));
+    let _ = writeln!(text, "\n{node:<16} {state:<10} {links}");
+    text.extend(report.nodes.iter().map(|node| node_lines(node, report, language)));
+    text.extend(report.witnesses.iter().map(|witness| witness_line(witness, report, language)));
+    for link in &report.links {
+        if let Some(modem) = &link.modem {
+            text.push_str(&wrapped("  ", "    ", &say(modem.message(&link.name))));
+        }
+    }
+    text.push_str(&fence::lines(report, language));
+    if !report.references.is_empty() {
+        let _ = writeln!(text, "\n{:<16} {state}", say(msg!(status_column_reference)));
+        for reference in &report.references {
+            let head = format!("{:<16} ", reference.name);
+            let line = guards::line(reference);
+            text.push_str(&wrapped(&head, &" ".repeat(17), &say(line)));
+        }
+    }
+    text.push_str(&uplink::line(report));
+    text.push_str(&mon::line(report));
+    let [group, owner, term] =
+        [msg!(status_column_group), msg!(status_column_owner), msg!(status_column_term)].map(say);
+    let _ = writeln!(text, "\n{group:<16} {state:<10} {owner:<16} {term}");
+    text.extend(report.groups.iter().map(|group| group_lines(group, report, language)));
+    text.push_str(&sync::lines(report));
+    text.push_str(&event_lines(report, language));
+    text
+}
+
+fn seconds(seconds: u64) -> Message {
+    span_message(Duration::from_millis(seconds.saturating_mul(1000)))
+}
+
+/// This node's maintenance, and that of the others.
+fn maintenance(report: &Report) -> impl Iterator<Item = Message> {
+    let own = report.maintenance.as_ref().map(|maintenance| {
+        msg!(status_maintenance, node = report.node, left = maintenance.left_s.map(seconds))
+    });
+    let others = report.nodes.iter().filter(|node| node.maintenance && !node.me);
+    let nodes: Vec<&String> = others.map(|node| &node.name).collect();
+    own.into_iter().chain((!nodes.is_empty()).then(|| msg!(status_maintenance_others, nodes)))
+}
+
+/// This daemon, its quorum rule, and its guards.
+fn daemon_lines(report: &Report, language: Language) -> String {
+    let paragraph = |message: Message| wrapped("", "  ", &message.render(language));
+    let Report { node, version, quorum, gate, messages, .. } = report;
+    let state = match (report.shutting_down, report.ready) {
+        (true, _) => "ending",
+        (false, true) => "ready",
+        (false, false) => "starting",
+    };
+    let up = seconds(report.uptime_s);
+    let mut text = paragraph(msg!(status_daemon, node, state, up, version));
+    let (rule, why) = (quorum.rule.as_str(), messages.get(&quorum.why));
+    text.push_str(&paragraph(msg!(status_quorum, rule, safe = quorum.safe, why)));
+    // The first one is already shown as the reason.
+    for warning in quorum.warnings.iter().skip(1).filter(|it| !quorum.urgent.contains(it)) {
+        let line = msg!(status_also, warning = messages.get(warning));
+        text.push_str(&wrapped("  ", "    ", &line.render(language)));
+    }
+    if !report.authenticated {
+        text.push_str(&paragraph(msg!(status_unauthenticated)));
+    }
+    if !gate.why.is_empty() {
+        let why = messages.get(&gate.why);
+        text.push_str(&paragraph(msg!(status_gate, active = gate.active, why)));
+    }
+    text.extend(report.watchdog.summaries(messages).map(paragraph));
+    text
+}
+
+/// The last five.
+fn event_lines(report: &Report, language: Language) -> String {
+    let mut text = String::new();
+    if !report.events.is_empty() {
+        let _ = writeln!(text, "\n{}", msg!(status_events).render(language));
+    }
+    let skip = report.events.len().saturating_sub(5);
+    for event in &report.events[skip..] {
+        // The screen has room for the time alone; the log has the date, too.
+        let date = event.time.starts_with(|c: char| c.is_ascii_digit());
+        let time = event.time.split(' ').nth(1).filter(|_| date).unwrap_or(&event.time);
+        let line = report.messages.get(&event.text).render(language);
+        text.push_str(&wrapped(&format!("{time} "), "             ", &line));
+    }
+    text
+}
+
+/// The name and the state of a node or a witness, in their columns.
+fn node_head(node: &NodeReport, report: &Report, language: Language) -> String {
+    let state = if node.standby && (node.me || node.is_heard()) {
+        msg!(status_standby)
+    } else if node.me {
+        msg!(status_this_node)
+    } else if report.cut_off && node.state == NodeState::Dead {
+        msg!(status_not_heard)
+    } else {
+        msg!(status_node_state, state = node.state.as_str())
+    };
+    format!("{:<16} {:<10} ", node.name, state.render(language))
+}
+
+fn node_lines(node: &NodeReport, report: &Report, language: Language) -> String {
+    let links: Vec<String> = node.links.iter().map(|link| link_text(link, language)).collect();
+    let mut text = wrapped(&node_head(node, report, language), &" ".repeat(28), &links.join(", "));
+    if let Some(why) = &node.why {
+        text.push_str(&wrapped("  ", "  ", &report.messages.get(&why.text).render(language)));
+    }
+    text
+}
+
+fn link_text(link: &PeerLinkReport, language: Language) -> String {
+    let show = |us: u64| span(Duration::from_micros(us));
+    let state = match link.rtt_us {
+        Some(us) if link.state == LinkState::Up => {
+            let jitter = link.jitter_us.map_or(String::new(), |us| format!(" ± {}", show(us)));
+            show(link.rtt_mean_us.unwrap_or(us)) + &jitter
+        }
+        _ => msg!(status_link_state, state = link.state.as_str()).render(language),
+    };
+    let loss = link.loss_ppm.filter(|_| link.state != LinkState::Down);
+    let loss = loss.map(|ppm| msg!(status_lost, percent = percent(ppm)));
+    let last = link.last_ms.map(|ms| span_message(Duration::from_millis(ms)));
+    let more = loss.into_iter().chain(last.map(|time| msg!(status_ago, time)));
+    match Message::join(more, ", ").render(language).as_str() {
+        "" => format!("{} {state}", link.name),
+        more => format!("{} {state} ({more})", link.name),
+    }
+}
+
+/// With two decimals below 1 %, with none above.
+fn percent(ppm: u32) -> String {
+    match ppm {
+        0 => "0".to_owned(),
+        1..10_000 => format!("{:.2}", f64::from(ppm.max(100)) / 1e4),
+        _ => format!("{:.0}", f64::from(ppm) / 1e4),
+    }
+}
+
+/// A witness hears a node on any of its links: only those that work say something.
+fn witness_line(witness: &NodeReport, report: &Report, language: Language) -> String {
+    let up = witness.links.iter().filter(|link| link.state == LinkState::Up);
+    let links: Vec<String> = up
+        .map(|link| match link.rtt_us {
+            Some(us) => format!("{} {}", link.name, span(Duration::from_micros(us))),
+            None => link.name.clone(),
+        })
+        .collect();
+    let mut line = msg!(status_witness).render(language);
+    if !links.is_empty() {
+        let _ = write!(line, ": {}", links.join(", "));
+    }
+    if let Some(board) = &witness.board {
+        let (up, cause) = (seconds(board.uptime_s.into()), report.messages.get(&board.cause));
+        let said = msg!(status_board, version = board.firmware, up, starts = board.starts, cause);
+        let _ = write!(line, "; {}", said.render(language));
+        if let Some(volts) = board.millivolts {
+            let _ = write!(line, ", {}.{:02} V", volts / 1000, volts % 1000 / 10);
+        }
+    }
+    wrapped(&node_head(witness, report, language), &" ".repeat(28), &line)
+}
+
+fn group_lines(group: &GroupReport, report: &Report, language: Language) -> String {
+    let say = |message: Message| message.render(language);
+    let GroupReport { name, health, term, pinned, .. } = group;
+    // "running" promises that clients are served.
+    let is_unserved = !health.is_unsaid() && health.state != HealthState::Serving;
+    let state = if is_unserved && group.state == Phase::Running {
+        health.state.as_str()
+    } else {
+        group.state.as_str()
+    };
+    let state = say(msg!(status_group_state, state));
+    let owner = group.owner.clone().unwrap_or_else(|| say(msg!(status_no_owner)));
+    let mut text = wrapped(
+        &format!("{name:<16} {state:<10} {owner:<16} "),
+        &" ".repeat(45),
+        &say(msg!(status_term, count = term.count, node = term.node, pinned)),
+    );
+    let names: Vec<&str> = group.resources.iter().map(|resource| resource.name.as_str()).collect();
+    text.push_str(&wrapped("  ", "  ", &names.join(", ")));
+    if !health.is_unsaid() {
+        text.push_str(&wrapped("  ", "    ", &say(health_line(health, report))));
+    }
+    if group.stopped_by_hand {
+        text.push_str(&wrapped("  ", "  ", &say(msg!(status_stopped_by_hand, group = name))));
+    }
+    text
+}
+
+fn health_line(health: &HealthReport, report: &Report) -> Message {
+    let why = (!health.why.is_empty()).then(|| report.messages.get(&health.why));
+    let (state, planned) = (health.state.as_str(), health.planned && health.is_outage());
+    msg!(status_health, state, lasts = seconds(health.since_s), planned, why)
+}

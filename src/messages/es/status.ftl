@@ -1,0 +1,101 @@
+### La pantalla de `latido status`. Un estado tiene 10 columnas.
+
+status-maintenance = MANTENIMIENTO en { $node }, { $left ->
+        [none] hasta `latido maintenance off`
+       *[other] durante { $left } más
+    }: no se actúa ante los fallos
+status-maintenance-others = MANTENIMIENTO en { $nodes }: allí no se actúa ante los fallos
+status-problems = PROBLEMAS
+status-daemon = { $node } (este nodo), { $state ->
+        [ending] terminando
+        [ready] listo
+       *[other] arrancando, espera a los demás nodos
+    }, en marcha desde hace { $up }, latido { $version }
+status-quorum = quórum { $rule }: { $safe ->
+        [true] seguro
+       *[other] NO es seguro
+    }: { $why }
+status-also = además: { $warning }
+status-unauthenticated = tramas: sin autenticar: cualquiera en estos enlaces puede llevarse los grupos
+status-gate = compuerta: { $active ->
+        [true] incompleta
+       *[other] desactivada
+    }: { $why }. Las direcciones de un demonio detenido responden hasta un segundo más.
+status-column-node = NODO
+status-column-state = ESTADO
+status-column-links = ENLACES (ida y vuelta ± variación, pérdida, trama)
+status-column-reference = REFERENCIA
+status-column-group = GRUPO
+status-column-owner = DUEÑO
+status-column-term = MANDATO
+status-column-fencing = CORTE
+status-column-device = DISPOSITIVO
+status-events = ÚLTIMOS SUCESOS
+status-standby = reserva
+status-this-node = este nodo
+status-not-heard = no se oye
+status-node-state = { $state ->
+        [unknown] sin datos
+        [seen] visto
+        [alive] vivo
+        [late] retrasado
+        [dead] caído
+        [left] detenido
+       *[other] { $state }
+    }
+status-link-state = { $state ->
+        [down] caído
+        [one-way] en un solo sentido
+        [up] activo
+       *[other] { $state }
+    }
+status-group-state = { $state ->
+        [unknown] sin datos
+        [stopped] detenido
+        [starting] arrancando
+        [running] en marcha
+        [stopping] parando
+        [blocked] bloqueado
+        [failing] fallando
+        [down] caído
+       *[other] { $state }
+    }
+status-health = salud: { $state ->
+        [serving] en servicio
+        [starting] arrancando
+        [failing] fallando
+        [down] sin servicio
+        [stopped] detenido
+        [unknown] desconocida
+       *[other] { $state }
+    } desde hace { $lasts }{ $planned ->
+        [true] {" "}(previsto)
+       *[other] {""}
+    }{ $why ->
+        [none] {""}
+       *[other] : { $why }
+    }
+status-lost = { $percent } % perdido
+status-ago = hace { $time }
+status-witness = testigo
+status-board = firmware { $version }, en marcha desde hace { $up }, arranque { $starts } ({ $cause })
+status-no-owner = nadie
+status-term = { $count ->
+        [0] nunca tuvo dueño
+       *[other] { $count }/{ $node }
+    }{ $pinned ->
+        [true] , movido a mano
+       *[other] {""}
+    }
+status-stopped-by-hand = detenido a propósito, hasta: latido start --group { $group }
+status-fence-ready = listo, probado{ $ago ->
+        [none] {""}
+       *[other] {" "}hace { $ago }
+    }
+status-fence-failed-test = FALLÓ su autoprueba{ $ago ->
+        [none] {""}
+       *[other] {" "}hace { $ago }
+    }: { $why }
+status-fence-testing = se está probando
+status-fenced = corriente cortada hace { $ago } por { $device }
+status-fence-failed = un corte falló hace { $ago }: { $why }
