@@ -5,6 +5,7 @@ use super::command::{CommandError, conclude, is_under_way, state, timed};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, Order};
 use latido_core::io::Phase;
+use latido_messages::ids;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::process::ExitCode;
@@ -102,7 +103,7 @@ pub(super) fn read_again(
             _ => std::thread::sleep(LOOK),
         }
     }
-    let stopped = note.starts_with("stopped").then(|| format!("; {note}"));
+    let stopped = answer.messages.get(&note).is(ids::reload_stopped).then(|| format!("; {note}"));
     Ok(timed("in force", started) + &stopped.unwrap_or_default())
 }
 

@@ -11,6 +11,7 @@ use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, ControlReply, Order};
 use latido_config::{GroupConfig, NodeConfig, Resource, identity};
 use latido_core::io::Phase;
+use latido_messages::msg;
 use latido_node::resource::{GroupChange, GroupChanger, Leftovers, is_same};
 use latido_node::run_dir::RuntimeDir;
 use std::sync::Arc;
@@ -89,10 +90,10 @@ impl ConfigChange {
         self.leftovers.settle();
         stopped.extend(dismissed.iter().map(|name| format!("group {name}")));
         let note = match stopped.is_empty() {
-            true => "read; the engine starts anew and keeps what runs".to_owned(),
-            false => format!("stopped: {}", stopped.join(", ")),
+            true => "read; the engine starts anew and keeps what runs".into(),
+            false => msg!(reload_stopped, stopped = stopped.join(", ")),
         };
-        ControlReply { restarts: true, ..ControlReply::done(Some(note)) }
+        ControlReply { restarts: true, ..ControlReply::noted(&note) }
     }
 
     /// Why, and the cure.

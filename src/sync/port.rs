@@ -228,7 +228,7 @@ fn obstacle(line: &str) -> Option<Message> {
 /// Has sshd read its files. The directory that it wants is there only while the machine's own sshd
 /// runs, on some systems.
 fn check(settings: &SyncSettings) -> Result<(), Message> {
-    let missing = programs::missing_messages();
+    let missing = programs::missing();
     if !missing.is_empty() {
         return Err(Message::join(missing, "; "));
     }

@@ -36,12 +36,7 @@ pub(super) fn find(name: &str) -> Option<PathBuf> {
 }
 
 /// Which of them are missing here, each with the cure.
-pub fn missing() -> Vec<String> {
-    missing_messages().into_iter().map(String::from).collect()
-}
-
-/// The same for `latido status`.
-pub(super) fn missing_messages() -> Vec<Message> {
+pub fn missing() -> Vec<Message> {
     let manager = MANAGERS.iter().find(|(program, ..)| find(program).is_some());
     let needed = NEEDED.iter().filter(|(name, _)| find(name).is_none());
     needed

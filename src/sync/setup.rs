@@ -103,7 +103,7 @@ pub(super) fn answer(
 fn judge(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
     let reply = SetupReply {
         question: ask.question.clone(),
-        missing: programs::missing(),
+        missing: programs::missing().into_iter().map(String::from).collect(),
         ..SetupReply::default()
     };
     let refuse = |why: String| (SetupReply { refused: Some(why), ..reply.clone() }, false);
@@ -202,7 +202,7 @@ fn begin(settings: &SyncSettings) -> Result<(), String> {
     }
     let missing = programs::missing();
     if !missing.is_empty() {
-        return Err(missing.join("; "));
+        return Err(latido_messages::Message::join(missing, "; ").into());
     }
     identity::own_key(settings)?;
     let boot = clock::boot().map_err(|error| format!("{}: {error}", clock::BOOT_ID))?;

@@ -9,9 +9,6 @@ use std::fs;
 const SEARCHES: [&str; 7] =
     ["contains", "starts_with", "ends_with", "strip_prefix", "strip_suffix", "split_once", "find"];
 
-/// Files that read what other programs print, in words that a message of ours has, too.
-const READS_OTHERS: [&str; 0] = [];
-
 /// All English catalogues in one text.
 fn catalogue() -> String {
     let files = fs::read_dir(repository("src/messages/en")).expect("the catalogues");
@@ -42,9 +39,7 @@ fn no_code_searches_the_text_of_a_message() {
     let english = catalogue().split_whitespace().collect::<Vec<_>>().join(" ");
     let mut complaints = Vec::new();
     for source in read_sources(&repository("")) {
-        if !READS_OTHERS.iter().any(|path| source.path.starts_with(path)) {
-            check_searches(&source, &english, &mut complaints);
-        }
+        check_searches(&source, &english, &mut complaints);
     }
     assert!(complaints.is_empty(), "{}", complaints.join("\n"));
 }
@@ -65,12 +60,14 @@ fn every_message_is_used() {
     let mut used = BTreeSet::new();
     for source in read_sources(&repository("")) {
         let words = words(&source.code);
-        for pair in words.windows(2).filter(|pair| !source.is_test(pair[0].0)) {
-            // `msg!(id`, `ids::id`, and the macros that wrap them.
-            let is_macro = rest(&source.code, pair[0].0 + pair[0].1.len(), 2) == "!(";
-            if is_macro || pair[0].1 == "ids" {
-                used.insert(pair[1].1.replace('_', "-"));
-            }
+        for (index, (_, word)) in words.iter().enumerate() {
+            let id = match word.as_str() {
+                "msg" | "ids" => words.get(index + 1),
+                // The page's `say!(language, id)`.
+                "say" => words.get(index + 2),
+                _ => None,
+            };
+            used.extend(id.map(|(_, id)| id.replace('_', "-")));
         }
     }
     let catalogue = catalogue();

@@ -1,14 +1,20 @@
 //! The file sync section of `latido check`.
 use super::local_machine::HostFinding;
 use latido_config::{FileSync, NodeConfig};
+use latido_messages::Message;
 use latido_sync::missing_programs;
 
 /// The programs that copy them and are not on this machine, and `paths` that are no directories.
 pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let missing = if config.syncs.is_empty() { Vec::new() } else { missing_programs() };
-    let found = |text: String| {
-        let (what, cure) = text.split_once(": ").unwrap_or((&text, "install it"));
-        HostFinding::warning("[[sync]]", format!("no files can be copied: {what}"), cure)
+    let found = |missing: Message| {
+        let [name, package] = ["name", "package"].map(|it| missing.part(it).unwrap_or_default());
+        let fix = match missing.part("install") {
+            Some(install) => format!("`{install} {package}`"),
+            None => format!("install {package}"),
+        };
+        let message = format!("no files can be copied: {name} is missing here");
+        HostFinding::warning("[[sync]]", message, fix)
     };
     let files = config.syncs.iter().flat_map(|sync| &sync.paths).filter(|path| path.is_file());
     let files = files.map(|path| {

@@ -41,3 +41,4 @@ refusal-restricted = this connection may not give that command
 refusal-engine-busy = the engine is busy
 refusal-engine-busy-fix = try again in a moment
 refusal-too-many = too many clients
+reload-stopped = stopped: { $stopped }

@@ -42,3 +42,4 @@ refusal-restricted = esta conexión no puede dar esa orden
 refusal-engine-busy = el motor está ocupado
 refusal-engine-busy-fix = pruebe otra vez en un momento
 refusal-too-many = demasiados clientes
+reload-stopped = detenido: { $stopped }

@@ -487,7 +487,8 @@ impl Scene {
         summary.clone()
     }
 
-    fn runtime_dir(&self, node: &str) -> String {
+    /// The runtime directory of a node's daemon.
+    pub fn runtime_dir(&self, node: &str) -> String {
         self.lab.node(node).runtime_dir().display().to_string()
     }
 }
