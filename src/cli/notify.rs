@@ -3,6 +3,7 @@ use super::command::{CommandError, conclude_as};
 use latido_api::history::Record;
 use latido_api::{Client, ControlRequest, DeskReport, Order};
 use latido_config::Notify;
+use latido_messages::msg;
 use latido_node::run_dir::DEFAULT_DIR;
 use latido_platform::user;
 use latido_web::{OpenIncident, open_notices, way_labels};
@@ -102,11 +103,11 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, CommandError> {
     // Whoever has logged in, also if he has become root since.
     let me = UnixStream::pair().ok().and_then(|(end, _other)| user::behind(&end));
     let me = me.unwrap_or_else(|| "root".to_owned());
-    let text = format!("{me} takes care of {subject}");
+    let text = msg!(notify_acknowledged, by = me, subject);
     let (cause, by) = (Some(found.subject.clone()), Some(me));
-    let event = Record { cause, by, ..Record::new("acknowledged", "info", text.clone()) };
+    let event = Record { cause, by, ..Record::saying("acknowledged", "info", &text) };
     note(place, event)?;
-    Ok(text)
+    Ok(text.into())
 }
 
 /// Notes in the history what somebody has said.
@@ -135,9 +136,9 @@ fn test(place: &Path) -> Result<String, CommandError> {
                 Some("test-failed") => false,
                 _ => continue,
             };
-            let label = waiting.iter().find(|label| event.text.starts_with(&format!("{label}: ")));
-            if let Some(label) = label.cloned() {
-                waiting.remove(&label);
+            // The daemon of an earlier release, which has not been restarted yet, names none.
+            let label = event.says().part("label").map(String::from).or(waiting.first().cloned());
+            if label.is_some_and(|label| waiting.remove(&label)) {
                 failed += usize::from(!passed);
                 let word = if passed { "works " } else { "FAILED" };
                 super::show(&format!("{word}  {}\n", event.text));

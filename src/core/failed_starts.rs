@@ -74,7 +74,7 @@ impl Cluster {
     fn end_turn(&mut self, id: GroupId, rest: Duration) {
         let entry = &mut self.health.groups[id.index()];
         if let Some(outage) = entry.outage() {
-            let pause = self.now.since(outage.since).times(TURN_FACTORS.0);
+            let pause = outage.since.until(self.now).times(TURN_FACTORS.0);
             entry.turn_at = self.now + pause.min(rest.times(TURN_FACTORS.1)).max(rest);
         }
     }

@@ -132,10 +132,34 @@ pub enum HealthChange {
     Serving(NodeId, Duration, Option<Duration>),
 }
 
+/// A moment that may lie before this machine's start, where [`Instant`] ends: a node that boots
+/// during an outage knows its beginning from the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct Beginning(Instant);
+
+impl Beginning {
+    /// Ten years.
+    const BEFORE_BOOT: Duration = Duration::from_millis(3650 * 86_400_000);
+
+    /// So long before `now`.
+    pub(super) fn before(now: Instant, ago: Duration) -> Beginning {
+        Beginning(now + Self::BEFORE_BOOT - ago)
+    }
+
+    fn at(moment: Instant) -> Beginning {
+        Beginning::before(moment, Duration::ZERO)
+    }
+
+    /// How long it has been until then.
+    pub(super) fn until(self, end: Instant) -> Duration {
+        (end + Self::BEFORE_BOOT).since(self.0)
+    }
+}
+
 /// A time without service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Downtime {
-    pub(super) since: Instant,
+    pub(super) since: Beginning,
     /// The latest reason that nobody planned; else the first one.
     pub(super) cause: HealthReason,
     pub(super) ended: Option<Instant>,
@@ -226,7 +250,7 @@ impl Cluster {
         GroupHealth {
             state: entry.state,
             reason: entry.reason,
-            lasts: self.now.since(outage.map_or(entry.changed, |outage| outage.since)),
+            lasts: outage.map_or(self.now.since(entry.changed), |it| it.since.until(self.now)),
             planned: outage.is_some_and(|outage| outage.cause.is_planned()),
         }
     }
@@ -340,12 +364,13 @@ impl Cluster {
         }
         if let Some(outage) = &mut outage {
             *outage = heard.unwrap_or(*outage);
-            entry.changed = *outage.ended.get_or_insert(entry.changed.max(outage.since));
+            entry.changed =
+                *outage.ended.get_or_insert(entry.changed.max(now - outage.since.until(now)));
             entry.downtime = Some(*outage);
         }
         (entry.state, entry.reason, entry.served_by) = (HealthState::Serving, None, Some(owner));
         entry.turn_at = Instant::default();
-        let (since, lasted) = (entry.changed, outage.map(|it| entry.changed.since(it.since)));
+        let (since, lasted) = (entry.changed, outage.map(|it| it.since.until(entry.changed)));
         let change = HealthChange::Serving(owner, now.since(since), lasted);
         self.report_health(id, Reported::Serving(owner), change);
     }
@@ -374,7 +399,7 @@ impl Cluster {
         } else if let Some(outage) = outage.filter(|_| state != HealthState::Unknown) {
             let Downtime { cause, since, .. } = outage;
             let (planned, by_hand) = (cause.is_planned(), cause == HealthReason::ByHand);
-            let change = HealthChange::Outage(cause, self.now.since(since), owner);
+            let change = HealthChange::Outage(cause, since.until(self.now), owner);
             self.report_health(id, Reported::Outage { planned, by_hand }, change);
         }
     }
@@ -395,7 +420,7 @@ impl Cluster {
         if by_hand != (outage.cause == HealthReason::ByHand) {
             // How long it was stopped on purpose says nothing of its next start.
             let cause = if by_hand { HealthReason::ByHand } else { HealthReason::Starting };
-            return Downtime { since: self.now, cause, ended: None };
+            return Downtime { since: Beginning::at(self.now), cause, ended: None };
         }
         if let Some(heard) = heard.filter(|heard| (heard.cause == HealthReason::ByHand) == by_hand)
         {
@@ -427,7 +452,7 @@ impl Cluster {
             }
             _ => (self.now, fault.unwrap_or(HealthReason::Switchover)),
         };
-        Downtime { since, cause, ended: None }
+        Downtime { since: Beginning::at(since), cause, ended: None }
     }
 
     fn report_health(&mut self, id: GroupId, reported: Reported, change: HealthChange) {

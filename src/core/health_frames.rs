@@ -6,7 +6,7 @@
 use super::appendix::{self, Mark};
 use super::cluster::Cluster;
 use super::cluster_orders::ClusterOrder;
-use super::health::{Downtime, HealthReason};
+use super::health::{Beginning, Downtime, HealthReason};
 use super::id::{GroupId, GroupSet, NodeId};
 use super::replicas::Places;
 use super::time::Duration;
@@ -63,7 +63,8 @@ impl Cluster {
             };
             for id in listed.iter().skip(first).chain(listed.iter().take(first)).take(ENTRIES) {
                 let ago = |at| self.now.since(at).millis();
-                let outage = self.news(id).map(|it| (it.cause, ago(it.since), it.ended.map(ago)));
+                let began = |it: Downtime| it.since.until(self.now).millis();
+                let outage = self.news(id).map(|it| (it.cause, began(it), it.ended.map(ago)));
                 let item = HealthItem { place: id.into(), fault: self.own_fault(id), outage };
                 let place = out.get_mut(len..).unwrap_or_default();
                 len += postcard::to_slice(&item, place).map_or(0, |written| written.len());
@@ -110,9 +111,9 @@ impl Cluster {
         while let Ok((item, more)) = postcard::take_from_bytes::<HealthItem>(items) {
             items = more;
             let Some(id) = places.get(usize::from(item.place)).copied().flatten() else { continue };
-            let at = |ago: u64| self.now - Duration::from_micros(ago.saturating_mul(1000));
+            let at = |ago: u64| self.now - Duration::from_millis(ago);
             let heard = item.outage.map(|(cause, since, ended)| Downtime {
-                since: at(since),
+                since: Beginning::before(self.now, Duration::from_millis(since)),
                 cause,
                 ended: ended.map(at),
             });

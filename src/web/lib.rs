@@ -30,7 +30,6 @@ mod page;
 mod resolve;
 mod routes;
 mod server;
-mod spanish;
 mod state;
 mod tls;
 mod trust;

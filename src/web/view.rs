@@ -99,7 +99,7 @@ impl View {
             events: past.events.clone(),
             served: past.served.clone(),
             has_users: desk.has_users(),
-            open: desk.notices.open().into_iter().map(|(it, words)| (it, words.into())).collect(),
+            open: desk.notices.open(),
             certificate_expires: desk.certificate.expires(),
             pages: desk.pages(),
             troubles: desk.troubles(),

@@ -4,9 +4,10 @@ use super::super::state::{PeerState, WebState};
 use super::channels::NotifyChannel;
 use super::sender_election::NotifyPeer;
 use super::snapshot::StatusView;
-use super::{Notifier, NotifierState, note, start, store};
+use super::{Notifier, NotifierState, start, store};
 use latido_api::Quality;
-use latido_api::history::Record;
+use latido_api::history::{Record, Span, availability};
+use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::thread::lock;
 use std::io;
@@ -66,8 +67,10 @@ async fn tell(desk: Arc<WebState>, way: NotifyChannel, announces: bool) {
     let notices = &desk.notices;
     if announces {
         tokio::time::sleep(ANNOUNCE).await;
-        notices.listen(&desk);
     }
+    // What it says must be true now.
+    desk.refresh().await;
+    notices.read(&desk);
     let Some((parts, message)) = notices.compose(&way) else { return desk.changed() };
     let outcome = way.tell(&message).await;
     let told = outcome.is_ok();
@@ -77,7 +80,7 @@ async fn tell(desk: Arc<WebState>, way: NotifyChannel, announces: bool) {
     notices.done(&way);
     notices.fared(&desk, &way, outcome).await;
     if told {
-        note(&desk, "told", format!("{}: {}", way.label, message.title)).await;
+        desk.note("told", &msg!(labelled, label = way.label, text = message.headline)).await;
     }
 }
 
@@ -93,11 +96,11 @@ fn test_all(desk: &Arc<WebState>) {
             let message = super::message::test(&way, desk.notices.from());
             let outcome = way.tell(&message).await;
             let (cause, text) = match &outcome {
-                Ok(()) => ("test-passed", "it works".to_owned()),
-                Err(failure) => ("test-failed", failure.why().to_string()),
+                Ok(()) => ("test-passed", msg!(notify_works)),
+                Err(failure) => ("test-failed", failure.why().clone()),
             };
             desk.notices.fared(&desk, &way, outcome).await;
-            note(&desk, cause, format!("{}: {text}", way.label)).await;
+            desk.note(cause, &msg!(labelled, label = way.label, text)).await;
         });
     }
 }
@@ -181,10 +184,16 @@ impl Notifier {
             let bad = bad.filter(|one| !report.awaits_comparison(&one.name));
             let bad = bad
                 .filter(|one| !one.needed_by.is_empty() || FEELINGS.contains(&one.name.as_str()));
-            let bad: Vec<(String, String)> =
-                bad.map(|one| (one.name.clone(), one.why.clone())).collect();
+            let bad: Vec<(String, Message)> =
+                bad.map(|one| (one.name.clone(), report.messages.get(&one.why))).collect();
             changed |= state.book.compare(&StatusView(&report), state.scene.now);
+            changed |= StatusView(&report).note_certificates(&mut state.book, state.scene.now);
             changed |= state.book.feel(&self.node, &bad, state.scene.now);
+        }
+        if let Some(wall) = state.scene.wall {
+            let span = Span { from: 0.0, to: state.scene.now + wall };
+            let last = |group: &str| availability(&desk.history(), group, span).outages.pop();
+            state.book.date_blackouts((state.scene.now, wall), last);
         }
         state.changed |= changed;
         changed

@@ -1,4 +1,4 @@
-//! The meaning of each kind of event for notifications.
+//! The meaning of each kind of event for notifications. Outages have a file of their own.
 use super::incident::{EventClass, EventWeight, IncidentEvent};
 use latido_api::history::Record;
 
@@ -11,17 +11,17 @@ pub(super) enum Effect {
     Moment(String, IncidentEvent),
     /// It is over.
     End(String),
-    /// It belongs to what is known already: to this subject, or to whose points name this group.
+    /// It belongs to the open incident of this subject.
     Explain(String),
-    /// A group is served again.
-    Serves(String),
+    /// It belongs to the outage of this subject, if there is one.
+    ExplainOutage(String),
     /// Somebody takes care of it.
     Acknowledged(String, String),
 }
 
 /// What a record does.
 pub(super) fn effects(record: &Record) -> Vec<Effect> {
-    use Effect::{Acknowledged, End, Explain, Moment, Open, Serves};
+    use Effect::{Acknowledged, End, Explain, ExplainOutage, Moment, Open};
     use EventClass::{Fence, Group, Link, Node, Switchover, Takeover, Watch};
     use EventWeight::{Asked, Light, Serious};
     let group = record.group.as_ref();
@@ -41,7 +41,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "node-dead" => vec![Open(peer(), event("dead", Node, Light))],
         "node-left" => vec![Open(peer(), event("left", Node, Asked))],
         "node-alive" => vec![End(peer())],
-        "node-why" => vec![Explain("node:".to_owned())],
+        "node-why" => vec![Explain(peer())],
         "fenced" => vec![Open(peer(), event("fenced", Fence, Asked))],
         "fence-failed" => {
             vec![Open(peer(), event("unfenced", Fence, Serious))]
@@ -51,32 +51,20 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
             vec![Open(peer(), of_group(key, Group, Light))]
         }
         "takeover" => {
-            let subject = if record.peer.is_some() { peer() } else { subject() };
             let key = format!("takeover:{}", term());
-            vec![Open(subject, of_group(key, Takeover, Serious))]
+            vec![Open(peer(), of_group(key, Takeover, Serious))]
         }
         "switchover" => {
             let key = format!("switchover:{}", term());
             vec![Moment(subject(), of_group(key, Switchover, Asked))]
         }
-        "group-running" => vec![Serves(group.cloned().unwrap_or_default()), End(subject())],
-        "group-failed" => {
-            let key = format!("failed:{}", record.node);
-            vec![Open(subject(), of_group(key, Group, Serious))]
+        // It may still run there, whoever serves it.
+        "group-failed" if cause != "start" => {
+            vec![Moment(subject(), of_group(format!("{cause}:{}", record.node), Group, Serious))]
         }
-        "group-stopping" => {
-            let weight = match cause {
-                "failing" => Serious,
-                "lease-over" | "better-files" => Light,
-                _ => return vec![Explain(subject())],
-            };
-            let key = format!("{cause}:{}", record.node);
-            vec![Open(subject(), of_group(key, Group, weight))]
-        }
-        "group-nowhere" => vec![Open(subject(), of_group("nowhere".into(), Group, Light))],
         "group-by-hand" => {
             let key = format!("{cause}:{}", own());
-            vec![End(subject()), Moment(subject(), of_group(key, Group, Asked))]
+            vec![Moment(subject(), of_group(key, Group, Asked))]
         }
         "split-brain" => {
             let key = format!("two:{}", term());
@@ -86,11 +74,20 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "link-down" => vec![Open(link(record), event("down", Link, Light))],
         "link-up" => vec![End(link(record))],
         "started" | "stalled" => vec![Moment(here(), event(&own(), Node, Asked))],
+        "resource" if group.is_some() => vec![line(record), ExplainOutage(subject())],
         "resource" => vec![line(record)],
+        "notified" if cause == "certificate" => {
+            vec![Moment(format!("certificate:{}", record.node), event(&own(), Node, Serious))]
+        }
         // Its period has decided that it is worth telling, and says when it is again.
         "watch" => {
             let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
-            vec![Moment(subject, event(&format!("{cause}:{}", own()), Watch, Serious))]
+            let point = event(&format!("{cause}:{}", own()), Watch, Serious);
+            match cause {
+                "failure" => vec![Open(subject, point)],
+                "up" => vec![Moment(subject.clone(), point), End(subject)],
+                _ => vec![Moment(subject, point)],
+            }
         }
         "acknowledged" => {
             let by = record.by.clone().unwrap_or_default();
@@ -121,7 +118,7 @@ fn link(record: &Record) -> String {
 
 /// The last words of a resource, or what a fence device has come to.
 fn line(record: &Record) -> Effect {
-    let label = record.text.split(": ").next().unwrap_or_default();
+    let label = record.resource.as_ref().or(record.group.as_ref()).unwrap_or(&record.node);
     let own = format!("{}/{}", record.node, record.number);
     if record.group.is_some() {
         let point =
@@ -171,7 +168,7 @@ mod tests {
     #[test]
     fn every_event_that_needs_somebody_is_told_without_being_asked_for() {
         let told = |event: &str| {
-            let cause = (event == "group-stopping").then(|| "failing".to_owned());
+            let cause = (event == "group-failed").then(|| "stop".to_owned());
             effects(&Record { cause, ..record(event) }).iter().any(|effect| match effect {
                 Effect::Open(_, point) | Effect::Moment(_, point) => {
                     point.weight != EventWeight::Asked
@@ -183,9 +180,7 @@ mod tests {
             EVENTS.iter().map(|(event, _)| *event).filter(|it| told(it)).collect();
         let expected = [
             "takeover",
-            "group-stopping",
             "group-failed",
-            "group-nowhere",
             "held-back",
             "split-brain",
             "node-dead",

@@ -1,5 +1,7 @@
 //! Incidents: problems that need attention, from beginning to end.
+use super::outage::OutageFacts;
 use latido_api::history::Record;
+use latido_messages::{Message, MessageSource};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -26,6 +28,9 @@ pub(super) struct Incident {
     pub(super) lines: Vec<IncidentLine>,
     /// For how long clients were without a group, in milliseconds.
     pub(super) lost: BTreeMap<String, f64>,
+    /// It is an outage of the group that its subject names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) outage: Option<OutageFacts>,
     /// Who takes care of it.
     pub(super) acknowledged: Option<String>,
     /// What people know of it, by each way.
@@ -90,6 +95,8 @@ pub(super) struct IncidentLine {
     pub(super) at: f64,
     pub(super) node: String,
     pub(super) text: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<MessageSource>,
 }
 
 impl EventClass {
@@ -131,7 +138,21 @@ impl IncidentEvent {
 
 impl IncidentLine {
     pub(super) fn of(record: &Record, at: f64) -> IncidentLine {
-        IncidentLine { at, node: clean(&record.node), text: clean(&record.text) }
+        IncidentLine::new(&record.node, record.says(), at)
+    }
+
+    pub(super) fn new(node: &str, message: Message, at: f64) -> IncidentLine {
+        let message = message.one_line(TEXT);
+        IncidentLine {
+            at,
+            node: clean(node),
+            message: message.source().cloned(),
+            text: message.into(),
+        }
+    }
+
+    pub(super) fn says(&self) -> Message {
+        Message::from_parts(&self.text, self.message.as_ref())
     }
 }
 

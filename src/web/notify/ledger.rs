@@ -4,7 +4,8 @@ use super::events::{Effect, effects};
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified};
 use super::snapshot::StatusView;
 use super::{ChannelReport, NotifiedReport};
-use latido_api::history::Record;
+use latido_api::history::{HEALTH_EVENT, Record};
+use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -15,15 +16,15 @@ const REMEMBERED: f64 = 3600.0;
 /// The same for what has no end of its own, such as a failed test of a fence device.
 const MOMENTS_REMEMBERED: f64 = 86_400.0;
 /// What comes again so soon is the same incident.
-const SAME: f64 = 60.0;
+pub(super) const SAME: f64 = 60.0;
 /// By so much two nodes may differ about when something began.
 const APART: f64 = 30.0;
+/// The same for what they know from each other's heartbeats, or note at the same moment.
+const TOGETHER: f64 = 5.0;
 /// What another node has noted so long ago is told by that node, or was.
 const LATE: f64 = 900.0;
 /// Nobody is told any more of what is older than this: a week.
 const OLD: f64 = 7.0 * 86_400.0;
-/// The last words of a resource explain a failure of its group that follows within so long.
-const LAST_WORDS: f64 = 60.0;
 
 /// All incidents.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -48,6 +49,9 @@ pub(super) struct DeliveryState {
     pub(super) failures: u32,
     /// Since when, and why.
     pub(super) failing: Option<(f64, String)>,
+    /// The same reason as a message; it is found again after a restart.
+    #[serde(skip)]
+    pub(super) why: Message,
     /// No try before this moment.
     pub(super) next: f64,
     /// The trouble stands in the history and in the status.
@@ -67,7 +71,8 @@ impl IncidentLog {
         me: &str,
         ways: &[String],
     ) -> bool {
-        let mut changed = false;
+        let is_own_health = record.event == HEALTH_EVENT && record.node == me;
+        let mut changed = is_own_health && self.take_health(record, at, ways);
         let late = record.node != me && now - at > LATE;
         for effect in effects(record) {
             let Some(index) = self.apply(effect, record, at, now) else { continue };
@@ -88,25 +93,9 @@ impl IncidentLog {
                 let index = self.place(&subject, at);
                 self.incidents[index].add(IncidentEvent { at: now, ..point });
                 self.incidents[index].tell(line);
-                self.recall_last_words(index, at);
                 Some(index)
             }
-            Effect::Moment(subject, point) => {
-                let same = |one: &&Incident| one.subject == subject;
-                let mut points = self.incidents.iter().filter(same).flat_map(|one| &one.points);
-                if points.any(|one| one.key == point.key) {
-                    return None;
-                }
-                let open = self.open(&subject);
-                let index = open.unwrap_or_else(|| {
-                    let ended = Some(at);
-                    self.incidents.push(Incident { ended, ..Incident::new(&subject, at) });
-                    self.incidents.len() - 1
-                });
-                self.incidents[index].add(IncidentEvent { at: now, ..point });
-                self.incidents[index].tell(line);
-                Some(index)
-            }
+            Effect::Moment(subject, point) => self.moment(&subject, point, line, now),
             Effect::End(subject) => {
                 let index = self.open(&subject)?;
                 let incident = &mut self.incidents[index];
@@ -119,30 +108,46 @@ impl IncidentLog {
                 Some(index)
             }
             Effect::Explain(subject) => {
-                let about = |one: &Incident| {
-                    one.ended.is_none()
-                        && one.subject.starts_with(&subject)
-                        && line.text.contains(one.kind().1)
-                };
-                let index = self.incidents.iter().rposition(about)?;
+                let index = self.open(&subject)?;
                 self.incidents[index].tell(line);
                 Some(index)
             }
-            Effect::Serves(group) => {
-                let taken = |point: &IncidentEvent| point.taken() == Some(&group);
-                let index = self.incidents.iter().rposition(|one| one.points.iter().any(taken))?;
-                let incident = &mut self.incidents[index];
-                let lost = record.lost_ms?;
-                incident.lost.insert(group, lost);
-                incident.tell(line);
-                Some(index)
-            }
+            Effect::ExplainOutage(subject) => self.explain_outage(&subject, line),
             Effect::Acknowledged(subject, by) => {
                 let index = self.open(&subject)?;
                 self.incidents[index].acknowledged = Some(by);
                 Some(index)
             }
         }
+    }
+
+    /// Something that has no end, unless it is known.
+    pub(super) fn moment(
+        &mut self,
+        subject: &str,
+        point: IncidentEvent,
+        line: IncidentLine,
+        now: f64,
+    ) -> Option<usize> {
+        // Terms begin at 1 again when all nodes have rebooted.
+        let by_term = ["two:", "switchover:"].iter().any(|key| point.key.starts_with(key));
+        let is_same = |one: &Incident| {
+            let has_point =
+                one.subject == subject && one.points.iter().any(|it| it.key == point.key);
+            has_point && (!by_term || (one.began - line.at).abs() < 2.0 * TOGETHER)
+        };
+        if self.incidents.iter().any(is_same) {
+            return None;
+        }
+        let open = self.open(subject).filter(|index| self.incidents[*index].outage.is_none());
+        let index = open.unwrap_or_else(|| {
+            self.incidents
+                .push(Incident { ended: Some(line.at), ..Incident::new(subject, line.at) });
+            self.incidents.len() - 1
+        });
+        self.incidents[index].add(IncidentEvent { at: now, ..point });
+        self.incidents[index].tell(line);
+        Some(index)
     }
 
     /// The incident of this subject that is not over.
@@ -152,7 +157,7 @@ impl IncidentLog {
     }
 
     /// The incident to which something belongs that happened at `at`; a new one if there is none.
-    fn place(&mut self, subject: &str, at: f64) -> usize {
+    pub(super) fn place(&mut self, subject: &str, at: f64) -> usize {
         let known = self.open(subject).or_else(|| {
             // What has no end of its own is no part of something else.
             let lasted = |one: &Incident| one.ended.is_some_and(|ended| ended > one.began);
@@ -176,18 +181,8 @@ impl IncidentLog {
         })
     }
 
-    /// A group that fails is explained by its resource, which has said something just before.
-    fn recall_last_words(&mut self, index: usize, at: f64) {
-        let ("group", group) = self.incidents[index].kind() else { return };
-        let prefix = format!("resource:{group}/");
-        let words = self.incidents.iter().filter(|one| one.subject.starts_with(&prefix));
-        let lines = words.flat_map(|one| &one.lines).filter(|line| (at - line.at) < LAST_WORDS);
-        let lines: Vec<IncidentLine> = lines.cloned().collect();
-        lines.into_iter().for_each(|line| self.incidents[index].tell(line));
-    }
-
     /// What this node feels, or is told from outside: each bad condition with its reason.
-    pub(super) fn feel(&mut self, me: &str, bad: &[(String, String)], now: f64) -> bool {
+    pub(super) fn feel(&mut self, me: &str, bad: &[(String, Message)], now: f64) -> bool {
         let mut changed = false;
         let subject = |name: &str| format!("condition:{name}/{me}");
         for (name, why) in bad {
@@ -195,8 +190,8 @@ impl IncidentLog {
                 let index = self.place(&subject(name), now);
                 let point = IncidentEvent::new("bad", EventClass::Condition, EventWeight::Light);
                 self.incidents[index].add(IncidentEvent { at: now, ..point });
-                let text = super::incident::clean(&format!("{name}: {why}"));
-                self.incidents[index].tell(IncidentLine { at: now, node: me.to_owned(), text });
+                let text = msg!(labelled, label = name, text = why);
+                self.incidents[index].tell(IncidentLine::new(me, text, now));
                 changed = true;
             }
         }
@@ -222,9 +217,14 @@ impl IncidentLog {
         let open = self.incidents.iter_mut().filter(|one| one.ended.is_none());
         for incident in open.filter(|one| now - one.began > SAME && facts.is_over(one)) {
             incident.ended = Some(now);
+            incident.outage.iter_mut().for_each(|facts| facts.lost += now - facts.since);
+            if incident.kind().0 == "watch" {
+                // Its periods have asked for no alert of that.
+                incident.said.values_mut().for_each(|known| known.over = true);
+            }
             changed = true;
         }
-        changed
+        changed | facts.note_absences(self, now)
     }
 
     /// These are the ways from now on. A new one tells of what lasts, and not of the past.
@@ -243,6 +243,7 @@ impl IncidentLog {
     pub(super) fn rounds(&self, incident: &Incident) -> usize {
         let before = |one: &&Incident| {
             one.subject == incident.subject
+                && (one.outage.is_none() || !one.said.is_empty())
                 && one.began < incident.began
                 && incident.began - one.began < REMEMBERED
         };
@@ -252,7 +253,13 @@ impl IncidentLog {
     /// People know this by that way.
     pub(super) fn know(&mut self, way: &str, subject: &str, began: f64, known: &Notified) -> bool {
         let apart = |one: &Incident| (one.began - began).abs();
-        let same = |one: &&mut Incident| one.subject == subject && apart(one) < APART;
+        let of_outage = known.points.iter().any(|key| key == super::outage::OUTAGE);
+        let same = |one: &&mut Incident| {
+            let both_last = !known.over && one.ended.is_none();
+            let is_near =
+                if of_outage { apart(one) < TOGETHER || both_last } else { apart(one) < APART };
+            one.subject == subject && one.outage.is_some() == of_outage && is_near
+        };
         let all = self.incidents.iter_mut().filter(same);
         let Some(incident) = all.min_by(|a, b| apart(a).total_cmp(&apart(b))) else { return false };
         let ours = incident.said.entry(way.to_owned()).or_default();
@@ -307,7 +314,7 @@ impl IncidentLog {
     /// Forgets what nobody needs any more.
     pub(super) fn prune(&mut self, now: f64) {
         self.incidents.retain(|one| {
-            let moment = one.ended == Some(one.began);
+            let moment = one.ended == Some(one.began) && one.outage.is_none();
             let kept = if moment { MOMENTS_REMEMBERED } else { REMEMBERED };
             // What could not be told yet waits longer.
             let waits = self.courses.iter().any(|(way, course)| {

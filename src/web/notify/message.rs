@@ -1,16 +1,19 @@
 //! The notification message: a line for the lock screen of a telephone, and the rest.
 use super::channels::NotifyChannel;
+use super::headline;
 use super::incident::{Incident, IncidentLine, Notified};
 use super::ledger::IncidentLog;
-use super::pending::{IncidentUpdate, is_explained};
+use super::pending::{IncidentUpdate, is_confirmed, is_explained};
 use super::snapshot::ServingSnapshot;
-use super::texts::NotifyLanguage;
 use latido_config::format_duration;
+use latido_messages::{Language, Message, msg};
 use latido_platform::calendar::Calendar;
 use std::time::{Duration, SystemTime};
 
 /// Longest first line, in characters.
-const TITLE: usize = 160;
+const TITLE: usize = 120;
+/// Lines of the log in a message about an outage: the first one, and the last ones.
+const OUTAGE_LINES: usize = 4;
 
 /// Longest rest, in characters: after a week without a way out there is much to tell.
 const TEXT: usize = 50_000;
@@ -43,6 +46,8 @@ impl Importance {
 pub(super) struct Notification {
     /// One line.
     pub(super) title: String,
+    /// The same in any language.
+    pub(super) headline: Message,
     /// The rest.
     pub(super) text: String,
     pub(super) importance: Importance,
@@ -62,6 +67,18 @@ pub(super) struct MessageOrigin<'a> {
     pub(super) node: &'a str,
 }
 
+impl MessageOrigin<'_> {
+    fn signature(&self) -> Message {
+        msg!(notify_sent_by, cluster = self.cluster, node = self.node)
+    }
+}
+
+/// So many seconds as people say them.
+pub(super) fn seconds(seconds: f64) -> Message {
+    let micros = (seconds.max(0.0) * 1e6) as u64;
+    latido_api::span_message(latido_core::time::Duration::from_micros(micros))
+}
+
 /// Puts the news into words.
 pub(super) fn write(
     parts: &[IncidentUpdate],
@@ -69,24 +86,29 @@ pub(super) fn write(
     scene: &ServingSnapshot,
     from: MessageOrigin<'_>,
 ) -> Notification {
-    let language = NotifyLanguage::of(&way.notify.language);
-    let mut heads: Vec<(Importance, String)> =
-        parts.iter().map(|part| headline(part, scene, language)).collect();
+    let language = Language::of(&way.notify.language).unwrap_or_default();
+    let mut heads: Vec<(Importance, Message)> =
+        parts.iter().map(|it| headline::of(it, scene)).collect();
     let mut text = Vec::new();
     for (part, (_, head)) in parts.iter().zip(&heads) {
         // One alone stands in the first line already.
-        text.extend((parts.len() > 1).then(|| format!("{head}.")));
-        text.extend(paragraphs(part, way, scene, language));
+        text.extend((parts.len() > 1).then(|| format!("{}.", head.render(language))));
+        text.extend(paragraphs(part, way, scene).iter().map(|it| it.render(language)));
     }
     // The worst first; what is equally bad stays in its order.
     heads.sort_by_key(|(importance, _)| std::cmp::Reverse(*importance));
+    heads.dedup_by(|one, other| one.1 == other.1);
     let (importance, first) = heads.first().cloned().unwrap_or_default();
-    let title = language.and_more(&first, heads.len().saturating_sub(1));
-    let told_by = language.told_by(from.cluster, from.node);
+    let more = heads.len().saturating_sub(1);
+    let headline = if more > 0 { msg!(notify_and_more, text = first, more) } else { first };
+    let whole = headline.render(language);
+    let title = Message::from(&whole).one_line(TITLE).to_string();
+    text.splice(..0, (title != whole && parts.len() == 1).then_some(whole));
     let text: String = text.join("\n\n").chars().take(TEXT).collect();
     Notification {
-        title: title.chars().take(TITLE).collect(),
-        text: format!("{text}\n\n{told_by}"),
+        title,
+        headline,
+        text: format!("{text}\n\n{}", from.signature().render(language)),
         importance,
         cluster: from.cluster.to_owned(),
         node: from.node.to_owned(),
@@ -103,27 +125,24 @@ fn identity(parts: &[IncidentUpdate], way: &NotifyChannel, scene: &ServingSnapsh
     for part in parts {
         let incident = &part.incident;
         let points: Vec<&str> = incident.points.iter().map(|one| one.key.as_str()).collect();
-        let minute = (incident.began / 60.0) as u64;
+        let began = (incident.began / 5.0) as u64;
         let round = if part.again { ((scene.now - incident.began) / repeat) as u64 } else { 0 };
         let (subject, over) = (&incident.subject, incident.ended.is_some());
-        text.push_str(&format!("\n{subject} {} {over} {minute} {round}", points.join(" ")));
+        text.push_str(&format!("\n{subject} {} {over} {began} {round}", points.join(" ")));
     }
     super::channels::digest(&text)
 }
 
 /// A test that somebody has asked for.
 pub(super) fn test(way: &NotifyChannel, from: MessageOrigin<'_>) -> Notification {
-    let language = NotifyLanguage::of(&way.notify.language);
-    let node = from.node;
-    let title = language.say(format!("a test by {node}"), format!("una prueba de {node}"));
-    let text = language.say(
-        "Somebody has called `latido notify test`. Nothing has happened.",
-        "Alguien ha llamado a `latido notify test`. No ha pasado nada.",
-    );
+    let (language, node) = (Language::of(&way.notify.language).unwrap_or_default(), from.node);
+    let headline = msg!(notify_test_title, node);
+    let text = Message::join([msg!(notify_test_text), from.signature()], "\n\n");
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     Notification {
-        title,
-        text: format!("{text}\n\n{}", language.told_by(from.cluster, node)),
+        title: headline.render(language),
+        headline,
+        text: text.render(language),
         importance: Importance::News,
         cluster: from.cluster.to_owned(),
         node: node.to_owned(),
@@ -132,142 +151,44 @@ pub(super) fn test(way: &NotifyChannel, from: MessageOrigin<'_>) -> Notification
     }
 }
 
-/// The first line about one incident, and how much it matters.
-fn headline(
-    part: &IncidentUpdate,
-    scene: &ServingSnapshot,
-    language: NotifyLanguage,
-) -> (Importance, String) {
-    let incident = &part.incident;
-    let (kind, name) = incident.kind();
-    let over = incident.ended.is_some();
-    let text = match kind {
-        "node" => node(part, name, scene, language),
-        "group" => group(incident, name, scene, language),
-        "link" => {
-            let (ends, link) = name.split_once('/').unwrap_or(("", name));
-            let ends: Vec<&str> = ends.split(' ').collect();
-            language.link(link, &ends, over)
-        }
-        "condition" => {
-            let (name, node) = name.rsplit_once('/').unwrap_or((name, ""));
-            language.condition(name, node, over)
-        }
-        _ => incident.lines.last().map(|line| language.translate(&line.text)).unwrap_or_default(),
-    };
-    let moment = incident.ended == Some(incident.began);
-    let is_well = incident.points.last().is_some_and(|point| point.key.starts_with("up:"));
-    let importance = match scene.is_urgent(incident) {
-        true => Importance::Urgent,
-        false if kind == "watch" && is_well => Importance::News,
-        false if incident.matters() && (!over || moment) => Importance::Trouble,
-        false => Importance::News,
-    };
-    (importance, if part.again { language.still(&text) } else { text })
-}
-
-fn node(
-    part: &IncidentUpdate,
-    name: &str,
-    scene: &ServingSnapshot,
-    language: NotifyLanguage,
-) -> String {
-    let incident = &part.incident;
-    let has = |key: &str| incident.points.iter().any(|point| point.key == key);
-    let why = match incident.ended {
-        Some(_) if part.known || has("left") => return language.back(name),
-        Some(_) => language.was_dead(name),
-        None if has("unfenced") => language.unfenced(name),
-        None if has("left") && !has("dead") => language.left(name),
-        None => language.dead(name),
-    };
-    let all = scene.concerned(incident);
-    let idle: Vec<&str> = all.iter().filter(|one| !one.runs).map(|one| &*one.name).collect();
-    let held = |group: &&str| has(&format!("held:{group}"));
-    if !idle.is_empty() && idle.iter().all(held) {
-        return language.held(&idle, name);
-    }
-    if !idle.is_empty() {
-        return format!("{}: {why}", language.nobody_serves(&idle));
-    }
-    // Most often they all go to the same node.
-    let taken = |group: &str| incident.points.iter().any(|point| point.taken() == Some(group));
-    let moved: Vec<_> = all.iter().filter(|one| taken(&one.name)).collect();
-    let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.owner.as_deref()).collect();
-    owners.sort_unstable();
-    owners.dedup();
-    let runs = owners.iter().map(|owner| {
-        let his = moved.iter().filter(|one| one.owner.as_deref() == Some(owner));
-        let his: Vec<&str> = his.map(|one| &*one.name).collect();
-        language.run_now(&his, owner)
-    });
-    let runs: Vec<String> = runs.collect();
-    if runs.is_empty() { why } else { format!("{}: {why}", runs.join("; ")) }
-}
-
-fn group(
-    incident: &Incident,
-    name: &str,
-    scene: &ServingSnapshot,
-    language: NotifyLanguage,
-) -> String {
-    let keys = || incident.points.iter().map(|point| point.key.as_str());
-    let failed = |key: &str| {
-        let (why, node) = key.split_once(':')?;
-        ["failed", "failing"].contains(&why).then(|| node.to_owned())
-    };
-    let mut failed: Vec<String> = keys().filter_map(failed).collect();
-    failed.dedup();
-    let failed: Vec<&str> = failed.iter().map(String::as_str).collect();
-    let why = match &failed[..] {
-        _ if keys().any(|key| key.starts_with("two:")) => Some(language.two_owners()),
-        [] => None,
-        nodes => Some(language.failed(nodes)),
-    };
-    let service = scene.group(name);
-    let state = match service.and_then(|one| one.owner.as_deref().filter(|_| one.runs)) {
-        Some(owner) if keys().any(|key| key.starts_with("switchover:")) => {
-            language.run_now(&[name], owner)
-        }
-        Some(owner) => language.runs_again(name, owner),
-        // Somebody has stopped it on purpose.
-        None if service.is_none() => {
-            let last = incident.lines.last();
-            return last.map(|line| language.translate(&line.text)).unwrap_or_default();
-        }
-        None => language.nobody_serves(&[name]),
-    };
-    why.map_or(state.clone(), |why| format!("{state}: {why}"))
-}
-
 /// What there is to say of one incident: since when, what it has cost, what the nodes have noted,
 /// and how to say that somebody takes care of it.
-fn paragraphs(
-    part: &IncidentUpdate,
-    way: &NotifyChannel,
-    scene: &ServingSnapshot,
-    language: NotifyLanguage,
-) -> Vec<String> {
+fn paragraphs(part: &IncidentUpdate, way: &NotifyChannel, scene: &ServingSnapshot) -> Vec<Message> {
     let incident = &part.incident;
-    let began = scene.clock(incident.began, language);
-    let mut facts = vec![match incident.ended {
-        Some(ended) if ended > incident.began => language.lasted(&began, ended - incident.began),
-        _ => language.since(&began),
-    }];
-    let lost = incident.lost.iter().filter(|_| !part.known);
-    facts.extend(lost.map(|(group, lost)| language.without_service(group, *lost)));
-    let line = |line: &IncidentLine| {
-        let said = language.translate(&line.text);
-        format!("{} {}: {said}", scene.clock(line.at, language), line.node)
+    let group = incident.kind().1;
+    let (began, lasted) = match (&incident.outage, incident.ended) {
+        (Some(it), ended) => (it.since.min(incident.began), ended.and(Some(it.lost))),
+        (None, ended) => (incident.began, ended.map(|ended| ended - incident.began)),
     };
-    // Who has heard the beginning wants to hear the end.
+    let lasted = lasted.filter(|lasted| *lasted > 0.0).map(seconds);
+    let mut facts = vec![msg!(notify_began, time = scene.clock(began), lasted)];
+    let lost = incident.lost.iter().filter(|_| !part.known);
+    facts.extend(
+        lost.map(|(group, ms)| msg!(notify_without_service, group, span = seconds(ms / 1e3))),
+    );
+    facts.extend(
+        headline::failed_node(incident, scene).map(|node| msg!(notify_fix_node, node, group)),
+    );
+    let line = |line: &IncidentLine| {
+        let label = Message::join([scene.clock(line.at), Message::from(&line.node)], " ");
+        msg!(labelled, label, text = line.says())
+    };
+    // Who has heard the beginning wants to hear the end. Who is cut off knows nothing of others.
     let all = incident.lines.len();
-    let skip = if part.known && incident.ended.is_some() { all.saturating_sub(1) } else { 0 };
-    let lines: Vec<String> = incident.lines.iter().skip(skip).map(line).collect();
-    let mut text = vec![facts.join("\n"), lines.join("\n")];
+    let is_shown = |(number, _): &(usize, &IncidentLine)| match incident.outage {
+        Some(_) => *number == 0 || number + OUTAGE_LINES > all,
+        None if incident.points.iter().any(|point| point.key == super::snapshot::CUT_OFF) => false,
+        None => !part.known || incident.ended.is_none() || number + 1 == all,
+    };
+    let lines = incident.lines.iter().enumerate().filter(is_shown).map(|(_, one)| line(one));
+    let mut text = vec![Message::join(facts, "\n"), Message::join(lines, "\n")];
     let repeat = way.notify.repeat.filter(|_| incident.acknowledged.is_none());
     if let Some(every) = repeat.filter(|_| incident.ended.is_none() && incident.matters()) {
-        text.push(language.acknowledge(&incident.subject, &format_duration(every)));
+        text.push(msg!(
+            notify_acknowledge,
+            every = format_duration(every),
+            subject = incident.subject
+        ));
     }
     text.retain(|paragraph| !paragraph.is_empty());
     text
@@ -275,19 +196,18 @@ fn paragraphs(
 
 impl ServingSnapshot {
     /// The time of day at this moment, with its date if it was on another day.
-    pub(super) fn clock(&self, at: f64, language: NotifyLanguage) -> String {
+    pub(super) fn clock(&self, at: f64) -> Message {
         let local = |at: f64| {
             let seconds = Duration::try_from_secs_f64(at + self.wall?).ok()?;
             Calendar::local(SystemTime::UNIX_EPOCH.checked_add(seconds)?)
         };
         let (Some(then), Some(now)) = (local(at), local(self.now)) else {
-            let span = language.span((self.now - at).max(0.0));
-            return language.say(format!("{span} ago"), format!("hace {span}"));
+            return msg!(notify_ago, span = seconds(self.now - at));
         };
         let time = format!("{:02}:{:02}:{:02}", then.hour, then.minute, then.second);
         match (then.year, then.month, then.day) == (now.year, now.month, now.day) {
-            true => time,
-            false => format!("{}-{:02}-{:02} {time}", then.year, then.month, then.day),
+            true => time.into(),
+            false => format!("{}-{:02}-{:02} {time}", then.year, then.month, then.day).into(),
         }
     }
 }
@@ -304,11 +224,11 @@ pub(super) fn learnt(part: &IncidentUpdate, at: f64) -> Notified {
 pub(super) fn summaries<'a>(
     book: &'a IncidentLog,
     scene: &ServingSnapshot,
-) -> Vec<(&'a Incident, String)> {
+) -> Vec<(&'a Incident, Message)> {
     let open = |one: &&Incident| one.ended.is_none() && one.matters() && !is_explained(book, one);
     let say = |incident: &'a Incident| {
         let part = IncidentUpdate { incident: incident.clone(), known: false, again: false };
-        (incident, headline(&part, scene, NotifyLanguage::English).1)
+        (incident, headline::of(&part, scene).1)
     };
-    book.incidents.iter().filter(open).map(say).collect()
+    book.incidents.iter().filter(open).filter(|one| is_confirmed(one, scene)).map(say).collect()
 }

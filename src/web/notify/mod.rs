@@ -1,25 +1,26 @@
 //! Notifications: mail, webhooks, brokers, programs.
 //!
-//! What the nodes note opens and ends *incidents* ([`book`]), which have the same names on all
-//! nodes. For each way to tell people [`news`] says what they do not know yet, and [`turn`] which
+//! What the nodes note opens and ends *incidents* ([`ledger`], [`outage`]), which have the same names on all
+//! nodes. For each way to tell people [`pending`] says what they do not know yet, and [`sender_election`] which
 //! node tells them. What they were told the desks tell each other ([`ChannelReport`]), and each
 //! keeps it on disk ([`store`]): so people hear of everything once, whichever node dies meanwhile.
 mod channels;
 mod event_loop;
 mod events;
+mod headline;
 mod home_assistant;
 mod incident;
 mod ledger;
 mod mail;
 mod message;
 mod mqtt;
+mod outage;
 mod pending;
 mod program;
 mod sender_election;
 mod snapshot;
 #[cfg(test)]
 mod tests;
-mod texts;
 mod webhook;
 
 pub(super) use event_loop::run;
@@ -28,10 +29,10 @@ pub(super) use incident::clean;
 use super::http::HttpError;
 use super::state::WebState;
 use channels::NotifyChannel;
-use latido_api::history::Record;
+use latido_api::DeskReport;
 use latido_api::report::Report;
-use latido_api::{ControlReply, ControlRequest, DeskReport, Order};
 use latido_config::{Durability, NotifyMethod, StateFile};
+use latido_messages::{Message, msg};
 use latido_platform::calendar::{self, Calendar};
 use latido_platform::thread::lock;
 use ledger::IncidentLog;
@@ -42,7 +43,6 @@ use snapshot::ServingSnapshot;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime};
-use texts::NotifyLanguage;
 
 /// Between two tries by a way that does not answer, in seconds; then always the last one.
 const PAUSES: [f64; 5] = [5.0, 10.0, 20.0, 40.0, 60.0];
@@ -139,7 +139,7 @@ impl Notifier {
     }
 
     /// What nobody has acknowledged yet: its subject, and in words.
-    pub(super) fn open(&self) -> Vec<(String, String)> {
+    pub(super) fn open(&self) -> Vec<(String, Message)> {
         let state = lock(&self.state);
         let all = message::summaries(&state.book, &state.scene);
         let all = all.into_iter().filter(|(incident, _)| incident.acknowledged.is_none());
@@ -234,7 +234,7 @@ impl Notifier {
         let complaint = self.judge(way, outcome);
         desk.changed();
         if let Some((cause, text)) = complaint {
-            note(desk, cause, text).await;
+            desk.note(cause, &text).await;
         }
     }
 
@@ -243,7 +243,7 @@ impl Notifier {
         &self,
         way: &NotifyChannel,
         outcome: Result<(), HttpError>,
-    ) -> Option<(&'static str, String)> {
+    ) -> Option<(&'static str, Message)> {
         let now = self.now();
         let mut state = lock(&self.state);
         let state = &mut *state;
@@ -263,6 +263,7 @@ impl Notifier {
                 course.next = now + pauses[at];
                 let since = course.failing.as_ref().map_or(now, |(since, _)| *since);
                 course.failing = Some((since, failure.why().to_string()));
+                course.why = failure.why().clone();
                 let bad = refused || now - since >= TROUBLE;
                 bad && !std::mem::replace(&mut course.complained, bad)
             }
@@ -270,13 +271,15 @@ impl Notifier {
         news.then(|| {
             let wrong = self.ways.iter().filter_map(|way| {
                 let course = state.book.courses.get(&way.id).filter(|one| one.complained)?;
-                let (_, why) = course.failing.as_ref()?;
-                Some(format!("{}: {why}", way.label))
+                course
+                    .failing
+                    .as_ref()
+                    .map(|_| msg!(labelled, label = way.label, text = course.why))
             });
-            let wrong: Vec<String> = wrong.collect();
-            match wrong.is_empty() {
-                true => ("working", format!("{}: people are told again", way.label)),
-                false => ("failing", format!("people cannot be told: {}", wrong.join("; "))),
+            let why = Message::join(wrong, "; ");
+            match why.is_empty() {
+                true => ("working", msg!(notify_works_again, channel = way.label)),
+                false => ("failing", msg!(notify_failing, why)),
             }
         })
     }
@@ -305,8 +308,8 @@ pub fn open_notices(place: &Path, report: &Report) -> Vec<OpenIncident> {
     let all = message::summaries(&book, &scene).into_iter();
     let open = all.map(|(incident, text)| OpenIncident {
         subject: incident.subject.clone(),
-        text,
-        since: scene.clock(incident.began, NotifyLanguage::English),
+        text: text.into(),
+        since: scene.clock(incident.began).into(),
         by: incident.acknowledged.clone(),
     });
     open.collect()
@@ -315,18 +318,6 @@ pub fn open_notices(place: &Path, report: &Report) -> Vec<OpenIncident> {
 /// How the ways are called in the history and in the log, in the order of the configuration.
 pub fn way_labels(notify: &[latido_config::Notify]) -> Vec<String> {
     NotifyChannel::all(notify).into_iter().map(|way| way.label.into()).collect()
-}
-
-/// Notes in the history what has come of telling people, or of serving them.
-pub(super) async fn note(desk: &WebState, cause: &str, text: String) {
-    let cause = Some(cause.to_owned());
-    let event = Record::new("notified", "info", incident::clean(&text));
-    let event = Some(Record { cause, ..event });
-    // Without an engine this process ends, too.
-    let _ = desk
-        .engine
-        .ask::<ControlReply>(&ControlRequest { event, ..ControlRequest::of(Order::Note) })
-        .await;
 }
 
 /// Calls an address as long as the cluster lives.

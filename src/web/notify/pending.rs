@@ -2,7 +2,8 @@
 use super::channels::NotifyChannel;
 use super::incident::{EventWeight, Incident, IncidentEvent, Notified};
 use super::ledger::IncidentLog;
-use super::snapshot::ServingSnapshot;
+use super::snapshot::{GroupService, ServingSnapshot};
+use latido_api::health::{HealthState, PLANNED_GRACE_S, is_planned};
 
 /// A link, or a condition, is told of only if it stays bad for so long, in seconds.
 const LASTING: f64 = 60.0;
@@ -11,6 +12,8 @@ const LASTING: f64 = 60.0;
 const SETTLING: f64 = 20.0;
 /// So often within an hour the same is told at once.
 const OFTEN: usize = 4;
+/// The same for outages; one that lasts is never held back for longer than the first of the pauses.
+const OFTEN_OUTAGES: usize = 12;
 /// After that there is so much time between two messages about it, and then still more.
 const SLOWER: [f64; 2] = [60.0, 600.0];
 
@@ -45,6 +48,7 @@ fn wants(way: &NotifyChannel, point: &IncidentEvent) -> bool {
 /// What this way has to tell now, or soon.
 pub(super) fn news(book: &IncidentLog, way: &NotifyChannel, scene: &ServingSnapshot) -> DueUpdates {
     let all = book.incidents.iter().filter(|incident| !is_explained(book, incident));
+    let all = all.filter(|incident| !incident.is_harmless() && is_confirmed(incident, scene));
     let parts = all.filter_map(|one| of(one, way, scene.now, book.patience(one, &way.id)));
     let mut parts: Vec<(f64, IncidentUpdate)> = parts.collect();
     let Some(first) = parts.iter().map(|(due, _)| *due).min_by(f64::total_cmp) else {
@@ -60,6 +64,13 @@ pub(super) fn news(book: &IncidentLog, way: &NotifyChannel, scene: &ServingSnaps
     let quiet = way.notify.quiet.filter(|_| !urgent).and_then(|hours| scene.left_of(hours));
     let due = quiet.map_or(due, |left| due.max(scene.now + left));
     DueUpdates { parts, due: Some(due) }
+}
+
+/// An outage is said to last only while the engine says so, too.
+pub(super) fn is_confirmed(incident: &Incident, scene: &ServingSnapshot) -> bool {
+    let lasts = |group: &GroupService| group.is_unserved() && group.health != HealthState::Unknown;
+    let is_open_outage = incident.outage.is_some() && incident.ended.is_none();
+    !is_open_outage || scene.group(incident.kind().1).is_some_and(lasts)
 }
 
 /// A node that is off explains its silent links, and so it does what is lost on the other end of
@@ -79,7 +90,11 @@ pub(super) fn is_explained(book: &IncidentLog, incident: &Incident) -> bool {
 impl IncidentLog {
     /// What has come again and again is not told before this moment.
     fn patience(&self, incident: &Incident, way: &str) -> f64 {
-        let Some(more) = self.rounds(incident).checked_sub(OFTEN) else { return f64::MIN };
+        let often = if incident.outage.is_some() { OFTEN_OUTAGES } else { OFTEN };
+        let Some(more) = self.rounds(incident).checked_sub(often) else { return f64::MIN };
+        if incident.outage.is_some() && incident.ended.is_none() {
+            return incident.began + SLOWER[0];
+        }
         let same = self.incidents.iter().filter(|one| one.subject == incident.subject);
         let told = same.filter_map(|one| one.said.get(way)).map(|known| known.at);
         told.fold(f64::MIN, f64::max) + SLOWER[more.min(SLOWER.len() - 1)]
@@ -99,7 +114,11 @@ fn of(
     let fresh = wanted().filter(|point| !known.points.contains(&point.key));
     let is_known = wanted().any(|point| known.points.contains(&point.key));
     let gather = notify.gather.as_secs_f64();
-    let lasting = if ["link", "condition"].contains(&incident.kind().0) { LASTING } else { 0.0 };
+    let lasting = match &incident.outage {
+        Some(facts) if is_planned(&facts.cause) => PLANNED_GRACE_S as f64,
+        None if ["link", "condition"].contains(&incident.kind().0) => LASTING,
+        _ => 0.0,
+    };
     let part = |again| IncidentUpdate { incident: incident.clone(), known: is_known, again };
     let first = |points: Vec<&IncidentEvent>, patience: f64| {
         let first = points.iter().map(|point| point.at).min_by(f64::total_cmp)?;
@@ -118,6 +137,12 @@ fn of(
         // They know of it: they hear that it is over.
         Some(ended) if is_known && !known.over && notify.over => {
             Some((ended.min(now) + gather, part(false)))
+        }
+        // It waits for what explains it, and for the next one.
+        Some(ended) if incident.outage.is_some() => {
+            first(fresh.collect(), 0.0).map(|(due, part)| {
+                (due.max(ended.min(now) + gather.min(1.0)).max(incident.began + gather), part)
+            })
         }
         // What is over before anybody was told is told only if it mattered, or if they asked.
         Some(_) => {

@@ -1,7 +1,17 @@
-//! A snapshot of which node serves what, as the engine sees it.
-use super::incident::Incident;
+//! A snapshot of the health of the groups, as the engine sees it.
+use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine};
+use super::ledger::IncidentLog;
+use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
-use latido_core::io::{LinkState, Phase};
+use latido_api::resources::expiring_certificates;
+use latido_core::io::LinkState;
+use latido_messages::{Message, ids};
+
+/// The point of a node's incident that says: this node was cut off meanwhile.
+pub(super) const CUT_OFF: &str = "cut-off";
+/// The point that says: it has been off for longer than a reboot takes, in seconds.
+pub(super) const STAYS_OFF: &str = "off";
+const REBOOT: u32 = 180;
 
 /// The present moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -12,7 +22,9 @@ pub(super) struct ServingSnapshot {
     pub(super) wall: Option<f64>,
     /// The local time in minutes after midnight.
     pub(super) minute: Option<u16>,
-    /// Groups that are meant to be served.
+    /// This node, and whether it is cut off.
+    pub(super) node: String,
+    pub(super) cut_off: bool,
     pub(super) groups: Vec<GroupService>,
 }
 
@@ -20,10 +32,24 @@ pub(super) struct ServingSnapshot {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct GroupService {
     pub(super) name: String,
-    /// Who owns it, or did when he was heard last.
     pub(super) owner: Option<String>,
-    /// It runs there, and that node is heard.
-    pub(super) runs: bool,
+    pub(super) health: HealthState,
+    /// Why it is not serving, in one word and in a few.
+    pub(super) reason: String,
+    pub(super) why: Message,
+    pub(super) planned: bool,
+}
+
+impl GroupService {
+    /// The node that serves it.
+    pub(super) fn server(&self) -> Option<&str> {
+        self.owner.as_deref().filter(|_| self.health == HealthState::Serving)
+    }
+
+    /// It is meant to be served, and is not known to be.
+    pub(super) fn is_unserved(&self) -> bool {
+        !matches!(self.health, HealthState::Serving | HealthState::Stopped)
+    }
 }
 
 /// What the engine knows of the subjects of incidents.
@@ -64,18 +90,67 @@ impl StatusView<'_> {
     pub(super) fn is_over(&self, incident: &Incident) -> bool {
         match incident.kind() {
             ("node", name) => self.node(name).is_some_and(|node| node.is_heard()),
-            ("group", name) => self.group(name).is_some_and(|group| service(group, self.0).runs),
+            ("group", name) => self.group(name).is_some_and(|group| {
+                // The event says when, and is waited for.
+                group.health.state == HealthState::Serving && group.health.since_s > 10
+            }),
+            ("watch", name) => self.0.watches.as_ref().is_some_and(|watches| {
+                let all_named = watches.failing == watches.first.len();
+                all_named && !watches.first.iter().any(|failing| failing == name)
+            }),
             ("link", name) => self.link(name).is_some_and(|link| link.state == LinkState::Up),
             _ => false,
         }
+    }
+
+    /// Notes the nodes that stay off, and that this one is cut off. Whether that is news.
+    pub(super) fn note_absences(&self, book: &mut IncidentLog, now: f64) -> bool {
+        let mut changed = false;
+        for node in self.0.nodes.iter().filter(|node| !node.me && !node.is_heard()) {
+            let subject = format!("node:{}", node.name);
+            let index = match book.open(&subject) {
+                Some(index) => index,
+                None if self.0.uptime_s > REBOOT.into() => {
+                    book.place(&subject, now - f64::from(REBOOT))
+                }
+                None => continue,
+            };
+            let incident = &mut book.incidents[index];
+            let (key, weight) = match self.0.cut_off {
+                true => (CUT_OFF, EventWeight::Asked),
+                false if !incident.matters() && now - incident.began >= REBOOT.into() => {
+                    (STAYS_OFF, EventWeight::Light)
+                }
+                false => continue,
+            };
+            let point = IncidentEvent::new(key, EventClass::Node, weight);
+            changed |= incident.add(IncidentEvent { at: now, ..point });
+        }
+        changed
+    }
+
+    /// Notes the certificates of checked servers that expire soon. Whether that is news.
+    pub(super) fn note_certificates(&self, book: &mut IncidentLog, now: f64) -> bool {
+        let mut changed = false;
+        for group in &self.0.groups {
+            for (check, warning) in expiring_certificates(group) {
+                let key = format!("expires:{}", check.certificate_expires.unwrap_or_default());
+                let point = IncidentEvent::new(key, EventClass::Resource, EventWeight::Serious);
+                let point = point.of(&Some(group.name.clone()));
+                let subject = format!("certificate:{}", check.question);
+                let line = IncidentLine::new(&self.0.node, warning, now);
+                changed |= book.moment(&subject, point, line, now).is_some();
+            }
+        }
+        changed
     }
 }
 
 impl ServingSnapshot {
     /// Takes over what the engine says.
     pub(super) fn look(&mut self, report: &Report) {
-        let meant = report.groups.iter().filter(|group| !group.stopped_by_hand);
-        self.groups = meant.map(|group| service(group, report)).collect();
+        (self.node, self.cut_off) = (report.node.clone(), report.cut_off);
+        self.groups = report.groups.iter().map(|group| service(group, report)).collect();
     }
 
     /// The group of this name.
@@ -91,8 +166,9 @@ impl ServingSnapshot {
             _ => incident.points.iter().any(|point| point.group.as_ref() == Some(&group.name)),
         };
         let lost = |group: &GroupService| {
-            let owned = group.owner.as_deref() == Some(name);
-            kind == "node" && incident.ended.is_none() && owned
+            let is_reason =
+                group.why.is(ids::health_owner_dead) || group.why.is(ids::health_silent);
+            kind == "node" && incident.ended.is_none() && is_reason && group.why.mentions(name)
         };
         let kinds = ["node", "group"].contains(&kind);
         self.groups.iter().filter(|group| kinds && (named(group) || lost(group))).collect()
@@ -100,17 +176,22 @@ impl ServingSnapshot {
 
     /// Whether it is known who serves from now on, or that nobody does.
     pub(super) fn is_settled(&self, incident: &Incident) -> bool {
-        let given_up = |group: &GroupService| {
-            let held = format!("held:{}", group.name);
-            incident.points.iter().any(|point| point.key == "nowhere" || point.key == held)
+        let is_decided = |group: &&GroupService| match group.health {
+            HealthState::Starting => false,
+            HealthState::Down => group.reason != "node-dead" && !group.planned,
+            HealthState::Unknown => {
+                let held = format!("held:{}", group.name);
+                self.cut_off || incident.points.iter().any(|point| point.key == held)
+            }
+            HealthState::Serving | HealthState::Failing | HealthState::Stopped => true,
         };
-        self.concerned(incident).iter().all(|group| group.runs || given_up(group))
+        incident.outage.is_some() || self.concerned(incident).iter().all(is_decided)
     }
 
     /// Whether clients are without service for it, or data is in danger.
     pub(super) fn is_urgent(&self, incident: &Incident) -> bool {
         let two = |key: &str| key.starts_with("two:");
-        self.concerned(incident).iter().any(|group| !group.runs)
+        incident.ended.is_none() && self.concerned(incident).iter().any(|it| it.is_unserved())
             || incident.points.iter().any(|point| two(&point.key))
     }
 
@@ -125,11 +206,13 @@ impl ServingSnapshot {
 }
 
 fn service(group: &GroupReport, report: &Report) -> GroupService {
-    let owner = group.owner.clone();
-    let heard = |name: &String| {
-        let node = report.nodes.iter().find(|node| node.name == *name);
-        node.is_some_and(|node| node.me || node.is_heard())
-    };
-    let runs = group.state == Phase::Running && owner.as_ref().is_some_and(heard);
-    GroupService { name: group.name.clone(), owner, runs }
+    let health = &group.health;
+    GroupService {
+        name: group.name.clone(),
+        owner: group.owner.clone(),
+        health: health.state.known().unwrap_or_default(),
+        reason: health.reason.clone(),
+        why: report.messages.get(&health.why),
+        planned: health.planned,
+    }
 }

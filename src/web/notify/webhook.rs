@@ -218,6 +218,7 @@ mod tests {
 
     fn message() -> Notification {
         Notification {
+            headline: Default::default(),
             title: NASTY.to_owned(),
             text: format!("{NASTY}\nsecond line"),
             importance: Importance::Urgent,

@@ -173,9 +173,9 @@ fn what_does_not_work_says_why_and_what_to_do() {
     });
     assert!(text.contains("name the authority's certificate: `ca ="), "{text}");
     assert!(text.contains("webhook to 10.77.0.3:81: ") && text.contains("refused"), "{text}");
-    let problem = scene.wait_status("pi", "people cannot be told", |status| {
+    let problem = scene.wait_status("pi", "notifications cannot be delivered", |status| {
         let mut all = status["problems"].as_array()?.iter().filter_map(Value::as_str);
-        all.find(|one| one.contains("people cannot be told")).map(str::to_owned)
+        all.find(|one| one.contains("notifications cannot be delivered")).map(str::to_owned)
     });
     assert!(problem.contains("mail to other@example.org"), "{problem}");
 }

@@ -1,4 +1,6 @@
 //! Tests with two web companions and a simulated clock: which one notifies of what, and how often.
+mod outages;
+
 use super::super::http::HttpError;
 use super::channels::NotifyChannel;
 use super::ledger::IncidentLog;
@@ -8,8 +10,10 @@ use super::sender_election::{self, NotifyPeer};
 use super::snapshot::{GroupService, ServingSnapshot};
 use super::{Notifier, NotifierState};
 use latido_api::DeskReport;
+use latido_api::health::HealthState::{self, Down, Failing, Serving, Starting};
 use latido_api::history::{Record, RecordTerm};
 use latido_config::{Notify, NotifyMethod, WebConfig};
+use latido_messages::{Message, msg};
 use latido_testing::TempDir;
 use std::path::PathBuf;
 use std::sync::Mutex;
@@ -29,6 +33,11 @@ fn notify() -> Notify {
         over: true,
         language: "en".into(),
     }
+}
+
+/// `web` on this node.
+fn web(owner: &str, health: HealthState) -> GroupService {
+    GroupService { name: "web".into(), owner: Some(owner.into()), health, ..Default::default() }
 }
 
 /// The desks of `pi` and `laptop`, each with what it has told people and when.
@@ -76,8 +85,7 @@ impl Pair {
             told: Vec::new(),
             under_way: None,
         };
-        let web = GroupService { name: "web".into(), owner: Some("laptop".into()), runs: true };
-        Pair { now: 1e9, desks: NAMES.map(desk), number: 0, groups: vec![web] }
+        Pair { now: 1e9, desks: NAMES.map(desk), number: 0, groups: vec![web("laptop", Serving)] }
     }
 
     /// A node notes something; the desk of the other one hears of it if it can.
@@ -102,15 +110,44 @@ impl Pair {
             term: Some(RecordTerm { count: term, node: "pi".into() }),
             ..Record::new(event, "notice", format!("{event} {term}"))
         };
-        self.groups[0].runs = false;
         self.note(0, of("node-dead"));
         self.note(0, of("takeover"));
-        self.pass(1.0);
-        self.groups[0] = GroupService { name: "web".into(), owner: Some("pi".into()), runs: true };
-        let lost = Some(2300.0);
+        let dead = msg!(health_owner_dead, node = "laptop");
+        self.outage(web("pi", Starting), ("node-dead", dead), 1.3);
+        self.pass(0.9);
+        self.served("pi");
+    }
+
+    /// Every node that is on notes an outage that began so many seconds ago.
+    fn outage(&mut self, now: GroupService, (cause, why): (&str, Message), ago: f64) {
+        let (reason, planned) = (cause.to_owned(), latido_api::health::is_planned(cause));
+        let said = msg!(health_event_outage, group = "web", why);
+        self.groups[0] = GroupService { reason, why, planned, ..now };
+        let record = Record::saying("health", "warning", &said);
+        self.health(Record { cause: Some(cause.into()), took_ms: Some(ago * 1e3), ..record });
+    }
+
+    fn served(&mut self, owner: &str) {
+        self.groups[0] = web(owner, Serving);
+        let record = Record::new("health", "notice", "served");
+        self.health(Record { cause: Some("serving".into()), lost_ms: Some(1.0), ..record });
+    }
+
+    fn health(&mut self, record: Record) {
         let record =
-            Record { event: "group-running".into(), peer: None, lost_ms: lost, ..of("takeover") };
-        self.note(0, record);
+            Record { group: Some("web".into()), peer: self.groups[0].owner.clone(), ..record };
+        (0..2).for_each(|node| self.note(node, record.clone()));
+    }
+
+    /// `nginx` has been failing its check on `laptop` for so many seconds.
+    fn check_fails(&mut self, ago: f64) {
+        let why = msg!(health_check, resource = "nginx", node = "laptop");
+        self.outage(web("laptop", Failing), ("check", why), ago);
+        let why = msg!(resource_check_failed, question = "http://web/", answer = "403 Forbidden");
+        let said = msg!(labelled, label = "web/nginx", text = msg!(resource_restart_failed, why));
+        let record = Record::saying("resource", "error", &said);
+        let (group, resource) = (Some("web".into()), Some("web/nginx".into()));
+        self.note(1, Record { group, resource, ..record });
     }
 
     fn back(&mut self) {
@@ -206,7 +243,7 @@ fn a_takeover_is_one_message_and_its_end_another() {
     assert_eq!(paragraphs.len(), 3, "{}", message.text);
     assert!(paragraphs[0].ends_with("\nClients were without web for 2.30 s."), "{}", message.text);
     assert!(paragraphs[1].contains("pi: takeover 4"), "{}", message.text);
-    assert_eq!(paragraphs[2], "Cluster home, told by pi.");
+    assert_eq!(paragraphs[2], "Cluster home, sent by pi.");
     pair.back();
     pair.pass(600.0);
     assert_eq!(pair.titles()[1..], ["laptop is back"]);
@@ -215,10 +252,7 @@ fn a_takeover_is_one_message_and_its_end_another() {
 #[test]
 fn what_the_notifying_node_has_told_the_other_does_not_tell_again() {
     // `pi` tells that a group has failed, and dies right after.
-    let failed = |pair: &mut Pair| {
-        let group = Some("web".to_owned());
-        pair.note(1, Record { group, ..Record::new("group-failed", "error", "start failed") });
-    };
+    let failed = |pair: &mut Pair| pair.check_fails(0.0);
     let mut pair = Pair::new(&notify());
     failed(&mut pair);
     pair.pass(5.8);
@@ -337,7 +371,7 @@ fn in_quiet_hours_only_what_is_urgent_is_told() {
     let peer = Some("laptop".to_owned());
     let dead = Record { node: "pi".into(), peer, ..Record::new("node-dead", "error", "silent") };
     book.take(&dead, (1000.0, 1000.0), "pi", &[]);
-    let service = |runs| GroupService { name: "web".into(), owner: Some("laptop".into()), runs };
+    let down = GroupService { why: msg!(health_owner_dead, node = "laptop"), ..web("pi", Down) };
     let due = |minute, groups| {
         let scene = ServingSnapshot {
             now: 1100.0,
@@ -350,7 +384,7 @@ fn in_quiet_hours_only_what_is_urgent_is_told() {
     assert_eq!(due(600, vec![]), 1005.0);
     assert_eq!(due(1380, vec![]), 1100.0 + 8.0 * 3600.0);
     assert_eq!(due(60, vec![]), 1100.0 + 6.0 * 3600.0);
-    assert!(due(60, vec![service(false)]) <= 1100.0, "nobody serves it");
+    assert!(due(60, vec![down]) <= 1100.0, "nobody serves it");
 }
 
 #[test]
@@ -425,7 +459,7 @@ fn a_node_that_comes_back_does_not_tell_what_the_other_has_told() {
 fn who_may_still_serve_is_not_said_to_be_dead() {
     let mut pair = Pair::new(&notify());
     let (peer, group) = (Some("laptop".to_owned()), Some("web".to_owned()));
-    pair.groups[0].runs = false;
+    pair.groups[0].health = HealthState::Unknown;
     pair.desks[1].heard = false;
     pair.note(0, Record { peer: peer.clone(), ..Record::new("node-dead", "error", "silent") });
     pair.note(0, Record { peer, group, ..Record::new("held-back", "error", "it still answers") });

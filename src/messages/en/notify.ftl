@@ -1,0 +1,65 @@
+### Notifications. A first line has to fit the lock screen of a phone.
+
+notify-down = { $groups } { $groups ->
+        [one] is
+       *[other] are
+    } down: { $why }
+notify-back = { $group } is back on { $node } after { $lasted } (cause: { $why })
+notify-had-outage = { $group } had an outage of { $lasted }{ $node ->
+        [none] {""}
+       *[other] {" "}and is back on { $node }
+    } (cause: { $why })
+notify-stopped-in-outage = { $group } was stopped on purpose after an outage of { $lasted } (cause: { $why })
+notify-served = { $group } is served by { $node }
+notify-blackout = all nodes were off
+notify-all-stopped = Latido was stopped on all nodes
+notify-was-cut-off = { $node } was cut off
+notify-runs-now = { $groups } { $groups ->
+        [one] runs
+       *[other] run
+    } on { $node } now
+notify-not-taken-over = { $groups } { $groups ->
+        [one] was
+       *[other] were
+    } not taken over: { $why }
+notify-held = { $node } is silent but seems to live, so { $groups } { $groups ->
+        [one] stays
+       *[other] stay
+    } there
+notify-two-owners = { $group } ran on two nodes at the same time{ $node ->
+        [none] {""}
+       *[other] ; it is served by { $node }
+    }
+notify-cut-off = { $node } is cut off: it hears no other node
+notify-connected-again = { $node } hears the other nodes again
+notify-node-back = { $node } is back
+notify-node-was-dead = { $node } was dead, and is back
+notify-node-unfenced = { $node } could not be fenced
+notify-node-left = { $node } was stopped on purpose
+notify-node-stays-off = { $node } is still off, and cannot take over
+notify-link = link { $link } of { $ends } { $over ->
+        [true] works again
+       *[other] is down
+    }
+notify-condition = { $name } is { $over ->
+        [true] good again
+       *[other] bad
+    } on { $node }
+notify-still = still: { $text }
+notify-and-more = { $text } (and { $more } more)
+notify-began = Began: { $time }.{ $lasted ->
+        [none] {""}
+       *[other] {" "}Lasted: { $lasted }.
+    }
+notify-ago = { $span } ago
+notify-without-service = Clients were without { $group } for { $span }.
+notify-fix-node = It has failed on { $node }. Fix it there, then: sudo latido resource clear { $group }
+notify-acknowledge = This is repeated every { $every } until it is acknowledged: sudo latido notify ack
+    '{ $subject }'
+notify-sent-by = Cluster { $cluster }, sent by { $node }.
+notify-test-title = a test by { $node }
+notify-test-text = This is `latido notify test`. Nothing has happened.
+notify-works = it works
+notify-works-again = { $channel }: notifications are delivered again
+notify-failing = notifications cannot be delivered: { $why }
+notify-acknowledged = { $by } takes care of { $subject }

@@ -1,0 +1,139 @@
+//! The first line about an incident, from how everything is at the moment of sending.
+use super::incident::Incident;
+use super::message::{Importance, seconds};
+use super::outage::OutageFacts;
+use super::pending::IncidentUpdate;
+use super::snapshot::ServingSnapshot;
+use latido_api::health::HealthState;
+use latido_messages::{Message, msg};
+
+/// The line, and how much it matters.
+pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance, Message) {
+    let incident = &part.incident;
+    let (kind, name) = incident.kind();
+    let over = incident.ended.is_some();
+    let text = match (kind, &incident.outage) {
+        (_, Some(facts)) => outage(part, facts, scene),
+        ("node", _) => node(part, name, scene),
+        ("group", _) => group(incident, name, scene),
+        ("link", _) => {
+            let (ends, link) = name.split_once('/').unwrap_or(("", name));
+            msg!(notify_link, link, ends = Vec::from_iter(ends.split(' ')), over)
+        }
+        ("condition", _) => {
+            let (name, node) = name.rsplit_once('/').unwrap_or((name, ""));
+            msg!(notify_condition, name, node, over)
+        }
+        _ => last_line(incident),
+    };
+    let moment = incident.ended == Some(incident.began) && incident.outage.is_none();
+    let is_well = incident.points.last().is_some_and(|point| point.key.starts_with("up:"));
+    let importance = match scene.is_urgent(incident) {
+        true => Importance::Urgent,
+        false if kind == "watch" && is_well => Importance::News,
+        false if incident.matters() && (!over || moment) => Importance::Trouble,
+        false if failed_node(incident, scene).is_some() => Importance::Trouble,
+        false => Importance::News,
+    };
+    (importance, if part.again { msg!(notify_still, text) } else { text })
+}
+
+/// The node that a group has left because it failed there: it is not fixed yet.
+pub(super) fn failed_node<'a>(incident: &'a Incident, scene: &ServingSnapshot) -> Option<&'a str> {
+    let has_failed =
+        |it: &&OutageFacts| ["check", "resource", "start-failed"].contains(&&*it.cause);
+    let before = incident.outage.as_ref().filter(has_failed)?.owner.as_deref()?;
+    let now = scene.group(incident.kind().1)?.server()?;
+    (now != before).then_some(before)
+}
+
+fn last_line(incident: &Incident) -> Message {
+    incident.lines.last().map(super::incident::IncidentLine::says).unwrap_or_default()
+}
+
+fn outage(part: &IncidentUpdate, facts: &OutageFacts, scene: &ServingSnapshot) -> Message {
+    let incident = &part.incident;
+    let group = incident.kind().1;
+    let now = scene.group(group);
+    let detailed = |why: &Message, is_check: bool| match incident.bad_answer().filter(|_| is_check)
+    {
+        Some(answer) => msg!(labelled, label = why, text = answer),
+        None => why.clone(),
+    };
+    if incident.ended.is_none() {
+        // While it is being started, what has brought it down says more.
+        let is_telling = |it: &&super::snapshot::GroupService| {
+            matches!(it.health, HealthState::Failing | HealthState::Down) && !it.planned
+        };
+        let why = match now.filter(is_telling) {
+            Some(now) => detailed(&now.why, now.reason == "check"),
+            None => detailed(&facts.why, facts.cause == "check"),
+        };
+        return msg!(notify_down, groups = vec![group], why);
+    }
+    let (node, why) =
+        (now.and_then(|it| it.server()), detailed(&facts.why, facts.cause == "check"));
+    let lasted = seconds(facts.lost);
+    match node {
+        Some(node) if facts.lost == 0.0 => msg!(notify_served, group, node),
+        Some(node) if part.known => msg!(notify_back, group, node, lasted, why),
+        _ if now.is_some_and(|it| it.health == HealthState::Stopped) => {
+            msg!(notify_stopped_in_outage, group, lasted, why)
+        }
+        _ => msg!(notify_had_outage, group, node, lasted, why),
+    }
+}
+
+fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
+    let incident = &part.incident;
+    let has = |key: &str| incident.points.iter().any(|point| point.key == key);
+    let why = match incident.ended {
+        None if scene.cut_off => return msg!(notify_cut_off, node = scene.node),
+        Some(_) if has(super::snapshot::CUT_OFF) => {
+            return msg!(notify_connected_again, node = scene.node);
+        }
+        Some(_) if part.known || has("left") => return msg!(notify_node_back, node),
+        Some(_) => msg!(notify_node_was_dead, node),
+        None if has("unfenced") => msg!(notify_node_unfenced, node),
+        None if has("dead") => msg!(health_owner_dead, node),
+        None if has(super::snapshot::STAYS_OFF) => msg!(notify_node_stays_off, node),
+        None if has("left") => msg!(notify_node_left, node),
+        None => msg!(health_owner_dead, node),
+    };
+    let all = scene.concerned(incident);
+    let idle = all.iter().filter(|one| one.is_unserved() && incident.ended.is_none());
+    let groups: Vec<&str> = idle.map(|one| &*one.name).collect();
+    if !groups.is_empty() {
+        let is_held = groups.iter().all(|group| has(&format!("held:{group}")));
+        let is_known = all.iter().all(|one| one.health != HealthState::Unknown);
+        return match (is_held, is_known) {
+            (true, _) => msg!(notify_held, node, groups),
+            (false, true) => msg!(notify_down, groups, why),
+            (false, false) => msg!(notify_not_taken_over, groups, why),
+        };
+    }
+    // Most often they all go to the same node.
+    let taken = |group: &str| incident.points.iter().any(|point| point.taken() == Some(group));
+    let moved: Vec<_> = all.iter().filter(|one| taken(&one.name)).collect();
+    let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.server()).collect();
+    owners.sort_unstable();
+    owners.dedup();
+    let runs = owners.iter().map(|node| {
+        let its = moved.iter().filter(|one| one.server() == Some(node));
+        msg!(notify_runs_now, groups = Vec::from_iter(its.map(|one| &*one.name)), node)
+    });
+    let runs = Message::join(runs, "; ");
+    if runs.is_empty() { why } else { msg!(labelled, label = runs, text = why) }
+}
+
+/// What has happened to a group besides an outage.
+fn group(incident: &Incident, group: &str, scene: &ServingSnapshot) -> Message {
+    let has = |prefix: &str| incident.points.iter().any(|point| point.key.starts_with(prefix));
+    match scene.group(group).and_then(|it| it.server()) {
+        node if has("two:") => msg!(notify_two_owners, group, node),
+        Some(node) if has("switchover:") => msg!(notify_runs_now, groups = vec![group], node),
+        // An earlier release has opened it.
+        Some(node) if incident.ended > Some(incident.began) => msg!(notify_served, group, node),
+        _ => last_line(incident),
+    }
+}

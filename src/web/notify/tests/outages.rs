@@ -1,0 +1,96 @@
+//! Tests of the notifications of outages.
+use super::*;
+
+const CAUSE: &str = "nginx fails its check on laptop: 403 Forbidden";
+
+fn levels(pair: &Pair) -> Vec<Importance> {
+    pair.desks.iter().flat_map(|desk| &desk.told).map(|(_, it)| it.importance).collect()
+}
+
+#[test]
+fn an_outage_is_one_message_when_it_begins_and_one_when_it_ends() {
+    let mut pair = Pair::new(&notify());
+    pair.check_fails(10.0);
+    pair.pass(19.9);
+    pair.served("pi");
+    pair.pass(600.0);
+    let back = format!("web is back on pi after 30 s (cause: {CAUSE})");
+    assert_eq!(pair.titles(), [format!("web is down: {CAUSE}"), back]);
+    assert_eq!(levels(&pair), [Importance::Urgent, Importance::Trouble], "laptop is not fixed");
+    assert!(pair.desks[0].told[1].1.text.contains("latido resource clear web"));
+}
+
+#[test]
+fn one_that_is_over_before_its_message_is_one_message() {
+    let mut pair = Pair::new(&notify());
+    pair.check_fails(0.0);
+    pair.pass(1.9);
+    pair.served("laptop");
+    pair.pass(600.0);
+    let title = format!("web had an outage of 2.00 s and is back on laptop (cause: {CAUSE})");
+    assert_eq!((pair.titles(), levels(&pair)), (vec![&*title], vec![Importance::News]));
+}
+
+#[test]
+fn a_switchover_is_an_incident_only_if_it_takes_long() {
+    for (takes, messages) in [(8.0, 0), (30.0, 2)] {
+        let mut pair = Pair::new(&notify());
+        pair.outage(web("pi", Starting), ("hand-over", msg!(health_switchover)), 0.0);
+        pair.pass(takes);
+        pair.served("pi");
+        pair.pass(600.0);
+        assert_eq!(pair.titles().len(), messages, "{:?}", pair.titles());
+    }
+}
+
+#[test]
+fn a_relapse_before_the_all_clear_is_the_same_incident() {
+    let mut pair = Pair::new(&notify());
+    for _ in 0..2 {
+        pair.check_fails(0.0);
+        pair.pass(20.1);
+        pair.served("laptop");
+        pair.pass(2.0);
+    }
+    pair.pass(600.0);
+    assert_eq!(pair.titles()[1..], [format!("web is back on laptop after 40 s (cause: {CAUSE})")]);
+}
+
+#[test]
+fn two_owners_are_notified_again_when_the_term_is_the_same_after_a_reboot() {
+    let mut pair = Pair::new(&notify());
+    for round in 1..=2 {
+        let (group, term) = (Some("web".into()), Some(RecordTerm { count: 2, node: "pi".into() }));
+        let record = Record { group, term, ..Record::new("split-brain", "error", "two") };
+        (0..2).for_each(|node| pair.note(node, record.clone()));
+        pair.pass(30.0);
+        assert_eq!(pair.titles().len(), round);
+    }
+}
+
+#[test]
+fn a_node_that_stays_off_is_notified_and_one_that_is_cut_off_blames_nobody() {
+    for (cut_off, event, title) in [
+        (false, "node-left", "laptop is still off, and cannot take over"),
+        (true, "node-dead", "pi is cut off: it hears no other node"),
+    ] {
+        let nodes = serde_json::json!([{ "name": "pi", "me": true }, { "name": "laptop" }]);
+        let report = serde_json::json!({ "node": "pi", "nodes": nodes, "cut_off": cut_off });
+        let report = serde_json::from_value(report).expect("a report");
+        let (way, mut book) = (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
+        let record =
+            Record { peer: Some("laptop".into()), ..Record::new(event, "error", "is dead") };
+        book.take(&record, (0.0, 0.0), "pi", &[]);
+        let mut due = |now| {
+            book.compare(&super::super::snapshot::StatusView(&report), now);
+            let mut scene = ServingSnapshot { now, ..ServingSnapshot::default() };
+            scene.look(&report);
+            let parts = news(&book, &way, &scene).parts;
+            write(&parts, &way, &scene, MessageOrigin { cluster: "home", node: "pi" })
+        };
+        assert_eq!(due(100.0).title.is_empty(), !cut_off, "it may be rebooting");
+        let message = due(200.0);
+        assert_eq!(message.title, title);
+        assert!(!message.text.contains("dead"), "{}", message.text);
+    }
+}
