@@ -12,6 +12,7 @@ mod fencing;
 mod firmware;
 mod guards;
 mod hardware;
+mod health;
 mod installed;
 mod keys;
 mod lab;

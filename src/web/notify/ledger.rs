@@ -239,11 +239,11 @@ impl IncidentLog {
         }
     }
 
-    /// How often the same has happened within the last hour before this incident.
+    /// How often the same has been notified within the last hour before this incident.
     pub(super) fn rounds(&self, incident: &Incident) -> usize {
         let before = |one: &&Incident| {
             one.subject == incident.subject
-                && (one.outage.is_none() || !one.said.is_empty())
+                && !one.said.is_empty()
                 && one.began < incident.began
                 && incident.began - one.began < REMEMBERED
         };

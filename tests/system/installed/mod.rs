@@ -5,6 +5,7 @@
 mod disk;
 mod lease;
 mod machine;
+mod restart;
 
 use crate::world::key_file;
 use machine::{Machine, Ran};

@@ -1,4 +1,5 @@
 //! Two nodes with a disk of their own each, mounted at /srv, and a vsftpd whose uploads go there.
+use crate::health::site::{CHECK, Site, VIEWS};
 use crate::world::{NODES, SOON, Scene, cluster, group_of};
 use latido_lab::{CLIENT, CROSSOVER, Exit, LAN};
 use rustix::mount::{self, MountFlags, MountPropagationFlags, UnmountFlags};
@@ -67,9 +68,9 @@ impl Files {
         files
     }
 
-    /// A pair that is set up, each node with one disk of 8 MiB for its files and its state. From
-    /// now on this thread has mounts of its own.
-    pub(crate) fn on_small_disks(failback: &str) -> Files {
+    /// A pair that is set up, each node with one disk of 8 MiB for its files and its state, and
+    /// with a web server in the group, too. From now on this thread has mounts of its own.
+    pub(crate) fn on_small_disks(failback: &str) -> (Files, Site) {
         latido_platform::namespace::new_machine().expect("mounts of its own");
         let private = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
         mount::mount_change("/", private).expect("private");
@@ -85,12 +86,15 @@ impl Files {
             std::os::unix::fs::symlink("disk/state", dir.join("state")).expect("a link");
             files.install(node);
         }
-        files.scene.toml(&CONFIG.replace("{failback}", failback));
+        let site = Site::install(&files.scene);
+        let resources = format!("  {},\n]\n[metrics]", site.resource(CHECK));
+        let config = CONFIG.replace("{failback}", failback).replace("]\n[metrics]", &resources);
+        files.scene.toml(&(config + VIEWS));
         files.boot_together(&NODES);
         files.scene.settled("ftp", "pi");
         files.set_up();
         files.settled("pi");
-        files
+        (files, site)
     }
 
     /// Both nodes are on, and no daemon runs.

@@ -1,11 +1,15 @@
 //! Random days of a real pair: uploads and deletions by FTP between power cuts, reboots, wiped
-//! nodes, full disks, splits, switchovers and blocked ports. `ledger.rs` judges them.
+//! nodes, full disks, splits, switchovers and blocked ports. `ledger.rs` judges the files, and
+//! `services.rs` adds failing services and judges what the nodes say.
 //!
 //! A seed decides the faults, not their timing. `LATIDO_DAY=…` is the first seed, `LATIDO_DAYS=…`
 //! plays so many, `LATIDO_DAYS_AT_ONCE=…` of them at the same time.
 mod ledger;
+mod services;
 
 use super::scene::{Files, other};
+use crate::health::observer::{Observer, now};
+use crate::health::site::Site;
 use crate::world::{NODES, group_of};
 use latido_sim::random::Random;
 use ledger::{Disk, Ledger, Side};
@@ -14,15 +18,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Between two checks.
 const FAULTS: usize = 5;
+/// Mishaps of the service in one day.
+const MISHAPS: usize = 3;
 /// No client touches it: a node without it has not received the files.
 const ANCHOR: &str = "anchor";
 
 #[test]
-fn random_days_lose_no_acknowledged_write() {
+fn random_days_lose_no_write_and_say_what_the_client_sees() {
     let number =
         |name, usual| std::env::var(name).map_or(usual, |it| it.parse().expect("a number"));
     let first = number("LATIDO_DAY", 1);
-    let (next, end) = (AtomicU64::new(first), first + number("LATIDO_DAYS", 2));
+    let (next, end) = (AtomicU64::new(first), first + number("LATIDO_DAYS", 3));
     let play = || {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         let fails = |seed: &u64| {
@@ -33,7 +39,7 @@ fn random_days_lose_no_acknowledged_write() {
     };
     let failed: Vec<u64> = std::thread::scope(|scope| {
         let all: Vec<_> =
-            (0..number("LATIDO_DAYS_AT_ONCE", 1)).map(|_| scope.spawn(play)).collect();
+            (0..number("LATIDO_DAYS_AT_ONCE", 3)).map(|_| scope.spawn(play)).collect();
         all.into_iter().flat_map(|one| one.join().expect("no panic")).collect()
     });
     assert!(failed.is_empty(), "replay with LATIDO_DAYS=1 and LATIDO_DAY= one of {failed:?}");
@@ -42,6 +48,12 @@ fn random_days_lose_no_acknowledged_write() {
 /// One day.
 struct Day {
     files: Files,
+    site: Site,
+    observer: Observer,
+    /// So many notifications have been judged.
+    judged: usize,
+    /// From when until when the nodes were split: the client may reach either.
+    splits: Vec<(f64, f64)>,
     random: Random,
     ledger: Ledger,
     /// What has happened, for whoever looks for the cause.
@@ -60,6 +72,7 @@ impl Drop for Day {
     fn drop(&mut self) {
         if std::thread::panicking() {
             eprintln!("{:?}: {}", std::thread::current().name(), self.story.join("\n"));
+            self.site.alerts().iter().for_each(|alert| eprintln!("notified: {}", alert.title));
         }
     }
 }
@@ -67,9 +80,13 @@ impl Drop for Day {
 impl Day {
     fn play(seed: u64) {
         let mut random = Random::new(seed);
-        let files = Files::on_small_disks(["auto", "manual"][random.index(2)]);
+        let (files, site) = Files::on_small_disks(["auto", "manual"][random.index(2)]);
         let mut day = Day {
+            observer: Observer::start(&files.scene),
             files,
+            site,
+            judged: 0,
+            splits: Vec::new(),
             random,
             ledger: Ledger::default(),
             story: Vec::new(),
@@ -81,11 +98,16 @@ impl Day {
             wiped: None,
         };
         let mut conflicts = 0;
-        for _ in 0..2 {
+        // Some days have a second round, on what a person has decided after the first.
+        for round in 0..1 + u64::from(seed % 4 == 1) {
             // To keep the side of a reinstalled node has removed it.
             day.files.write(day.files.calm(), &format!("incoming/{ANCHOR}"), "anchor");
             day.files.calm();
             day.ledger = Ledger::of(&day.disk("pi"));
+            for _ in (0..MISHAPS).filter(|_| round == 0) {
+                day.work();
+                day.mishap();
+            }
             for _ in 0..FAULTS {
                 day.work();
                 day.fault();
@@ -93,7 +115,10 @@ impl Day {
             day.work();
             conflicts += day.check();
         }
-        println!("day {seed}: {} writes, {conflicts} of them conflict copies", day.written);
+        day.judge_last_alert();
+        day.observer.judge_views(&day.splits);
+        let (writes, outages) = (day.written, day.observer.outages(0.0).len());
+        println!("day {seed}: {writes} writes, {conflicts} conflict copies, {outages} outages");
     }
 
     fn tell(&mut self, what: String) {
@@ -230,6 +255,7 @@ impl Day {
             // The laboratory forgets a split when a node is switched on.
             if std::mem::take(&mut self.split) {
                 self.files.part(false);
+                self.splits.last_mut().into_iter().for_each(|split| split.1 = now());
             }
             self.files.cut(node);
             self.blocked.take_if(|blocked| *blocked == node);
@@ -288,6 +314,10 @@ impl Day {
     fn part(&mut self, split: bool) {
         if std::mem::replace(&mut self.split, split) != split {
             self.files.part(split);
+            match self.splits.last_mut().filter(|_| !split) {
+                Some(last) => last.1 = now(),
+                None => self.splits.push((now(), f64::MAX)),
+            }
         }
         if !split && NODES.iter().all(|node| self.is_on(node)) {
             // Until then a client's packets may go to either owner.

@@ -1,0 +1,158 @@
+//! A client that records what it sees, and what the nodes say meanwhile. Times are seconds since
+//! 1970, as in a report.
+use crate::world::{NODES, Scene};
+use latido_lab::CLIENT;
+use serde_json::Value;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+use std::sync::{Arc, Mutex, Weak};
+use std::time::{Duration, SystemTime};
+
+/// Seconds that [`CHECK`](super::site::CHECK) needs to notice a server that hangs: a pause and two
+/// timeouts, and a second for the rest.
+pub(crate) const NOTICE: f64 = 0.5 + 2.0 * 2.0 + 1.0;
+/// How long the client waits for an answer.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+pub(crate) fn now() -> f64 {
+    SystemTime::UNIX_EPOCH.elapsed().expect("after 1970").as_secs_f64()
+}
+
+#[derive(Default)]
+struct Seen {
+    /// When the client asked, and whether it was served.
+    answers: Vec<(f64, bool)>,
+    /// When a view was asked, which, and whether it said that the group is served.
+    claims: Vec<(f64, String, bool)>,
+}
+
+/// Its threads end when it is dropped.
+pub(crate) struct Observer(Arc<Mutex<Seen>>);
+
+impl Observer {
+    pub(crate) fn start(scene: &Scene) -> Observer {
+        let seen = Arc::new(Mutex::new(Seen::default()));
+        let repeat = |pause: u64, look: Box<dyn Fn(&Weak<Mutex<Seen>>) + Send>| {
+            let seen = Arc::downgrade(&seen);
+            // A thread is in the network of the one that has made it.
+            scene.lab.client(CLIENT).run(move || {
+                std::thread::spawn(move || {
+                    while seen.strong_count() > 0 {
+                        look(&seen);
+                        std::thread::sleep(Duration::from_millis(pause));
+                    }
+                });
+            });
+        };
+        repeat(
+            100,
+            Box::new(|seen| {
+                let (at, answer) = (now(), get(([10, 77, 0, 100], 80).into(), "/"));
+                note(seen, |seen| seen.answers.push((at, answer.is_some_and(|(ok, _)| ok))));
+            }),
+        );
+        for (node, host) in NODES.into_iter().zip(1..) {
+            let socket = latido_api::socket_path(&scene.node(node).runtime_dir());
+            repeat(
+                1000,
+                Box::new(move |seen| {
+                    let at = now();
+                    for (view, serves) in views(&socket, ([10, 77, 0, host], 7694).into()) {
+                        note(seen, |seen| {
+                            seen.claims.push((at, format!("{view} of {node}"), serves))
+                        });
+                    }
+                }),
+            );
+        }
+        Observer(seen)
+    }
+
+    /// Whether a question that was asked since then has been answered well, and no later one badly.
+    pub(crate) fn is_served_since(&self, since: f64) -> bool {
+        self.0.lock().expect("no panic").answers.last().is_some_and(|(at, ok)| *ok && *at > since)
+    }
+
+    /// The client's outages since then, each from its first bad answer to its first good one.
+    pub(crate) fn outages(&self, since: f64) -> Vec<(f64, f64)> {
+        let (mut outages, mut bad) = (Vec::new(), None);
+        for (at, ok) in self.0.lock().expect("no panic").answers.iter().filter(|it| it.0 >= since) {
+            match ok {
+                true => outages.extend(bad.take().map(|from| (from, *at))),
+                false => _ = bad.get_or_insert(*at),
+            }
+        }
+        outages.extend(bad.map(|from| (from, now())));
+        outages
+    }
+
+    /// Panics if a view was wrong for longer than a check needs to notice, but for these times.
+    pub(crate) fn judge_views(&self, excused: &[(f64, f64)]) {
+        let seen = self.0.lock().expect("no panic");
+        assert!(seen.claims.len() > 10, "the views were not asked");
+        let is_excused =
+            |at: f64| excused.iter().any(|(from, to)| (*from..to + NOTICE).contains(&at));
+        let judged = seen.claims.iter().filter(|(at, ..)| !is_excused(*at));
+        let wrong: Vec<_> =
+            judged.filter(|(at, _, serves)| is_wrong(&seen.answers, *at, *serves)).collect();
+        assert!(wrong.is_empty(), "the client saw otherwise: {wrong:.1?}");
+    }
+}
+
+/// Whether the client has seen nothing but the opposite, from [`NOTICE`] before until just after.
+fn is_wrong(answers: &[(f64, bool)], at: f64, serves: bool) -> bool {
+    let is_covered = answers.first().is_some_and(|it| it.0 < at - NOTICE)
+        && answers.last().is_some_and(|it| it.0 > at + 1.0);
+    let mut around = answers.iter().filter(|(asked, _)| (at - NOTICE..at + 1.0).contains(asked));
+    is_covered && around.all(|(_, ok)| *ok != serves)
+}
+
+/// Seconds of these outages since then.
+pub(crate) fn downtime(outages: &[(f64, f64)], since: f64) -> f64 {
+    outages.iter().map(|(from, to)| (to - from.max(since)).max(0.0)).sum()
+}
+
+fn note(seen: &Weak<Mutex<Seen>>, change: impl FnOnce(&mut Seen)) {
+    seen.upgrade().inspect(|seen| change(&mut seen.lock().expect("no panic")));
+}
+
+/// What each view of a node says. One that is cut off, or has just started, claims nothing.
+fn views(socket: &Path, page: SocketAddr) -> Vec<(&'static str, bool)> {
+    let Some(state) = health(socket).filter(|state| state != "unknown") else { return Vec::new() };
+    let mut said = vec![("status", state == "serving")];
+    said.extend(get(page, "/health").map(|(ok, _)| ("/health", ok)));
+    said.extend(get(page, "/metrics").and_then(|(_, text)| {
+        let line = text.lines().find(|line| line.starts_with("latido_group_serving{"))?;
+        Some(("/metrics", line.ends_with(" 1")))
+    }));
+    said
+}
+
+fn health(socket: &Path) -> Option<String> {
+    let (mut stream, mut line) = (UnixStream::connect(socket).ok()?, String::new());
+    stream.set_read_timeout(Some(PATIENCE)).ok()?;
+    stream.write_all(b"{\"command\":\"status\"}\n").ok()?;
+    BufReader::new(stream).read_line(&mut line).ok()?;
+    let status: Value = serde_json::from_str(&line).ok()?;
+    status["groups"][0]["health"]["state"].as_str().map(str::to_owned)
+}
+
+/// Whether the answer is 200, and all of it.
+fn get(server: SocketAddr, path: &str) -> Option<(bool, String)> {
+    let (mut stream, mut text) =
+        (TcpStream::connect_timeout(&server, PATIENCE).ok()?, String::new());
+    stream.set_read_timeout(Some(PATIENCE)).ok()?;
+    stream.write_all(format!("GET {path} HTTP/1.0\r\nHost: {server}\r\n\r\n").as_bytes()).ok()?;
+    stream.read_to_string(&mut text).ok()?;
+    Some((text.split(' ').nth(1)? == "200", text))
+}
+
+#[test]
+fn the_observer_finds_a_view_that_stays_wrong() {
+    // Served for ten seconds, then not for twenty.
+    let answers: Vec<_> = (0..300).map(|tenth| (f64::from(tenth) / 10.0, tenth < 100)).collect();
+    assert!(!is_wrong(&answers, 9.0 + NOTICE, true) && is_wrong(&answers, 11.0 + NOTICE, true));
+    assert!(is_wrong(&answers, 8.0, false) && !is_wrong(&answers, 20.0, false));
+}

@@ -1,0 +1,138 @@
+//! Tests that every outage is shown, notified and counted.
+use super::observer::{Observer, downtime, now};
+use super::site::{CHECK, Flaw, Site, reported_outages, wait_health};
+use crate::world::{NODES, Scene, group_of};
+use latido_lab::{CROSSOVER, LAN};
+use rustix::process::Signal;
+
+fn stop(scene: &Scene, node: &str) {
+    assert_eq!(scene.latido(node, &["stop"]).0, 0);
+    scene.wait("the daemon to end", || scene.node(node).daemon().is_none().then_some(()));
+}
+
+#[test]
+fn a_failing_check_is_shown_by_every_view_of_both_nodes_and_only_reported_if_wanted() {
+    let (scene, site) = Site::pair(&format!("on_failure = \"report\", {CHECK}"), "");
+    let (observer, begun) = (Observer::start(&scene), now());
+    site.set(&scene, "pi", Flaw::Wrong, true);
+    let [here, there] = &wait_health(&scene, "failing", Some("pi"))[..] else { panic!("two") };
+    assert_eq!(here["health"]["why"], there["health"]["why"]);
+    let down = site.alert(&scene, 0);
+    assert!(down.is_urgent && down.title.ends_with("on pi: 403 Forbidden"), "{down:?}");
+    scene.wait_status("laptop", "it has lasted", |status| {
+        (group_of(status, "web")?["health"]["since_s"].as_u64()? >= 9).then_some(())
+    });
+    assert!(scene.status("laptop")["problems"][0].to_string().contains("has not been served"));
+    assert_eq!(
+        group_of(&scene.status("pi"), "web").unwrap()["resources"][1]["run"],
+        here["resources"][1]["run"]
+    );
+    site.set(&scene, "pi", Flaw::Wrong, false);
+    let back = site.alert(&scene, 1);
+    assert!(!back.is_urgent && back.title.starts_with("web is back on pi after"), "{back:?}");
+    observer.judge_views(&[]);
+    let seen = downtime(&observer.outages(begun), begun);
+    for node in NODES {
+        let reported = downtime(&reported_outages(&scene, node), begun);
+        assert!((reported - seen).abs() < 2.0, "{node}: {reported} s, the client: {seen} s");
+    }
+}
+
+#[test]
+fn a_dead_service_on_the_last_node_is_notified_and_counted() {
+    let (scene, site) = Site::pair(CHECK, "");
+    stop(&scene, "laptop");
+    let (observer, begun) = (Observer::start(&scene), now());
+    site.set(&scene, "pi", Flaw::Broken, true);
+    assert!(site.signal(&scene, "pi", Signal::KILL));
+    let down = site.alert(&scene, 0);
+    assert!(down.is_urgent && down.title.starts_with("web is down: "), "{down:?}");
+    scene.wait("five seconds of it", || (now() > begun + 5.0).then_some(()));
+    site.set(&scene, "pi", Flaw::Broken, false);
+    assert!(site.alert(&scene, 1).title.starts_with("web is back on pi after"));
+    let seen = downtime(&observer.outages(begun), begun);
+    let reported = downtime(&reported_outages(&scene, "pi"), begun);
+    assert!(seen > 4.0 && (reported - seen).abs() < 2.0, "{reported} s, the client: {seen} s");
+}
+
+#[test]
+fn what_starts_nowhere_is_tried_in_turns_and_the_all_clear_is_good_news() {
+    let (scene, site) = Site::pair("", "");
+    NODES.iter().for_each(|node| site.set(&scene, node, Flaw::Broken, true));
+    assert!(site.signal(&scene, "pi", Signal::KILL));
+    let down = site.alert(&scene, 0);
+    let names_once = NODES.iter().all(|node| down.title.matches(&format!(" {node}")).count() <= 1);
+    assert!(down.is_urgent && names_once && down.title.len() < 100, "{down:?}");
+    wait_health(&scene, "down", None);
+    scene.logged("laptop", 0, &["start failed: "]);
+    // Nobody gives a command, and it is not the preferred node that was repaired.
+    site.set(&scene, "laptop", Flaw::Broken, false);
+    let back = site.alert(&scene, 1);
+    assert!(!back.is_urgent && back.title.starts_with("web is back on laptop after"), "{back:?}");
+    assert!(back.text.contains("It has failed on pi"), "{back:?}");
+    assert_eq!(site.alerts().len(), 2);
+}
+
+#[test]
+fn a_blackout_is_notified_when_the_nodes_return_and_so_are_two_owners_each_time() {
+    let (scene, site) = Site::pair("", "");
+    let count = |words: &str| {
+        site.alerts().iter().filter(|it| (it.title.clone() + &it.text).contains(words)).count()
+    };
+    let split =
+        |apart| [LAN, CROSSOVER].map(|network| scene.lab.split(network, apart).expect("done"));
+    let two_owners = |round: usize| {
+        split(true);
+        scene.wait_status("laptop", "it serves", |status| {
+            (group_of(status, "web")?["local"] == "running").then_some(())
+        });
+        split(false);
+        scene.wait("the notification", || {
+            (count("on two nodes at the same time") == round).then_some(())
+        });
+    };
+    two_owners(1);
+    let begun = now();
+    NODES.iter().for_each(|node| _ = scene.node(node).freeze());
+    NODES.iter().for_each(|node| _ = scene.cut_power(node));
+    scene.wait("ten seconds of it", || (now() > begun + 10.0).then_some(()));
+    NODES.iter().for_each(|node| scene.boot(node));
+    wait_health(&scene, "serving", Some("pi"));
+    let lasted = now() - begun;
+    scene.wait("the notification", || (count("all nodes were off") == 1).then_some(()));
+    let reported = downtime(&reported_outages(&scene, "pi"), begun);
+    assert!((reported - lasted).abs() < 2.0, "{reported} s of {lasted} s");
+    two_owners(2);
+}
+
+#[test]
+fn a_node_that_is_cut_off_says_so_and_claims_nothing() {
+    let (scene, _site) = Site::pair("", "");
+    let begun = now();
+    let plug =
+        |on| [CROSSOVER, LAN].map(|net| scene.node("laptop").set_cable(net, on).expect("done"));
+    plug(false);
+    let status = scene.wait_status("laptop", "it is cut off", |status| {
+        (status["cut_off"] == true).then(|| status.clone())
+    });
+    assert_eq!(group_of(&status, "web").unwrap()["health"]["state"], "unknown");
+    let problems = status["problems"].to_string();
+    assert!(problems.contains("cut off") && !problems.contains("dead"), "{problems}");
+    plug(true);
+    wait_health(&scene, "serving", Some("pi"));
+    for node in NODES {
+        assert_eq!(downtime(&reported_outages(&scene, node), begun), 0.0, "pi served all along");
+    }
+}
+
+#[test]
+fn a_watch_that_fails_is_notified_with_its_reason_and_listed() {
+    let watch = "[[watch]]\nname = \"printers\"\nhosts = [\"10.77.0.3\"]\n\
+                 check = { tcp = \"{host}:631\", every = \"1s\" }\n";
+    let (scene, site) = Site::pair("", watch);
+    let alert = site.alert(&scene, 0);
+    assert!(alert.title.contains("listens") || alert.title.contains("refused"), "{alert:?}");
+    scene.wait("it to be listed", || {
+        scene.latido("pi", &["notify", "list"]).1.contains("watch:printers").then_some(())
+    });
+}

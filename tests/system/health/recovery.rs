@@ -1,0 +1,111 @@
+//! Tests that recovery is quick, and leaves alone what has not failed.
+use super::site::{CHECK, Flaw, Site, wait_health};
+use crate::world::{NODES, PAIR, Scene, group_of, node_of};
+use latido_lab::wait;
+use rustix::process::Signal;
+use serde_json::Value;
+use std::time::Duration;
+
+fn web(scene: &Scene, node: &str) -> Value {
+    group_of(&scene.status(node), "web").cloned().unwrap_or_default()
+}
+
+#[test]
+fn with_default_settings_a_healthy_peer_serves_within_a_minute() {
+    let (scene, site) = Site::pair(r#"check = { http = "http://10.77.0.100/" }"#, "");
+    site.set(&scene, "pi", Flaw::Wrong, true);
+    let mut has_failed = false;
+    let served = wait::until(Duration::from_secs(60), "laptop to serve", || {
+        let group = web(&scene, "pi");
+        let state = &group["health"]["state"];
+        has_failed |= state == "failing";
+        assert!(
+            !has_failed || state != "serving" || group["owner"] == "laptop",
+            "a restart is no cure"
+        );
+        wait::pass(Duration::from_millis(100)).expect("no interrupt");
+        (has_failed && state == "serving").then_some(())
+    });
+    served.expect("the promise");
+
+    // One command, on the other node, and pi could take it again.
+    assert_eq!(web(&scene, "laptop")["candidates"], serde_json::json!(["laptop"]));
+    assert_eq!(scene.latido("laptop", &["resource", "clear", "web"]).0, 0);
+    scene.wait("pi to forget", || {
+        let group = web(&scene, "pi");
+        (group["failed_here"] == false && group["resources"][1]["restarts"].is_null()).then_some(())
+    });
+}
+
+#[test]
+fn a_check_that_fails_everywhere_does_not_move_the_group_again_and_again() {
+    let keys = r#"start_timeout = "1s", failure_timeout = "4s", check = { http = "http://10.77.0.100/", every = "250ms" }"#;
+    let (scene, site) = Site::pair(keys, "");
+    let term = || web(&scene, "pi")["term"]["count"].as_u64().expect("a term");
+    let first = term();
+    NODES.iter().for_each(|node| site.set(&scene, node, Flaw::Wrong, true));
+    wait_health(&scene, "failing", Some("laptop"));
+    // Each has its turn: the one that was repaired would be found.
+    wait_health(&scene, "failing", Some("pi"));
+    scene.stays(Some("pi"), Duration::from_secs(16));
+    assert_eq!((term() - first, site.alerts().len()), (2, 1));
+}
+
+#[test]
+fn a_restart_by_hand_is_no_failure_and_a_crash_after_it_is_noticed_at_once() {
+    let (scene, site) = Site::pair(&format!("monitor = \"1h\", {CHECK}"), "");
+    site.set(&scene, "pi", Flaw::Slow, true);
+    for _ in 0..4 {
+        let run = web(&scene, "pi")["resources"][1]["run"].clone();
+        assert!(site.by_hand(&scene, "pi", "restart"));
+        scene.wait("a new run", || (web(&scene, "pi")["resources"][1]["run"] != run).then_some(()));
+        wait_health(&scene, "serving", Some("pi"));
+    }
+    let server = &web(&scene, "pi")["resources"][1];
+    assert!(server["restarts"].is_null() && server["last_failure"].is_null(), "{server}");
+    assert!(!site.by_hand(&scene, "laptop", "status") && site.alerts().is_empty());
+    assert!(site.signal(&scene, "pi", Signal::KILL));
+    scene.logged("pi", 0, &["its status says that it does not run", "restarted (1 of 3"]);
+}
+
+#[test]
+fn a_maintenance_can_cover_all_nodes_and_one_that_boots_meanwhile() {
+    let (scene, _site) = Site::pair("", "");
+    let is_on = |node: &str| !scene.status(node)["maintenance"].is_null();
+    assert_eq!(scene.latido("pi", &["maintenance", "on", "--all"]).0, 0);
+    assert!(is_on("pi") && is_on("laptop"));
+    scene.cut_power("laptop");
+    scene.wait_status("pi", "laptop is dead", |status| {
+        (node_of(status, "laptop")?["state"] == "dead").then_some(())
+    });
+    scene.boot("laptop");
+    scene.wait("laptop to be in maintenance again", || is_on("laptop").then_some(()));
+    assert_eq!(scene.latido("laptop", &["maintenance", "off", "--all"]).0, 0);
+    assert!(!is_on("pi") && !is_on("laptop"));
+}
+
+#[test]
+fn a_script_that_does_not_know_status_is_called_only_when_its_group_comes_or_goes() {
+    let scene = Scene::pair();
+    let script = scene.lab.dir().join("resource.d/killnfsd").display().to_string();
+    let resources = format!("\"eth0\" }}, {{ script = \"{script}\", monitor = \"100ms\" }}]");
+    scene.toml(&PAIR.replace("\"eth0\" }]", &resources));
+    scene.write(
+        "pi",
+        &script,
+        "#!/bin/sh\n# It has no status.\necho 0 $(uname -n) it $1 >> {record}\n",
+    );
+    scene.start_and_settle();
+    scene.wait_status("pi", "nothing watches it", |status| {
+        let by = &group_of(status, "web")?["resources"][1]["watched_by"];
+        by.as_str()?.contains("does not know `status`").then_some(())
+    });
+    // Nor by a new engine, which finds the group running.
+    let engine = scene.node("pi").engine().expect("it runs").pid;
+    scene.node("pi").signal(engine, Signal::KILL).expect("killed");
+    scene.logged("pi", 0, &["found running here and kept"]);
+    wait_health(&scene, "serving", Some("pi"));
+    let calls: Vec<_> =
+        scene.calls().iter().map(|it| format!("{} {}", it.node, it.action())).collect();
+    assert_eq!(calls, ["pi start"]);
+}
