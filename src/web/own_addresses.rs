@@ -24,19 +24,17 @@ pub(super) async fn follow(desk: Arc<WebState>, listen: Vec<SocketAddr>) {
         let all = NetlinkSocket::open().ok().and_then(|mut socket| socket.addresses().ok());
         let global = all.iter().flatten().filter(|it| it.scope == Scope::default());
         let own = global.map(|it| it.address).filter(|address| !moving.contains(address));
-        *lock(&desk.own_pages) = served_at(own, &listen);
+        let served = own.filter_map(|address| {
+            Some(SocketAddr::new(address, listen.iter().find(|at| takes(at, address))?.port()))
+        });
+        *lock(&desk.own_pages) = served.take(MOST).collect();
         desk.changed();
         tokio::time::sleep(AGAIN).await;
     }
 }
 
-/// Those of the machine's addresses at which the page listens.
-fn served_at(own: impl Iterator<Item = IpAddr>, listen: &[SocketAddr]) -> Vec<SocketAddr> {
-    let at = |address: IpAddr| {
-        // `[::]` takes IPv4, too.
-        let is_any = |ip: IpAddr| ip.is_unspecified() && (ip.is_ipv6() || address.is_ipv4());
-        let place = listen.iter().find(|at| at.ip() == address || is_any(at.ip()))?;
-        Some(SocketAddr::new(address, place.port()))
-    };
-    own.filter_map(at).take(MOST).collect()
+/// Whether a listener takes connections to this address. `[::]` takes IPv4, too.
+pub(super) fn takes(listener: &SocketAddr, address: IpAddr) -> bool {
+    let ip = listener.ip();
+    ip == address || ip.is_unspecified() && (ip.is_ipv6() || address.is_ipv4())
 }

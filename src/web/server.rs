@@ -70,11 +70,12 @@ pub(super) async fn run(desk: Arc<WebState>) {
         tokio::spawn(listen(house.clone(), *address, *scope, both));
     }
     tokio::spawn(own_addresses::follow(desk.clone(), places));
-    meet(house).await;
+    meet(house, wanted.into_iter().map(|(at, _)| at).collect()).await;
 }
 
-/// Listens for the other desks where their nodes send heartbeats to.
-async fn meet(house: ServerState) {
+/// Listens for the other desks where their nodes send heartbeats to. `served`: these
+/// listeners serve them already, and could not bind beside another one.
+async fn meet(house: ServerState, served: Vec<SocketAddr>) {
     let scope = RouteScope { page: false, health: false, metrics: false, exchange: true };
     let mut known: BTreeSet<IpAddr> = BTreeSet::new();
     loop {
@@ -83,8 +84,11 @@ async fn meet(house: ServerState) {
         for peer in nodes.filter_map(|node| node.address.as_deref()) {
             if let Some(own) = towards(peer).filter(|own| known.insert(*own)) {
                 let address = SocketAddr::new(own, PAGE_PORT);
-                // Where the page listens everywhere it serves them, too.
-                if let Ok(listener) = bind(address, true) {
+                let covers =
+                    |at: &SocketAddr| at.port() == PAGE_PORT && own_addresses::takes(at, own);
+                if !served.iter().any(covers)
+                    && let Ok(listener) = bind(address, true)
+                {
                     tokio::spawn(serve(house.clone(), listener, scope));
                 }
             }

@@ -117,7 +117,7 @@ page-bad = bad
 ## Nodes and links
 
 page-nodes = Nodes and links
-page-serves = serves { $groups }
+page-serves = runs { $groups }
 page-alive = ready
 page-late = late
 page-dead = silent

@@ -118,7 +118,7 @@ page-bad = mal
 ## Nodos y enlaces
 
 page-nodes = Nodos y enlaces
-page-serves = sirve { $groups }
+page-serves = ejecuta { $groups }
 page-alive = listo
 page-late = con retraso
 page-dead = en silencio

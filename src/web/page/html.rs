@@ -14,12 +14,16 @@ pub(super) fn stress(message: &Message, language: Language) -> Markup {
     html! { @for piece in pieces { (piece) } }
 }
 
-/// A message, with the commands between its backticks set apart, so that they can be copied.
-pub(super) fn daemon(message: &Message, language: Language) -> Markup {
-    let text = message.render(language);
-    let sentence = html! { @for (number, part) in text.split('`').enumerate() {
+/// A text, with the commands between its backticks set apart, so that they can be copied.
+pub(super) fn commands(text: &str) -> Markup {
+    html! { @for (number, part) in text.split('`').enumerate() {
         @if number % 2 == 1 { code { (part) } } @else { (part) }
-    } };
+    } }
+}
+
+/// The same for a message. Outside text is marked as English.
+pub(super) fn daemon(message: &Message, language: Language) -> Markup {
+    let sentence = commands(&message.render(language));
     if language != Language::English && message.source().is_none() {
         html! { span lang="en" { (sentence) } }
     } else {

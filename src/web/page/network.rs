@@ -1,7 +1,7 @@
 //! The nodes and their links as a small drawing: a line for each link, on which the nodes stand.
 //!
 //! ```text
-//!  ●  ●  pi       serves web
+//!  ●  ●  pi       runs web
 //!  ✕  ●  debian   ready
 //!  │  └─ /dev/ttyUSB0
 //!  └──── eth0 broadcast

@@ -69,6 +69,8 @@ pub(super) fn watched() -> Overview {
     let well = |name: &str| {
         serde_json::json!({
             "name": name, "state": "well", "last": now - 20, "next_in_s": 40,
+            "times_us": times_us(4_000)[10..],
+            "certificate_expires": (name == "http").then_some(now + 5_300_000),
         })
     };
     let past = |ago: u64, kind: &str, service: &str| {
@@ -90,6 +92,7 @@ pub(super) fn watched() -> Overview {
                 "summary": "mail.lan",
                 "detail": "mail.lan: connection refused: nobody listens there", "last": now - 5,
                 "next_in_s": 55, "failing_since": now - 600, "acknowledged": "ana: on my way",
+                "times_us": ([&times_us(30_000)[20..], &[None; 10]].concat()),
             }] },
         ],
         "cross_views": [{ "name": "office", "description": "What people use", "services": [
@@ -318,18 +321,18 @@ pub(super) fn failing_service() -> View {
     let nginx = &mut other.groups[0].resources[1];
     nginx.state = "failed".into();
     nginx.why = Some("https://192.168.0.20/: 502 Bad Gateway".into());
-    (nginx.since_s, nginx.restarts) = (Some(260), 3);
+    (nginx.since_s, nginx.restarts) = (Some(250), 3);
     let check = &mut nginx.checks[0];
     (check.text, check.ok) = ("https://192.168.0.20/: 502 Bad Gateway".into(), false);
     check.times_us.extend([None; 9]);
     other.groups[0].failing = true;
     let mut own = report("pi");
     for report in [&mut own, &mut other] {
-        report.groups[0].health = health(HealthState::Failing, 260);
+        report.groups[0].health = health(HealthState::Failing, 250);
     }
     let mut history = history();
     let text = "web/nginx: https://192.168.0.20/: 502 Bad Gateway";
-    history.push(Record { text: text.into(), ..record("debian", 260.0, "resource", "web", "") });
+    history.push(Record { text: text.into(), ..record("debian", 250.0, "resource", "web", "") });
     view(own, vec![other], &history)
 }
 
@@ -343,7 +346,7 @@ pub(super) fn two_owners() -> View {
         let name = report.node.clone();
         for group in &mut report.groups {
             (group.owner, group.local) = (Some(name.clone()), Phase::Running.into());
-            group.candidates = vec![name.clone()];
+            (group.candidates, group.health.since_s) = (vec![name.clone()], 92);
         }
         report
     };

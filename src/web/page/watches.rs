@@ -1,8 +1,8 @@
 //! The page of the watched services: Minotaur's three tables, in its order, and by its rule that
 //! nothing is coloured while all is well.
-use super::html::{daemon, finish, hidden};
-use super::times;
+use super::html::{commands, daemon, finish, hidden};
 use super::verdict::OverallHealth;
+use super::{certificates, chart, times};
 use crate::view::View;
 use latido_api::watched::{Overview, PastAlert, ServiceHealth, WatchReport, WatchedService};
 use latido_messages::{Language, Message, ids, msg};
@@ -124,7 +124,7 @@ impl WatchesPage<'_> {
     fn content(&self, language: Language) -> Markup {
         let (mood, sentence) = self.verdict(language);
         let troubles: Vec<Message> = match self.known {
-            Ok(known) => known.troubles.iter().map(Message::from).collect(),
+            Ok(known) => known.troubles.iter().map(|it| known.messages.get(it)).collect(),
             Err(why) => vec![why.clone()],
         };
         html! {
@@ -174,7 +174,7 @@ impl WatchesPage<'_> {
                     @if row == 0 {
                         th scope="row" rowspan=(shown.len()) { (self.watch(language, watch)) }
                     }
-                    (self.service(language, (watch, service), known.now))
+                    (self.service(language, (watch, service), known))
                 }
             }
         } };
@@ -220,8 +220,9 @@ impl WatchesPage<'_> {
         &self,
         language: Language,
         (watch, service): (&WatchReport, &WatchedService),
-        now: u64,
+        known: &Overview,
     ) -> Markup {
+        let (now, text) = (known.now as f64, |field: &str| known.messages.get(field));
         // Green is for what is well beside something that is not.
         let (class, label) = match service.state.known() {
             _ if service.disabled.is_some() || watch.disabled.is_some() => {
@@ -235,10 +236,11 @@ impl WatchesPage<'_> {
             Some(ServiceHealth::Untested) => ("untested", msg!(page_untested)),
             _ => ("untested", msg!(page_untestable)),
         };
-        let moment = |at: u64| times::moment(at as f64, now as f64, language);
+        let moment = |at: u64| times::moment(at as f64, now, language);
         let last = service.last.map(moment);
         let next = service.next_in_s.filter(|_| watch.disabled.is_none());
         let next = next.map(|next| format!("{}:{:02}", next / 60, next % 60));
+        let detail = text(&service.detail).render(language);
         let notes = [
             service.acknowledged.as_ref().map(|user| msg!(page_acknowledged_by, user)),
             service.disabled.as_ref().map(|user| msg!(page_disabled_by, user)),
@@ -247,13 +249,22 @@ impl WatchesPage<'_> {
             td {
                 (service.name)
                 @if !service.description.is_empty() { p.soft { (service.description) } }
+                @if !service.times_us.is_empty() {
+                    p.soft { (chart::response_times(&service.times_us, language)) }
+                }
+                @if let Some(at) = service.certificate_expires {
+                    p.soft {
+                        (say!(language, page_certificate)) " "
+                        (certificates::expiry(at, now, language))
+                    }
+                }
             }
             td class=(class) {
-                b { (label.render(language)) } " " (service.summary)
+                b { (label.render(language)) } " " (text(&service.summary).render(language))
                 @if let Some(since) = service.failing_since {
                     p { (say!(language, page_fails_since, time = moment(since))) }
                 }
-                @for line in service.detail.lines() { p { (daemon(&line.into(), language)) } }
+                @for line in detail.lines() { p { (commands(line)) } }
                 @for note in notes.iter().flatten() { p { (note.render(language)) } }
                 @if service.dependency_fails { p { (say!(language, page_dependency_fails)) } }
                 (self.buttons(language, watch, service))
@@ -349,6 +360,7 @@ impl WatchesPage<'_> {
                 "disablealert" => (msg!(page_disabled), past.summary.as_str()),
                 _ => (msg!(page_fails), past.summary.as_str()),
             };
+            let said = known.messages.get(said).render(language);
             // What is over is not red any more: a wall is calm while all is well.
             let watch = known.watches.iter().find(|watch| watch.name == past.watch);
             let lasts = |it: &WatchedService| {
