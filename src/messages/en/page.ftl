@@ -150,6 +150,10 @@ page-why-dead = its node fell silent
 page-why-power = its node was off
 page-why-nowhere = no node could run it
 page-why-failing = it failed
+page-why-check = it failed its check
+page-why-starting = it was starting
+page-why-restart = it was restarted
+page-why-blocked = it could not be stopped
 page-why-moved = it was moved
 page-why-stopped = it was stopped by hand
 page-why-ended = Latido was stopped
@@ -242,8 +246,6 @@ page-no-users = Nobody can log in yet. Add a user on the node: `latido page user
 ## Health
 
 page-cut-off = { $node } is cut off.
-page-cut-off-text = It hears no other node and cannot know their state. Check its cables and its switch, or
-    open the page of another node.
 page-down = { $groups } { $groups ->
         [one] is
        *[other] are

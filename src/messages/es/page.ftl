@@ -151,6 +151,10 @@ page-why-dead = su nodo enmudeció
 page-why-power = su nodo estaba apagado
 page-why-nowhere = ningún nodo podía ejecutarlo
 page-why-failing = falló
+page-why-check = falló su comprobación
+page-why-starting = estaba arrancando
+page-why-restart = se reinició
+page-why-blocked = no se pudo detener
 page-why-moved = se movió
 page-why-stopped = se detuvo a mano
 page-why-ended = se detuvo Latido
@@ -242,8 +246,6 @@ page-no-users = Nadie puede entrar todavía. Cree un usuario en el nodo: `latido
 ## Salud
 
 page-cut-off = { $node } está aislado.
-page-cut-off-text = No oye a ningún otro nodo y no puede saber cómo están. Revise sus cables y su conmutador,
-    o abra la página de otro nodo.
 page-down = { $groups } { $groups ->
         [one] no da
        *[other] no dan

@@ -107,14 +107,18 @@ fn outages(view: &View, language: Language, served: &GroupUptime, number: usize)
 /// The words of [`latido_api::history::Outage::cause`].
 fn why(outage: &Outage) -> Message {
     match outage.cause.as_str() {
-        "node-dead" => msg!(page_why_dead),
+        "node-dead" | "silent" => msg!(page_why_dead),
         "power" => msg!(page_why_power),
         "nowhere" | "start-failed" => msg!(page_why_nowhere),
-        "failing" => msg!(page_why_failing),
-        "hand-over" | "handed-over" | "connected" => msg!(page_why_moved),
+        "failing" | "resource" => msg!(page_why_failing),
+        "check" => msg!(page_why_check),
+        "starting" | "boot" | "unchecked" => msg!(page_why_starting),
+        "restart" => msg!(page_why_restart),
+        "stop-failed" => msg!(page_why_blocked),
+        "hand-over" | "handed-over" | "connected" | "better-files" => msg!(page_why_moved),
         "by-hand" => msg!(page_why_stopped),
         "shutdown" => msg!(page_why_ended),
-        "lease-over" | "rival" | "contested" => msg!(page_why_lease),
+        "lease-over" | "rival" | "contested" | "unreachable" | "cut-off" => msg!(page_why_lease),
         "unsuited" => msg!(page_why_unsuited),
         other => other.into(),
     }

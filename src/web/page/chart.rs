@@ -4,7 +4,7 @@ use latido_messages::Language;
 use maud::{Markup, html};
 
 /// So many answers are drawn.
-const BARS: usize = 40;
+const BARS: usize = 30;
 /// The height of the drawing; a bar is 2 wide, with a gap of 1.
 const HEIGHT: u64 = 20;
 
@@ -48,8 +48,8 @@ mod tests {
     fn each_answer_is_a_bar_and_a_bad_one_is_the_highest() {
         let draw = |times: &[Option<u32>]| response_times(times, Language::English).into_string();
         let chart = draw(&[Some(u32::MAX), None, Some(0)]);
-        assert!(chart.contains("d=\"M111 20h2v-15h-2zM117 20h2v-1h-2z\""), "{chart}");
-        assert!(chart.contains("class=\"failed\" d=\"M114 20h2v-20h-2z\""), "{chart}");
+        assert!(chart.contains("d=\"M81 20h2v-15h-2zM87 20h2v-1h-2z\""), "{chart}");
+        assert!(chart.contains("class=\"failed\" d=\"M84 20h2v-20h-2z\""), "{chart}");
         assert_eq!(draw(&[Some(0); 100]).matches('z').count(), BARS);
         assert!(draw(&[None]).contains("all bad") && draw(&[]).is_empty());
     }

@@ -48,6 +48,7 @@ fn is_shown(event: &Record, view: &View) -> bool {
             claim.node == event.node && claim.group == event.group && claim.term == event.term
         }),
         "group-stopped" => event.cause.as_deref() != Some("hand-over"),
+        "health" => is_news_of_health(event, view),
         "node-alive" | "link-up" if is_of_start(event, view) => false,
         "node-alive" | "link-up" | "link-down" => !view.events.iter().any(|other| {
             other.event == event.event
@@ -59,6 +60,23 @@ fn is_shown(event: &Record, view: &View) -> bool {
         }),
         _ => true,
     }
+}
+
+/// Every node notes each change of health, and most changes have a line of their own.
+fn is_news_of_health(event: &Record, view: &View) -> bool {
+    let near =
+        |other: &&Record| other.group == event.group && (other.time - event.time).abs() < TOGETHER;
+    let mut near = view.events.iter().filter(near);
+    let is_first = !near
+        .clone()
+        .any(|it| it.event == "health" && it.cause == event.cause && it.node < event.node);
+    is_first
+        && match event.cause.as_deref() {
+            Some("serving") => {
+                event.lost_ms.is_some() && !near.any(|it| it.event == "group-running")
+            }
+            cause => matches!(cause, Some("check" | "resource" | "unreachable")),
+        }
 }
 
 fn list(view: &View, language: Language, events: &[&Record]) -> Markup {
@@ -126,6 +144,8 @@ fn cost(event: &Record, view: &View) -> Option<f64> {
             && other.term == event.term
     })?;
     let past = view.served.iter().find(|served| Some(&served.group) == event.group.as_ref())?;
-    let outage = past.whole.outages.iter().find(|outage| outage.span.to == ends.time)?;
+    // It ends with the first good answer: at that moment, or later.
+    let mut ended = past.whole.outages.iter().filter(|outage| !outage.lasts);
+    let outage = ended.rfind(|it| (it.span.from..it.span.to + 1.0).contains(&ends.time))?;
     Some(outage.span.seconds())
 }

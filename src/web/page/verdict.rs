@@ -186,7 +186,6 @@ fn lead(verdict: &Headline, groups: &[GroupView]) -> Option<Message> {
     match &verdict.message {
         it if it.is(ids::page_silent) => Some(msg!(page_silent_fix)),
         it if it.is(ids::page_runs_twice) => Some(msg!(page_twice_fix)),
-        it if it.is(ids::page_cut_off) => Some(msg!(page_cut_off_text)),
         _ if verdict.mood == OverallHealth::Well => ready(groups),
         _ => None,
     }
