@@ -18,7 +18,7 @@ pub(super) const STALE: Duration = Duration::from_secs(15);
 
 /// A group as all nodes together see it.
 pub(super) struct GroupView<'a> {
-    /// As the node sees it that serves the page.
+    /// As the node reports it that serves the page, or else its unheard owner.
     pub(super) group: &'a GroupReport,
     /// Who runs it. More than one: that must never be.
     pub(super) nodes: Vec<&'a str>,
@@ -37,7 +37,28 @@ pub(super) struct GroupView<'a> {
 /// Every group, in the order of the configuration.
 pub(super) fn all(view: &View) -> Vec<GroupView<'_>> {
     let Some(status) = &view.status else { return Vec::new() };
-    status.groups.iter().map(|group| GroupView::of(group, status, view)).collect()
+    let of = |group| {
+        let (report, age, group) =
+            unheard_owner(view, status, group).unwrap_or((status, view.age, group));
+        GroupView::of(group, (report, age), view)
+    };
+    status.groups.iter().map(of).collect()
+}
+
+/// Where only the heartbeats are lost this node does not know a group's health, but its owner does.
+fn unheard_owner<'a>(
+    view: &'a View,
+    status: &Report,
+    group: &GroupReport,
+) -> Option<(&'a Report, Duration, &'a GroupReport)> {
+    if status.cut_off || group.health.state != HealthState::Unknown {
+        return None;
+    }
+    reports(view).find_map(|(report, age)| {
+        status.nodes.iter().find(|node| node.name == report.node && is_unheard(view, node))?;
+        let theirs = report.groups.iter().find(|it| it.name == group.name)?;
+        (theirs.owner.as_ref() == Some(&report.node)).then_some((report, age, theirs))
+    })
 }
 
 /// A node that sends no heartbeats, and whose desk has answered long after the last one: it runs,
@@ -58,7 +79,11 @@ pub(super) fn reports(view: &View) -> impl Iterator<Item = (&Report, Duration)> 
 }
 
 impl<'a> GroupView<'a> {
-    fn of(group: &'a GroupReport, status: &'a Report, view: &'a View) -> GroupView<'a> {
+    fn of(
+        group: &'a GroupReport,
+        (status, age): (&'a Report, Duration),
+        view: &'a View,
+    ) -> GroupView<'a> {
         let past = view.served.iter().find(|served| served.group == group.name);
         let is_known = !matches!(group.health.state.known(), None | Some(HealthState::Unknown));
         let owner = group.owner.as_deref().filter(|node| !status.cut_off || *node == status.node);
@@ -71,7 +96,7 @@ impl<'a> GroupView<'a> {
             Some((report, report.groups.iter().find(|it| it.name == group.name)?))
         });
         let (report, runs) = owners.unwrap_or((status, group));
-        let since = view.now - view.age.as_secs_f64() - group.health.since_s as f64;
+        let since = view.now - age.as_secs_f64() - group.health.since_s as f64;
         GroupView {
             group,
             nodes,

@@ -5,7 +5,7 @@ use super::serving::{self, GroupView};
 use super::times;
 use crate::view::View;
 use latido_api::health::HealthState;
-use latido_api::report::Report;
+use latido_api::report::{GroupReport, Report};
 use latido_core::io::{NodeState, Phase};
 use latido_messages::{Language, Message, ids, msg};
 use maud::{Markup, html};
@@ -69,7 +69,7 @@ impl Headline {
         if let Some(twice) = groups.iter().find(|group| group.is_twice()) {
             return alarm(msg!(page_runs_twice, group = twice.group.name, nodes = twice.nodes));
         }
-        let unserved = unserved(status);
+        let unserved = unserved(status, groups.iter().map(|it| it.group));
         let blocked = serving::reports(view).any(|(report, _)| !report.blocking.is_empty());
         match unserved {
             Some(headline) if headline.mood == OverallHealth::Alarm || !blocked => headline,
@@ -83,19 +83,25 @@ impl Headline {
 /// problem.
 pub(crate) fn health_problems(status: &Report) -> Vec<String> {
     match &status.problems[..] {
-        [] => unserved(status).map(|headline| headline.message.into()).into_iter().collect(),
+        [] => unserved(status, status.groups.iter())
+            .map(|headline| headline.message.into())
+            .into_iter()
+            .collect(),
         problems => problems.to_vec(),
     }
 }
 
 /// `None`: every group is serving, or stopped on purpose.
-fn unserved(status: &Report) -> Option<Headline> {
+fn unserved<'a>(
+    status: &Report,
+    groups: impl Iterator<Item = &'a GroupReport> + Clone,
+) -> Option<Headline> {
     use HealthState::{Down, Failing, Serving, Starting, Stopped, Unknown};
     if status.cut_off {
         let message = msg!(page_cut_off, node = status.node);
         return Some(Headline { mood: OverallHealth::Alarm, message });
     }
-    let all = || status.groups.iter().map(|it| (it.health.state.known().unwrap_or_default(), it));
+    let all = || groups.clone().map(|it| (it.health.state.known().unwrap_or_default(), it));
     let (state, first) = all()
         .filter(|(state, _)| !matches!(state, Serving | Stopped))
         .min_by_key(|(state, it)| (!it.health.is_alarming(), *state != Down, *state != Failing))?;

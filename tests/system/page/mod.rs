@@ -68,6 +68,10 @@ impl Pages {
             let line = self.lines.recv_timeout(left);
             let line = line.unwrap_or_else(|_| panic!("page {page} never shows {what}: {last}"));
             assert!(line.get("error").is_none(), "{line}");
+            // The browser's own remarks, such as a request that has failed.
+            if line.get("console").is_some() {
+                continue;
+            }
             if line["page"] == page && fine(&line) {
                 return line;
             }
