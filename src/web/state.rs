@@ -8,6 +8,7 @@ use super::history::StatsCache;
 use super::login::Authenticator;
 use super::notify::Notifier;
 use super::tls::{PageCertificate, PemFiles};
+use super::view::{JITTER, now};
 use super::watches::OverviewCache;
 use latido_api::health::HealthState;
 use latido_api::history::{self, Record};
@@ -43,6 +44,8 @@ pub(super) struct WebState {
     pub(super) engine: EngineClient,
     /// The cluster as this node sees it.
     status: Mutex<Option<(Arc<Report>, Instant)>>,
+    /// When each group got its health, in seconds since 1970.
+    pub(super) health_since: Mutex<BTreeMap<String, f64>>,
     /// What this node has noted, oldest first.
     own: Mutex<Vec<Record>>,
     /// The number of the last one, as the engine says it: the old ones take a moment to arrive.
@@ -129,6 +132,7 @@ impl WebState {
             known,
             engine,
             status: Mutex::default(),
+            health_since: Mutex::default(),
             own: Mutex::default(),
             noted: Mutex::default(),
             others: Mutex::new(others),
@@ -407,6 +411,12 @@ impl WebState {
             return;
         };
         super::resolve::set_spare(report.uplinks.as_ref().and_then(|ways| ways.name_server));
+        for group in &report.groups {
+            let (mut all, since) = (lock(&self.health_since), now() - group.health.since_s as f64);
+            if all.get(&group.name).is_none_or(|known| (known - since).abs() >= JITTER) {
+                all.insert(group.name.clone(), since);
+            }
+        }
         *lock(&self.status) = Some((Arc::new(report), Instant::now()));
         self.changed();
     }

@@ -4,6 +4,7 @@ use latido_api::history::{Availability, Day, Objective, Record, Span, availabili
 use latido_api::report::Report;
 use latido_messages::Message;
 use latido_platform::calendar::day_start;
+use latido_platform::thread::lock;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -13,6 +14,9 @@ use std::time::{Duration, SystemTime};
 const DAYS: i32 = 90;
 /// Events on the page.
 pub(super) const EVENTS: usize = 60;
+
+/// Reports count whole seconds, so a moment that is computed from them varies by less than this.
+pub(super) const JITTER: f64 = 2.0;
 
 /// What a page shows.
 #[derive(Clone, Debug, Default)]
@@ -26,6 +30,8 @@ pub(super) struct View {
     pub(super) status: Option<Arc<Report>>,
     /// So old is that.
     pub(super) age: Duration,
+    /// When each group got its health, in seconds since 1970: the same from report to report.
+    pub(super) health_since: BTreeMap<String, f64>,
     /// The other nodes.
     pub(super) others: Vec<PeerView>,
     /// The last events of all nodes, newest first.
@@ -102,6 +108,7 @@ impl View {
             open: desk.notices.open(),
             certificate_expires: desk.certificate.expires(),
             pages: desk.pages(),
+            health_since: lock(&desk.health_since).clone(),
             troubles: desk.troubles(),
             status,
             ..View::default()

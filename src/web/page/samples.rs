@@ -147,7 +147,7 @@ fn group(name: &str, owner: &str, me: &str, count: u32, resources: &[(&str, &str
         name: name.into(),
         owner: Some(owner.into()),
         state: Phase::Running.into(),
-        health: health(HealthState::Serving, 260_000),
+        health: health(HealthState::Serving, 267_840),
         local: runs.into(),
         term: TermReport { count, node: owner.into() },
         able: true,
@@ -328,7 +328,8 @@ pub(super) fn failing_service() -> View {
     other.groups[0].failing = true;
     let mut own = report("pi");
     for report in [&mut own, &mut other] {
-        report.groups[0].health = health(HealthState::Failing, 250);
+        let why = report.messages.add(&msg!(health_check, resource = "nginx", node = "debian"));
+        report.groups[0].health = HealthReport { why, ..health(HealthState::Failing, 250) };
     }
     let mut history = history();
     let text = "web/nginx: https://192.168.0.20/: 502 Bad Gateway";

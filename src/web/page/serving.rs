@@ -1,6 +1,6 @@
 //! Each group as the page shows it: its health as the engine reports it, its resources as its
 //! owner does, and a second owner that only the exchange between the pages reveals.
-use crate::view::{GroupUptime, View};
+use crate::view::{GroupUptime, JITTER, View};
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, Report, ResourceReport};
 use latido_core::io::{NodeState, Phase};
@@ -97,6 +97,8 @@ impl<'a> GroupView<'a> {
         });
         let (report, runs) = owners.unwrap_or((status, group));
         let since = view.now - age.as_secs_f64() - group.health.since_s as f64;
+        let steady = view.health_since.get(&group.name).filter(|at| (*at - since).abs() < JITTER);
+        let since = steady.copied().unwrap_or(since);
         GroupView {
             group,
             nodes,

@@ -8,8 +8,8 @@ use latido_core::io::Phase;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Everything that a browser fetches for the page, in bytes.
-const WHOLE_MAX: usize = 60_000;
+/// Everything that a browser fetches for the page, in bytes, with the buttons of 24 resources.
+const WHOLE_MAX: usize = 80_000;
 
 /// The text that a reader sees.
 fn shown(page: &str) -> String {
