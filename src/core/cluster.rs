@@ -198,18 +198,14 @@ impl Cluster {
                 self.outbox.urgent |= before != able;
                 changed = true;
             }
-            Input::Failing { group, failing } => {
-                changed |= self.tell_failing(group, failing);
-            }
+            Input::Failing { group, failing } => changed |= self.tell_failing(group, failing),
             Input::Suits { group, suits } => {
                 changed |= self.tell_fitness(group, |fitness| fitness.unsuited = !suits);
                 if suits {
                     self.explain_failure(group);
                 }
             }
-            Input::Maintained { on } => {
-                changed |= self.maintain(on);
-            }
+            Input::Maintained { on } => changed |= self.maintain(on),
             Input::Health { group, health } => {
                 self.take_health(group, health);
                 changed = true;

@@ -6,6 +6,9 @@ use std::time::{Duration, Instant};
 /// Between two looks.
 const PAUSE: Duration = Duration::from_millis(1);
 
+/// The same after a second: a long wait leaves the processor to what is waited for.
+const LONGEST_PAUSE: Duration = Duration::from_millis(20);
+
 /// Whether everything that waits is to give up.
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
@@ -32,7 +35,7 @@ pub fn pass(period: Duration) -> LabResult<()> {
     never(period, "", || None::<()>)
 }
 
-/// Asks `look` every millisecond until it returns something; that is returned.
+/// Asks `look` every 1 to 20 ms until it returns something; that is returned.
 ///
 /// # Errors
 /// After `limit`, with `what` was waited for; when interrupted.
@@ -50,7 +53,7 @@ pub fn until<T>(
             return Err(LabError::new(format!("waited {limit:?} in vain for {what}")));
         }
         go_on()?;
-        std::thread::sleep(PAUSE);
+        std::thread::sleep((start.elapsed() / 50).clamp(PAUSE, LONGEST_PAUSE));
     }
 }
 

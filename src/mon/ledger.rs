@@ -47,7 +47,7 @@ pub(super) enum LedgerItem {
     /// Under `alert` and its first stamp.
     Alert(Box<Alert>),
     /// Under `outage` and its stamp.
-    Outage(Downtime),
+    Outage(WatchDowntime),
 }
 
 /// Somebody has disabled something, or has acknowledged it.
@@ -66,7 +66,7 @@ pub(super) struct AdminFlag {
 /// A time in which a service failed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Downtime {
+pub(super) struct WatchDowntime {
     pub(super) watch: String,
     pub(super) service: String,
     pub(super) from: u64,
@@ -223,7 +223,7 @@ impl Ledger {
     }
 
     /// The outages that are over, oldest first.
-    pub(super) fn outages(&self) -> impl Iterator<Item = &Downtime> {
+    pub(super) fn outages(&self) -> impl Iterator<Item = &WatchDowntime> {
         self.all("outage").filter_map(|(_, item)| match item {
             LedgerItem::Outage(outage) => Some(outage),
             _ => None,
@@ -283,10 +283,10 @@ fn debt(item: &LedgerItem) -> Option<(String, usize)> {
     alert.owed_by.as_ref().map(|_| (format!("{} {}", alert.watch, alert.service), alert.bytes()))
 }
 
-impl Downtime {
+impl WatchDowntime {
     /// Its line in mon's log of downtimes.
     pub(super) fn line(&self) -> String {
-        let Downtime { watch, service, from, to, interval, summary } = self;
+        let WatchDowntime { watch, service, from, to, interval, summary } = self;
         format!("{to} {watch} {service} {from} {} {interval} {summary}", to.saturating_sub(*from))
     }
 }

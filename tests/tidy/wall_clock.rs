@@ -4,11 +4,11 @@ use std::path::PathBuf;
 /// The wall clock cannot be set for a test without setting the machine's; so the other half is
 /// shown: nothing that decides knows it. It is read where lines and events get their time stamps,
 /// where people see them, by the companion that looks outward, where it is compared with the times
-/// that files bear (copying and watching them), for the periods of alerts, which are times of the
-/// day, and in the tests' own laboratory, nowhere else.
+/// that files bear (copying and watching them) or certificates do, for the periods of alerts, which
+/// are times of the day, and in the tests' own laboratory, nowhere else.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 16] = [
+    const STAMPS: [&str; 17] = [
         "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
@@ -16,6 +16,7 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "src/engine/file_sync.rs",
         "src/node/logging/",
         "src/api/history/",
+        "src/api/resources.rs",
         "src/engine/downtime.rs",
         "src/engine/recorder_dumps.rs",
         "src/web/",

@@ -1,3 +1,4 @@
+//! Tests of the problems in a report.
 use super::*;
 use crate::guards::ReferenceReport;
 use crate::report::LinkReport;

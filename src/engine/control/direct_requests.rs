@@ -125,7 +125,7 @@ fn maintenance(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
     Ok((ControlReply::noted(&note), everywhere.then_some(order)))
 }
 
-/// The resource that is meant, by its name or by `GROUP/NAME`: its group, its place, and the latter.
+/// The resource that is meant, by its name or by `GROUP/NAME`: its group, place and full name.
 fn find(name: &str, facts: &Facts) -> Result<(GroupId, usize, String), ControlReply> {
     let mut found = Vec::new();
     for (id, resources) in GroupId::all().zip(&facts.resources) {

@@ -193,6 +193,14 @@ impl ClientConn {
         }
     }
 
+    fn reply_events(&mut self, request: &ControlRequest, journal: Option<&Journal>, now: Instant) {
+        let since = request.since.unwrap_or(0);
+        let report = history::events(journal, since);
+        let last = report.events.last().map_or(since, |event| event.number);
+        self.reply(&report);
+        self.follows = request.follow.then_some((last, now));
+    }
+
     /// Sends a line, and waits for what it has waited for.
     fn say(&mut self, reply: &impl Serialize) {
         self.output = serde_json::to_vec(reply).unwrap_or_default();
@@ -448,14 +456,7 @@ impl ServerLoop {
         }
         let journal = self.teller.journal();
         match request.command {
-            Order::Events => {
-                let since = request.since.unwrap_or(0);
-                let report = history::events(journal, since);
-                let last = report.events.last().map_or(since, |event| event.number);
-                client.reply(&report);
-                client.follows = request.follow.then_some((last, now));
-                return;
-            }
+            Order::Events => return client.reply_events(request, journal, now),
             Order::Note => return client.reply(&history::note(request, journal, &self.facts)),
             Order::Desk => return client.reply_with((self.hooks.desk)()),
             Order::Monitor => return client.reply_with((self.hooks.monitor)()),

@@ -1,6 +1,6 @@
 //! Handling of monitor results and traps.
 use super::super::alert::{AlertKind, detail, summary};
-use super::super::ledger::{Downtime, LedgerItem};
+use super::super::ledger::{LedgerItem, WatchDowntime};
 use super::super::now::MonTime;
 use super::super::output::OutputMessages;
 use super::super::service_state::{AlertEvent, ServiceRecord, UNKNOWN, WELL, one_line};
@@ -206,7 +206,7 @@ impl Scheduler {
         let plan = self.plan.clone();
         let (watch, service) = self.units[unit].of(&plan);
         if course.first_failure != 0 {
-            let outage = Downtime {
+            let outage = WatchDowntime {
                 watch: watch.name.clone(),
                 service: service.name.clone(),
                 from: course.first_failure,

@@ -247,7 +247,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         Ok(())
     }
 
-    /// A resource that is about to be stopped. For one that has `failed` no long stop is waited for.
+    /// A resource that is about to be stopped. One that has `failed` gets little time.
     pub(super) fn to_stop(&self, index: usize, failed: bool) -> Resource {
         let mut resource = self.group.resources[index].clone();
         if failed {

@@ -1,5 +1,5 @@
-//! Whether each resource serves its clients. A start does not prove that, and a restart clears no
-//! failure: only a good answer does.
+//! The record of whether each resource serves its clients. A start does not prove that, and a
+//! restart clears no failure: only a good answer does.
 use super::JobResult;
 use super::recover::RepeatedFailure;
 use super::status::ResourceHealth;

@@ -120,9 +120,15 @@ fn note(seen: &Weak<Mutex<Seen>>, change: impl FnOnce(&mut Seen)) {
 
 /// What each view of a node says. One that is cut off, or has just started, claims nothing.
 fn views(socket: &Path, page: SocketAddr) -> Vec<(&'static str, bool)> {
-    let Some(state) = health(socket).filter(|state| state != "unknown") else { return Vec::new() };
+    let status = status(socket).unwrap_or_default();
+    let state = status["groups"][0]["health"]["state"].as_str();
+    let Some(state) = state.filter(|state| *state != "unknown") else { return Vec::new() };
     let mut said = vec![("status", state == "serving")];
-    said.extend(get(page, "/health").map(|(ok, _)| ("/health", ok)));
+    // It is 503 for every other problem, too.
+    let is_about_service = |ok: &bool| *ok || status["problems"][0].is_null();
+    said.extend(
+        get(page, "/health").map(|it| it.0).filter(is_about_service).map(|ok| ("/health", ok)),
+    );
     said.extend(get(page, "/metrics").and_then(|(_, text)| {
         let line = text.lines().find(|line| line.starts_with("latido_group_serving{"))?;
         Some(("/metrics", line.ends_with(" 1")))
@@ -130,13 +136,12 @@ fn views(socket: &Path, page: SocketAddr) -> Vec<(&'static str, bool)> {
     said
 }
 
-fn health(socket: &Path) -> Option<String> {
+fn status(socket: &Path) -> Option<Value> {
     let (mut stream, mut line) = (UnixStream::connect(socket).ok()?, String::new());
     stream.set_read_timeout(Some(PATIENCE)).ok()?;
     stream.write_all(b"{\"command\":\"status\"}\n").ok()?;
     BufReader::new(stream).read_line(&mut line).ok()?;
-    let status: Value = serde_json::from_str(&line).ok()?;
-    status["groups"][0]["health"]["state"].as_str().map(str::to_owned)
+    serde_json::from_str(&line).ok()
 }
 
 /// Whether the answer is 200, and all of it.
