@@ -223,7 +223,7 @@ impl DrbdWatcher {
         for (name, known) in &mut self.names {
             let data = picture.of(name);
             let flaw = match &data {
-                Some(data) => data.flaw().map(Message::from),
+                Some(data) => data.flaw(),
                 None => Some(msg!(drbd_watch_down, name)),
             };
             let apart = data.as_ref().is_some_and(is_cut_off);

@@ -9,6 +9,9 @@ use std::time::{Duration, Instant};
 const LINE_MAX: usize = 400;
 /// How much of the beginning is remembered for the status words, in bytes.
 const HEAD_MAX: usize = 4096;
+/// Begins a line that is data for the reader (RFC 7464), and the longest such line in bytes.
+pub const RECORD_MARK: u8 = 0x1e;
+const RECORD_MAX: usize = 16 * 1024;
 /// Lines logged at once, and then per second.
 const BURST: u32 = 100;
 const PER_SECOND: u32 = 10;
@@ -25,6 +28,8 @@ pub struct ScriptOutput {
     cut: bool,
     head: Vec<u8>,
     last: String,
+    /// The last record; `None`: there are none in this output.
+    record: Option<Vec<u8>>,
     budget: u32,
     refilled: Instant,
     dropped: u64,
@@ -42,10 +47,26 @@ impl ScriptOutput {
             cut: false,
             head: Vec::new(),
             last: String::new(),
+            record: None,
             budget: BURST,
             refilled: Instant::now(),
             dropped: 0,
         }
+    }
+
+    /// The same for a program of our own: a line that begins with [`RECORD_MARK`] is not logged.
+    #[must_use]
+    pub fn with_records(self) -> Self {
+        ScriptOutput { record: Some(Vec::new()), ..self }
+    }
+
+    /// The last such line, without its mark.
+    pub fn record(&self) -> &[u8] {
+        self.record.as_deref().unwrap_or_default()
+    }
+
+    fn is_in_record(&self) -> bool {
+        self.record.is_some() && self.line.first() == Some(&RECORD_MARK)
     }
 
     /// The pipe, while somebody may still write to it.
@@ -107,7 +128,7 @@ impl ScriptOutput {
         for &byte in bytes {
             if byte == b'\n' {
                 self.end_line();
-            } else if self.line.len() < LINE_MAX {
+            } else if self.line.len() < if self.is_in_record() { RECORD_MAX } else { LINE_MAX } {
                 self.line.push(byte);
             } else {
                 self.cut = true;
@@ -116,6 +137,10 @@ impl ScriptOutput {
     }
 
     fn end_line(&mut self) {
+        if self.is_in_record() {
+            // That leaves an empty line.
+            (self.record, self.cut) = (Some(self.line.drain(..).skip(1).collect()), false);
+        }
         let mut text: String = String::from_utf8_lossy(&self.line)
             .chars()
             .map(|c| if c.is_control() { ' ' } else { c })

@@ -46,7 +46,8 @@ const USABLE: [&str; 2] = ["UpToDate", "Consistent"];
 pub(super) fn mark(data: &DrbdResource) -> Result<(), String> {
     // `drbdadm outdate` fails with DRBD 9: it passes the name on, where a number is wanted.
     let mut usable = data.volumes.iter().filter(|volume| USABLE.contains(&volume.disk.as_str()));
-    usable.try_for_each(|volume| drbd::run("drbdsetup", &["outdate", &volume.minor]).map(drop))
+    Ok(usable
+        .try_for_each(|volume| drbd::run("drbdsetup", &["outdate", &volume.minor]).map(drop))?)
 }
 
 /// The same for a resource that is down, in its metadata.
@@ -58,7 +59,8 @@ pub(super) fn mark_down(name: &str, request: Request) -> Result<Answer, String> 
         // The metadata does not always show that this is the newest data.
         return Err(format!("{name} is down here: drbdadm up {name}"));
     }
-    drbd::run("drbdadm", &["outdate", name]).map(|_| Answer::Outdated)
+    drbd::run("drbdadm", &["outdate", name])?;
+    Ok(Answer::Outdated)
 }
 
 /// What `drbdadm dstate` prints for a resource that is down, a line for each volume. `UpToDate`

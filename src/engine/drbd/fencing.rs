@@ -181,7 +181,7 @@ impl DrbdFencing {
         if !news && visitors.is_empty() && !disks.iter().flat_map(|disk| &disk.peers).any(open) {
             return;
         }
-        let picture = drbd::picture();
+        let picture = drbd::picture().map_err(String::from);
         for visitor in visitors {
             match picture.as_ref().map(|picture| self.place(&visitor, picture)) {
                 Ok(Ok((index, data))) => self.begin(index, &data, visitor),

@@ -11,7 +11,12 @@ pub(super) static LOGGER: OnceLock<Logger> = OnceLock::new();
 /// Logs `label: message` as an event. The label names a resource (`web/nginx`), a group, or a fence
 /// device.
 pub(crate) fn log_event(level: Level, label: &str, message: &Message) {
-    log(level, Some(label), msg!(labelled, label, text = message));
+    log_about(level, label, msg!(labelled, label, text = message));
+}
+
+/// The same for a message that has the label in its own text.
+pub(crate) fn log_about(level: Level, label: &str, message: Message) {
+    log(level, Some(label), message);
 }
 
 /// The same for what concerns the whole node.

@@ -237,8 +237,8 @@ pub(super) fn of_line(
         return Record { cause, peer, ..Record::saying("node-why", word(level), message) };
     }
     // `web/nginx`
-    let label = subject.as_deref().unwrap_or(message);
-    let group = label.split_once('/').map(|(group, _)| group.to_owned());
+    let group = subject.as_ref().and_then(|label| label.split_once('/'));
+    let group = group.map(|(group, _)| group.to_owned());
     let group = group.filter(|group| names.groups.contains(group));
     Record { group, resource: subject, ..Record::saying("resource", word(level), message) }
 }

@@ -240,10 +240,7 @@ impl log::Log for Logger {
             log::Level::Info => Level::Info,
             log::Level::Debug | log::Level::Trace => Level::Debug,
         };
-        // Which resource failed, and its last words; and what its sender calls an event.
-        let failed = record.target() == "resource" && level <= Level::Warning;
-        let keep = failed || record.target() == "event";
-        self.send(LogRecord { keep, ..LogRecord::new(level, record.args().to_string().into()) });
+        self.say(level, record.args().to_string());
     }
 
     fn flush(&self) {}
@@ -591,14 +588,15 @@ mod tests {
                 .log(&log::Record::builder().target(target).level(level).args(args).build());
         };
         log::set_max_level(log::LevelFilter::Info);
-        log("resource", log::Level::Error, "web/httpd: start failed: ended with 1: no such port");
+        let failure = "web/httpd: start failed: ended with 1: no such port";
+        scene.teller.event(Level::Error, Some("web/httpd"), failure.into());
         log("resource", log::Level::Info, "web/httpd: started");
         log("engine", log::Level::Error, "something else");
         let teller = scene.teller.clone();
         scene.end();
         let past: Vec<String> =
             teller.history().last(9).into_iter().map(|past| past.text).collect();
-        assert_eq!(past, ["web/httpd: start failed: ended with 1: no such port"]);
+        assert_eq!(past, [failure]);
         assert_eq!(teller.trouble(), None);
     }
 }

@@ -1,13 +1,14 @@
 //! Execution of one action of a resource's program: with its environment, its time limit, and its
 //! output in the log.
 use super::JobResult;
+use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::script::{ScriptKind, ScriptStatus};
 use super::worker::{ScriptAbort, Worker};
 use latido_config::Resource;
-use latido_platform::output::ScriptOutput;
+use latido_messages::{Message, msg};
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
-use log::{Level, debug, info, warn};
+use log::{Level, debug, info};
 use rustix::fd::{AsFd, OwnedFd};
 use std::io;
 use std::process::Command;
@@ -27,7 +28,7 @@ const GRACE: Duration = Duration::from_millis(500);
 /// Why a script's action did not end by itself.
 pub(super) enum ActionError {
     /// It could not be started.
-    NotStarted(String),
+    NotStarted(Message),
     /// It was killed when its time was over; what it printed last.
     TimedOut(String),
     /// It was killed because a stop is wanted, or the daemon ends.
@@ -36,18 +37,15 @@ pub(super) enum ActionError {
     LeaseOver,
 }
 
-impl std::fmt::Display for ActionError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl ActionError {
+    pub(super) fn message(&self) -> Message {
         match self {
-            ActionError::NotStarted(why) => write!(f, "could not be run: {why}"),
-            ActionError::TimedOut(last) if last.is_empty() => {
-                f.write_str("ran out of time and was killed; it had printed nothing")
-            }
+            ActionError::NotStarted(why) => msg!(action_not_run, why),
             ActionError::TimedOut(last) => {
-                write!(f, "ran out of time and was killed; it had printed last: {last}")
+                msg!(action_timeout, last = Some(last).filter(|last| !last.is_empty()))
             }
-            ActionError::Aborted => f.write_str("was broken off"),
-            ActionError::LeaseOver => f.write_str("was broken off at the end of the lease"),
+            ActionError::Aborted => msg!(action_aborted),
+            ActionError::LeaseOver => msg!(action_lease_over),
         }
     }
 }
@@ -56,16 +54,16 @@ impl std::fmt::Display for ActionError {
 pub(super) struct ActionOutput {
     pub(super) end: ChildExit,
     pub(super) head: Vec<u8>,
-    pub(super) last: String,
+    pub(super) last: Message,
 }
 
-impl std::fmt::Display for ActionOutput {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl ActionOutput {
+    pub(super) fn message(&self) -> Message {
+        let last = Some(&self.last).filter(|last| !last.is_empty());
         match self.end {
-            ChildExit::Exited(code) => write!(f, "ended with exit code {code}")?,
-            ChildExit::Signalled(signal) => write!(f, "was killed by signal {signal}")?,
+            ChildExit::Exited(code) => msg!(action_exited, code, last),
+            ChildExit::Signalled(signal) => msg!(action_signalled, signal, last),
         }
-        if self.last.is_empty() { Ok(()) } else { write!(f, ": {}", self.last) }
     }
 }
 
@@ -75,11 +73,11 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         index: usize,
         resource: &Resource,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         self.try_start(label, index, resource).inspect(|()| self.note_running(resource, true))
     }
 
-    fn try_start(&mut self, label: &str, index: usize, resource: &Resource) -> Result<(), String> {
+    fn try_start(&mut self, label: &str, index: usize, resource: &Resource) -> Result<(), Message> {
         let program = self.program(resource)?;
         let was_started = std::mem::replace(&mut self.started[index], true);
         let end = Instant::now() + resource.start_timeout;
@@ -104,8 +102,10 @@ impl<R: Fn(JobResult)> Worker<R> {
                 }
                 Ok((ScriptStatus::Unknown, how)) => unable = Some(how),
                 Ok((ScriptStatus::Stopped | ScriptStatus::Failed, _)) => {}
-                Err(ActionError::Aborted) => return Err(ActionError::Aborted.to_string()),
-                Err(why) => warn!(target: "resource", "{label}: its status {why}"),
+                Err(ActionError::Aborted) => return Err(ActionError::Aborted.message()),
+                Err(why) => {
+                    log_warning(label, &msg!(action_failed, action = "status", how = why.message()))
+                }
             }
         }
         debug!(target: "resource", "{label}: start");
@@ -123,9 +123,9 @@ impl<R: Fn(JobResult)> Worker<R> {
                     // started nothing, and this node must be able to let the group go.
                     self.started[index] = was_started;
                 }
-                Err(ran.to_string())
+                Err(ran.message())
             }
-            Err(why) => Err(why.to_string()),
+            Err(why) => Err(why.message()),
         }
     }
 
@@ -136,7 +136,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         resource: &Resource,
         started: bool,
         abort: ScriptAbort,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let started = started || index.is_some() && self.has_run(resource);
         let stopped = self.try_stop(label, index, resource, started, abort);
         stopped.inspect(|()| self.note_running(resource, false))
@@ -149,21 +149,21 @@ impl<R: Fn(JobResult)> Worker<R> {
         resource: &Resource,
         started: bool,
         abort: ScriptAbort,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let end = Instant::now() + resource.stop_timeout;
         let last = end - (resource.stop_timeout / 4).min(STOP_RESERVE);
         let program = match self.program(resource) {
             Ok(program) => program,
             Err(why) if started => return Err(why),
             Err(why) => {
-                warn!(target: "resource", "{label}: counts as stopped: {why}");
+                log_warning(label, &msg!(action_counts_stopped, why));
                 return Ok(());
             }
         };
         if program.is_promotable() && self.demote(label, index, &program, last, abort) {
             return Ok(());
         }
-        let mut why = String::new();
+        let mut why = Message::default();
         for attempt in 1..=STOP_ATTEMPTS {
             if self.is_killed(index) && !self.runs_elsewhere(label, &program) {
                 return Ok(());
@@ -174,19 +174,19 @@ impl<R: Fn(JobResult)> Worker<R> {
                     return self.end_rest(label, index, last);
                 }
                 Ok(ran) => {
-                    why = ran.to_string();
+                    why = ran.message();
                     false
                 }
                 Err(ActionError::LeaseOver) => {
-                    why = ActionError::LeaseOver.to_string();
+                    why = ActionError::LeaseOver.message();
                     continue;
                 }
                 Err(broken) => {
-                    why = broken.to_string();
+                    why = broken.message();
                     !matches!(broken, ActionError::NotStarted(_))
                 }
             };
-            warn!(target: "resource", "{label}: stop, attempt {attempt}: {why}");
+            log_warning(label, &msg!(action_stop_attempt, attempt, why));
             let limit = end.max(Instant::now() + STOP_PAUSE);
             let status = match self.is_mute(resource) {
                 true => Ok(ScriptStatus::Stopped),
@@ -194,14 +194,11 @@ impl<R: Fn(JobResult)> Worker<R> {
             };
             match status {
                 Ok(ScriptStatus::Stopped) => {
-                    warn!(target: "resource", "{label}: counts as stopped, its status says so, \
-                        though its stop failed; the script should end with 0 when there is nothing \
-                        to stop");
+                    log_warning(label, &msg!(action_stopped_by_status));
                     return self.end_rest(label, index, last);
                 }
                 Ok(ScriptStatus::Unknown) if !started => {
-                    warn!(target: "resource", "{label}: counts as stopped: it was not started \
-                        here");
+                    log_warning(label, &msg!(action_never_started));
                     return self.end_rest(label, index, last);
                 }
                 _ => {}
@@ -249,13 +246,13 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         resource: &Resource,
-    ) -> Result<ScriptStatus, String> {
+    ) -> Result<ScriptStatus, Message> {
         let ran = self.has_run(resource);
         let program = match self.program(resource) {
             Ok(program) => program,
             Err(why) if ran => return Err(why),
             Err(why) => {
-                warn!(target: "resource", "{label}: counts as stopped: {why}");
+                log_warning(label, &msg!(action_counts_stopped, why));
                 return Ok(ScriptStatus::Stopped);
             }
         };
@@ -264,7 +261,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         let limit = Instant::now() + resource.start_timeout.min(STATUS_LIMIT);
         let state = self.status(label, &program, limit, ScriptAbort::OnStop);
-        let state = state.map_err(|why| format!("its status {why}"))?;
+        let state =
+            state.map_err(|why| msg!(action_failed, action = "status", how = why.message()))?;
         match state {
             ScriptStatus::Unknown if !ran => return Ok(ScriptStatus::Stopped),
             ScriptStatus::Unknown | ScriptStatus::Failed => {}
@@ -299,12 +297,12 @@ impl<R: Fn(JobResult)> Worker<R> {
         let limit = deadline.saturating_duration_since(Instant::now());
         let (mut child, pipe) = self
             .launch(index, program, action, limit)
-            .map_err(|error| ActionError::NotStarted(error.to_string()))?;
+            .map_err(|error| ActionError::NotStarted(Message::from(&error)))?;
         self.shared.scripts[self.id.index()].set(&child);
         // From the beginning: we may die while the script is at work.
         let mut reader = if action == "start" { self.reader(label, &pipe) } else { None };
         let level = if matches!(action, "status" | "notify") { Level::Debug } else { Level::Info };
-        let mut output = ScriptOutput::new(pipe, "resource", label.into(), level);
+        let mut output = program.output(pipe, label, level);
         let (slots, starts) = (self.slots.clone(), matches!(action, "start" | "promote"));
         let end = child.supervise(&mut output, Some(slots.wake.as_fd()), |_, now| {
             slots.wake.clear();
@@ -328,7 +326,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         self.shared.scripts[self.id.index()].clear();
         output.finish();
-        let (head, last) = (output.head().to_vec(), output.last().to_string());
+        let head = output.head().to_vec();
         if let Some(pipe) = output.pipe()
             && reader.is_none()
         {
@@ -336,8 +334,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         self.readers.extend(reader.map(OutputReader::take_over));
         match end? {
-            Some(end) => Ok(ActionOutput { end, head, last: program.explain(end, &last) }),
-            None => Err(ActionError::TimedOut(last)),
+            Some(end) => Ok(ActionOutput { end, head, last: program.explain(end, &output) }),
+            None => Err(ActionError::TimedOut(output.last().to_owned())),
         }
     }
 
@@ -370,10 +368,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         let dir = self.shared.outputs.get()?;
         OutputReader::appoint(dir, (&self.group.name, label), pipe)
             .inspect_err(|error| {
-                warn!(target: "resource", "{label}: cannot start the process that reads its output \
-                    after the script has ended: {error}. A service that the script starts may be \
-                    killed by SIGPIPE when it prints something: start its group anew at a quiet \
-                    moment");
+                log_warning(label, &msg!(action_no_reader, error));
             })
             .ok()
     }

@@ -1,5 +1,7 @@
 //! The placement of an address, and the test for its presence.
 
+use super::events::{kernel_error, log_warning};
+use latido_messages::{Message, msg};
 use latido_platform::netlink::{Flags, IfAddress, Interface, Ipv4Setting, Lifetime, NetlinkSocket};
 use latido_platform::virtual_mac;
 use std::net::{IpAddr, Ipv4Addr};
@@ -29,11 +31,9 @@ impl AddressPlan {
         wanted: &latido_config::AddressConfig,
         lan: &Interface,
         former: Option<&Interface>,
-    ) -> Result<(Interface, bool), String> {
+    ) -> Result<(Interface, bool), Message> {
         match wanted.virtual_mac {
-            Some(mac) => {
-                virtual_mac::ensure(socket, lan, mac, wanted.address, former).map_err(String::from)
-            }
+            Some(mac) => virtual_mac::ensure(socket, lan, mac, wanted.address, former),
             None => {
                 keep_others(socket, lan, wanted.address);
                 Ok((lan.clone(), false))
@@ -62,12 +62,9 @@ fn keep_others(socket: &mut NetlinkSocket, lan: &Interface, address: IpAddr) {
         return;
     }
     if let Err(error) = socket.set_ipv4(lan.index, &[(setting, STAY)]) {
-        log::warn!(
-            target: "resource",
-            "{name}: cannot set promote_secondaries ({error}): when {address} is removed, the \
-             kernel may remove the machine's own address there, too. Set it by hand: \
-             `echo 1 >/proc/sys/net/ipv4/conf/{name}/promote_secondaries`",
-            name = lan.name
+        log_warning(
+            &lan.name,
+            &msg!(address_no_promotion, error = kernel_error(error), address, name = lan.name),
         );
     }
 }
@@ -78,31 +75,22 @@ pub(super) fn machines(places: &[IfAddress]) -> Option<&IfAddress> {
 }
 
 /// Why an address that the machine itself has is left alone, and what to do.
-pub(super) fn own(socket: &mut NetlinkSocket, place: &IfAddress) -> String {
+pub(super) fn own(socket: &mut NetlinkSocket, place: &IfAddress) -> Message {
     let address = place.address;
-    let what = format!("{address} is this machine's own address, not one that moves");
     if place.lifetime != Lifetime::FOREVER {
-        return format!(
-            "{what}: it came by DHCP or from a router. Give the group an address that no machine \
-             has, outside of what DHCP gives out"
-        );
+        return msg!(address_own_dynamic, address);
     }
     let link = socket.link_by_index(place.index).ok().flatten();
     let name = link.map_or_else(|| "INTERFACE".to_owned(), |link| link.name);
-    format!(
-        "{what}: give the group an address that no machine has, or take it out of this machine's \
-         network configuration. If somebody has set it by hand, or Heartbeat or keepalived has \
-         left it: end that program, then `ip address del {address}/{} dev {name}`",
-        place.prefix
-    )
+    msg!(address_own_static, address, prefix = place.prefix, name)
 }
 
 /// Every place where the address is now.
 pub(super) fn places(
     socket: &mut NetlinkSocket,
     wanted: &latido_config::AddressConfig,
-) -> Result<Vec<IfAddress>, String> {
-    let all = socket.addresses().map_err(|error| error.to_string())?;
+) -> Result<Vec<IfAddress>, Message> {
+    let all = socket.addresses().map_err(kernel_error)?;
     Ok(among(&all, wanted))
 }
 
@@ -121,15 +109,11 @@ pub(super) fn resolve(
     socket: &mut NetlinkSocket,
     wanted: &latido_config::AddressConfig,
     places: &[IfAddress],
-) -> Result<AddressPlan, String> {
+) -> Result<AddressPlan, Message> {
     let ip = wanted.address;
     let lan = find_link(socket, wanted, places)?;
     if !lan.up {
-        return Err(format!(
-            "the interface {name} is switched off; switch it on (ip link set {name} up), and see \
-             that it is on after a restart of the machine",
-            name = lan.name
-        ));
+        return Err(msg!(address_interface_off, name = lan.name));
     }
     let bits = if ip.is_ipv4() { 32 } else { 128 };
     let (link, fresh) = AddressPlan::carrier_on(socket, wanted, &lan, None)?;
@@ -143,7 +127,7 @@ pub(super) fn resolve(
         (None, None) => match socket.route_to(ip, Some(lan.index)) {
             Ok(Some(route)) if on_link(&route, lan.index) => route.prefix,
             Ok(_) => bits,
-            Err(error) => return Err(error.to_string()),
+            Err(error) => return Err(kernel_error(error)),
         },
     };
     let broadcast = match (ip, wanted.broadcast) {
@@ -165,24 +149,21 @@ fn find_link(
     socket: &mut NetlinkSocket,
     wanted: &latido_config::AddressConfig,
     places: &[IfAddress],
-) -> Result<Interface, String> {
+) -> Result<Interface, Message> {
     let ip = wanted.address;
     if let Some(name) = &wanted.interface {
         return match socket.link(name) {
             Ok(Some(link)) => Ok(link),
-            Ok(None) => Err(format!("there is no interface {name} on this machine")),
-            Err(error) => Err(error.to_string()),
+            Ok(None) => Err(msg!(address_no_interface, name)),
+            Err(error) => Err(kernel_error(error)),
         };
     }
     let index = match places.first() {
         Some(place) => place.index,
-        None => match socket.route_to(ip, None).map_err(|error| error.to_string())? {
+        None => match socket.route_to(ip, None).map_err(kernel_error)? {
             Some(route) => route.index,
             None => {
-                return Err(format!(
-                    "no interface is named for {ip}, and no route leads to it; name the interface, \
-                     or give one of this machine's interfaces an address of that network"
-                ));
+                return Err(msg!(address_no_route, ip));
             }
         },
     };
@@ -195,8 +176,8 @@ fn find_link(
     }
     match found {
         Ok(Some(link)) => Ok(link),
-        Ok(None) => Err(format!("the interface with index {index} has just gone")),
-        Err(error) => Err(error.to_string()),
+        Ok(None) => Err(msg!(address_interface_vanished, index)),
+        Err(error) => Err(kernel_error(error)),
     }
 }
 

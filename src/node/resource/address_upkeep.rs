@@ -10,6 +10,7 @@
 //! the lease gate, and removed in the next turn.
 use super::address::{AddressPlan, lifetime};
 use super::claim::{self, RivalClaim};
+use super::events::{kernel_error, log_error, log_warning};
 use super::held_address::{HeldAddress, Missing, NEVER, REFRESH, culprit};
 use super::leftover::Leftovers;
 use super::listeners::{HeardFrame, Listeners};
@@ -21,13 +22,14 @@ use super::{Resources, announce};
 use latido_config::Rule;
 use latido_core::id::GroupId;
 use latido_core::limits::GROUPS_MAX;
+use latido_messages::{Message, msg};
 use latido_platform::gate::{Cover, Ungated};
 use latido_platform::neighbour::AddressHolder;
 use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::{ProcessGroup, Wake, wait_readable};
 use latido_platform::thread::lock;
 use latido_platform::{clock, packet};
-use log::{error, info, warn};
+use log::info;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -119,8 +121,10 @@ impl ResourcesShared {
     ) -> io::Result<Self> {
         let packets = packet::PacketSocket::sender()
             .inspect_err(|error| {
-                error!(target: "resource", "addresses will not be announced, neighbours may keep \
-                    the other node's Ethernet address for minutes: no packet socket: {error}");
+                crate::logging::log_node_event(
+                    latido_api::Level::Error,
+                    msg!(address_no_packet_socket, error),
+                );
             })
             .ok();
         Ok(ResourcesShared {
@@ -345,7 +349,7 @@ impl AddressKeeper {
                 && let Err(error) = self.socket.replace_address(&held.plan.address)
                 && held.complain(now)
             {
-                error!(target: "resource", "{group}: {error}");
+                log_error(group, &kernel_error(error));
             }
         }
         held.refresh_at
@@ -366,8 +370,7 @@ impl AddressKeeper {
                     let gone = held.moved && !self.gate_late;
                     let again = gone && std::mem::replace(&mut held.said_gone, true);
                     if !again && (gone || held.complain(now)) {
-                        error!(target: "resource", "{group}/{}: not renewed: {why}",
-                            held.plan.address.address);
+                        log_error(&held.label(group), &msg!(address_not_renewed, why));
                     }
                 }
             }
@@ -384,11 +387,11 @@ impl AddressKeeper {
     }
 
     /// Renews the lifetime; follows an interface that was made anew under the same name.
-    fn refresh(&mut self, held: &mut HeldAddress) -> Result<(), String> {
+    fn refresh(&mut self, held: &mut HeldAddress) -> Result<(), Message> {
         if !held.moved {
             if held.off {
                 let index = held.plan.address.index;
-                self.socket.set_up(index, true).map_err(|error| error.to_string())?;
+                self.socket.set_up(index, true).map_err(kernel_error)?;
                 held.off = false;
             }
             let error = match self.socket.replace_address(&held.plan.address) {
@@ -397,22 +400,22 @@ impl AddressKeeper {
             };
             let there = self.socket.link_by_index(held.plan.address.index);
             if !matches!(there, Ok(None)) {
-                return Err(error.to_string());
+                return Err(kernel_error(error));
             }
         }
         self.follow(held)?;
-        self.socket.replace_address(&held.plan.address).map_err(|error| error.to_string())
+        self.socket.replace_address(&held.plan.address).map_err(kernel_error)
     }
 
     /// Finds the interface of an address anew; it returns gated or not at all.
-    fn follow(&mut self, held: &mut HeldAddress) -> Result<(), String> {
+    fn follow(&mut self, held: &mut HeldAddress) -> Result<(), Message> {
         held.moved = true;
         held.missing.get_or_insert(Missing::InterfaceGone);
         let name = &held.plan.lan.name;
-        let lan = match self.socket.link(name).map_err(|error| error.to_string())? {
+        let lan = match self.socket.link(name).map_err(kernel_error)? {
             Some(lan) if lan.up => lan,
-            Some(_) => return Err(format!("its interface {name} is switched off")),
-            None => return Err(format!("its interface {name} has gone; it returns with that")),
+            Some(_) => return Err(msg!(address_its_interface_off, name)),
+            None => return Err(msg!(address_its_interface_gone, name)),
         };
         let (link, _) = {
             let (wanted, former) = (&held.plan.wanted, Some(&held.plan.link));
@@ -422,7 +425,7 @@ impl AddressKeeper {
             && (self.gate_late || !cover.wait(GATE_WAIT))
         {
             self.gate_late = true;
-            return Err(format!("the lease gate has not come to the new {} yet", link.name));
+            return Err(msg!(address_gate_pending, name = link.name));
         }
         let mut plan = held.plan.clone();
         plan.address.index = link.index;
@@ -439,12 +442,13 @@ impl AddressKeeper {
             match self.socket.delete_address(&held.plan.address) {
                 Ok(_) => {
                     held.missing = Some(Missing::Withdrawn);
-                    warn!(target: "resource", "{group}/{}: removed from {}: the engine has not \
-                        vouched for the group in time", held.plan.address.address,
-                        held.plan.lan.name);
+                    log_warning(
+                        &held.label(group),
+                        &msg!(address_withdrawn, name = held.plan.lan.name),
+                    );
                 }
                 Err(error) if held.complain(now) => {
-                    error!(target: "resource", "{group}: {error}; its lifetime ends in a second");
+                    log_error(group, &msg!(address_not_withdrawn, error = kernel_error(error)));
                 }
                 Err(_) => {}
             }
@@ -459,7 +463,10 @@ impl AddressKeeper {
         if let Err(error) = announce::send(packets, index, mac, ip, &mut self.socket)
             && held.complain(clock::now().micros())
         {
-            warn!(target: "resource", "{group}/{ip}: not announced on {}: {error}", link.name);
+            log_warning(
+                &held.label(group),
+                &msg!(address_not_announced_on, name = link.name, error),
+            );
         }
     }
 
@@ -497,7 +504,7 @@ impl AddressKeeper {
         let claim = held.claims.due(now)?;
         let heard = self.shared.heard.load(Ordering::Relaxed);
         let text = claim::meaning(claim, &held.plan, self.shared.rule, heard);
-        warn!(target: "resource", "{group}/{}: conflict: {text}", held.plan.address.address);
+        log_warning(&held.label(group), &text);
         if held.missing.is_none() {
             self.announce(group, held);
             // Whom the claim has misled is to be told by more than that.
@@ -523,7 +530,7 @@ impl AddressKeeper {
         for learnt in check.turn(packets, heard, now) {
             let address = held.plan.address.address;
             match learnt.told(address) {
-                (true, text) => warn!(target: "resource", "{group}/{address}: {text}"),
+                (true, text) => log_warning(&format!("{group}/{address}"), &text),
                 (false, text) => info!(target: "resource", "{group}/{address}: {text}"),
             }
         }
@@ -619,29 +626,21 @@ pub(super) fn give_way() {
 /// Says why an address was put back, if it was.
 fn put_back(group: &str, held: &mut HeldAddress, now: u64) {
     let Some(missing) = held.missing.take() else { return };
-    let (address, name) = (held.plan.address.address, held.plan.lan.name.clone());
+    let (label, name) = (&held.label(group), held.plan.lan.name.clone());
     held.unsaid += 1;
     match missing {
-        Missing::Withdrawn => warn!(target: "resource", "{group}/{address}: put back: the engine \
-            vouches for the group again"),
+        Missing::Withdrawn => log_warning(label, &msg!(address_vouched_again)),
         Missing::InterfaceGone => {
-            let made =
-                if held.plan.wanted.virtual_mac.is_some() { " or its virtual MAC" } else { "" };
-            warn!(target: "resource", "{group}/{address}: put back: its interface {name}{made} had \
-                gone and has returned");
+            let virtual_mac = held.plan.wanted.virtual_mac.is_some();
+            log_warning(label, &msg!(address_interface_back, name, virtual_mac));
             held.teach(now);
         }
         Missing::SwitchedOff if held.complain(now) => {
-            warn!(target: "resource", "{group}/{address}: \
-            its virtual MAC on {name} was switched off; switched on again")
+            log_warning(label, &msg!(address_mac_switched_on, name))
         }
         Missing::Taken(by) if held.complain(now) => {
-            let times = match std::mem::take(&mut held.unsaid) {
-                1 => String::new(),
-                times => format!(" for the {times}th time since the last such line"),
-            };
-            warn!(target: "resource", "{group}/{address}: was taken away from {name}{times}, {}; \
-                put back", culprit(by));
+            let times = std::mem::take(&mut held.unsaid);
+            log_warning(label, &msg!(address_taken, name, times, by = culprit(by)));
         }
         Missing::SwitchedOff | Missing::Taken(_) => {}
     }

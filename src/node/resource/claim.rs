@@ -1,6 +1,7 @@
 //! Handling of another machine's claim to an address of ours (RFC 5227, section 2.4; RFC 4861).
 use super::address::AddressPlan;
 use latido_config::Rule;
+use latido_messages::{Message, msg};
 use latido_platform::neighbour::{self, AddressHolder};
 
 /// RFC 5227: an address is defended at most once in ten seconds. In microseconds.
@@ -77,30 +78,22 @@ fn is_claim(
 
 /// What such a claim means, for people.
 /// `heard`: the other node of a pair is, both ways.
-pub(super) fn meaning(claim: RivalClaim, plan: &AddressPlan, rule: Rule, heard: bool) -> String {
+pub(super) fn meaning(claim: RivalClaim, plan: &AddressPlan, rule: Rule, heard: bool) -> Message {
     let mac = neighbour::show(claim.mac);
-    let again = match claim.more {
-        0 => String::new(),
-        more => format!(" (and {more} times or more since the last such line)"),
-    };
     let means = match rule {
         _ if Some(claim.mac) == plan.wanted.virtual_mac => {
-            "that is its virtual MAC, so the other node has it, too, and both are in service"
+            msg!(address_claim_virtual)
         }
         Rule::AssumeDead if heard => {
-            "the other node is heard, so it does not own the group as well, or lets go of it right \
-             now: it is a stranger's machine, or one whose address was not taken off; find it"
+            msg!(address_claim_heard)
         }
         Rule::AssumeDead => {
-            "either a stranger has the same address, or the other node owns the group as well, \
-             because every heartbeat path between the nodes is cut: the rule assume-dead cannot \
-             tell; find the machine with that Ethernet address"
+            msg!(address_claim_unsure)
         }
         Rule::Fencing | Rule::Majority => {
-            "by the rule of the quorum no other node owns the group now, so we are right: it is a \
-             stranger's machine, or one whose address was not taken off; find it"
+            msg!(address_claim_stranger)
         }
     };
     let (address, name) = (plan.address.address, &plan.lan.name);
-    format!("{mac} on {name} says that it has {address}{again}: {means}; announced again")
+    msg!(address_conflict, mac, name, address, more = claim.more, means)
 }

@@ -2,6 +2,7 @@
 //! be the newest.
 mod state;
 
+use latido_messages::{Message, msg};
 use state::Ready;
 pub use state::{DrbdPeer, DrbdResource, DrbdState};
 
@@ -36,12 +37,12 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
     let was_down = look(name)?.is_none();
     if was_down && let Err(why) = run("drbdadm", &["up", name]) {
         // Somebody else may have been quicker.
-        look(name)?.ok_or_else(|| format!("DRBD resource {name} cannot be brought up: {why}"))?;
+        look(name)?.ok_or_else(|| msg!(drbd_not_up, name, why))?;
     }
     let young = was_down || clock::now().micros() < YOUNG;
     let begun = Instant::now();
     loop {
-        let data = look(name)?.ok_or_else(|| format!("somebody has taken {name} down"))?;
+        let data = look(name)?.ok_or_else(|| msg!(drbd_taken_down, name))?;
         let obstacle = data.obstacle();
         if data.primary && obstacle.is_none() {
             return Ok(());
@@ -54,15 +55,12 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
             }
             Ready::Yes => match run("drbdadm", &["primary", name]) {
                 Ok(_) => return Ok(()),
-                Err(why) => (format!("{name} cannot be made writable here: {why}"), false),
+                Err(why) => (msg!(drbd_not_promoted, name, why), false),
             },
             Ready::Taken(peer) => {
-                let why = format!("{name} is still writable on its peer ({peer})");
+                let why = msg!(drbd_peer_primary, name, peer);
                 if allows_two(name) {
-                    (
-                        format!("{why}; {name} allows two primaries: set `allow-two-primaries no`"),
-                        false,
-                    )
+                    (msg!(drbd_two_primaries, why, name), false)
                 } else if run("drbdadm", &["primary", name]).is_ok() {
                     // Asked for this, DRBD finds out at once whether a silent peer lives.
                     return Ok(());
@@ -81,12 +79,8 @@ pub(super) fn start(name: &str, limit: ActionDeadline) -> NativeResult {
 }
 
 /// Why nothing is started on this data, and what there is to do.
-fn refusal(name: &str, why: &str) -> String {
-    format!(
-        "{name} is not made writable here: {why}. Start the node that has the newest data, and \
-         DRBD copies it by itself. Only if that node is lost for good, go on with the data of this \
-         one: `drbdadm primary --force {name}`"
-    )
+fn refusal(name: &str, why: &Message) -> Message {
+    msg!(drbd_refused, name, why)
 }
 
 pub(super) fn stop(name: &str, limit: ActionDeadline) -> NativeResult {
@@ -95,21 +89,20 @@ pub(super) fn stop(name: &str, limit: ActionDeadline) -> NativeResult {
         let Some(data) = look(name)?.filter(|data| data.primary) else { return Ok(()) };
         let Err(why) = run("drbdadm", &["secondary", name]) else { return Ok(()) };
         if begun.elapsed() >= BUSY || limit.left() <= RESERVE {
-            let users: Vec<String> =
+            let users: Vec<Message> =
                 data.volumes.iter().flat_map(|volume| users(&volume.minor)).collect();
-            let by =
-                if users.is_empty() { "nobody that can be seen".into() } else { users.join(", ") };
-            return Err(format!("{name} cannot be given up: {why}; it is used by {by}"));
+            let by = (!users.is_empty()).then(|| Message::join(users, ", "));
+            return Err(msg!(drbd_not_demoted, name, why, by));
         }
         std::thread::sleep(PAUSE);
     }
 }
 
-fn unwritable(name: &str, why: &str) -> String {
-    format!("{name} cannot be written here: {why}")
+fn unwritable(name: &str, why: &Message) -> Message {
+    msg!(drbd_unwritable, name, why)
 }
 
-pub(super) fn status(name: &str, limit: ActionDeadline) -> Result<NativeState, String> {
+pub(super) fn status(name: &str, limit: ActionDeadline) -> Result<NativeState, Message> {
     loop {
         let Some(data) = look(name)?.filter(|data| data.primary) else {
             return Ok(NativeState::Stopped);
@@ -123,21 +116,21 @@ pub(super) fn status(name: &str, limit: ActionDeadline) -> Result<NativeState, S
 }
 
 /// Whether a primary works.
-fn judge(data: &DrbdResource) -> Result<NativeState, String> {
+fn judge(data: &DrbdResource) -> Result<NativeState, Message> {
     let name = &data.name;
     if !data.is_usable() {
-        return Err(format!("{name} has lost its disk, and no peer with its data answers"));
+        return Err(msg!(drbd_disk_lost, name));
     }
     data.obstacle().map_or(Ok(NativeState::Running), |why| Err(unwritable(name, &why)))
 }
 
 /// A resource as it is now; `None`: it is down.
-fn look(name: &str) -> Result<Option<DrbdResource>, String> {
+fn look(name: &str) -> Result<Option<DrbdResource>, Message> {
     Ok(picture()?.of(name))
 }
 
 /// Everything that is up.
-pub fn picture() -> Result<DrbdState, String> {
+pub fn picture() -> Result<DrbdState, Message> {
     let mut picture = DrbdState::default();
     if is_loaded() {
         let text = run("drbdsetup", &["events2", "--now", "--statistics"])?;
@@ -159,7 +152,7 @@ fn allows_two(name: &str) -> bool {
 }
 
 /// Runs one of DRBD's programs: what it prints, or why it failed.
-pub fn run(program: &str, args: &[&str]) -> Result<String, String> {
+pub fn run(program: &str, args: &[&str]) -> Result<String, Message> {
     let output = Command::new(program)
         .args(args)
         .env("DRBD_DONT_WARN_ON_VERSION_MISMATCH", "1")
@@ -167,15 +160,16 @@ pub fn run(program: &str, args: &[&str]) -> Result<String, String> {
         .output()
         .map_err(|error| match error.kind() {
             std::io::ErrorKind::NotFound => {
-                format!("there is no {program} here: install the package drbd-utils")
+                msg!(drbd_no_program, program)
             }
-            _ => format!("{program}: {error}"),
+            _ => msg!(labelled, label = program, text = error),
         })?;
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     if output.status.success() {
         return Ok(text(&output.stdout));
     }
-    Err(reason(&text(&output.stderr)).unwrap_or_else(|| format!("{program}: {}", output.status)))
+    let why = reason(&text(&output.stderr));
+    Err(why.unwrap_or_else(|| format!("{program}: {}", output.status)).into())
 }
 
 /// What DRBD's programs say of a failure, without the commands that they have run themselves.
@@ -187,11 +181,11 @@ fn reason(printed: &str) -> Option<String> {
 }
 
 /// Who uses a device: file systems, other devices on top of it, processes.
-fn users(minor: &str) -> Vec<String> {
+fn users(minor: &str) -> Vec<Message> {
     let mounts = MountTable::read().unwrap_or_default();
     let mounted =
         mounts.iter().filter(|one| one.disk.0 == MAJOR && minor.parse() == Ok(one.disk.1));
-    let mounted = mounted.map(|one| format!("the mount {}", one.directory.display()));
+    let mounted = mounted.map(|one| msg!(drbd_user_mount, directory = one.directory));
     let entries = |path: String| {
         let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
         entries.map(|entry| entry.file_name().to_string_lossy().into_owned())
@@ -206,9 +200,9 @@ fn users(minor: &str) -> Vec<String> {
     let processes = entries("/proc".to_owned()).filter(|name| name.parse::<u32>().is_ok());
     let processes = processes.filter(opened).map(|pid| {
         let name = std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
-        format!("{} (process {pid})", name.trim())
+        msg!(drbd_user_process, name = name.trim(), pid)
     });
-    mounted.chain(above.map(|name| format!("the device {name}"))).chain(processes).collect()
+    mounted.chain(above.map(|name| msg!(drbd_user_device, name))).chain(processes).collect()
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use super::announce::AGAIN;
 use super::claim::AddressClaims;
 use super::listeners::Subscription;
 use super::neighbour_check::NeighbourCheck;
+use latido_messages::{Message, msg};
 use latido_platform::clock;
 use std::time::Duration;
 
@@ -92,6 +93,11 @@ impl HeldAddress {
         held
     }
 
+    /// What the log calls it.
+    pub(super) fn label(&self, group: &str) -> String {
+        format!("{group}/{}", self.plan.address.address)
+    }
+
     /// Announces it at once and again a few times, as after a takeover.
     pub(super) fn announce_anew(&mut self, now: u64) {
         (self.announce_from, self.announce_at, self.step) = (now, now, 0);
@@ -160,16 +166,14 @@ impl HeldAddress {
 const PROCESS_MAX: u32 = 4_194_304;
 
 /// Who did it, as far as that can be found out: a process's first netlink socket has its number.
-pub(super) fn culprit(port: u32) -> String {
+pub(super) fn culprit(port: u32) -> Message {
     if port == 0 {
-        return "by the kernel (the interface was switched off, the network's first address was \
-                removed, it was not renewed in time), or by somebody whom it does not name"
-            .into();
+        return msg!(address_by_kernel);
     }
     match std::fs::read_to_string(format!("/proc/{port}/comm")) {
-        Ok(name) => format!("by {} (process {port})", name.trim_end()),
-        Err(_) if port > PROCESS_MAX => "by somebody else (a network manager?)".into(),
-        Err(_) => format!("by somebody else (process {port}, which has ended)"),
+        Ok(name) => msg!(address_by_process, name = name.trim_end(), port),
+        Err(_) if port > PROCESS_MAX => msg!(address_by_unknown),
+        Err(_) => msg!(address_by_ended, port),
     }
 }
 
@@ -181,9 +185,9 @@ mod tests {
     fn whoever_took_it_away_is_named() {
         let me = std::process::id();
         let comm = std::fs::read_to_string("/proc/self/comm").expect("a name");
-        assert_eq!(culprit(me), format!("by {} (process {me})", comm.trim_end()));
+        assert_eq!(culprit(me).as_str(), format!("by {} (process {me})", comm.trim_end()));
         assert!(culprit(0).starts_with("by the kernel"));
-        assert!(culprit(u32::MAX - 4000).contains("somebody else"));
+        assert!(culprit(u32::MAX - 4000).contains("another program"));
         assert!(culprit(PROCESS_MAX).contains("which has ended"));
     }
 }

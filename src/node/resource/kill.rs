@@ -5,14 +5,16 @@
 //! that is still under way then is broken off, and all processes of the group are killed together:
 //! the lease has time for that, not for the longest stop.
 use super::JobResult;
+use super::events::log_warning;
 use super::script::{ScriptKind, ScriptStatus, unit_of};
 use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
 use latido_config::{Resource, Rule};
+use latido_messages::{Message, msg};
 use latido_platform::clock;
 use latido_platform::process::printed_by;
 use latido_platform::process_tree::Family;
-use log::{info, warn};
+use log::info;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -58,7 +60,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             // The voters have renewed it all the same.
             let first = self.group.resources.iter().position(|one| !one.is_address());
             if let Some(first) = first {
-                let why = "it was killed because its lease seemed to be over";
+                let why = msg!(kill_lease_seemed_over);
                 self.failed(first, super::serving::ResourceFailure::now(why));
             }
         }
@@ -68,7 +70,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     /// Kills all processes of the group at once.
     pub(super) fn kill_all(&mut self) {
         let name = &self.group.name;
-        warn!(target: "resource", "{name}: its lease is over: what is left of it is killed");
+        log_warning(name, &msg!(kill_lease_over));
         self.killed = true;
         self.watched.iter_mut().for_each(WatchedResource::kill);
         let unit = |resource: &Resource| unit_of(&resource.kind);
@@ -80,7 +82,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         let mut command = Command::new("systemctl");
         command.args(["stop", "--no-block", "--"]).args(units.iter().flatten());
         if printed_by(command, GONE).is_none() {
-            warn!(target: "resource", "{name}: systemd does not take the order to stop its units");
+            log_warning(name, &msg!(kill_systemd_refuses));
         }
         for index in (0..self.watched.len()).filter(|index| units[*index].is_some()) {
             if self.watched[index].unit.is_none() {
@@ -115,8 +117,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             Ok(ScriptStatus::Running | ScriptStatus::Unpromoted)
         );
         if runs {
-            warn!(target: "resource", "{label}: its processes were killed, and its status says \
-                that it runs: it is stopped in order");
+            log_warning(label, &msg!(kill_still_runs));
         }
         runs
     }
@@ -143,7 +144,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         if left == 0 {
             return false;
         }
-        warn!(target: "resource", "{label}: does not stop: its {left} processes are killed");
+        log_warning(label, &msg!(kill_processes, left));
         watched.families().for_each(|family| family.kill());
         self.is_gone(index)
     }
@@ -152,7 +153,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     pub(super) fn kill_family(&self, label: &str, family: &Family) -> bool {
         let left = family.processes().len();
         if left > 0 {
-            warn!(target: "resource", "{label}: does not stop: its {left} processes are killed");
+            log_warning(label, &msg!(kill_processes, left));
             family.kill();
         }
         let begun = Instant::now();
@@ -187,7 +188,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         index: Option<usize>,
         end: Instant,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let Some(index) = index else { return Ok(()) };
         let Some(watched) = self.watched.get(index) else { return Ok(()) };
         let left = watched.family.processes();
@@ -210,7 +211,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         }
         match self.kill_one(label, Some(index)) {
             true => Ok(()),
-            false => Err("some of its processes cannot be killed".to_owned()),
+            false => Err(msg!(kill_impossible)),
         }
     }
 }

@@ -5,9 +5,11 @@
 //! A file lists it before it is started, so that it is not forgotten when the daemon dies; the next
 //! engine stops it. The group's own worker does that, so that the group counts as stopped here only
 //! afterwards. What does not stop is tried again with each stop of the group, and by each engine.
+use super::events::{log_error, log_warning};
 use super::worker::{ScriptAbort, Worker};
 use super::{JobResult, lock};
 use latido_config::{GroupConfig, Resource, ResourceSpec};
+use latido_messages::msg;
 use std::io;
 use std::sync::Mutex;
 
@@ -99,13 +101,12 @@ impl<R: Fn(JobResult)> Worker<R> {
         let mut all = true;
         for resource in leftovers.of(&self.group.name).iter().rev() {
             let label = self.label(resource);
-            log::warn!(target: "resource", "{label}: is not in the configuration in force and may \
-                run here all the same: it is stopped");
+            log_warning(&label, &msg!(leftover_stopped));
             // What has no script any more cannot be stopped by it.
             match self.stop_resource(&label, None, resource, false, abort) {
                 Ok(()) => leftovers.forget(&self.group.name, |one| one == resource),
                 Err(why) => {
-                    log::error!(target: "resource", "{label}: stop failed: {why}");
+                    log_error(&label, &msg!(resource_stop_failed, why));
                     all = false;
                 }
             }

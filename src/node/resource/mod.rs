@@ -11,6 +11,7 @@ mod announce;
 mod claim;
 pub mod drbd;
 mod environment;
+mod events;
 mod held_address;
 mod intervention;
 mod kill;
@@ -62,6 +63,7 @@ use latido_core::health::LocalHealth;
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
 use latido_core::time::Instant;
+use latido_messages::msg;
 use latido_platform::gate::{Cover, Tag};
 use latido_platform::process::Wake;
 use latido_platform::sched;
@@ -236,7 +238,10 @@ impl Resources {
         let name = name.replace('\0', "");
         let thread = latido_platform::thread::start(name, STACK, move || {
             if let Some(Err(error)) = priority.map(sched::realtime) {
-                log::warn!(target: "resource", "for the resources' threads: {error}");
+                crate::logging::log_node_event(
+                    latido_api::Level::Warning,
+                    msg!(resource_no_priority, error = error.to_string()),
+                );
             }
             run();
         })?;

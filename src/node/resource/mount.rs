@@ -8,6 +8,7 @@ mod removal;
 use super::native::{ActionDeadline, MountContext, NativeResult, NativeState};
 use disk::MountSource;
 use latido_config::Mount;
+use latido_messages::{Message, msg};
 use latido_platform::mount_table::{MountTable, Mounted};
 use rustix::io::Errno;
 use rustix::mount::MountFlags;
@@ -46,15 +47,11 @@ pub(super) fn start(it: &Mount, setting: &MountContext, limit: ActionDeadline) -
     }
     let there = place.directory.display();
     if let Some(other) = table.at(&place.directory).find(|one| table.is_bare(one)) {
-        return Err(format!(
-            "{} is mounted on {there}, and not {}: `umount {there}`, and see to it that nothing \
-             mounts it again: /etc/fstab, a systemd unit",
-            other.source, it.device
-        ));
+        return Err(msg!(mount_occupied, other = other.source, there, device = it.device));
     }
     if !place.directory.is_dir() {
         std::fs::create_dir_all(&place.directory)
-            .map_err(|error| format!("the directory {there} cannot be made: {error}"))?;
+            .map_err(|error| msg!(mount_no_directory, there, error))?;
         println!("made the directory {there}");
     }
     match &place.device {
@@ -76,7 +73,7 @@ pub(super) fn stop(it: &Mount, setting: &MountContext, limit: ActionDeadline) ->
     removal::Removal::new(place, whole, limit).run()
 }
 
-pub(super) fn status(it: &Mount, setting: &MountContext) -> Result<NativeState, String> {
+pub(super) fn status(it: &Mount, setting: &MountContext) -> Result<NativeState, Message> {
     let table = MountTable::read()?;
     if !setting.ran && table.at(&table.name(&it.directory)).next().is_none() {
         return Ok(NativeState::Stopped);
@@ -87,11 +84,7 @@ pub(super) fn status(it: &Mount, setting: &MountContext) -> Result<NativeState, 
     }
     match place.whole(setting, &table) {
         None => Ok(NativeState::Stopped),
-        Some(one) => Err(format!(
-            "{} is still mounted on {}, here or in a container",
-            it.device,
-            one.directory.display()
-        )),
+        Some(one) => Err(msg!(mount_remains, device = it.device, there = one.directory)),
     }
 }
 
@@ -175,21 +168,13 @@ impl<'a> MountTarget<'a> {
         let Some(one) = self.find(table) else { return Ok(()) };
         let (there, source) = (self.directory.display(), &one.source);
         if let Some(over) = table.at(&self.directory).find(|over| over.is_on(one)) {
-            return Err(format!(
-                "{} is mounted over {source} on {there}: `umount {there}`, and see to it that \
-                 nothing mounts it again",
-                over.source
-            ));
+            return Err(msg!(mount_covered, over = over.source, source, there));
         }
         let stopped = ["ro", "emergency_ro", "shutdown"].iter().any(|word| one.has(word));
         let expected =
             options::only_read(&self.wanted.options) || ONLY_READ.contains(&one.fs.as_str());
         if stopped && !expected {
-            return Err(format!(
-                "{source}, mounted on {there}, has become read-only: the kernel does that when \
-                 it finds errors on a disk; `dmesg` says which. `fsck = true` has them repaired \
-                 before the next mount"
-            ));
+            return Err(msg!(mount_read_only, source, there));
         }
         let looked = std::fs::read_dir(&self.directory)
             .and_then(|mut entries| entries.next().transpose().map(drop));
@@ -197,9 +182,7 @@ impl<'a> MountTarget<'a> {
             Err(error)
                 if BROKEN.iter().any(|no| error.raw_os_error() == Some(no.raw_os_error())) =>
             {
-                Err(format!(
-                    "{source}, mounted on {there}, cannot be read: {error}; `dmesg` may say why"
-                ))
+                Err(msg!(mount_unreadable, source, there, error))
             }
             _ => Ok(()),
         }
@@ -230,16 +213,14 @@ fn part_shown_by(path: &Path, table: &MountTable) -> Option<((u32, u32), PathBuf
     Some((below.disk, below.root.join(rest)))
 }
 
-fn wait_for(name: &str, limit: ActionDeadline) -> Result<MountSource, String> {
+fn wait_for(name: &str, limit: ActionDeadline) -> Result<MountSource, Message> {
     let end = Instant::now() + APPEARS.min(limit.left() / 2);
     loop {
         if let Some(device) = disk::find(name) {
             return Ok(device);
         }
         if Instant::now() >= end {
-            return Err(format!(
-                "there is no {name} on this machine; `lsblk -f` lists its disks and their names"
-            ));
+            return Err(msg!(mount_no_device, name));
         }
         std::thread::sleep(LOOK);
     }
@@ -250,12 +231,7 @@ fn wait_for(name: &str, limit: ActionDeadline) -> Result<MountSource, String> {
 fn refuse_shared(disk: &Path, table: &MountTable) -> NativeResult {
     match table.iter().find(|one| is_of(one, disk)) {
         None => Ok(()),
-        Some(one) => Err(format!(
-            "{} is mounted on {there} already. Latido alone may mount a disk that moves: `umount \
-             {there}`, and take it out of /etc/fstab; for a second place use `options = \"bind\"`",
-            disk.display(),
-            there = one.directory.display()
-        )),
+        Some(one) => Err(msg!(mount_shared, disk, there = one.directory)),
     }
 }
 
@@ -276,7 +252,7 @@ fn prepare(disk: &Path, it: &Mount) -> NativeResult {
 fn mount_disk(disk: &Path, it: &Mount, directory: &Path) -> NativeResult {
     let found = match &it.fs {
         Some(fs) => Some(fs.as_str()),
-        None => disk::type_of(disk).map_err(|error| refusal(disk, "file system", &error))?,
+        None => disk::type_of(disk).map_err(|error| refusal(disk, None, &error))?,
     };
     let has_program = |fs: &str| {
         let file = format!("mount.{fs}");
@@ -286,7 +262,7 @@ fn mount_disk(disk: &Path, it: &Mount, directory: &Path) -> NativeResult {
     let call = found.filter(plain).zip(options::for_the_call(&it.options));
     let Some((fs, (flags, data))) = call else { return mount_by_program(it, directory) };
     call_mount(disk, directory, fs, flags, &data)
-        .map_err(|errno| refusal(disk, fs, &errno.into()))?;
+        .map_err(|errno| refusal(disk, Some(fs), &errno.into()))?;
     println!("mounted {} on {} as {fs}", disk.display(), directory.display());
     Ok(())
 }
@@ -302,35 +278,30 @@ fn call_mount(
 }
 
 /// Why the kernel does not mount a disk, and what to do.
-fn refusal(disk: &Path, fs: &str, error: &io::Error) -> String {
+fn refusal(disk: &Path, fs: Option<&str>, error: &io::Error) -> Message {
     let disk = disk.display();
-    let cure = match error.raw_os_error().map(Errno::from_raw_os_error) {
+    let why = match error.raw_os_error().map(Errno::from_raw_os_error) {
         Some(Errno::MEDIUMTYPE) => {
-            "DRBD has not promoted it on this node. Write `{ drbd = \"…\" }` before the mount, in \
-             the same group"
-                .to_owned()
+            msg!(mount_not_primary, entry = "{ drbd = \"…\" }")
         }
-        Some(Errno::INVAL) => format!(
-            "there is no {fs} on it, it is damaged, or one of the options is unknown; `dmesg` says \
-             which, and `blkid {disk}` what is on it"
-        ),
-        Some(Errno::NODEV) => format!("this kernel does not know {fs}: /proc/filesystems"),
+        Some(Errno::INVAL) => msg!(mount_invalid, fs, disk),
+        Some(Errno::NODEV) => msg!(mount_unknown_type, fs),
         Some(Errno::BUSY) => {
-            format!("something else uses it: `lsblk {disk}` shows LVM, RAID and DRBD")
+            msg!(mount_device_busy, disk)
         }
         Some(Errno::ACCESS | Errno::ROFS) => {
-            "it can only be read; if that is enough, `options = \"ro\"`".to_owned()
+            msg!(mount_write_protected)
         }
         Some(Errno::UCLEAN | Errno::BADMSG) => {
-            format!("it must be repaired: `fsck {disk}`, or `fsck = true`")
+            msg!(mount_needs_repair, disk)
         }
-        _ => format!("{error}; `dmesg` may say more"),
+        _ => msg!(mount_kernel_error, error),
     };
-    format!("{disk} cannot be mounted: {cure}")
+    msg!(mount_refused, disk, why)
 }
 
 /// Whether anything is mounted in a directory. Some FUSE programs return a moment too early.
-fn is_mounted_soon(directory: &Path) -> Result<bool, String> {
+fn is_mounted_soon(directory: &Path) -> Result<bool, Message> {
     let end = Instant::now() + SHOWS;
     loop {
         let table = MountTable::read()?;
@@ -355,26 +326,14 @@ fn mount_by_program(it: &Mount, directory: &Path) -> NativeResult {
     // Its words go to the log, as ours do. It may leave a process behind, which is not waited for.
     let status = command.arg("--").arg(&it.device).arg(directory).status();
     match status.map(|status| status.code()) {
-        Ok(Some(0)) if !is_mounted_soon(directory)? => Err(format!(
-            "{} cannot be mounted on {}: `mount` ended with exit code 0, but nothing is mounted \
-             there; remove options that hide a failure or mount in the background, such as \
-             `nofail`",
-            it.device,
-            directory.display()
-        )),
+        Ok(Some(0)) if !is_mounted_soon(directory)? => {
+            Err(msg!(mount_no_effect, device = it.device, directory))
+        }
         Ok(Some(0)) => {
             println!("mounted {} on {}", it.device, directory.display());
             Ok(())
         }
-        Ok(code) => {
-            let code =
-                code.map_or("by a signal".to_owned(), |code| format!("with exit code {code}"));
-            Err(format!(
-                "{} cannot be mounted on {}: `mount` ended {code}; it says why in the line above",
-                it.device,
-                directory.display()
-            ))
-        }
-        Err(error) => Err(format!("{} cannot be mounted: the program `mount`: {error}", it.device)),
+        Ok(code) => Err(msg!(mount_program_failed, device = it.device, directory, code)),
+        Err(error) => Err(msg!(mount_no_program, device = it.device, error)),
     }
 }

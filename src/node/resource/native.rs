@@ -5,6 +5,8 @@
 //! the worker they are programs like any other, and what they print goes to the log.
 use super::{drbd, mount, route, source};
 use latido_config::{Mount, ResourceSpec, Route};
+use latido_messages::Message;
+use latido_platform::output::{RECORD_MARK, ScriptOutput};
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -13,6 +15,8 @@ use std::time::{Duration, Instant};
 
 /// The variable by which the process is told what it is about: a command line is for all to see.
 const VARIABLE: &str = "LATIDO_RESOURCE";
+/// Set by the worker: the reason of a failure is also printed as a record, in JSON.
+const RECORDS: &str = "LATIDO_RECORDS";
 /// Exit codes, as LSB has them for `status`.
 const DONE: u8 = 0;
 const FAILED: u8 = 1;
@@ -44,7 +48,7 @@ pub(super) enum NativeState {
 }
 
 /// What came of an action; the text says what is wrong, and what to do.
-pub(super) type NativeResult = Result<(), String>;
+pub(super) type NativeResult = Result<(), Message>;
 
 /// When an action must have ended.
 #[derive(Clone, Copy, Debug)]
@@ -79,11 +83,11 @@ impl Native {
         // Not the path: a package upgrade may have replaced the file.
         let mut command = Command::new("/proc/self/exe");
         let told = serde_json::to_string(self).unwrap_or_default();
-        command.args(["resource-action", action]).env(VARIABLE, told);
+        command.args(["resource-action", action]).env(VARIABLE, told).env(RECORDS, "1");
         command
     }
 
-    fn act(&self, action: &str, limit: ActionDeadline) -> Result<u8, String> {
+    fn act(&self, action: &str, limit: ActionDeadline) -> Result<u8, Message> {
         let done = |done: NativeResult| done.map(|()| DONE);
         match (action, self) {
             ("start", Native::Mount(it, setting)) => done(mount::start(it, setting, limit)),
@@ -103,7 +107,7 @@ impl Native {
                 };
                 found.map(|found| if found == NativeState::Running { DONE } else { STOPPED })
             }
-            (other, _) => Err(format!("there is no action {other}")),
+            (other, _) => Err(format!("there is no action {other}").into()),
         }
     }
 }
@@ -114,13 +118,43 @@ pub fn act(action: &str) -> u8 {
     let text = std::env::var(VARIABLE).unwrap_or_default();
     let seconds = std::env::var("LATIDO_TIMEOUT").ok().and_then(|text| text.parse().ok());
     let limit = ActionDeadline::within(Duration::from_secs(seconds.unwrap_or(60)));
-    let native: Result<Native, String> = serde_json::from_str(&text)
-        .map_err(|_| "this command is for Latido's own use: see `latido --help`".to_owned());
+    let native: Result<Native, Message> = serde_json::from_str(&text)
+        .map_err(|_| "this command is for Latido's own use: see `latido --help`".into());
     match native.and_then(|native| native.act(action, limit)) {
         Ok(code) => code,
         Err(why) => {
             println!("{why}");
+            if std::env::var_os(RECORDS).is_some() {
+                println!("{}", record(&why));
+            }
             FAILED
         }
+    }
+}
+
+fn record(why: &Message) -> String {
+    format!("{}{}", char::from(RECORD_MARK), serde_json::to_string(why).unwrap_or_default())
+}
+
+/// Why the process has failed; without a record, what it printed last.
+pub(super) fn reason(output: &ScriptOutput) -> Message {
+    serde_json::from_slice(output.record()).unwrap_or_else(|_| output.last().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_messages::msg;
+
+    #[test]
+    fn a_long_reason_reaches_the_worker_as_a_message() {
+        let why = msg!(mount_no_device, name = "x".repeat(500));
+        let (reader, writer) = rustix::pipe::pipe().expect("a pipe");
+        let printed = format!("in English\n{}\n", record(&why));
+        rustix::io::write(writer, printed.as_bytes()).expect("written");
+        let mut output =
+            ScriptOutput::new(reader, "test", "test".into(), log::Level::Debug).with_records();
+        output.read();
+        assert_eq!((reason(&output), output.last()), (why, "in English"));
     }
 }

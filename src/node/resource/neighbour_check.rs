@@ -7,6 +7,7 @@
 use super::address::{AddressPlan, on_link};
 use super::announce::ArpSender;
 use super::listeners::{HeardFrame, Subscription};
+use latido_messages::{Message, msg};
 use latido_platform::neighbour::AddressHolder;
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::packet;
@@ -175,30 +176,21 @@ fn targets(netlink: &mut NetlinkSocket, plan: &AddressPlan) -> Vec<Ipv4Addr> {
 
 impl Learnt {
     /// For people; true: somebody has to look.
-    pub(super) fn told(self, address: IpAddr) -> (bool, String) {
+    pub(super) fn told(self, address: IpAddr) -> (bool, Message) {
         match self {
             Learnt::Yes(neighbour, micros, tries) => {
                 let (ms, times) = (micros as f64 / 1000.0, if tries == 1 { "" } else { "s" });
                 let told = format!("{ms:.1} ms and {tries} question{times}");
-                (false, format!("{neighbour} has learnt where {address} lives now, after {told}"))
+                (
+                    false,
+                    format!("{neighbour} has learnt where {address} lives now, after {told}")
+                        .into(),
+                )
             }
-            Learnt::Unknown(neighbour) => (
-                true,
-                format!(
-                    "nobody knows whether {neighbour} has learnt where {address} lives now: it \
-                     answers ARP, but no ping from {address} came back. If it answers no pings at \
-                     all, switch this question off with `announce_check = false`; else its packets \
-                     still go to the other node: look at its ARP table"
-                ),
-            ),
-            Learnt::Silent(neighbour) => (
-                true,
-                format!(
-                    "{neighbour} does not answer {address}, neither ARP nor ping. If it is \
-                     switched off, nothing is to be done; else it may still send to the other \
-                     node: look at the network between, and at its ARP table"
-                ),
-            ),
+            Learnt::Unknown(neighbour) => {
+                (true, msg!(address_neighbour_unsure, neighbour, address))
+            }
+            Learnt::Silent(neighbour) => (true, msg!(address_neighbour_silent, neighbour, address)),
         }
     }
 }

@@ -6,6 +6,7 @@ use super::JobResult;
 use super::script::{ScriptKind, ScriptStatus};
 use super::worker::Worker;
 use latido_config::{Ocf, name_hash, suggest};
+use latido_messages::{Message, msg};
 use latido_platform::process::{ChildExit, printed_by};
 use latido_platform::user_program;
 use std::ffi::OsString;
@@ -43,7 +44,7 @@ pub(super) struct Agent {
 
 impl Agent {
     /// Finds it.
-    pub(super) fn locate(ocf: &Ocf) -> Result<Agent, String> {
+    pub(super) fn locate(ocf: &Ocf) -> Result<Agent, Message> {
         let path = Path::new(ROOT).join("resource.d").join(&ocf.provider).join(&ocf.agent);
         super::script::executable(&path)
             .map(|()| Agent { path: path.clone(), ocf: ocf.clone() })
@@ -52,11 +53,9 @@ impl Agent {
                 let names = entries.into_iter().flatten().flatten().map(|entry| entry.file_name());
                 let names: Vec<String> = names.filter_map(|name| name.into_string().ok()).collect();
                 let meant = suggest(&ocf.agent, names.iter().map(String::as_str));
-                let cure = match meant.filter(|meant| *meant != ocf.agent) {
-                    Some(meant) => format!("did you mean {}:{meant}?", ocf.provider),
-                    None => "Debian's package resource-agents has most".to_owned(),
-                };
-                format!("the OCF agent {} {why}: {} ({cure})", ocf.title(), path.display())
+                let meant = meant.filter(|meant| *meant != ocf.agent);
+                let meant = meant.map(|meant| format!("{}:{meant}", ocf.provider));
+                msg!(ocf_unusable, agent = ocf.title(), why, path, meant)
             })
     }
 
@@ -115,22 +114,22 @@ impl Agent {
 }
 
 /// The end of an agent in words, and what it printed last.
-pub(super) fn explain(end: ChildExit, last: &str) -> String {
-    let ChildExit::Exited(code) = end else { return last.to_owned() };
+pub(super) fn explain(end: ChildExit, last: &str) -> Message {
+    let ChildExit::Exited(code) = end else { return last.into() };
     let words = match code {
-        2 => "its parameters make no sense to it",
-        3 => "it does not know this action",
-        4 => "it may not do that",
-        NOT_INSTALLED => "something that it needs is not installed here",
-        6 => "it is not configured correctly",
-        NOT_RUNNING => "it does not run",
-        PROMOTED => "it is promoted",
-        9 => "it is promoted and does not work",
-        _ => return last.strip_prefix(REASON).unwrap_or(last).to_owned(),
+        2 => msg!(ocf_bad_parameters),
+        3 => msg!(ocf_unknown_action),
+        4 => msg!(ocf_no_permission),
+        NOT_INSTALLED => msg!(ocf_not_installed),
+        6 => msg!(ocf_not_configured),
+        NOT_RUNNING => msg!(ocf_not_running),
+        PROMOTED => msg!(ocf_promoted),
+        9 => msg!(ocf_promoted_failed),
+        _ => return last.strip_prefix(REASON).unwrap_or(last).into(),
     };
     match last.strip_prefix(REASON).unwrap_or(last) {
-        "" => words.to_owned(),
-        last => format!("{words}: {last}"),
+        "" => words,
+        last => msg!(labelled, label = words, text = last),
     }
 }
 

@@ -7,6 +7,7 @@
 use super::address_upkeep::ResourcesShared;
 use super::lock;
 use latido_config::{Durability, NewFile, StateFile};
+use latido_messages::msg;
 use rustix::system::uname;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
@@ -82,8 +83,10 @@ impl ResourcesShared {
         if !tools.join(TOOLS[TOOLS.len() - 1]).exists()
             && let Err(error) = link(&tools)
         {
-            log::warn!(target: "resource", "{}: {error}: agents that call Pacemaker's commands may \
-                fail", tools.display());
+            crate::logging::log_node_event(
+                latido_api::Level::Warning,
+                msg!(ocf_no_tools, tools, error),
+            );
         }
         Some((tools, (PLACE, place)))
     }

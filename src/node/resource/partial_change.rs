@@ -9,6 +9,7 @@ use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
 use super::{JobResult, Resources, WorkerSlots};
 use latido_config::GroupConfig;
+use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex};
@@ -221,14 +222,15 @@ impl<R: Fn(JobResult)> Worker<R> {
         // A stop of the whole group has its own time, and does not wait for this one.
         let stopped =
             self.stop_resource(&label, Some(index), &resource, started, ScriptAbort::OnStop);
-        stopped.map_err(|why| self.tell(format!("{label} could not be stopped: {why}")))
+        stopped.map_err(|why| self.tell(&label, msg!(resource_not_stopped, resource = label, why)))
     }
 
     fn start_one(&mut self, index: usize) -> Result<(), String> {
         let Some(resource) = self.group.resources.get(index).cloned() else { return Ok(()) };
         let label = self.label(&resource);
         let started = self.start_resource(&label, index, &resource);
-        started.map_err(|why| self.tell(format!("{label} could not be started: {why}")))?;
+        started
+            .map_err(|why| self.tell(&label, msg!(resource_not_started, resource = label, why)))?;
         if let Some(watched) = self.watched.get_mut(index) {
             watched.begin(&resource);
             self.board(index, ResourceHealth::Runs);
@@ -236,9 +238,10 @@ impl<R: Fn(JobResult)> Worker<R> {
         Ok(())
     }
 
-    fn tell(&self, failure: String) -> String {
-        log::error!(target: "resource", "{failure}");
-        failure
+    /// Logs a failure whose text names the resource, and returns it for the reply.
+    fn tell(&self, label: &str, failure: Message) -> String {
+        crate::logging::log_about(latido_api::Level::Error, label, failure.clone());
+        failure.into()
     }
 }
 

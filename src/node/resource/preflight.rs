@@ -36,7 +36,7 @@ pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
         if let ResourceSpec::Address(wanted) = &resource.kind
             && let Some(place) = machines(&places(&mut socket, wanted)?)
         {
-            return Ok(Some(own(&mut socket, place)));
+            return Ok(Some(own(&mut socket, place).into()));
         }
     }
     Ok(None)
@@ -52,7 +52,7 @@ pub fn missing(config: &NodeConfig) -> Vec<String> {
                 ResourceSpec::Run(run) => flaw(run),
                 ResourceSpec::Mount(mount) => no_disk(&mount.device),
                 kind => match ScriptKind::locate(kind) {
-                    Err(why) => Some(why),
+                    Err(why) => Some(why.into()),
                     Ok(ScriptKind::Unit(name)) => no_unit(&name),
                     Ok(
                         ScriptKind::Script { .. } | ScriptKind::Agent(_) | ScriptKind::Native(_),

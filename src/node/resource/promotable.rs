@@ -6,6 +6,7 @@
 //! daemon ends in order, or the group is stopped on all nodes.
 use super::JobResult;
 use super::action::ActionError;
+use super::events::{log_error, log_warning};
 use super::orders::{Orders, ResourceOrder};
 use super::script::{ScriptKind, ScriptStatus};
 use super::status::ResourceHealth;
@@ -13,8 +14,9 @@ use super::watch::StatusResult;
 use super::worker::{ScriptAbort, Worker};
 use latido_config::{Resource, ResourceSpec};
 use latido_core::id::GroupId;
+use latido_messages::{Message, msg};
 use latido_platform::process::ChildExit;
-use log::{error, info, warn};
+use log::info;
 use std::collections::BTreeSet;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -80,7 +82,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         index: usize,
         program: &ScriptKind,
         end: Instant,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         if !program.is_promotable() {
             return Ok(());
         }
@@ -89,8 +91,8 @@ impl<R: Fn(JobResult)> Worker<R> {
                 info!(target: "resource", "{label}: promoted");
                 Ok(())
             }
-            Ok(ran) => Err(format!("its promotion {ran}")),
-            Err(why) => Err(format!("its promotion {why}")),
+            Ok(ran) => Err(msg!(action_failed, action = "promote", how = ran.message())),
+            Err(why) => Err(msg!(action_failed, action = "promote", how = why.message())),
         }
     }
 
@@ -109,11 +111,23 @@ impl<R: Fn(JobResult)> Worker<R> {
             }
             Ok(ran) if ran.end == ChildExit::Exited(NOT_RUNNING) => {}
             Ok(ran) => {
-                warn!(target: "resource", "{label}: is stopped: its demotion {ran}");
+                log_warning(
+                    label,
+                    &msg!(
+                        promotable_not_demoted,
+                        why = msg!(action_failed, action = "demote", how = ran.message())
+                    ),
+                );
                 return false;
             }
             Err(broken) => {
-                warn!(target: "resource", "{label}: is stopped: its demotion {broken}");
+                log_warning(
+                    label,
+                    &msg!(
+                        promotable_not_demoted,
+                        why = msg!(action_failed, action = "demote", how = broken.message())
+                    ),
+                );
                 return false;
             }
         }
@@ -183,8 +197,12 @@ impl<R: Fn(JobResult)> Worker<R> {
                 self.unpromoted.deaf.insert(index);
             }
             Err(ActionError::Aborted) => {}
-            Ok(ran) => warn!(target: "resource", "{label}: told that {node} has it: {ran}"),
-            Err(why) => warn!(target: "resource", "{label}: told that {node} has it: {why}"),
+            Ok(ran) => {
+                log_warning(&label, &msg!(promotable_not_notified, node, how = ran.message()))
+            }
+            Err(why) => {
+                log_warning(&label, &msg!(promotable_not_notified, node, how = why.message()))
+            }
         }
     }
 
@@ -217,21 +235,25 @@ impl<R: Fn(JobResult)> Worker<R> {
                 return self.board(index, ResourceHealth::Unpromoted);
             }
             Some(StatusResult::Runs) => {
-                "it is promoted, and its group does not run here".to_owned()
+                msg!(promotable_stray)
             }
-            Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why.into(),
+            Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why,
         };
         self.unpromoted_failed(index, &why);
     }
 
-    fn unpromoted_failed(&mut self, index: usize, why: &str) {
+    fn unpromoted_failed(&mut self, index: usize, why: &Message) {
         let resource = &self.group.resources[index];
         let (label, monitoring) = (self.label(resource), resource.monitoring.clone());
-        warn!(target: "resource", "{label}, which waits here for its promotion: {why}");
+        crate::logging::log_about(
+            latido_api::Level::Warning,
+            &label,
+            msg!(promotable_failed, label, why),
+        );
         self.unpromoted.settled.remove(&index);
         self.watched[index].rest();
         self.watched[index].restarts.next(&monitoring, Instant::now());
-        let why = self.shared.board.explain((self.id.index(), index), &why.into(), true);
+        let why = self.shared.board.explain((self.id.index(), index), why, true);
         self.board(index, ResourceHealth::Failed(why));
     }
 
@@ -270,7 +292,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         index: usize,
         resource: &Resource,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let program = ScriptKind::locate(&resource.kind)?;
         let end = Instant::now() + resource.start_timeout;
         match self.unpromoted_state(label, &program)? {
@@ -285,8 +307,8 @@ impl<R: Fn(JobResult)> Worker<R> {
                 info!(target: "resource", "{label}: started, and waits for its promotion");
                 Ok(())
             }
-            Ok(ran) => Err(format!("its start {ran}")),
-            Err(why) => Err(format!("its start {why}")),
+            Ok(ran) => Err(msg!(action_failed, action = "start", how = ran.message())),
+            Err(why) => Err(msg!(action_failed, action = "start", how = why.message())),
         }
     }
 
@@ -296,7 +318,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         index: usize,
         resource: &Resource,
         abort: ScriptAbort,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let program = ScriptKind::locate(&resource.kind)?;
         let end = Instant::now() + resource.stop_timeout;
         let state = self.status(label, &program, Instant::now() + STATUS_LIMIT, abort);
@@ -312,8 +334,8 @@ impl<R: Fn(JobResult)> Worker<R> {
                 info!(target: "resource", "{label}: stopped");
                 Ok(())
             }
-            Ok(ran) => Err(format!("its stop {ran}")),
-            Err(why) => Err(format!("its stop {why}")),
+            Ok(ran) => Err(msg!(action_failed, action = "stop", how = ran.message())),
+            Err(why) => Err(msg!(action_failed, action = "stop", how = why.message())),
         }
     }
 
@@ -321,10 +343,10 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         program: &ScriptKind,
-    ) -> Result<ScriptStatus, String> {
+    ) -> Result<ScriptStatus, Message> {
         let limit = Instant::now() + STATUS_LIMIT;
         self.status(label, program, limit, ScriptAbort::OnJob)
-            .map_err(|why| format!("its status {why}"))
+            .map_err(|why| msg!(action_failed, action = "status", how = why.message()))
     }
 
     /// The daemon ends in order: nobody would look after them any more.
@@ -338,7 +360,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             if self.is_promotable(index)
                 && let Err(why) = self.stop_unpromoted(&label, index, &resource, ScriptAbort::Never)
             {
-                error!(target: "resource", "{label}: may go on here without Latido: {why}");
+                log_error(&label, &msg!(promotable_not_stopped, why));
             }
         }
     }

@@ -1,15 +1,17 @@
 //! Routes that exist where their group is.
+use super::events::kernel_error;
 use super::native::{NativeResult, NativeState};
 use latido_config::Route;
+use latido_messages::{Message, msg};
 use latido_platform::netlink::{NetlinkSocket, TableRoute};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 pub(super) fn start(it: &Route) -> NativeResult {
-    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+    let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
     let text = it.text();
-    let wanted = build(&mut socket, it).map_err(|why| format!("{text}: {why}"))?;
-    let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
+    let wanted = build(&mut socket, it).map_err(|why| msg!(labelled, label = text, text = why))?;
+    let routes = socket.routes(is_ipv4(it)).map_err(kernel_error)?;
     if routes.iter().any(|route| is_it(route, &wanted)) {
         println!("{text}: is there already");
         return Ok(());
@@ -21,35 +23,34 @@ pub(super) fn start(it: &Route) -> NativeResult {
         }
         Err(error) if error.errno() == Errno::EXIST => {
             let other = routes.iter().find(|route| is_beside(route, &wanted));
-            let other = other.map(|other| describe(&mut socket, other)).unwrap_or_default();
+            let other = other.and_then(|other| describe(&mut socket, other));
             let metric = wanted.metric();
-            Err(format!(
-                "{text}: there is another route to the same place with the same metric \
-                 ({metric}){other}. Give this one a `metric` of its own; the lowest one counts"
-            ))
+            Err(msg!(route_exists, text, metric, other))
         }
-        Err(error) => Err(format!("{text}: {error}{}", cure(error.errno(), it))),
+        Err(error) => {
+            Err(msg!(route_refused, text, error = error.to_string(), fix = fix(error.errno(), it)))
+        }
     }
 }
 
 pub(super) fn stop(it: &Route) -> NativeResult {
-    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+    let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
     // With its interface the route has gone, too.
     let Ok(wanted) = build(&mut socket, it) else { return Ok(()) };
-    let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
+    let routes = socket.routes(is_ipv4(it)).map_err(kernel_error)?;
     // The machine may have the very same one by itself: that stays.
     for route in routes.iter().filter(|route| is_it(route, &wanted) && route.is_ours()) {
-        if socket.delete_route(route).map_err(|error| error.to_string())? {
+        if socket.delete_route(route).map_err(kernel_error)? {
             println!("{}: removed", it.text());
         }
     }
     Ok(())
 }
 
-pub(super) fn status(it: &Route) -> Result<NativeState, String> {
-    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+pub(super) fn status(it: &Route) -> Result<NativeState, Message> {
+    let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
     let Ok(wanted) = build(&mut socket, it) else { return Ok(NativeState::Stopped) };
-    let routes = socket.routes(is_ipv4(it)).map_err(|error| error.to_string())?;
+    let routes = socket.routes(is_ipv4(it)).map_err(kernel_error)?;
     let found = routes.iter().any(|route| is_it(route, &wanted));
     Ok(if found { NativeState::Running } else { NativeState::Stopped })
 }
@@ -59,19 +60,19 @@ fn is_ipv4(it: &Route) -> bool {
 }
 
 /// The route as the kernel gets it. An error: its interface is not there.
-fn build(socket: &mut NetlinkSocket, it: &Route) -> Result<TableRoute, String> {
+fn build(socket: &mut NetlinkSocket, it: &Route) -> Result<TableRoute, Message> {
     let any: IpAddr = match is_ipv4(it) {
         true => Ipv4Addr::UNSPECIFIED.into(),
         false => Ipv6Addr::UNSPECIFIED.into(),
     };
     let (network, prefix) = it.to.unwrap_or((any, 0));
     if [it.via, it.src].iter().flatten().any(|address| address.is_ipv4() != network.is_ipv4()) {
-        return Err("all addresses of a route are IPv4, or all are IPv6".to_owned());
+        return Err(msg!(route_mixed));
     }
     let mut route = TableRoute::new(network, prefix);
     if let Some(name) = &it.dev {
-        let link = socket.link(name).map_err(|error| error.to_string())?;
-        let link = link.ok_or_else(|| format!("there is no interface {name} on this machine"))?;
+        let link = socket.link(name).map_err(kernel_error)?;
+        let link = link.ok_or_else(|| msg!(address_no_interface, name))?;
         route.set_index(link.index);
     }
     it.via.into_iter().for_each(|via| route.set_gateway(via));
@@ -97,24 +98,19 @@ fn is_it(route: &TableRoute, wanted: &TableRoute) -> bool {
 }
 
 /// Where another route leads.
-fn describe(socket: &mut NetlinkSocket, route: &TableRoute) -> String {
+fn describe(socket: &mut NetlinkSocket, route: &TableRoute) -> Option<String> {
     let link = route.index().and_then(|index| socket.link_by_index(index).ok().flatten());
     let via = route.gateway().map(|via| format!(" via {via}")).unwrap_or_default();
     let dev = link.map(|link| format!(" dev {}", link.name)).unwrap_or_default();
-    if via.is_empty() && dev.is_empty() { String::new() } else { format!(":{via}{dev}") }
+    (via + &dev).strip_prefix(' ').map(str::to_owned)
 }
 
 /// What to do about a refusal.
-fn cure(errno: Errno, it: &Route) -> &'static str {
+fn fix(errno: Errno, it: &Route) -> Option<Message> {
     match errno {
-        Errno::NETUNREACH | Errno::HOSTUNREACH => {
-            "; the machine after `via` must be on a network of this one: give the interface an \
-             address of it"
-        }
-        Errno::NETDOWN => "; switch the interface on: `ip link set INTERFACE up`",
-        Errno::INVAL if it.src.is_some() => {
-            "; the address after `src` must be one of this machine, started before"
-        }
-        _ => "",
+        Errno::NETUNREACH | Errno::HOSTUNREACH => Some(msg!(route_fix_via)),
+        Errno::NETDOWN => Some(msg!(route_fix_interface)),
+        Errno::INVAL if it.src.is_some() => Some(msg!(route_fix_source)),
+        _ => None,
     }
 }

@@ -1,13 +1,15 @@
 //! Programs in the foreground: started, watched and ended without a script.
 use super::JobResult;
+use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::worker::{ScriptAbort, Worker};
 use latido_config::{Resource, RunSpec};
+use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as, wait_readable};
 use latido_platform::user::User;
 use latido_platform::user_program;
-use log::{Level, info, warn};
+use log::{Level, info};
 use std::time::{Duration, Instant};
 
 /// What ends so soon after its start has not started.
@@ -39,7 +41,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         index: usize,
         run: &RunSpec,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         self.started[index] = true;
         if !self.watched[index].family.is_empty() {
             info!(target: "resource", "{label}: runs already");
@@ -59,8 +61,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         let background =
             ended == Some(ChildExit::Exited(0)) && !self.watched[index].family.is_empty();
         if background {
-            warn!(target: "resource", "{label}: it has gone into the background; its end is \
-                noticed sooner, and with its exit code, if it is told to stay in the foreground");
+            log_warning(label, &msg!(run_in_background));
         } else if let Some(end) = ended {
             output.finish();
             self.readers.extend(reader.map(OutputReader::take_over));
@@ -77,10 +78,12 @@ impl<R: Fn(JobResult)> Worker<R> {
         &self,
         index: usize,
         run: &RunSpec,
-    ) -> Result<(Child, rustix::fd::OwnedFd), String> {
+    ) -> Result<(Child, rustix::fd::OwnedFd), Message> {
         let user = match (&run.user, &run.group) {
             (None, None) => None,
-            (user, group) => Some(User::find(user.as_deref().unwrap_or("root"), group.as_deref())?),
+            (user, group) => {
+                Some(User::lookup(user.as_deref().unwrap_or("root"), group.as_deref())?)
+            }
         };
         let program = run.command.first().map_or("", String::as_str);
         latido_platform::permissions::reject_world_writable(std::path::Path::new(program))?;
@@ -106,7 +109,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             asked: false,
             errors: None,
         };
-        spawn_as(command, &launch).map_err(|error| format!("{program} cannot be run: {error}"))
+        spawn_as(command, &launch).map_err(|error| msg!(run_not_started, program, error))
     }
 
     /// SIGTERM, and SIGKILL when the time is over.
@@ -116,7 +119,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         index: Option<usize>,
         resource: &Resource,
         abort: ScriptAbort,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let own = || super::watch::WatchedResource::new(self.shared.tag(), resource).family;
         let family = match index.and_then(|index| self.watched.get(index)) {
             Some(watched) => watched.family.clone(),
@@ -129,11 +132,11 @@ impl<R: Fn(JobResult)> Worker<R> {
             let due = self.kill_due().is_some_and(|at| now >= at);
             if !due && abort == ScriptAbort::OnStop && abort.is_due(&self.slots) {
                 // That one waits for its end.
-                return Err("a stop of the whole group is wanted".to_owned());
+                return Err(msg!(resource_stop_wanted));
             }
             if now >= end || due || abort.is_due(&self.slots) {
                 if !self.kill_family(label, &family) {
-                    return Err("it cannot be killed".to_owned());
+                    return Err(msg!(run_unkillable));
                 }
                 break;
             }
@@ -158,7 +161,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     }
 
     /// How a program has ended, as far as this process has seen it.
-    pub(super) fn how_it_ended(&mut self, index: usize) -> Option<String> {
+    pub(super) fn how_it_ended(&mut self, index: usize) -> Option<Message> {
         self.pump();
         let watched = &mut self.watched[index];
         let end = watched.main.as_mut()?.ended()?;
@@ -167,10 +170,10 @@ impl<R: Fn(JobResult)> Worker<R> {
     }
 }
 
-fn describe(end: ChildExit, last: &str) -> String {
-    let how = match end {
-        ChildExit::Exited(code) => format!("it ended with exit code {code}"),
-        ChildExit::Signalled(signal) => format!("it was killed by signal {signal}"),
-    };
-    if last.is_empty() { how } else { format!("{how}; it had printed last: {last}") }
+fn describe(end: ChildExit, last: &str) -> Message {
+    let last = Some(last).filter(|last| !last.is_empty());
+    match end {
+        ChildExit::Exited(code) => msg!(run_exited, code, last),
+        ChildExit::Signalled(signal) => msg!(run_signalled, signal, last),
+    }
 }

@@ -5,12 +5,13 @@
 //! resource ran. An empty file in the runtime directory records it, so that the next engine and the
 //! next daemon of this boot know it too.
 use super::JobResult;
+use super::events::log_warning;
 use super::native::{MountContext, Native};
 use super::preflight::family_name;
 use super::script::ScriptKind;
 use super::worker::Worker;
 use latido_config::{Resource, ResourceSpec};
-use log::warn;
+use latido_messages::{Message, msg};
 use std::fs;
 use std::path::PathBuf;
 
@@ -37,12 +38,12 @@ impl<R: Fn(JobResult)> Worker<R> {
             _ => fs::remove_file(&file),
         };
         if let Err(error) = done {
-            warn!(target: "resource", "{}: {error}", file.display());
+            log_warning(&self.label(resource), &msg!(resource_marker_failed, file, error));
         }
     }
 
     /// The program of a resource. A mount also learns what surrounds it.
-    pub(super) fn program(&self, resource: &Resource) -> Result<ScriptKind, String> {
+    pub(super) fn program(&self, resource: &Resource) -> Result<ScriptKind, Message> {
         let mut program = ScriptKind::locate(&resource.kind)?;
         if let ScriptKind::Native(Native::Mount(_, setting)) = &mut program {
             let before = self.group.resources.iter().take_while(|one| one.kind != resource.kind);

@@ -2,9 +2,12 @@
 use super::native::Native;
 use super::ocf::Agent;
 use latido_config::ResourceSpec;
+use latido_messages::{Message, msg};
+use latido_platform::output::ScriptOutput;
 use latido_platform::permissions::reject_world_writable;
 use latido_platform::process::{ChildExit, printed_by};
 use latido_platform::user_program;
+use rustix::fd::OwnedFd;
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -66,7 +69,7 @@ pub(super) fn unit_of(kind: &ResourceSpec) -> Option<String> {
 
 impl ScriptKind {
     /// Finds the program of a service or script.
-    pub(super) fn locate(kind: &ResourceSpec) -> Result<ScriptKind, String> {
+    pub(super) fn locate(kind: &ResourceSpec) -> Result<ScriptKind, Message> {
         Self::locate_with(kind, Path::new(SYSTEMD_RUNS), Path::new(INIT_D))
     }
 
@@ -74,15 +77,15 @@ impl ScriptKind {
         kind: &ResourceSpec,
         systemd: &Path,
         init_d: &Path,
-    ) -> Result<ScriptKind, String> {
+    ) -> Result<ScriptKind, Message> {
         match kind {
-            ResourceSpec::Address(_) | ResourceSpec::Run(_) => Err("it has no script".into()),
+            ResourceSpec::Address(_) | ResourceSpec::Run(_) => Err(msg!(script_none)),
             ResourceSpec::Ocf(ocf) => Agent::locate(ocf).map(ScriptKind::Agent),
             ResourceSpec::Mount(_)
             | ResourceSpec::Drbd(_)
             | ResourceSpec::Route(_)
             | ResourceSpec::Source(_) => {
-                Native::of(kind).map(ScriptKind::Native).ok_or_else(|| "it has no program".into())
+                Native::of(kind).map(ScriptKind::Native).ok_or_else(|| msg!(script_none))
             }
             ResourceSpec::Service { name, script_dirs } => {
                 if let Some(path) = search(Path::new(name), script_dirs)? {
@@ -97,27 +100,19 @@ impl ScriptKind {
                 }
                 match search(Path::new(name), &dirs)? {
                     Some(path) => Ok(ScriptKind::script(path, &[])),
-                    None => Err(format!(
-                        "there is no service {name}: no executable of that name in {}, and systemd \
-                         does not run here",
-                        list(&dirs)
-                    )),
+                    None => Err(msg!(script_no_service, name, dirs = list(&dirs))),
                 }
             }
             ResourceSpec::Script { script, args, script_dirs } => {
                 if script.components().count() > 1 || script.is_absolute() {
                     return match executable(script) {
                         Ok(()) => Ok(ScriptKind::script(script.clone(), args)),
-                        Err(why) => Err(format!("the script {} {why}", script.display())),
+                        Err(why) => Err(msg!(script_unusable, script, why)),
                     };
                 }
                 match search(script, script_dirs)? {
                     Some(path) => Ok(ScriptKind::script(path, args)),
-                    None => Err(format!(
-                        "there is no executable script {} in {}",
-                        script.display(),
-                        list(script_dirs)
-                    )),
+                    None => Err(msg!(script_not_found, script, dirs = list(script_dirs))),
                 }
             }
         }
@@ -156,35 +151,37 @@ impl ScriptKind {
         matches!(self, ScriptKind::Agent(agent) if agent.is_promotable())
     }
 
+    /// The reader of what an action prints.
+    pub(super) fn output(&self, pipe: OwnedFd, label: &str, level: log::Level) -> ScriptOutput {
+        let output = ScriptOutput::new(pipe, "resource", label.to_owned(), level);
+        if matches!(self, ScriptKind::Native(_)) { output.with_records() } else { output }
+    }
+
     /// What it printed last, with what its end means.
-    pub(super) fn explain(&self, end: ChildExit, last: &str) -> String {
+    pub(super) fn explain(&self, end: ChildExit, output: &ScriptOutput) -> Message {
         match self {
-            ScriptKind::Agent(_) => super::ocf::explain(end, last),
-            _ => last.to_owned(),
+            ScriptKind::Agent(_) => super::ocf::explain(end, output.last()),
+            ScriptKind::Native(_) => super::native::reason(output),
+            _ => output.last().into(),
         }
     }
 
     /// After a start that has done its work: why nothing runs all the same, if that is certain.
-    pub(super) fn skipped(&self) -> Option<String> {
+    pub(super) fn skipped(&self) -> Option<Message> {
         let ScriptKind::Unit(name) = self else { return None };
         let mut command = Command::new("systemctl");
         command.args(["show", "--property=ConditionResult", "--value", "--", name]);
         // systemd calls it a success.
-        (printed_by(command, LOOK_UP)?.trim() == "no").then(|| {
-            format!(
-                "systemd has left it out, because a condition of its unit is not met here: \
-                 `systemctl status {name}` names it"
-            )
-        })
+        (printed_by(command, LOOK_UP)?.trim() == "no").then(|| msg!(script_unit_skipped, name))
     }
 
     /// What is said when its status is that it does not run.
-    pub(super) fn denial(&self) -> String {
+    pub(super) fn denial(&self) -> Message {
         match self {
             ScriptKind::Unit(name) => {
-                format!("systemd says that it does not run; `journalctl -u {name}` tells why")
+                msg!(script_unit_stopped, name)
             }
-            _ => "its status says that it does not run".to_owned(),
+            _ => msg!(script_status_stopped),
         }
     }
 
@@ -283,30 +280,30 @@ fn denies(printed: &[u8]) -> bool {
 
 /// An executable regular file of this name in the first directory that has one; or why that one
 /// must not be run.
-fn search(name: &Path, dirs: &[PathBuf]) -> Result<Option<PathBuf>, String> {
+fn search(name: &Path, dirs: &[PathBuf]) -> Result<Option<PathBuf>, Message> {
     let found = dirs.iter().map(|dir| dir.join(name)).find(|path| can_run(path).is_ok());
-    found.map(|path| Ok(reject_world_writable(&path).map(|()| path)?)).transpose()
+    found.map(|path| reject_world_writable(&path).map(|()| path)).transpose()
 }
 
 /// Whether it may be run, or why not.
-pub(super) fn executable(path: &Path) -> Result<(), String> {
-    can_run(path).and_then(|()| Ok(reject_world_writable(path)?))
+pub(super) fn executable(path: &Path) -> Result<(), Message> {
+    can_run(path).and_then(|()| reject_world_writable(path))
 }
 
-fn can_run(path: &Path) -> Result<(), String> {
+fn can_run(path: &Path) -> Result<(), Message> {
     match path.metadata() {
-        Err(error) => Err(format!("cannot be run: {error}")),
-        Ok(meta) if !meta.is_file() => Err("is no regular file".into()),
+        Err(error) => Err(msg!(script_cannot_run, error)),
+        Ok(meta) if !meta.is_file() => Err(msg!(script_not_a_file)),
         Ok(meta) if meta.permissions().mode() & 0o111 == 0 => {
-            Err(format!("is not executable; chmod +x {}", path.display()))
+            Err(msg!(script_not_executable, path))
         }
         Ok(_) => Ok(()),
     }
 }
 
-fn list(dirs: &[PathBuf]) -> String {
+fn list(dirs: &[PathBuf]) -> Message {
     let names: Vec<String> = dirs.iter().map(|dir| dir.display().to_string()).collect();
-    if names.is_empty() { "any directory (none is configured)".into() } else { names.join(", ") }
+    if names.is_empty() { msg!(script_no_directories) } else { names.join(", ").into() }
 }
 
 #[cfg(test)]

@@ -4,7 +4,9 @@
 //! kernel removes the IPv4 routes that prefer it, also when the lease ends or Latido is killed. So
 //! the route as it was stays behind ours, with a metric that nothing else has: it takes over at
 //! once, and a stop knows what to put back.
+use super::events::kernel_error;
 use super::native::{NativeResult, NativeState};
+use latido_messages::{Message, msg};
 use latido_platform::netlink::{NetlinkSocket, TableRoute};
 use rustix::io::Errno;
 use std::net::IpAddr;
@@ -21,8 +23,8 @@ struct DefaultRoutes {
 }
 
 impl DefaultRoutes {
-    fn read(socket: &mut NetlinkSocket, address: IpAddr) -> Result<DefaultRoutes, String> {
-        let routes = socket.routes(address.is_ipv4()).map_err(|error| error.to_string())?;
+    fn read(socket: &mut NetlinkSocket, address: IpAddr) -> Result<DefaultRoutes, Message> {
+        let routes = socket.routes(address.is_ipv4()).map_err(kernel_error)?;
         let is_default =
             |route: &TableRoute| route.to().1 == 0 && route.table() == TableRoute::MAIN;
         let (behind, before): (Vec<TableRoute>, Vec<TableRoute>) =
@@ -61,78 +63,72 @@ fn behind(former: &TableRoute) -> TableRoute {
 }
 
 pub(super) fn start(it: IpAddr) -> NativeResult {
-    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+    let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
     let defaults = DefaultRoutes::read(&mut socket, it)?;
     if defaults.has(it) && defaults.former.is_some() {
         println!("the default route comes from {it} already");
         return Ok(());
     }
-    let text = |error: latido_platform::netlink::NetlinkError| error.to_string();
     let Some(best) = defaults.best.or(defaults.former.clone()) else {
         let family = if it.is_ipv4() { "IPv4" } else { "IPv6" };
-        return Err(format!(
-            "this machine has no default route for {family} that could come from {it}: see `ip \
-             route`; a `route` in the same group, before this, can be one"
-        ));
+        return Err(msg!(source_no_route, family, address = it));
     };
     let mut former = best.clone();
     if former.source() == Some(it) {
         former.set_source(None);
     }
-    socket.replace_route(&behind(&former)).map_err(text)?;
+    socket.replace_route(&behind(&former)).map_err(kernel_error)?;
     let mut ours = best;
     ours.set_source(Some(it));
     if let Err(error) = socket.replace_route(&ours) {
         // One of a former start may be the only one: a stop puts it back.
         if defaults.former.is_none() {
-            socket.delete_route(&behind(&former)).map_err(text)?;
+            socket.delete_route(&behind(&former)).map_err(kernel_error)?;
         }
         return Err(match error.errno() {
-            Errno::INVAL => format!(
-                "{it} is no address of this machine: write `{{ address = \"{it}\" }}` before it, \
-                 in the same group ({error})"
+            Errno::INVAL => msg!(
+                source_not_local,
+                address = it,
+                entry = format!("{{ address = \"{it}\" }}"),
+                error = kernel_error(error)
             ),
-            _ => error.to_string(),
+            _ => kernel_error(error),
         });
     }
     // A former start has left it, and another program has changed the metric since.
     if let Some(old) = defaults.former.filter(|old| old.metric() != former.metric()) {
-        socket.delete_route(&behind(&old)).map_err(text)?;
+        socket.delete_route(&behind(&old)).map_err(kernel_error)?;
     }
     println!("the default route comes from {it}");
     Ok(())
 }
 
 pub(super) fn stop(it: IpAddr) -> NativeResult {
-    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
-    let text = |error: latido_platform::netlink::NetlinkError| error.to_string();
+    let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
     let defaults = DefaultRoutes::read(&mut socket, it)?;
     if let Some(mut back) = defaults.to_put_back(it) {
         if let Err(error) = socket.replace_route(&back) {
             if back.source().is_none() {
-                return Err(error.to_string());
+                return Err(kernel_error(error));
             }
             // The old source has gone meanwhile: the kernel chooses one.
             back.set_source(None);
-            socket.replace_route(&back).map_err(text)?;
+            socket.replace_route(&back).map_err(kernel_error)?;
         }
         println!("the default route is as it was");
     }
     if let Some(former) = &defaults.former {
-        socket.delete_route(&behind(former)).map_err(text)?;
+        socket.delete_route(&behind(former)).map_err(kernel_error)?;
     }
     Ok(())
 }
 
-pub(super) fn status(it: IpAddr) -> Result<NativeState, String> {
-    let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
+pub(super) fn status(it: IpAddr) -> Result<NativeState, Message> {
+    let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
     let defaults = DefaultRoutes::read(&mut socket, it)?;
     match (defaults.has(it), defaults.former) {
         (true, _) => Ok(NativeState::Running),
         (false, None) => Ok(NativeState::Stopped),
-        (false, Some(_)) => Err(format!(
-            "the default route does not come from {it} any more: the address has gone, or another \
-             program, such as a DHCP client, has set the route anew"
-        )),
+        (false, Some(_)) => Err(msg!(source_lost, address = it)),
     }
 }

@@ -413,9 +413,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         if !watched.family.is_empty() && end.is_none_or(|end| end == ChildExit::Exited(0)) {
             return StatusResult::Runs;
         }
-        StatusResult::Stopped(
-            self.how_it_ended(index).map_or_else(|| msg!(resource_ended), Message::from),
-        )
+        StatusResult::Stopped(self.how_it_ended(index).unwrap_or_else(|| msg!(resource_ended)))
     }
 
     /// Asks for the status of a resource.
@@ -428,11 +426,11 @@ impl<R: Fn(JobResult)> Worker<R> {
                 self.board(index, ResourceHealth::Runs)
             };
         }
-        let asked = ScriptKind::locate(&resource.kind).map_err(Message::from).and_then(|program| {
+        let asked = ScriptKind::locate(&resource.kind).and_then(|program| {
             let (child, pipe) = self
                 .launch(Some(index), &program, "status", limit)
                 .map_err(|error| msg!(resource_status_not_run, error))?;
-            let output = ScriptOutput::new(pipe, "resource", label.clone(), log::Level::Debug);
+            let output = program.output(pipe, &label, log::Level::Debug);
             Ok(PendingStatus { child, output, program, deadline: Instant::now() + limit })
         });
         match asked {
@@ -461,12 +459,12 @@ impl<R: Fn(JobResult)> Worker<R> {
             return Some(StatusResult::Failed(msg!(resource_status_timeout)));
         };
         asking.output.finish();
-        let last = asking.program.explain(end, asking.output.last());
+        let last = asking.program.explain(end, &asking.output);
         let output = Some(last).filter(|last| !last.is_empty());
         Some(match asking.program.state(end, asking.output.head()) {
             ScriptStatus::Running => StatusResult::Runs,
             ScriptStatus::Unpromoted => StatusResult::Unpromoted,
-            ScriptStatus::Stopped => StatusResult::Stopped(asking.program.denial().into()),
+            ScriptStatus::Stopped => StatusResult::Stopped(asking.program.denial()),
             ScriptStatus::Unknown => StatusResult::Failed(msg!(resource_status_unknown, output)),
             ScriptStatus::Failed => StatusResult::Failed(msg!(resource_status_failed, output)),
         })

@@ -1,6 +1,7 @@
 //! The thread of one group: does its jobs, one after the other.
 use super::address::{among, machines, own, places, resolve};
 use super::address_upkeep::{ResourcesShared, give_way};
+use super::events::{kernel_error, log_error, log_warning};
 use super::held_address::HeldAddress;
 use super::promotable::Unpromoted;
 use super::script::ScriptStatus;
@@ -17,7 +18,7 @@ use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use latido_platform::process::{Child, wait_readable};
 use latido_platform::thread::lock;
 use latido_platform::virtual_mac;
-use log::{debug, error, info, warn};
+use log::{debug, info};
 use rustix::fd::AsFd;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -226,7 +227,6 @@ impl<R: Fn(JobResult)> Worker<R> {
                 return Outcome::Failed;
             }
             if let Err(why) = self.start_resource(&label, index, resource) {
-                let why = Message::from(why);
                 self.log(Level::Error, index, &msg!(resource_start_failed, why));
                 let why = self.shared.board.explain((self.id.index(), index), &why, true);
                 self.board(index, ResourceHealth::Failed(why));
@@ -241,12 +241,11 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         index: usize,
         resource: &Resource,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         match &resource.kind {
             ResourceSpec::Address(address) if address.spare => {
                 if let Err(why) = self.start_address(label, address) {
-                    warn!(target: "resource", "{label}: left out: {why}; it comes as soon as it \
-                        can");
+                    log_warning(label, &msg!(address_left_out, why));
                 }
                 Ok(())
             }
@@ -260,18 +259,14 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         wanted: &latido_config::AddressConfig,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let there = places(&mut self.socket, wanted)?;
         if let Some(place) = machines(&there) {
             return Err(own(&mut self.socket, place));
         }
         let plan = resolve(&mut self.socket, wanted, &there)?;
         if plan.fresh && self.shared.cover.get().is_some_and(|cover| !cover.wait(GATE_WAIT)) {
-            return Err(format!(
-                "the lease gate has not covered the new interface {} in time: see what the log \
-                 says of the lease gate",
-                plan.link.name
-            ));
+            return Err(msg!(address_gate_late, name = plan.link.name));
         }
         let (index, ip, prefix) = (plan.address.index, wanted.address, plan.address.prefix);
         let same = |a: &&_| {
@@ -281,13 +276,13 @@ impl<R: Fn(JobResult)> Worker<R> {
         let adopted = there.iter().any(|place| same(&place));
         {
             let mut held = lock(&self.shared.groups[self.id.index()]);
-            self.socket.replace_address(&plan.address).map_err(|error| error.to_string())?;
+            self.socket.replace_address(&plan.address).map_err(kernel_error)?;
             let mac = plan.link.mac.filter(|_| !plan.link.no_arp && !plan.link.loopback);
             let mut announced = false;
             if let (Some(mac), Some(packets)) = (mac, &self.shared.packets) {
                 match announce::send(packets, index, mac, ip, &mut self.socket) {
                     Ok(()) => announced = true,
-                    Err(error) => warn!(target: "resource", "{label}: not announced: {error}"),
+                    Err(error) => log_warning(label, &msg!(address_not_announced, error)),
                 }
             }
             held.retain(|held| held.plan.address.address != ip);
@@ -302,12 +297,12 @@ impl<R: Fn(JobResult)> Worker<R> {
         info!(target: "resource", "{label}: {how} on {name} as {ip}/{prefix}");
         if !plan.lan.carrier {
             let name = &plan.lan.name;
-            warn!(target: "resource", "{label}: {name} has no carrier: nobody can reach it there");
+            log_warning(label, &msg!(address_no_carrier, name));
         }
         for other in there.iter().filter(|place| !same(place)) {
             match remove(&mut self.socket, other) {
-                Ok(_) => warn!(target: "resource", "{label}: removed a second copy: {other}"),
-                Err(why) => warn!(target: "resource", "{label}: {why}"),
+                Ok(_) => log_warning(label, &msg!(address_second_copy, other = other.to_string())),
+                Err(why) => log_warning(label, &why),
             }
         }
         Ok(())
@@ -334,7 +329,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             match self.stop_resource(&label, Some(index), &resource, started, ScriptAbort::OnQuit) {
                 Ok(()) => self.started[index] = false,
                 Err(why) => {
-                    error!(target: "resource", "{label}: stop failed: {why}");
+                    log_error(&label, &msg!(resource_stop_failed, why));
                     self.started[index] = true;
                     outcome = Outcome::Failed;
                 }
@@ -352,7 +347,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         resource: &Resource,
         started: bool,
         abort: ScriptAbort,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         match &resource.kind {
             ResourceSpec::Address(address) => self.stop_address(label, address),
             ResourceSpec::Run(_) => self.stop_program(label, index, resource, abort),
@@ -364,7 +359,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         &mut self,
         label: &str,
         wanted: &latido_config::AddressConfig,
-    ) -> Result<(), String> {
+    ) -> Result<(), Message> {
         let mut held = lock(&self.shared.groups[self.id.index()]);
         let known = held.iter().find(|held| held.plan.address.address == wanted.address);
         let known = known.map(|held| held.plan.link.clone()).filter(virtual_mac::is_ours);
@@ -381,7 +376,7 @@ impl<R: Fn(JobResult)> Worker<R> {
             match remove(&mut self.socket, place) {
                 Ok(true) => info!(target: "resource", "{label}: removed"),
                 Ok(false) => {}
-                Err(why) => failure = Some(why.into()),
+                Err(why) => failure = Some(why),
             }
         }
         if let Some(mac) = wanted.virtual_mac
@@ -389,7 +384,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         {
             failure.get_or_insert(why);
         }
-        failure.map_or(Ok(()), |why| Err(why.into()))
+        failure.map_or(Ok(()), Err)
     }
 
     fn probe(&mut self) -> Outcome {
@@ -401,7 +396,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         // The addresses first: what is found of them is kept alive while scripts take their time.
         // One list serves all: with hundreds of them a new one for each would take longer than a
         // short lease.
-        let all = self.socket.addresses().map_err(|error| error.to_string());
+        let all = self.socket.addresses().map_err(kernel_error);
         for resource in &resources {
             if let ResourceSpec::Address(address) = &resource.kind {
                 give_way();
@@ -434,17 +429,16 @@ impl<R: Fn(JobResult)> Worker<R> {
         self.started.iter_mut().zip(found).for_each(|(started, found)| *started |= found);
         let (mut running, mut stopped) = (0, 0);
         for (label, state) in states {
-            debug!(target: "resource", "{label}: probe: {state:?}");
+            let shown = state.as_ref().map_err(Message::as_str);
+            debug!(target: "resource", "{label}: probe: {shown:?}");
             match state {
                 Ok(ScriptStatus::Running) => running += 1,
                 Ok(ScriptStatus::Stopped | ScriptStatus::Unpromoted) => stopped += 1,
-                Ok(ScriptStatus::Failed) => warn!(target: "resource", "{label}: does not work"),
+                Ok(ScriptStatus::Failed) => log_warning(&label, &msg!(resource_probe_failed)),
                 Ok(ScriptStatus::Unknown) => {
-                    warn!(target: "resource", "{label}: its status cannot tell whether it runs")
+                    log_warning(&label, &msg!(resource_status_unknown, output = None::<&str>))
                 }
-                Err(why) => {
-                    warn!(target: "resource", "{label}: nobody knows whether it runs: {why}")
-                }
+                Err(why) => log_warning(&label, &msg!(resource_probe_unknown, why)),
             }
         }
         match resources.len() {
@@ -462,9 +456,9 @@ impl<R: Fn(JobResult)> Worker<R> {
         label: &str,
         wanted: &latido_config::AddressConfig,
         mut there: Vec<IfAddress>,
-    ) -> Result<ScriptStatus, String> {
+    ) -> Result<ScriptStatus, Message> {
         if let Some(place) = machines(&there) {
-            warn!(target: "resource", "{label}: left alone: {}", own(&mut self.socket, place));
+            log_warning(label, &msg!(address_left_alone, why = own(&mut self.socket, place)));
             there.retain(|place| !place.is_the_machines());
         }
         if there.is_empty() {
@@ -483,11 +477,11 @@ impl<R: Fn(JobResult)> Worker<R> {
                     if !held.iter().any(|held| held.plan.address.address == wanted.address) {
                         match self.socket.replace_address(&plan.address) {
                             Ok(()) => held.push(HeldAddress::new(plan, false)),
-                            Err(error) => warn!(target: "resource", "{label}: {error}"),
+                            Err(error) => log_warning(label, &kernel_error(error)),
                         }
                     }
                 }
-                Err(why) => warn!(target: "resource", "{label}: {why}"),
+                Err(why) => log_warning(label, &why),
             }
             self.shared.kick();
         }
@@ -497,10 +491,9 @@ impl<R: Fn(JobResult)> Worker<R> {
 
 /// Removes an address, and the interface that was made for it: also one of a former configuration.
 /// False: it was not there any more.
-fn remove(socket: &mut NetlinkSocket, place: &IfAddress) -> Result<bool, String> {
-    let text = |error: latido_platform::netlink::NetlinkError| error.to_string();
-    let link = socket.link_by_index(place.index).map_err(text)?;
-    let removed = socket.delete_address(place).map_err(text)?;
+fn remove(socket: &mut NetlinkSocket, place: &IfAddress) -> Result<bool, Message> {
+    let link = socket.link_by_index(place.index).map_err(kernel_error)?;
+    let removed = socket.delete_address(place).map_err(kernel_error)?;
     if let Some(link) = link.filter(virtual_mac::is_ours) {
         virtual_mac::remove_link(socket, &link)?;
     }

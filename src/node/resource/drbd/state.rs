@@ -1,5 +1,6 @@
 //! The kernel's state of DRBD resources: the lines of `drbdsetup events2`, which DRBD 8.4 and 9
 //! write alike, and what follows from them.
+use latido_messages::{Message, msg};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Its connection to a peer is being made, or nobody answers.
@@ -76,9 +77,9 @@ pub(crate) enum Ready {
     /// A peer still has it, or had it when it was last heard.
     Taken(String),
     /// Most likely it will be in a moment.
-    Soon(String),
+    Soon(Message),
     /// Not before somebody does something.
-    No(String),
+    No(Message),
 }
 
 impl DrbdState {
@@ -221,24 +222,15 @@ impl DrbdResource {
     }
 
     /// Why writes hang or fail, whatever the role and the disks are.
-    pub fn obstacle(&self) -> Option<String> {
+    pub fn obstacle(&self) -> Option<Message> {
         let name = &self.name;
         if self.no_quorum {
-            return Some(format!(
-                "it has no quorum, so that writes hang or fail: `drbdadm status {name}` shows \
-                 which peers are missing"
-            ));
+            return Some(msg!(drbd_no_quorum, name));
         }
         if let Some(why) = &self.suspended {
-            return Some(format!(
-                "DRBD has suspended its I/O (`suspended:{why}`), so that writes hang: restore the \
-                 connection to its peer, or `drbdadm resume-io {name}`"
-            ));
+            return Some(msg!(drbd_suspended, why, name));
         }
-        self.fails_io.then(|| {
-            "DRBD fails all its I/O (`force-io-failures`): end what still has the device open"
-                .to_owned()
-        })
+        self.fails_io.then(|| msg!(drbd_fails_io))
     }
 
     /// Whether it may be written here. `young`: its peers may not have had the time to answer.
@@ -252,9 +244,9 @@ impl DrbdResource {
         let old = |peer: &DrbdPeer| peer.disks.iter().all(|disk| disk == "Outdated");
         let Some(volume) = disks.next() else {
             return match self.volumes.is_empty() {
-                true => Ready::Soon("it has no disk yet".to_owned()),
+                true => Ready::Soon(msg!(drbd_no_disk_yet)),
                 false if young && waits && !self.peers.iter().all(old) => {
-                    Ready::Soon("its peer has not answered yet, and may have newer data".to_owned())
+                    Ready::Soon(msg!(drbd_peer_awaited))
                 }
                 false => self.obstacle().map_or(Ready::Yes, Ready::Soon),
             };
@@ -264,31 +256,18 @@ impl DrbdResource {
         });
         match volume.disk.as_str() {
             "Diskless" | "Failed" | "Detaching" if self.is_usable() => Ready::Yes,
-            "Diskless" | "Failed" | "Detaching" => Ready::No(format!(
-                "its disk is missing here. `drbdadm adjust {0}` joins it again, or tells why not; \
-                 a disk that is new to DRBD needs `drbdadm create-md {0}` before",
-                self.name
-            )),
-            "Attaching" | "Negotiating" => Ready::Soon("its disk is being attached".to_owned()),
-            "Outdated" | "Inconsistent" if syncs => {
-                Ready::Soon("its data is still being brought up to date".to_owned())
-            }
-            "Outdated" => Ready::No(
-                "its data is outdated: another node went on writing without this one".to_owned(),
-            ),
-            "Inconsistent" => Ready::No(
-                "its data is inconsistent: it was never completely copied to this node".to_owned(),
-            ),
-            "Consistent" => Ready::Soon(
-                "nobody knows whether its data is the newest: no peer has answered since it is up"
-                    .to_owned(),
-            ),
-            other => Ready::No(format!("nobody knows how its data is (DRBD says `{other}`)")),
+            "Diskless" | "Failed" | "Detaching" => Ready::No(msg!(drbd_diskless, name = self.name)),
+            "Attaching" | "Negotiating" => Ready::Soon(msg!(drbd_attaching)),
+            "Outdated" | "Inconsistent" if syncs => Ready::Soon(msg!(drbd_syncing)),
+            "Outdated" => Ready::No(msg!(drbd_outdated)),
+            "Inconsistent" => Ready::No(msg!(drbd_inconsistent)),
+            "Consistent" => Ready::Soon(msg!(drbd_unconfirmed)),
+            other => Ready::No(msg!(drbd_state_unknown, other)),
         }
     }
 
     /// Why another node is a better place for it; `None`: this one is as good as any.
-    pub fn flaw(&self) -> Option<String> {
+    pub fn flaw(&self) -> Option<Message> {
         if let Some(why) = self.obstacle() {
             return Some(why);
         }
@@ -296,19 +275,12 @@ impl DrbdResource {
             return None;
         }
         if let Some(volume) = self.volumes.iter().find(|volume| volume.disk != "UpToDate") {
-            let how = match volume.disk.as_str() {
-                "Inconsistent" => "is being copied or incomplete",
-                "Outdated" => "is outdated",
-                "Diskless" | "Failed" => "is missing: look at the disk",
-                _ => "may be old",
-            };
-            return Some(format!("its data here {how} ({})", volume.disk));
+            return Some(msg!(drbd_flaw_data, disk = volume.disk));
         }
         if self.volumes.is_empty() {
-            return Some("it has no disk here".to_owned());
+            return Some(msg!(drbd_flaw_no_disk));
         }
-        let alone = "it is not connected: its peer may have newer data";
-        (!self.is_connected()).then(|| alone.to_owned())
+        (!self.is_connected()).then(|| msg!(drbd_flaw_alone))
     }
 }
 

@@ -1,4 +1,5 @@
 //! Lookup of a disk by its name, identification of its contents, and its file system check.
+use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use std::fs::File;
 use std::os::unix::fs::{FileExt, FileTypeExt, MetadataExt};
@@ -113,7 +114,7 @@ pub(super) fn is_damaged(path: &Path) -> bool {
 }
 
 /// Checks a file system and repairs what can be repaired without questions.
-pub(super) fn check(path: &Path, fs: Option<&str>) -> Result<(), String> {
+pub(super) fn check(path: &Path, fs: Option<&str>) -> Result<(), Message> {
     // The exit code of fsck(8) is a sum.
     const LEFT: i32 = 4;
     let disk = path.display();
@@ -122,17 +123,10 @@ pub(super) fn check(path: &Path, fs: Option<&str>) -> Result<(), String> {
     if let Some(fs) = fs {
         command.args(["-t", fs]);
     }
-    let status = command.arg(path).status().map_err(|error| {
-        format!("{disk} cannot be checked: fsck: {error}; install it, or leave out `fsck = true`")
-    })?;
+    let status = command.arg(path).status().map_err(|error| msg!(mount_no_fsck, disk, error))?;
     match status.code() {
         Some(code) if code < LEFT => Ok(()),
-        Some(code) if code & LEFT != 0 => Err(format!(
-            "{disk} is damaged, and fsck does not repair that without questions: run `fsck {disk}`"
-        )),
-        code => {
-            let code = code.map_or("a signal".to_owned(), |code| format!("exit code {code}"));
-            Err(format!("{disk} could not be checked: fsck ended with {code}; it says why above"))
-        }
+        Some(code) if code & LEFT != 0 => Err(msg!(mount_damaged, disk)),
+        code => Err(msg!(mount_fsck_failed, disk, code)),
     }
 }

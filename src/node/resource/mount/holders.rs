@@ -1,10 +1,10 @@
 //! The processes that keep a file system busy: those that work in it, have files of it open, or run
 //! programs of it.
+use latido_messages::{Message, msg};
 use latido_platform::mount_table::{MountTable, Mounted};
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::path::{Path, PathBuf};
 
 /// A process that keeps a mount busy.
@@ -17,13 +17,11 @@ pub(super) struct MountHolder {
     pub(super) spared: bool,
 }
 
-impl fmt::Display for MountHolder {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} (process {}: {})", self.name, self.pid, self.how)
-    }
-}
-
 impl MountHolder {
+    pub(super) fn message(&self) -> Message {
+        msg!(mount_holder, name = self.name, pid = self.pid, how = self.how)
+    }
+
     pub(super) fn signal(&self, signal: Signal) {
         if let Some(pid) = Pid::from_raw(self.pid).filter(|_| !self.spared) {
             // It may have ended just now.
@@ -68,17 +66,17 @@ pub(super) fn elsewhere(wanted: impl Fn(&Mounted) -> bool) -> Option<(i32, Mount
         .find(|(_, table)| table.iter().any(&wanted))
 }
 
-/// In which way a process keeps a mount busy.
+/// In which way a process keeps a mount busy: the entry of its directory in /proc that shows it.
 fn how(pid: i32, mounts: &BTreeSet<u64>, disks: &BTreeSet<(u32, u32)>) -> Option<&'static str> {
     let process = PathBuf::from(format!("/proc/{pid}"));
     let is_there = |path: &Path| mount_of(path).is_some_and(|id| mounts.contains(&id));
-    let links = [("cwd", "works there"), ("root", "has its root there"), ("exe", "is run from it")];
-    if let Some((_, how)) = links.into_iter().find(|(link, _)| is_there(&process.join(link))) {
+    let links = ["cwd", "root", "exe"];
+    if let Some(how) = links.into_iter().find(|link| is_there(&process.join(link))) {
         return Some(how);
     }
     let open = std::fs::read_dir(process.join("fd")).into_iter().flatten().flatten();
     if open.into_iter().any(|file| is_there(&file.path())) {
-        return Some("has a file open");
+        return Some("fd");
     }
     let maps = std::fs::read(process.join("maps")).unwrap_or_default();
     let is_mapped = |line: &[u8]| {
@@ -88,7 +86,7 @@ fn how(pid: i32, mounts: &BTreeSet<u64>, disks: &BTreeSet<(u32, u32)>) -> Option
         let (major, minor) = disk.split_once(':')?;
         let number = |text| u32::from_str_radix(text, 16).ok();
         let known = disks.contains(&(number(major)?, number(minor)?));
-        (known && is_there(&process.join("map_files").join(range))).then_some("has a file mapped")
+        (known && is_there(&process.join("map_files").join(range))).then_some("maps")
     };
     maps.split(|byte| *byte == b'\n').find_map(is_mapped)
 }

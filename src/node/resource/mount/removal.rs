@@ -2,6 +2,7 @@
 use super::super::native::{ActionDeadline, NativeResult};
 use super::MountTarget;
 use super::holders::{self, MountHolder};
+use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::mount_table::{MountTable, Mounted};
 use latido_platform::namespace::in_mounts_of;
@@ -64,7 +65,7 @@ impl<'a> Removal<'a> {
                 Err(errno) => {
                     let there = self.place.directory.display();
                     let error = std::io::Error::from(errno);
-                    return Err(format!("{there} cannot be unmounted: {error}"));
+                    return Err(msg!(mount_not_unmounted, there, error));
                 }
             };
             if Instant::now() >= self.end {
@@ -98,13 +99,13 @@ impl<'a> Removal<'a> {
     }
 }
 
-fn list(holders: &[&MountHolder]) -> String {
+fn list(holders: &[&MountHolder]) -> Message {
     const NAMED: usize = 8;
-    let mut names: Vec<String> = holders.iter().take(NAMED).map(ToString::to_string).collect();
+    let mut names: Vec<Message> = holders.iter().take(NAMED).map(|one| one.message()).collect();
     if holders.len() > NAMED {
-        names.push(format!("and {} more", holders.len() - NAMED));
+        names.push(msg!(mount_more_holders, count = holders.len() - NAMED));
     }
-    names.join(", ")
+    Message::join(names, ", ")
 }
 
 /// Unmounts one that nothing stands on, in the namespace of a process or in ours.
@@ -125,18 +126,15 @@ fn unmount_one(mounts: &[&Mounted], table: &MountTable, space: Option<i32>) -> R
     }
 }
 
-fn stays_busy(directory: &Path, holders: &[MountHolder]) -> String {
+fn stays_busy(directory: &Path, holders: &[MountHolder]) -> Message {
     let there = directory.display();
     let all: Vec<&MountHolder> = holders.iter().collect();
     if holders.is_empty() {
-        return format!(
-            "{there} stays busy, and no process keeps it so: see whether it is exported \
-             (`exportfs`), or a file of it is a loop device (`losetup -a`) or swap (`swapon`)"
-        );
+        return msg!(mount_busy_unknown, there);
     }
     let why = match holders.iter().all(|holder| holder.spared) {
-        true => "Latido does not end itself, nor the first process: nothing of theirs may be there",
-        false => "they do not end, though they were killed: `dmesg` may say why",
+        true => msg!(mount_holders_spared),
+        false => msg!(mount_holders_stay),
     };
-    format!("{there} stays busy: {}; {why}", list(&all))
+    msg!(mount_busy, there, holders = list(&all), why)
 }

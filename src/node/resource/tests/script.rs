@@ -43,7 +43,7 @@ struct Collector;
 
 impl log::Log for Collector {
     fn enabled(&self, metadata: &log::Metadata<'_>) -> bool {
-        metadata.target() == "resource"
+        metadata.target() == "resource" || metadata.target().ends_with("::event_log")
     }
     fn log(&self, record: &log::Record<'_>) {
         if self.enabled(record.metadata()) {

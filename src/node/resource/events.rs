@@ -1,0 +1,20 @@
+//! Warnings and errors of resources, which are kept among the events.
+use crate::logging::log_event;
+use latido_api::Level;
+use latido_messages::Message;
+use latido_platform::netlink::NetlinkError;
+
+/// `label`: the resource (`web/nginx`), or its group.
+pub(super) fn log_warning(label: &str, message: &Message) {
+    log_event(Level::Warning, label, message);
+}
+
+/// The same for an error.
+pub(super) fn log_error(label: &str, message: &Message) {
+    log_event(Level::Error, label, message);
+}
+
+/// The kernel's refusal, as outside text.
+pub(super) fn kernel_error(error: NetlinkError) -> Message {
+    error.to_string().into()
+}
