@@ -67,11 +67,12 @@ pub(super) fn note(
 /// Whether it changes something, so that people want to know later who has given it.
 fn is_told(order: Order) -> bool {
     use Order::{
-        ConfirmDead, Failback, Fence, Maintenance, RestartResource, Standby, StartGroup, Stop,
-        StopGroup, Takeover, UseUplink,
+        ClearResource, ConfirmDead, Failback, Fence, Maintenance, RestartResource, Standby,
+        StartGroup, Stop, StopGroup, Takeover, UseUplink,
     };
     let moves = matches!(order, Standby | Takeover | Failback | Stop | StopGroup | StartGroup);
-    moves || matches!(order, Fence | ConfirmDead | Maintenance | RestartResource | UseUplink)
+    let recovers = matches!(order, Maintenance | RestartResource | ClearResource);
+    moves || recovers || matches!(order, Fence | ConfirmDead | UseUplink)
 }
 
 /// Notes that somebody has given a command, and who: whoever has logged in on the page, or on this
