@@ -8,7 +8,7 @@ use std::path::PathBuf;
 /// are times of the day, and in the tests' own laboratory, nowhere else.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 17] = [
+    const STAMPS: [&str; 18] = [
         "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
@@ -17,6 +17,7 @@ fn nothing_that_decides_reads_the_wall_clock() {
         "src/node/logging/",
         "src/api/history/",
         "src/api/resources.rs",
+        "src/checks/certificate.rs",
         "src/engine/downtime.rs",
         "src/engine/recorder_dumps.rs",
         "src/web/",

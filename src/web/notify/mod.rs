@@ -1,9 +1,9 @@
 //! Notifications: mail, webhooks, brokers, programs.
 //!
-//! What the nodes note opens and ends *incidents* ([`ledger`], [`outage`]), which have the same names on all
-//! nodes. For each way to tell people [`pending`] says what they do not know yet, and [`sender_election`] which
-//! node tells them. What they were told the desks tell each other ([`ChannelReport`]), and each
-//! keeps it on disk ([`store`]): so people hear of everything once, whichever node dies meanwhile.
+//! Events open and end *incidents* ([`ledger`], [`outage`]), which have the same names on all
+//! nodes. For each channel, [`pending`] says what has not been sent yet, and [`sender_election`]
+//! which node sends it. The desks exchange what they have sent ([`ChannelReport`]), and each keeps
+//! it on disk ([`store`]): so everything is sent once, whichever node dies meanwhile.
 mod channels;
 mod event_loop;
 mod events;

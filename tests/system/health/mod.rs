@@ -1,5 +1,5 @@
-//! What Latido says of a group is what its clients see: status, page, metrics, report and
-//! notifications, and how it recovers. `sync/days` plays random days with the same parts.
+//! Tests that status, page, metrics, report and notifications say what the clients see, and of
+//! recovery. `sync/days` plays random days with the same parts.
 pub(crate) mod observer;
 mod outages;
 mod recovery;
