@@ -76,6 +76,13 @@ impl Cluster {
         if let Some((number, order)) = order
             && orders.numbers[node.index()].replace(number) != Some(number)
         {
+            if let (Some((_, ClusterOrder::Maintenance(ours))), ClusterOrder::Maintenance(theirs)) =
+                (orders.sending, order)
+                && ours.is_some() != theirs.is_some()
+            {
+                // A node that has missed ours so far must not hear it last.
+                orders.sending = None;
+            }
             self.obey(order);
         } else if let Some(until) = orders.maintenance_until.filter(|at| booted && self.now < *at) {
             self.send_order(ClusterOrder::Maintenance(Some(until.since(self.now))));

@@ -9,6 +9,7 @@
 //! clients. Then every node gets one try at once, and further ones seldom.
 use super::cluster::Cluster;
 use super::group::{Group, part};
+use super::health::HealthReason;
 use super::id::{GroupId, GroupSet, NodeId};
 use super::io::Phase;
 use super::time::{Duration, Instant};
@@ -24,7 +25,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(5_000);
 const QUICK_TRIES: (Duration, u32) = (Duration::from_millis(40_000), 90);
 /// A node waits for its next turn so many times as long as the outage has lasted; at least its
 /// rest, and at most so many rests.
-const TURN_FACTORS: (u64, u64) = (8, 12);
+const TURN_FACTORS: (u64, u64) = (9, 12);
 
 /// What is kept of a group's failures on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -170,20 +171,34 @@ impl Cluster {
         our_turn || part.phase == Phase::Running && part.score == 0
     }
 
+    /// Whether a start has failed so lately that `node` has had no time to say that it tries next.
+    fn may_be_due(&self, id: GroupId, node: NodeId) -> bool {
+        let outage = self.health.groups[id.index()].outage();
+        let lately = |since| self.now.since(since) < self.warn(node);
+        outage.is_some_and(|outage| outage.cause == HealthReason::StartFailed)
+            && self.groups[id.index()].free_since.is_some_and(lately)
+            && self.prompt(node)
+    }
+
     /// Whether no other node that is there can run `id`, has something of it that it could serve
     /// with, or tries again before this one.
     fn is_last(&self, id: GroupId) -> bool {
+        let own = &self.groups[id.index()];
         let before = |node: NodeId| {
-            let prefer = self.config.prefer(id).iter();
-            let both = prefer.filter(|listed| [node, self.config.me].contains(listed));
-            // Who has had it last comes last.
-            both.min_by_key(|listed| **listed == self.groups[id.index()].term.node) == Some(&node)
+            // A claim has a new term, and must not lose its turn by that.
+            if own.claim.is_some() && own.phase == Phase::Stopped {
+                return false;
+            }
+            // The list goes round, from the node behind the one that had it last.
+            let prefer = self.config.prefer(id);
+            let behind = prefer.iter().skip_while(|listed| **listed != own.term.node).skip(1);
+            let mut round = behind.chain(prefer);
+            round.find(|listed| [node, self.config.me].contains(listed)) == Some(&node)
         };
         let could = |node: NodeId| {
             let failed = part(&self.peers[node.index()].body, id).flags.failed();
-            self.rank(id, node).is_some()
-                && (!failed || before(node))
-                && !self.serves_in_vain(id, node)
+            let can = self.rank(id, node).is_some() || failed && self.may_be_due(id, node);
+            can && (!failed || before(node)) && !self.serves_in_vain(id, node)
         };
         let has = |node| self.is_still_at(id, node) && !self.serves_in_vain(id, node);
         !self.config.others().any(|node| has(node) || could(node))

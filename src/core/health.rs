@@ -156,6 +156,12 @@ impl Beginning {
     }
 }
 
+impl Default for Beginning {
+    fn default() -> Beginning {
+        Beginning::at(Instant::default())
+    }
+}
+
 /// A time without service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Downtime {
@@ -192,10 +198,12 @@ pub(super) struct HealthEntry {
     pub(super) downtime: Option<Downtime>,
     /// The same as the frame says that has just come.
     pub(super) heard: Option<Downtime>,
+    /// Whose frame that is.
+    pub(super) heard_from: NodeId,
     state: HealthState,
     reason: Option<HealthReason>,
     /// Since when it is in this state.
-    changed: Instant,
+    changed: Beginning,
     /// Who served it last.
     served_by: Option<NodeId>,
     reported: Reported,
@@ -250,7 +258,7 @@ impl Cluster {
         GroupHealth {
             state: entry.state,
             reason: entry.reason,
-            lasts: outage.map_or(self.now.since(entry.changed), |it| it.since.until(self.now)),
+            lasts: outage.map_or(entry.changed, |outage| outage.since).until(self.now),
             planned: outage.is_some_and(|outage| outage.cause.is_planned()),
         }
     }
@@ -351,27 +359,32 @@ impl Cluster {
     fn note_serving(&mut self, id: GroupId, owner: NodeId) {
         let now = self.now;
         let claim = part(&self.peers[owner.index()].body, id).claim;
-        let claimed = claim.map(|claim| now - Duration::from_micros(claim.behind));
+        let claimed =
+            claim.map(|claim| Beginning::before(now, Duration::from_micros(claim.behind)));
         let entry = &mut self.health.groups[id.index()];
         let heard = entry.heard.take().filter(|downtime| downtime.ended.is_some());
         let mut outage = entry.outage();
         if entry.state != HealthState::Serving || entry.served_by != Some(owner) {
+            // The resources have answered all the time, but not to the clients.
+            let cut =
+                matches!(entry.reason, Some(HealthReason::Unreachable | HealthReason::CutOff));
             entry.changed = match outage {
-                _ if owner == self.config.me => entry.local.since.min(now),
-                Some(_) => now,
-                None => claimed.unwrap_or(now),
+                Some(_) if cut => Beginning::at(now),
+                _ if owner == self.config.me => Beginning::at(entry.local.since.min(now)),
+                Some(_) => Beginning::at(now),
+                None => claimed.unwrap_or(Beginning::at(now)),
             };
         }
         if let Some(outage) = &mut outage {
             *outage = heard.unwrap_or(*outage);
-            entry.changed =
-                *outage.ended.get_or_insert(entry.changed.max(now - outage.since.until(now)));
+            let ended = now - entry.changed.max(outage.since).until(now);
+            entry.changed = Beginning::at(*outage.ended.get_or_insert(ended));
             entry.downtime = Some(*outage);
         }
         (entry.state, entry.reason, entry.served_by) = (HealthState::Serving, None, Some(owner));
         entry.turn_at = Instant::default();
-        let (since, lasted) = (entry.changed, outage.map(|it| it.since.until(entry.changed)));
-        let change = HealthChange::Serving(owner, now.since(since), lasted);
+        let lasted = outage.and_then(|it| Some(it.since.until(it.ended?)));
+        let change = HealthChange::Serving(owner, entry.changed.until(now), lasted);
         self.report_health(id, Reported::Serving(owner), change);
     }
 
@@ -390,7 +403,7 @@ impl Cluster {
         };
         let entry = &mut self.health.groups[id.index()];
         if core::mem::replace(&mut entry.state, state) != state {
-            entry.changed = self.now;
+            entry.changed = Beginning::at(self.now);
         }
         (entry.downtime, entry.heard) = (outage, None);
         entry.reason = fault.or(outage.map(|outage| outage.cause));
@@ -425,12 +438,22 @@ impl Cluster {
         if let Some(heard) = heard.filter(|heard| (heard.cause == HealthReason::ByHand) == by_hand)
         {
             outage.since = outage.since.min(heard.since);
-            if outage.cause.is_planned() && !heard.cause.is_planned() {
+            let weight = |cause: HealthReason| (!cause.is_planned(), cause != HealthReason::Boot);
+            let decides = entry.heard_from == self.knows_cause(id);
+            if (weight(heard.cause), decides) > (weight(outage.cause), false) {
                 outage.cause = heard.cause;
             }
         }
         outage.cause = fault.filter(|it| !it.is_planned() && !by_hand).unwrap_or(outage.cause);
         outage
+    }
+
+    /// Whose word counts where nodes have seen different causes: that of the node that had the
+    /// group last, or else of the first one that is there.
+    fn knows_cause(&self, id: GroupId) -> NodeId {
+        let there = self.health.heard.with(self.config.me);
+        let last = Some(self.groups[id.index()].term.node).filter(|node| there.contains(*node));
+        last.or(there.iter().next()).unwrap_or(self.config.me)
     }
 
     /// An outage that this node is the first to notice.

@@ -14,6 +14,9 @@ use serde::{Deserialize, Serialize};
 
 /// Most entries in one frame.
 const ENTRIES: usize = 4;
+/// Each frame begins so many 65,536ths of the list further on. By the golden ratio, a link that
+/// carries every n-th frame gets all entries, whatever n is.
+const GOLDEN_STEP: u64 = 40_503;
 
 /// The sets have places in the sender's body.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
@@ -55,8 +58,8 @@ impl Cluster {
         if listed.is_empty() && summary == HealthSummary::default() {
             return 0;
         }
-        let first = usize::try_from(self.counters.sent & 0xffff).unwrap_or_default() * ENTRIES;
-        let first = first.checked_rem(listed.iter().count()).unwrap_or_default();
+        let turn = usize::try_from(self.counters.sent.wrapping_mul(GOLDEN_STEP) & 0xffff);
+        let first = (turn.unwrap_or_default() * listed.iter().count()) >> 16;
         appendix::write(Mark::Health, out, |out| {
             let Ok(mut len) = postcard::to_slice(&summary, out).map(|written| written.len()) else {
                 return 0;
@@ -118,7 +121,8 @@ impl Cluster {
                 ended: ended.map(at),
             });
             let entry = &mut self.health.groups[id.index()];
-            (entry.faults[node.index()], entry.heard) = (item.fault, heard);
+            entry.faults[node.index()] = item.fault;
+            (entry.heard, entry.heard_from) = (heard, node);
         }
         let order = summary.order.map(|(number, order)| match order {
             ClusterOrder::ClearFailures(set) => (number, ClusterOrder::ClearFailures(ours(set.0))),

@@ -19,6 +19,8 @@ pub(super) struct Checker {
     /// When a node's engine was started last, or was asked for something: it may have forgotten
     /// what failed before.
     pub(super) forgotten_at: u64,
+    /// When the nodes must agree on the health of each group, unless there is news before.
+    pub(super) agreed_at: Option<u64>,
     /// Since when the cables and machines have been good without a break.
     pub(super) good_since: Option<u64>,
     /// The longest time that two nodes served one group, and its part in good conditions.
@@ -68,6 +70,7 @@ impl World {
         if self.setup.rule == Rule::Majority {
             self.check_promises()?;
         }
+        self.check_health()?;
         self.check_files()
     }
 
@@ -253,7 +256,7 @@ impl World {
     }
 
     /// Who hears each other moves a group once at most for its failures in the time that is set for
-    /// that, unless people see to it.
+    /// that, unless people see to it or a restart has not helped.
     fn check_bounce(&mut self, node: usize, group: usize) -> Result<(), Violation> {
         let (now, settled) = (self.now, 2 * self.setup.dead);
         self.checker.failed_over.resize(self.setup.groups, None);
@@ -262,8 +265,9 @@ impl World {
         let known = self.checker.forgotten_at < last;
         // Of two machines with one name nobody knows which one has failed.
         let known = known && self.setup.clones == 0;
+        let paced = !self.machines[node].services[group].restart_failed;
         // By a clock that is fast.
-        if good && known && now < last + self.setup.failure_timeout * 98 / 100 {
+        if good && known && paced && now < last + self.setup.failure_timeout * 98 / 100 {
             return Err(self.violation(format!(
                 "g{group} leaves n{node} because it fails, {} µs after it left a node for that",
                 now - last

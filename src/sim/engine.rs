@@ -90,6 +90,9 @@ impl World {
     }
 
     fn feed(&mut self, node: usize, now: Instant, pending: PendingInput) -> Result<(), Violation> {
+        if !matches!(pending, PendingInput::Frame { .. }) {
+            self.expect_agreement();
+        }
         match pending {
             PendingInput::Frame { link, bytes } => {
                 self.trace.push(self.now, node, TraceLine::Heard(link.index(), bytes.len()));
@@ -116,6 +119,14 @@ impl World {
                 let note = if failing.is_some() { "fails again and again" } else { "runs again" };
                 self.trace.push(self.now, node, TraceLine::Service(group.index(), note));
                 self.give(node, now, Input::Failing { group, failing })
+            }
+            PendingInput::Health { group, health } => {
+                self.trace.push(self.now, node, TraceLine::Health(group.index(), health));
+                self.machines[node].services[group.index()].restart_failed = health.restart_failed;
+                self.give(node, now, Input::Health { group, health })
+            }
+            PendingInput::References { reached } => {
+                self.give(node, now, Input::References { reached })
             }
             PendingInput::Suits { group, suits } => {
                 self.give(node, now, Input::Suits { group, suits })
@@ -176,8 +187,7 @@ impl World {
                     self.send(node, links, &frame[..usize::from(len)]);
                 }
                 Output::Copy { to, job, .. } => self.copy_first(node, to, job),
-                // Its workers count no restarts that could be cleared.
-                Output::Obey(_) => {}
+                Output::Obey(order) => self.obey(node, order),
                 Output::InForce => self.note_in_force(node),
                 Output::Note { number } => self.note_leases(node, number),
                 Output::Fence { node: target, request } => self.fence(node, target, request),
@@ -197,6 +207,7 @@ impl World {
                 Output::Event(event) => {
                     self.trace.push(self.now, node, TraceLine::Told(event));
                     self.machines[node].events.push((self.now, event));
+                    self.expect_agreement();
                     self.check_event(node, event)?;
                     self.check_files_at(node, event)?;
                 }
@@ -287,6 +298,7 @@ impl World {
             return self.revive_witness(node);
         }
         let identity = (Incarnation(self.random.bits()), self.random.bits());
+        let tells_health = self.tells_health(node);
         let machine = &mut self.machines[node];
         if machine.engine.is_some() || !machine.on {
             return;
@@ -316,6 +328,10 @@ impl World {
         machine.leases.0 = std::array::from_fn(longest);
         if settled {
             machine.leases.1 = machine.config.digest;
+        }
+        if tells_health {
+            let (group, health) = Default::default();
+            cluster.handle(now, Input::Health { group, health });
         }
         let mut queue = VecDeque::new();
         for link in 0..self.setup.links {

@@ -83,6 +83,9 @@ pub enum Fault {
     Kills(usize, usize, ScriptBehaviour),
     /// A group's service ends by itself again and again on a machine, or does not any more.
     Breaks(usize, usize, bool),
+    /// A group's service runs and gives no good answer on a machine, or does again. Only a worker
+    /// that [tells its health](super::Setup::health) notices.
+    Mute(usize, usize, bool),
     /// Whether every condition that a group needs is good on a machine.
     Suits(usize, usize, bool),
     /// People begin or end their work on a machine.
@@ -158,6 +161,10 @@ impl World {
                 self.machines[node].services[group].breaks = breaks;
                 self.look_after(node, group);
             }
+            Fault::Mute(node, group, mute) => {
+                self.machines[node].services[group].mute = mute;
+                self.look_after(node, group);
+            }
             Fault::Suits(node, group, suits) => {
                 self.machines[node].services[group].suits = suits;
                 self.enqueue(
@@ -173,6 +180,7 @@ impl World {
             Fault::Mend => self.mend(),
         }
         self.judge_conditions();
+        self.expect_agreement();
     }
 
     fn quality(&mut self, link: usize, quality: SimWire) {
@@ -415,6 +423,7 @@ impl Fault {
             Fault::Stops(..) => "stop script",
             Fault::Kills(..) => "processes that cannot be killed",
             Fault::Breaks(..) => "service that fails",
+            Fault::Mute(..) => "service that gives no good answer",
             Fault::Suits(..) => "condition",
             Fault::Maintain(..) => "maintenance",
             Fault::Command(..) => "command",

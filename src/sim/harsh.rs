@@ -52,6 +52,7 @@ pub fn setup(seed: u64) -> Setup {
         stop_budget,
         longer_stops: [0, 0, 1, 3][Random::new(seed ^ 0x1177).index(4)],
         failure_timeout: 12 * dead,
+        health: swarm::health(seed),
         stretch: [1, 4, 8][Random::new(seed ^ 0x1ea5e).index(3)],
         blackout: if random.chance(800_000) { 0 } else { 2 * lease },
         drift: (0..=nodes).map(|_| swarm::drift(&mut random)).collect(),

@@ -19,6 +19,7 @@ pub mod fault;
 mod files;
 mod fingerprint;
 pub mod harsh;
+mod health;
 pub mod machine;
 pub mod network;
 mod power;

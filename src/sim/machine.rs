@@ -1,6 +1,8 @@
 //! One machine: its clock, the engine's process, the kernel's addresses, the scripts.
 use super::clock::Clock;
 use super::worker::Recovery;
+use latido_core::cluster_orders::ClusterOrder;
+use latido_core::health::LocalHealth;
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
 use latido_core::io::{Command, Event, Fenced, Outcome, Reply};
 use latido_core::limits::GROUPS_MAX;
@@ -24,6 +26,8 @@ pub(super) enum PendingInput {
     CarrierLost { link: LinkId },
     Able { group: GroupId, able: bool },
     Failing { group: GroupId, failing: Option<Duration> },
+    Health { group: GroupId, health: LocalHealth },
+    References { reached: u8 },
     Suits { group: GroupId, suits: bool },
     Maintained { on: bool },
     Report { group: GroupId, job: JobId, outcome: Outcome },
@@ -100,6 +104,10 @@ pub struct SimService {
     pub kill: ScriptBehaviour,
     /// It ends by itself again and again.
     pub(super) breaks: bool,
+    /// It runs, and gives no good answer.
+    pub(super) mute: bool,
+    /// Its engine was last told that a restart has not helped.
+    pub(super) restart_failed: bool,
     /// Every condition that it needs is good.
     pub(super) suits: bool,
     pub(super) recovery: Recovery,
@@ -128,6 +136,8 @@ impl SimService {
             kill_takes: 500,
             kill: ScriptBehaviour::Works,
             breaks: false,
+            mute: false,
+            restart_failed: false,
             suits: true,
             recovery: Recovery::default(),
             stopped_until: u64::MAX,
@@ -193,6 +203,7 @@ pub struct SimMachine {
     pub(super) services: Vec<SimService>,
     pub(super) events: Vec<(u64, Event)>,
     pub(super) replies: Vec<(u32, Reply)>,
+    pub(super) obeyed: Vec<ClusterOrder>,
     pub(super) announced: u64,
     pub(super) exited: bool,
     /// Ticks in the present simulated second.

@@ -92,6 +92,9 @@ impl World {
             }
             ScriptJob::Start => Outcome::Failed,
         };
+        if (work, outcome) == (ScriptJob::Start, Outcome::Running) {
+            self.begin_answers(node, group);
+        }
         self.enqueue(node, PendingInput::Report { group: Setup::group(group), job, outcome });
         self.look_after(node, group);
     }

@@ -60,6 +60,9 @@ pub struct Setup {
     pub longer_stops: u64,
     /// A node does not take a group back for so long that has failed there again and again.
     pub failure_timeout: u64,
+    /// The nodes whose workers say how their services answer; the others are like an earlier
+    /// release.
+    pub health: NodeSet,
     /// By odd versions of the configuration it is so many times longer.
     pub stretch: u64,
     /// A voter without memory grants nothing for at least so long.
@@ -97,6 +100,7 @@ impl Default for Setup {
             stop_budget: 200_000,
             longer_stops: 0,
             failure_timeout: 10_000_000,
+            health: NodeSet::EMPTY,
             stretch: 1,
             blackout: 0,
             drift: vec![0, 0],

@@ -8,8 +8,9 @@ use super::network::SimWire;
 use super::random::Random;
 use super::setup::Setup;
 use super::world::{Violation, World};
-use latido_core::id::GroupSet;
+use latido_core::id::{GroupSet, NodeSet};
 use latido_core::io::Command;
+use latido_core::limits::VOTERS_MAX;
 use latido_core::{Rule, StopFailure};
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -113,6 +114,7 @@ pub fn setup(seed: u64) -> Setup {
         stop_budget: 200_000,
         longer_stops: 0,
         failure_timeout: 12 * dead,
+        health: health(seed),
         stretch: 1,
         blackout: 0,
         drift: (0..2).map(|_| random.between(0, 20_000).cast_signed() - 10_000).collect(),
@@ -141,6 +143,11 @@ pub fn setup_majority(seed: u64) -> Setup {
         latency,
         ..pair
     }
+}
+
+/// Which nodes tell the health of their services: mostly all.
+pub(super) fn health(seed: u64) -> NodeSet {
+    NodeSet::first([0, 1, VOTERS_MAX, VOTERS_MAX][Random::new(seed ^ 0x4ea1).index(4)])
 }
 
 /// Within the bound that the core counts on, and at it more often than not.
@@ -349,8 +356,8 @@ fn plan_deaf(world: &mut World, random: &mut Random, storm: u64) {
     }
 }
 
-/// For a while a service fails again and again, on one node or on all, or a condition is bad, or
-/// people are at work on a machine.
+/// For a while a service fails again and again or gives no good answer, on one node or on all, or a
+/// condition is bad, or people are at work on a machine.
 pub(super) fn plan_trouble(world: &mut World, random: &mut Random, at: u64) {
     let (nodes, dead) = (world.setup.nodes, world.setup.dead);
     let (node, group) = (random.index(nodes), random.index(world.setup.groups));
@@ -359,6 +366,7 @@ pub(super) fn plan_trouble(world: &mut World, random: &mut Random, at: u64) {
     let chosen = if random.chance(300_000) { 0..nodes } else { node..node + 1 };
     for node in chosen {
         let [begins, ends] = match kind {
+            1 if world.tells_health(node) => [true, false].map(|on| Fault::Mute(node, group, on)),
             0 | 1 => [true, false].map(|breaks| Fault::Breaks(node, group, breaks)),
             2 => [false, true].map(|suits| Fault::Suits(node, group, suits)),
             _ => [true, false].map(|on| Fault::Maintain(node, on)),

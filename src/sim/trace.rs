@@ -1,5 +1,6 @@
 //! The last things that happened, written out only when something went wrong.
 use super::fault::Fault;
+use latido_core::health::LocalHealth;
 use latido_core::id::LinkSet;
 use latido_core::io::{Command, Event, Fenced, Outcome, Reply};
 use std::collections::VecDeque;
@@ -17,6 +18,7 @@ pub(super) enum TraceLine {
     Able(usize, bool),
     Report(usize, Outcome),
     Service(usize, &'static str),
+    Health(usize, LocalHealth),
     Fenced(usize, Fenced),
     Command(Command),
     Reply(Reply),
@@ -62,6 +64,7 @@ impl fmt::Display for Trace {
                     writeln!(f, "n{node} g{group} is {outcome:?}")?
                 }
                 TraceLine::Service(group, what) => writeln!(f, "n{node} g{group} {what}")?,
+                TraceLine::Health(group, health) => writeln!(f, "n{node} g{group} {health:?}")?,
                 TraceLine::Fenced(target, outcome) => {
                     writeln!(f, "n{node} learns: the fence of n{target} is {outcome:?}")?;
                 }

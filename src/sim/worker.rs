@@ -2,6 +2,7 @@
 //! starts again what has failed and says when that happens too often; and when a lease ends before
 //! an orderly stop has, it kills what is left.
 use super::fault::Fault;
+use super::health::SimAnswers;
 use super::machine::{PendingInput, RunState, ScriptBehaviour, ScriptJob};
 use super::setup::Setup;
 use super::world::{SimEvent, World};
@@ -21,11 +22,25 @@ pub(super) struct Recovery {
     count: u32,
     /// The core was told.
     told: bool,
+    pub(super) answers: SimAnswers,
 }
 
 impl World {
-    /// Has a service just ended by itself? Then it is to be started again.
+    /// The worker looks at a service, and tells the core what is news: its health first.
     pub(super) fn look_after(&mut self, node: usize, group: usize) {
+        self.judge_answers(node, group);
+        self.notice_end(node, group);
+        self.judge_answers(node, group);
+        let recovery = &mut self.machines[node].services[group].recovery;
+        let fails = recovery.count > RESTARTS || recovery.answers.given_up;
+        if std::mem::replace(&mut recovery.told, fails) != fails {
+            let failing = fails.then_some(Duration::from_micros(self.setup.failure_timeout));
+            self.enqueue(node, PendingInput::Failing { group: Setup::group(group), failing });
+        }
+    }
+
+    /// Has a service just ended by itself? Then it is to be started again.
+    fn notice_end(&mut self, node: usize, group: usize) {
         let machine = &mut self.machines[node];
         let service = &mut machine.services[group];
         let watched = machine.engine.is_some() && service.work.is_none();
@@ -36,15 +51,10 @@ impl World {
         service.runs = RunState::Some;
         let recovery = &mut service.recovery;
         recovery.count += 1;
-        let tells = recovery.count > RESTARTS && !std::mem::replace(&mut recovery.told, true);
         let pause = self.setup.dead / 8 * (1 << recovery.count.min(4));
         recovery.next = Some(self.tickets + 1);
         let ticket = self.tickets + 1;
         self.schedule(self.now + pause, SimEvent::Restart { node, group, ticket });
-        if tells {
-            let failing = Some(Duration::from_micros(self.setup.failure_timeout));
-            self.enqueue(node, PendingInput::Failing { group: Setup::group(group), failing });
-        }
     }
 
     /// The worker starts a service again.
@@ -62,12 +72,10 @@ impl World {
         }
         service.recovery.next = None;
         service.runs = RunState::All;
-        if service.breaks {
-            return self.look_after(node, group);
+        if !service.breaks {
+            service.recovery.count = 0;
         }
-        if std::mem::take(&mut service.recovery).told {
-            self.enqueue(node, PendingInput::Failing { group: Setup::group(group), failing: None });
-        }
+        self.look_after(node, group);
     }
 
     /// People begin or end their work on a machine.
@@ -136,6 +144,9 @@ impl World {
         (service.breaks, service.kill) = (false, ScriptBehaviour::Works);
         if !service.suits {
             self.apply(Fault::Suits(node, group, true));
+        }
+        if self.machines[node].services[group].mute {
+            self.apply(Fault::Mute(node, group, false));
         }
     }
 }

@@ -57,6 +57,12 @@ pub(super) enum SimEvent {
         group: usize,
         ticket: u64,
     },
+    /// The time for a service's first good answer is over.
+    Unanswered {
+        node: usize,
+        group: usize,
+        ticket: u64,
+    },
     /// What is left of a service whose lease ends is to be killed.
     Kill {
         node: usize,
@@ -173,6 +179,7 @@ impl World {
             services: vec![SimService::new(); setup.groups],
             events: Vec::new(),
             replies: Vec::new(),
+            obeyed: Vec::new(),
             announced: 0,
             exited: false,
             ticks: (0, 0),
@@ -266,6 +273,10 @@ impl World {
                 self.restart(node, group, ticket);
                 Ok(())
             }
+            SimEvent::Unanswered { node, group, ticket } => {
+                self.give_up(node, group, ticket);
+                Ok(())
+            }
             SimEvent::Kill { node, group, ticket } => {
                 self.end_stop(node, group, ticket);
                 Ok(())
@@ -352,6 +363,11 @@ impl World {
     /// Lets a node see the heartbeat wire of another change.
     pub fn beat(&mut self, node: usize, of: NodeId) {
         self.enqueue(node, PendingInput::Beat { node: of });
+    }
+
+    /// A node reaches so many of its references.
+    pub fn reach(&mut self, node: usize, reached: u8) {
+        self.enqueue(node, PendingInput::References { reached });
     }
 
     /// Another machine says that it has an address of a group, and comes first.

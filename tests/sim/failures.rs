@@ -179,16 +179,16 @@ fn a_group_that_nobody_can_start_is_told_and_tried_again_later() {
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));
     run(&mut world, 60 * SECOND);
-    // One of them goes on trying, after pauses that grow: no ping-pong.
+    // Both go on trying, after pauses that grow.
     let starts = |node: usize| world.events(node).iter().filter(|told| starting(&told.1)).count();
-    assert_eq!((world.serving(0).len(), starts(0), starts(1)), (0, 4, 1), "{}", world.story());
+    assert_eq!((world.serving(0).len(), starts(0), starts(1)), (0, 4, 4), "{}", world.story());
     for node in [0, 1] {
         let nobody = |event: &Event| matches!(event, Event::NobodyAble(_));
         assert!(told(&world, node, 0, nobody).is_some());
     }
     world.service(0, 0).start = ScriptBehaviour::Works;
     run(&mut world, 20 * SECOND);
-    assert_eq!((world.serving(0), world.moves), (vec![0], 6));
+    assert_eq!((world.serving(0), world.moves), (vec![0], 9));
 }
 
 #[test]
@@ -200,18 +200,19 @@ fn the_last_node_that_is_left_tries_again() {
         world.apply(Fault::PowerOn(1));
         run(&mut world, 400 * SECOND);
         assert_eq!((world.serving(0), world.moves), (vec![1], 2), "{}", world.story());
-        // The other one dies, and it still fails here: 5 s, 10 s, 20 s … apart.
+        // The other one dies, and it still fails here: 40 s apart at most, for an hour.
         let at = world.now;
         world.apply(Fault::PowerOff(1));
-        run(&mut world, 1000 * SECOND);
+        run(&mut world, 4000 * SECOND);
         let tries = world.events(0).iter().filter(|told| told.0 > at && starting(&told.1));
         let tries: Vec<u64> = tries.map(|told| told.0).collect();
         assert!(tries[0] - at < 2 * world.setup.dead, "{tries:?}");
-        for (pause, pair) in [5, 10, 20, 40, 80, 160, 300].into_iter().zip(tries.windows(2)) {
+        let pauses = [5, 10, 20].into_iter().chain([40; 87]).chain([300]);
+        for (pause, pair) in pauses.zip(tries.windows(2)) {
             let took = pair[1] - pair[0];
             assert!((pause * SECOND..(pause + 1) * SECOND).contains(&took), "{tries:?}");
         }
-        assert_eq!(tries.len(), 9);
+        assert_eq!(tries.len(), 92);
         // It is mended, and serves; then the other one returns, and nothing is interrupted.
         world.service(0, 0).start = ScriptBehaviour::Works;
         run(&mut world, 300 * SECOND);

@@ -7,8 +7,10 @@ mod fences;
 mod files;
 mod golden;
 mod hangup;
+mod health;
 mod leases;
 mod majority;
+mod orders;
 mod partitions;
 mod power;
 mod properties;
@@ -25,5 +27,6 @@ mod surprises;
 mod swarm;
 #[cfg(feature = "mutate")]
 mod teeth;
+mod turns;
 mod wires;
 mod witnesses;

@@ -1,5 +1,6 @@
 //! The fixture that the scenarios share: a running pair, and questions to it. Times in µs.
-use latido_core::id::{GroupSet, NodeId, Term};
+use latido_core::Rule;
+use latido_core::id::{GroupSet, NodeId, NodeSet, Term};
 use latido_core::io::{Command, Event, Reason, Reply, StopReason};
 use latido_sim::{Fault, Setup, World};
 
@@ -27,6 +28,23 @@ pub(crate) fn pair(setup: Setup) -> World {
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));
     run(&mut world, SECOND);
+    assert_eq!(world.serving(0), [0], "{}", world.story());
+    world
+}
+
+/// The settings of a pair, or of more nodes under `majority`, that all tell their health.
+pub(crate) fn telling(nodes: usize) -> Setup {
+    let rule = if nodes == 2 { Rule::AssumeDead } else { Rule::Majority };
+    Setup { nodes, rule, health: NodeSet::first(nodes), drift: Vec::new(), ..Setup::default() }
+}
+
+/// All nodes on at once, and five seconds later: node 0 owns group 0.
+pub(crate) fn all_on(setup: Setup) -> World {
+    let mut world = World::new(setup);
+    for node in 0..world.setup.nodes {
+        world.apply(Fault::PowerOn(node));
+    }
+    run(&mut world, 5 * SECOND);
     assert_eq!(world.serving(0), [0], "{}", world.story());
     world
 }

@@ -1,7 +1,7 @@
 //! The whole core, fed with arbitrary inputs: frames of its peers that are plausible often enough
 //! to get far, frames of unknown senders, reports, commands, links, jumps of the clock, restarts.
 use super::bytes::Bytes;
-use super::copies;
+use super::{copies, health};
 use latido_core::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, Term};
 use latido_core::io::{Command, Fenced, Input, Outcome, Output, Phase, Watchdog};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
@@ -20,7 +20,7 @@ use std::ops::Deref;
 const STEPS_MAX: usize = 2_000;
 /// Outputs of one input: some once, some for each group, and a full ring of events. What is written
 /// down lets the core go on within the same drain: all that twice.
-const OUTPUTS_MAX: usize = 2 * (20 + 3 * GROUPS_MAX + 64);
+const OUTPUTS_MAX: usize = 2 * (20 + 4 * GROUPS_MAX + 64);
 /// The first witness' name.
 const WITNESS: NameHash = NameHash(77);
 /// Beyond it sums of times saturate, and the deadline may be "never".
@@ -36,6 +36,7 @@ pub(super) fn live<N: Node>(data: &[u8]) -> u64 {
     let mut bytes = Bytes::new(data);
     let mut play = Play::<N>::new(&mut bytes);
     play.has_copies = matches!(data.first(), Some(0xb0..=0xdf));
+    play.has_health = matches!(data.first(), Some(0x0b..=0x0f | 0x50..=0x77 | 0xb0..=0xbf));
     play.drain(None);
     for _ in 0..STEPS_MAX {
         if bytes.is_empty() {
@@ -110,6 +111,8 @@ struct Play<N> {
     full: bool,
     /// The groups have replicated files and disks.
     has_copies: bool,
+    /// The workers tell the health of their resources.
+    has_health: bool,
     said: u64,
 }
 
@@ -201,6 +204,7 @@ impl<N: Node> Play<N> {
             notes: None,
             full: false,
             has_copies: false,
+            has_health: false,
             said: 0xcbf2_9ce4_8422_2325,
         }
     }
@@ -210,6 +214,9 @@ impl<N: Node> Play<N> {
         if self.has_copies && bytes.rarely(64) {
             let input = copies::input(bytes, &self.config, &mut self.copying);
             return self.handle(input);
+        }
+        if self.has_health && bytes.rarely(64) {
+            return self.handle(health::input(bytes, &self.config, self.now));
         }
         match bytes.below(16) {
             0 | 1 => self.handle(Input::Tick),
@@ -513,8 +520,11 @@ impl<N: Node> Play<N> {
             },
         };
         let mut out = [0; FRAME_MAX];
-        let sections =
-            if self.has_copies { copies::sections(bytes, &self.config) } else { Vec::new() };
+        let mut sections =
+            if self.has_health { health::section(bytes, &self.config) } else { Vec::new() };
+        if self.has_copies {
+            sections.extend(copies::sections(bytes, &self.config));
+        }
         let append = |mut room: &mut [u8]| room.write(&sections).unwrap_or(0);
         let len = keys.seal_sections(&header, (&body, None, None), append, &mut out).unwrap_or(0);
         out[..len].to_vec()

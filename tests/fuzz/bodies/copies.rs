@@ -61,7 +61,7 @@ pub(super) fn sections(bytes: &mut Bytes<'_>, config: &Config) -> Vec<u8> {
     all
 }
 
-fn put(out: &mut Vec<u8>, value: &impl serde::Serialize) {
+pub(super) fn put(out: &mut Vec<u8>, value: &impl serde::Serialize) {
     out.extend(&*postcard::to_slice(value, &mut [0; 128]).expect("an entry is short"));
 }
 

@@ -8,6 +8,7 @@ mod copies;
 mod files;
 mod flight;
 mod frame;
+mod health;
 mod line;
 mod witness;
 
