@@ -113,10 +113,10 @@ pub(super) fn reached(report: &Report) -> Option<Message> {
     apart(report).any(|one| one.reached == Some(false)).then(|| msg!(references_reached, ours, all))
 }
 
-/// What needs attention.
+/// What needs attention. That a node is cut off is reported with its references already.
 pub(super) fn problems(report: &Report) -> Vec<Message> {
     let held_back = report.groups.iter().filter_map(|group| held_back_problem(group, report));
-    held_back.chain(reference_problem(report)).collect()
+    held_back.chain(reference_problem(report).filter(|_| !report.cut_off)).collect()
 }
 
 fn reference_problem(report: &Report) -> Option<Message> {

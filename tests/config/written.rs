@@ -160,7 +160,7 @@ resources = [
   { route = "10.8.0.0/24 via 10.0.0.9 dev eth0 metric 50" },
   { service = "smbd", monitor = false, kill_timeout = "3s" },
   { ocf = "heartbeat:nginx", configfile = "/etc/nginx.conf", restart_window = "2h" },
-  { ocf = "redis", promotable = true, failure_timeout = "10m" },
+  { ocf = "redis", promotable = true, failure_timeout = "10m", on_failure = "report" },
   { run = ["/usr/sbin/vsftpd", "a b"], user = "ftp", group = "www-data", directory = "/srv", env = { A = "b\"c" }, limits = { nofile = 65536, core = 0 }, check = [{ tcp = "10.0.0.20:21", every = "1s", timeout = "500ms", rise = 2, fall = 4 }, { exec = ["/bin/true", "x y"], user = "ftp" }] },
   { script = "/srv/job", check = { http = "http://10.0.0.20/", status = 204, contains = "it's" } },
 ]

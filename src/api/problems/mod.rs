@@ -48,6 +48,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
         // These may be the reason why a group runs nowhere.
         problems.extend(cluster_problems(report));
     }
+    problems.extend(super::guards::problems(report));
     problems.extend(super::address_conflicts::problems(report));
     problems.extend(later.into_iter().filter_map(group_problem));
     if !report.cut_off {
@@ -74,7 +75,6 @@ fn cluster_problems(report: &Report) -> Vec<Message> {
         problems.extend(report.stranger.iter().map(sentence));
     }
     problems.extend(report.quorum.urgent.iter().map(sentence));
-    problems.extend(super::guards::problems(report));
     problems
 }
 

@@ -174,10 +174,10 @@ fn an_engine_killed_in_the_middle_of_a_start_leaves_no_script_behind() {
     };
     pair.wait("the script to sleep", || hangs(pair.node("pi").processes()));
     let ours = pair.mark("pi");
-    pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);
+    pair.trouble("pi", "hang-start", false);
     // Whatever it left half done is stopped first; a start that went on behind the daemon's back
     // could end after that stop, and the service would run where nobody knows of it.
-    pair.trouble("pi", "hang-start", false);
+    pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);
     ours.wait("engine started again");
     pair.settled("pi");
     assert!(hangs(pair.node("pi").processes()).is_none(), "the old start script still runs");
