@@ -40,6 +40,9 @@ pub(super) fn problem(report: &Report) -> Option<Message> {
         return cut_off.then(|| {
             let signs: Vec<Message> =
                 super::guards::reached(report).into_iter().chain(down).collect();
+            if signs.is_empty() && report.quorum.counts_majority() {
+                return msg!(link_no_quorum, node);
+            }
             let signs = (!signs.is_empty()).then(|| Message::join(signs, "; "));
             msg!(link_cut_off, node, signs)
         });

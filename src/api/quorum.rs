@@ -20,3 +20,10 @@ pub struct Quorum {
     /// Every voter was heard showing this list of voters.
     pub in_force: bool,
 }
+
+impl Quorum {
+    /// Whether a node without a majority runs nothing.
+    pub fn counts_majority(&self) -> bool {
+        self.rule.known() == Some(Rule::Majority)
+    }
+}

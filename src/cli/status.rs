@@ -93,12 +93,27 @@ fn colour() -> bool {
         && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
 
+/// The words of a text. A short command in backticks is one word, so that it can be copied.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    const COMMAND: usize = 60;
+    let mut rest = text;
+    std::iter::from_fn(move || {
+        rest = rest.trim_start_matches(' ');
+        let command = rest.strip_prefix('`').and_then(|inner| inner.find('`'));
+        let from = command.filter(|len| *len <= COMMAND).map_or(0, |len| len + 1);
+        let end = rest[from..].find(' ').map_or(rest.len(), |len| from + len);
+        let word;
+        (word, rest) = rest.split_at(end);
+        (!word.is_empty()).then_some(word)
+    })
+}
+
 /// Words broken at 80 columns; a longer word stands whole.
 pub(super) fn wrapped(head: &str, indent: &str, text: &str) -> String {
     let mut out = String::from(head);
     let mut column = head.chars().count();
     let mut fresh = true;
-    for word in text.split(' ').filter(|word| !word.is_empty()) {
+    for word in words(text) {
         let len = word.chars().count();
         if !fresh && column + 1 + len > 80 {
             out.push('\n');

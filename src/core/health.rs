@@ -336,9 +336,14 @@ impl Cluster {
         } else if let Some(node) = self.config.others().find(|node| self.may_run(id, *node)) {
             Some(HealthReason::Silent(node))
         } else {
-            let cause = self.health.groups[id.index()].outage().map(|outage| outage.cause);
-            (group.told_nobody && cause.is_none_or(HealthReason::is_planned))
-                .then_some(HealthReason::NoNode)
+            let is_unexplained = |outage: Downtime| match outage.cause {
+                // The nodes have not had time to claim it since `latido start`.
+                HealthReason::ByHand => false,
+                HealthReason::Starting => outage.since.until(self.now) > self.config.dead,
+                cause => cause.is_planned(),
+            };
+            let outage = self.health.groups[id.index()].outage();
+            (group.told_nobody && outage.is_none_or(is_unexplained)).then_some(HealthReason::NoNode)
         }
     }
 
@@ -398,11 +403,17 @@ impl Cluster {
                 let own = self.own_fault(id).map(|cause| self.begins(id, Some(cause), None));
                 entry.outage().or(own)
             }
+            // The others remember a failure that this daemon has lost with its restart.
+            Some(HealthReason::Unchecked) => {
+                let fails = |it: &Downtime| it.cause.state() == HealthState::Failing;
+                entry.outage().or(entry.heard.filter(|it| it.ended.is_none() && fails(it)))
+            }
             _ if state == HealthState::Unknown => entry.outage(),
             _ => Some(self.outage_with(id, fault, owner)),
         };
         let entry = &mut self.health.groups[id.index()];
-        if core::mem::replace(&mut entry.state, state) != state {
+        let is_first = entry.changed == Beginning::default();
+        if core::mem::replace(&mut entry.state, state) != state || is_first {
             entry.changed = Beginning::at(self.now);
         }
         (entry.downtime, entry.heard) = (outage, None);

@@ -283,6 +283,8 @@ mod tests {
             ends(512.0, "b", "b", 2.0),
         ];
         assert_eq!(lengths(&records), [("power".into(), false, 412)]);
+        let reinstalled = [records.clone(), vec![booted(600.0, "a", 0.0)]].concat();
+        assert_eq!(lengths(&reinstalled), lengths(&records), "it does not know when it went off");
         records.extend([booted(600.0, "a", 300.0), health(601.0, "a", "serving", "b", 89.0)]);
         assert_eq!(lengths(&records), [("power".into(), false, 212)], "a served until 300");
     }

@@ -105,7 +105,10 @@ impl<'a> OutageTracker<'a> {
         self.went_off = Some(since);
         if self.service == ServedBy::By(Some(record.node.clone())) {
             self.service = ServedBy::Nobody { since, planned: false, cause: "power".to_owned() };
-        } else if let Some((_, index)) = self.blackout.take_if(|(node, _)| *node == record.node) {
+        } else if let Some((_, index)) = self.blackout.take_if(|(node, _)| *node == record.node)
+            // A node that was reinstalled does not know when it went off.
+            && since < record.time
+        {
             match (self.outages.get_mut(index), &mut self.service) {
                 (Some(outage), _) => outage.span.from = since.min(outage.span.to),
                 (None, ServedBy::Nobody { since: open, .. }) => *open = since,

@@ -167,7 +167,7 @@ fn every_state_that_needs_somebody_is_a_problem() {
     type Change = fn(&mut Report);
     let changes: [(Change, &str); 14] = [
         (|report| report.nodes[1].standby = true, "pi is in standby"),
-        (|report| report.groups[0].failed_here = true, "latido failback --group ftp"),
+        (|report| report.groups[0].failed_here = true, "latido resource clear ftp"),
         (|report| report.groups[0].able = false, "LAN cable"),
         (|report| report.groups[0].owner = None, "runs nowhere"),
         (|report| report.nodes[0].config_differs = true, "latido reload"),

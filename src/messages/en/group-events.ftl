@@ -23,7 +23,7 @@ stop-reason-retry = a stop that failed is tried again
 stop-reason-by-hand = an operator wants it stopped
 stop-reason-contested = another machine, which may be the other node, has its address, too: one of the two
     has to give way
-stop-reason-failing = a resource has failed too often here: it goes to another node
+stop-reason-failing = a resource has failed here, and restarts have not helped: it goes to another node
 stop-reason-condition = a condition that it needs is bad here: it goes to another node
 event-group-released = group { $group }: stopped here and released
 event-switchover-refused = group { $group }: not handed over to node { $node }: its newest files could not

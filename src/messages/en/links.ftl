@@ -83,3 +83,6 @@ modem-lines = { $link }: modem lines seen: { $wired }{ $down ->
         [none] {""}
        *[other] ; ignored, they drop too often: { $ignored }
     }
+link-no-quorum = { $node } is cut off: it hears no other node, has no quorum and runs nothing. Either the
+    other nodes are off, and nothing is served, or this node's network has failed. Look at their power, and at
+    this node's network cable, switch and firewall.

@@ -63,3 +63,6 @@ notify-works = it works
 notify-works-again = { $channel }: notifications are delivered again
 notify-failing = notifications cannot be delivered: { $why }
 notify-acknowledged = { $by } takes care of { $subject }
+notify-no-quorum = { $node } hears no other node and has no quorum: { $groups } may be down
+notify-began-estimated = The beginning is estimated from the last that the nodes wrote; it may have been
+    later.

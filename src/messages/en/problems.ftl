@@ -19,7 +19,7 @@ problem-group-blocked = { $group } is blocked on { $node }: a resource could not
 problem-group-failed = { $group } has failed on this node{ $why ->
         [none] ; its log names the resource
        *[other] {" "}({ $why })
-    }. Fix it, then: `latido failback --group { $group }`
+    }. Fix it, then: `latido resource clear { $group }`
 problem-group-unable = { $group } cannot run on this node: an interface of its addresses is missing, off or
     without carrier. Look at its name in the configuration and at the LAN cable.
 problem-group-no-candidate = { $group } runs nowhere: no node is alive, willing and able. Look at the

@@ -23,7 +23,7 @@ stop-reason-retry = se repite una parada que había fallado
 stop-reason-by-hand = un operador quiere que se pare
 stop-reason-contested = otra máquina, quizá el otro nodo, tiene también su dirección: una de las dos tiene
     que ceder
-stop-reason-failing = un recurso ha fallado demasiadas veces aquí: pasa a otro nodo
+stop-reason-failing = un recurso ha fallado aquí, y reiniciarlo no ha servido: pasa a otro nodo
 stop-reason-condition = una condición que necesita está mal aquí: pasa a otro nodo
 event-group-released = grupo { $group }: parado aquí y liberado
 event-switchover-refused = grupo { $group }: no se entrega al nodo { $node }: sus archivos más nuevos no se

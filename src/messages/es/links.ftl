@@ -90,3 +90,6 @@ modem-lines = { $link }: líneas de módem vistas: { $wired }{ $down ->
         [none] {""}
        *[other] ; ignoradas, caen demasiado a menudo: { $ignored }
     }
+link-no-quorum = { $node } está aislado: no oye a ningún otro nodo, no tiene quórum y no ejecuta nada. O los
+    demás nodos están apagados y nada da servicio, o ha fallado la red de este nodo. Mire su alimentación, y
+    el cable de red, el conmutador y el cortafuegos de este nodo.

@@ -8,7 +8,7 @@ event-node-seen = { $voter } se oye, pero todavía no nos oye
 event-node-alive = { $voter } está vivo
 event-node-late = { $voter } se retrasa: en silencio desde hace { $silence }; si se repite, `dead` es
     demasiado corto para estos enlaces
-event-node-dead = { $voter } está muerto: en silencio en todos los enlaces desde hace { $silence }; mire su
+event-node-dead = { $voter } ha caído: en silencio en todos los enlaces desde hace { $silence }; mire su
     alimentación y sus cables
 event-node-deaf = { $voter } no nos oye, pero nosotros sí lo oímos: mire nuestro lado emisor y su
     cortafuegos

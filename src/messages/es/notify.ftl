@@ -4,10 +4,10 @@ notify-down = { $groups } no { $groups ->
         [one] da
        *[other] dan
     } servicio: { $why }
-notify-back = { $group } ha vuelto en { $node } tras { $lasted } (causa: { $why })
+notify-back = { $group } vuelve a funcionar en { $node } tras { $lasted } (causa: { $why })
 notify-had-outage = { $group } tuvo una interrupción de { $lasted }{ $node ->
         [none] {""}
-       *[other] {" "}y ha vuelto en { $node }
+       *[other] {" "}y vuelve a funcionar en { $node }
     } (causa: { $why })
 notify-stopped-in-outage = { $group } se detuvo a propósito tras una interrupción de { $lasted } (causa:
     { $why })
@@ -60,3 +60,6 @@ notify-works = funciona
 notify-works-again = { $channel }: los avisos vuelven a entregarse
 notify-failing = no se pueden entregar los avisos: { $why }
 notify-acknowledged = { $by } se ocupa de { $subject }
+notify-no-quorum = { $node } no oye a ningún otro nodo y no tiene quórum: { $groups } puede estar sin servicio
+notify-began-estimated = El inicio se estima por lo último que escribieron los nodos; puede haber sido más
+    tarde.

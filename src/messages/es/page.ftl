@@ -111,7 +111,7 @@ page-restarts = reiniciado { $count ->
         [one] una vez
        *[other] { $count } veces
     } últimamente
-page-watched-by = lo vigila
+page-watched-by = se vigila mediante
 page-good = bien
 page-bad = mal
 
@@ -203,7 +203,7 @@ page-needed-by = la necesita { $groups }
 
 ## Acciones
 
-page-unacknowledged = Aún sin reconocer:
+page-unacknowledged = Aún sin confirmar:
 page-acknowledge = Reconocer
 page-move-to = Mover a { $node }
 page-move-to-one = Mover a

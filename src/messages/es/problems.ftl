@@ -19,7 +19,7 @@ problem-group-blocked = { $group } está bloqueado en { $node }: un recurso no s
 problem-group-failed = { $group } ha fallado en este nodo{ $why ->
         [none] ; su registro nombra el recurso
        *[other] {" "}({ $why })
-    }. Arréglelo y después: `latido failback --group { $group }`
+    }. Arréglelo y después: `latido resource clear { $group }`
 problem-group-unable = { $group } no puede funcionar en este nodo: una interfaz de sus direcciones falta,
     está apagada o no tiene portadora. Mire su nombre en la configuración y el cable de la red local.
 problem-group-no-candidate = { $group } no funciona en ningún sitio: ningún nodo está vivo, dispuesto y
@@ -59,7 +59,7 @@ problem-group-not-stopped = { $risk }: un recurso no se pudo parar en { $node },
     }: `latido failback --group { $group }`
 problem-a-while = un rato
 problem-witness = el testigo { $name } { $state ->
-        [dead] está muerto: en silencio en todos los enlaces desde hace { $silence }.
+        [dead] ha caído: en silencio en todos los enlaces desde hace { $silence }.
         [seen] se oye, pero no nos oye.
        *[unknown] nunca se ha oído: ¿está en marcha, con la clave y el nombre de este clúster, en uno de
             estos enlaces?
@@ -100,12 +100,12 @@ problem-node-foreign = { $node } no se oye, pero llegan tramas de otro clúster 
     { $node }: escriba las mismas líneas `node` en el ha.cf de los dos nodos, cada nombre como lo escribe
     allí `uname -n`, y reinicie Latido donde las haya cambiado. Si es otro clúster, mire la alimentación,
     los cables y los cortafuegos de { $node }.
-problem-node-hung = { $node } está muerto: ningún latido por ningún enlace desde hace { $silence }, pero su
+problem-node-hung = { $node } ha caído: ningún latido por ningún enlace desde hace { $silence }, pero su
     máquina responde. Mire los cortafuegos y su demonio; hasta que vuelva no hay segundo nodo.{ $hint ->
         [none] {""}
        *[other] {" "}{ $hint }
     }
-problem-node-dead = { $node } está muerto: en silencio en todos los enlaces desde hace { $silence }. Mire su
+problem-node-dead = { $node } ha caído: en silencio en todos los enlaces desde hace { $silence }. Mire su
     alimentación y sus cables; hasta que vuelva no hay segundo nodo.{ $hint ->
         [none] {""}
        *[other] {" "}{ $hint }

@@ -37,7 +37,7 @@ web-certificate-renewed = se ha renovado el certificado de la página
 
 ## El intercambio
 
-web-peer-unreachable = la página de { $node } no se alcanza: { $why }
+web-peer-unreachable = no se puede acceder a la página de { $node }: { $why }
 web-peer-no-address = su dirección no se conoce: indíquela en `nodes` de [page]
 web-peer-no-answer = { $address }: sin respuesta: ¿descarta un cortafuegos el puerto TCP { $port }?
 web-peer-other-node = la página en { $address } es la de { $other }

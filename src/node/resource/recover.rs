@@ -20,6 +20,8 @@ use std::time::{Duration, Instant};
 const PAUSES: Backoff = Backoff::millis(500, 60_000);
 /// What has failed may take so long to end by itself: clients are without it meanwhile.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
+/// Without a `start_timeout` of its own, its first restart may take so long: then another node tries.
+const RESTART_LIMIT: Duration = Duration::from_secs(30);
 
 /// A resource of a group fails again and again, or does not any more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -260,6 +262,18 @@ impl<R: Fn(JobResult)> Worker<R> {
         resource
     }
 
+    /// A resource that is about to be started again.
+    fn to_start(&self, index: usize) -> Resource {
+        let mut resource = self.group.resources[index].clone();
+        let serving = &self.watched[index].serving;
+        let is_default =
+            resource.start_timeout == Resource::new(resource.kind.clone()).start_timeout;
+        if is_default && serving.failure().is_some() && !serving.restart_failed {
+            resource.start_timeout = resource.start_timeout.min(RESTART_LIMIT);
+        }
+        resource
+    }
+
     /// Starts everything from this place on, first first. `index`: of what it is about.
     fn start_from(&mut self, first: usize, index: usize) -> Result<(), Message> {
         let resources = self.group.resources.clone();
@@ -268,7 +282,7 @@ impl<R: Fn(JobResult)> Worker<R> {
                 return Err(msg!(resource_stop_wanted));
             }
             let label = self.label(resource);
-            self.start_resource(&label, place, resource).map_err(|why| {
+            self.start_resource(&label, place, &self.to_start(place)).map_err(|why| {
                 msg!(resource_not_started, resource = (place != index).then_some(&label), why)
             })?;
             self.watched[place].begin(resource);

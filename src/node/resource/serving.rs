@@ -136,7 +136,8 @@ impl ServingRecord {
         let usual = Resource::new(resource.kind.clone()).start_timeout;
         let limit = latido_config::span(resource.start_timeout);
         let after_a_failure = self.usually_takes.times(2).max(AFTER_A_FAILURE);
-        match self.suspect {
+        // What was found running has had its time to start.
+        match self.suspect || self.state == ServingState::Adopted {
             _ if resource.start_timeout != usual => limit,
             true => after_a_failure.min(AFTER_A_START).min(limit),
             false => AFTER_A_START.min(limit),

@@ -4,7 +4,7 @@ use super::message::{Importance, seconds};
 use super::outage::OutageFacts;
 use super::pending::IncidentUpdate;
 use super::snapshot::ServingSnapshot;
-use latido_api::health::HealthState;
+use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
 
 /// The line, and how much it matters.
@@ -61,9 +61,10 @@ fn outage(part: &IncidentUpdate, facts: &OutageFacts, scene: &ServingSnapshot) -
         None => why.clone(),
     };
     if incident.ended.is_none() {
-        // While it is being started, what has brought it down says more.
+        // While it is being started, the failure that has brought it down says more.
         let is_telling = |it: &&super::snapshot::GroupService| {
             matches!(it.health, HealthState::Failing | HealthState::Down) && !it.planned
+                || it.health == HealthState::Starting && is_planned(&facts.cause)
         };
         let why = match now.filter(is_telling) {
             Some(now) => detailed(&now.why, now.reason == "check"),
@@ -88,6 +89,10 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
     let incident = &part.incident;
     let has = |key: &str| incident.points.iter().any(|point| point.key == key);
     let why = match incident.ended {
+        None if scene.no_quorum => {
+            let groups = Vec::from_iter(scene.groups.iter().map(|group| &*group.name));
+            return msg!(notify_no_quorum, node = scene.node, groups);
+        }
         None if scene.cut_off => return msg!(notify_cut_off, node = scene.node),
         Some(_) if has(super::snapshot::CUT_OFF) => {
             return msg!(notify_connected_again, node = scene.node);

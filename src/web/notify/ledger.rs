@@ -256,8 +256,13 @@ impl IncidentLog {
         let of_outage = known.points.iter().any(|key| key == super::outage::OUTAGE);
         let same = |one: &&mut Incident| {
             let both_last = !known.over && one.ended.is_none();
-            let is_near =
-                if of_outage { apart(one) < TOGETHER || both_last } else { apart(one) < APART };
+            // A node that was off has noticed it late.
+            let since = one.outage.as_ref().map_or(one.began, |it| it.since.min(one.began));
+            let is_during = began > since - TOGETHER && one.ended.is_some_and(|end| began < end);
+            let is_near = match of_outage {
+                true => apart(one) < TOGETHER || both_last || is_during,
+                false => apart(one) < APART,
+            };
             one.subject == subject && one.outage.is_some() == of_outage && is_near
         };
         let all = self.incidents.iter_mut().filter(same);

@@ -8,6 +8,7 @@ use super::snapshot::ServingSnapshot;
 use latido_config::format_duration;
 use latido_messages::{Language, Message, msg};
 use latido_platform::calendar::Calendar;
+use std::cmp::Reverse;
 use std::time::{Duration, SystemTime};
 
 /// Longest first line, in characters.
@@ -87,23 +88,29 @@ pub(super) fn write(
     from: MessageOrigin<'_>,
 ) -> Notification {
     let language = Language::of(&way.notify.language).unwrap_or_default();
-    let mut heads: Vec<(Importance, Message)> =
-        parts.iter().map(|it| headline::of(it, scene)).collect();
-    let mut text = Vec::new();
-    for (part, (_, head)) in parts.iter().zip(&heads) {
+    let mut heads: Vec<_> = parts.iter().map(|part| (headline::of(part, scene), part)).collect();
+    // The worst first, and outages before their causes; what is equal stays in its order.
+    heads.sort_by_key(|((importance, _), part)| {
+        Reverse((*importance == Importance::Urgent, part.incident.outage.is_some(), *importance))
+    });
+    let importance = heads.iter().map(|((importance, _), _)| *importance).max().unwrap_or_default();
+    let same: Vec<_> = heads.chunk_by(|one, other| one.0.1 == other.0.1).collect();
+    let mut text: Vec<String> = Vec::new();
+    for run in &same {
         // One alone stands in the first line already.
-        text.extend((parts.len() > 1).then(|| format!("{}.", head.render(language))));
-        text.extend(paragraphs(part, way, scene).iter().map(|it| it.render(language)));
+        text.extend((same.len() > 1).then(|| format!("{}.", run[0].0.1.render(language))));
+        let from = text.len();
+        for paragraph in run.iter().flat_map(|(_, part)| paragraphs(part, way, scene)) {
+            let paragraph = paragraph.render(language);
+            text.extend((!text[from..].contains(&paragraph)).then_some(paragraph));
+        }
     }
-    // The worst first; what is equally bad stays in its order.
-    heads.sort_by_key(|(importance, _)| std::cmp::Reverse(*importance));
-    heads.dedup_by(|one, other| one.1 == other.1);
-    let (importance, first) = heads.first().cloned().unwrap_or_default();
-    let more = heads.len().saturating_sub(1);
+    let first = heads.first().map(|((_, head), _)| head.clone()).unwrap_or_default();
+    let more = same.len().saturating_sub(1);
     let headline = if more > 0 { msg!(notify_and_more, text = first, more) } else { first };
     let whole = headline.render(language);
     let title = Message::from(&whole).one_line(TITLE).to_string();
-    text.splice(..0, (title != whole && parts.len() == 1).then_some(whole));
+    text.splice(..0, (title != whole && same.len() == 1).then_some(whole));
     let text: String = text.join("\n\n").chars().take(TEXT).collect();
     Notification {
         title,
@@ -162,6 +169,8 @@ fn paragraphs(part: &IncidentUpdate, way: &NotifyChannel, scene: &ServingSnapsho
     };
     let lasted = lasted.filter(|lasted| *lasted > 0.0).map(seconds);
     let mut facts = vec![msg!(notify_began, time = scene.clock(began), lasted)];
+    let is_blackout = incident.outage.as_ref().is_some_and(|it| it.cause == "power");
+    facts.extend(is_blackout.then(|| msg!(notify_began_estimated)));
     let lost = incident.lost.iter().filter(|_| !part.known);
     facts.extend(
         lost.map(|(group, ms)| msg!(notify_without_service, group, span = seconds(ms / 1e3))),

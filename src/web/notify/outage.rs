@@ -171,9 +171,10 @@ impl IncidentLog {
             };
             let Some(outage) = last(&group).filter(is_this) else { continue };
             (facts.cause, facts.why) = match outage.cause.as_str() {
-                "by-hand" | "boot" => continue,
                 "power" => ("power".to_owned(), msg!(notify_blackout)),
-                _ => ("off".to_owned(), msg!(notify_all_stopped)),
+                "shutdown" => ("off".to_owned(), msg!(notify_all_stopped)),
+                // A node that ran at its beginning has notified it.
+                _ => continue,
             };
             facts.since = outage.span.from - wall;
             facts.lost = incident.ended.map_or(0.0, |ended| ended - facts.since);

@@ -25,6 +25,8 @@ pub(super) struct ServingSnapshot {
     /// This node, and whether it is cut off.
     pub(super) node: String,
     pub(super) cut_off: bool,
+    /// It is cut off under the rule `majority`: if the others are off, nothing is served.
+    pub(super) no_quorum: bool,
     pub(super) groups: Vec<GroupService>,
 }
 
@@ -150,6 +152,7 @@ impl ServingSnapshot {
     /// Takes over what the engine says.
     pub(super) fn look(&mut self, report: &Report) {
         (self.node, self.cut_off) = (report.node.clone(), report.cut_off);
+        self.no_quorum = report.cut_off && report.quorum.counts_majority();
         self.groups = report.groups.iter().map(|group| service(group, report)).collect();
     }
 
@@ -191,7 +194,9 @@ impl ServingSnapshot {
     /// Whether clients are without service for it, or data is in danger.
     pub(super) fn is_urgent(&self, incident: &Incident) -> bool {
         let two = |key: &str| key.starts_with("two:");
-        incident.ended.is_none() && self.concerned(incident).iter().any(|it| it.is_unserved())
+        let is_unserved = self.no_quorum && incident.kind().0 == "node"
+            || self.concerned(incident).iter().any(|it| it.is_unserved());
+        incident.ended.is_none() && is_unserved
             || incident.points.iter().any(|point| two(&point.key))
     }
 

@@ -136,3 +136,19 @@ fn a_watch_that_fails_is_notified_with_its_reason_and_listed() {
         scene.latido("pi", &["notify", "list"]).1.contains("watch:printers").then_some(())
     });
 }
+
+#[test]
+fn an_outage_outlasts_the_restart_of_its_owners_engine() {
+    let (scene, site) = Site::pair(&format!("on_failure = \"report\", {CHECK}"), "");
+    site.set(&scene, "pi", Flaw::Wrong, true);
+    site.alert(&scene, 0);
+    let (pi, begun) = (scene.node("pi"), now());
+    let before = pi.engine().expect("an engine").pid;
+    pi.signal(before, Signal::KILL).expect("killed");
+    scene.logged("pi", 0, &["engine started again"]);
+    for group in wait_health(&scene, "failing", Some("pi")) {
+        let lasts = group["health"]["since_s"].as_f64().expect("a time");
+        assert!((now() - begun - 1.0..now() - begun + 30.0).contains(&lasts), "{group}");
+    }
+    assert_eq!(site.alerts().len(), 1);
+}

@@ -109,3 +109,15 @@ fn a_script_that_does_not_know_status_is_called_only_when_its_group_comes_or_goe
         scene.calls().iter().map(|it| format!("{} {}", it.node, it.action())).collect();
     assert_eq!(calls, ["pi start"]);
 }
+
+#[test]
+fn a_restart_that_hangs_keeps_the_group_from_a_healthy_peer_for_less_than_a_minute() {
+    let (scene, site) = Site::pair("", "");
+    site.set(&scene, "pi", Flaw::Stuck, true);
+    assert!(site.signal(&scene, "pi", Signal::KILL));
+    let served = wait::until(Duration::from_secs(55), "laptop to serve", || {
+        let group = web(&scene, "laptop");
+        (group["owner"] == "laptop" && group["health"]["state"] == "serving").then_some(())
+    });
+    served.expect("the promise");
+}

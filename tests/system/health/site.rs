@@ -22,6 +22,7 @@ case $1 in
 start)
     alive && exit 0
     [ -e $d/broken ] && { echo "a mistake in its configuration"; exit 1; }
+    [ -e $d/stuck ] && sleep 300
     rm -f $d/early
     [ -e $d/slow ] && { touch $d/early; (sleep 2; rm -f $d/early) >/dev/null 2>&1 & }
     echo "master_process off; pid $pid; events {} http { access_log off; server { listen 80;
@@ -39,6 +40,8 @@ esac
 pub(crate) enum Flaw {
     /// It does not start.
     Broken,
+    /// Its start never ends.
+    Stuck,
     /// It answers 403.
     Wrong,
     /// It answers 503 for two seconds after each start.

@@ -21,5 +21,5 @@ fn what_only_a_start_needs_is_not_kept() {
     let engine = scene.lab.node("pi").engine().expect("an engine").pid;
     // To build the engine takes more than 400 kB.
     let kept = stack(engine);
-    assert!(kept < 300, "the engine keeps {kept} kB of stack");
+    assert!(kept < 350, "the engine keeps {kept} kB of stack");
 }

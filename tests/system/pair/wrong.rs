@@ -171,7 +171,7 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
         (group_of(status, "web")?["failed_here"] == true).then_some(())
     });
     let (_, text_of_status) = scene.latido("pi", &["status"]);
-    let cure = "latido failback --group web";
+    let cure = "latido resource clear web";
     let flat = text_of_status.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(flat.contains("web has failed on this node") && flat.contains(cure), "{flat}");
 

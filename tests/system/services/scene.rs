@@ -196,6 +196,9 @@ impl Servers {
         for server in servers {
             scene.0.settled(server.name, "pi");
             scene.wait_for(server);
+            scene.0.wait_status("pi", "its checks to pass", |status| {
+                (group_of(status, server.name)?["health"]["state"] == "serving").then_some(())
+            });
         }
         scene
     }

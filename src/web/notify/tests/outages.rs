@@ -78,8 +78,7 @@ fn a_node_that_stays_off_is_notified_and_one_that_is_cut_off_blames_nobody() {
         let report = serde_json::json!({ "node": "pi", "nodes": nodes, "cut_off": cut_off });
         let report = serde_json::from_value(report).expect("a report");
         let (way, mut book) = (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
-        let record =
-            Record { peer: Some("laptop".into()), ..Record::new(event, "error", "is dead") };
+        let record = Record { peer: Some("laptop".into()), ..Record::new(event, "error", event) };
         book.take(&record, (0.0, 0.0), "pi", &[]);
         let mut due = |now| {
             book.compare(&super::super::snapshot::StatusView(&report), now);
