@@ -167,10 +167,8 @@ impl World {
             }
             Fault::Suits(node, group, suits) => {
                 self.machines[node].services[group].suits = suits;
-                self.enqueue(
-                    node,
-                    PendingInput::Suits { group: super::Setup::group(group), suits },
-                );
+                let group = super::Setup::group(group);
+                self.enqueue(node, PendingInput::Suits { group, suits });
             }
             Fault::Maintain(node, on) => self.maintain(node, on),
             Fault::Command(node, command) => {

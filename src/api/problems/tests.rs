@@ -15,7 +15,6 @@ fn alone() -> Report {
     let group = GroupReport {
         name: "web".into(),
         prefer: vec!["beta".into(), "alfa".into()],
-        held_back: Some("a reason".into()),
         able: true,
         ..GroupReport::default()
     };
@@ -46,6 +45,14 @@ fn a_node_that_is_cut_off_says_so_once_and_nothing_of_the_others() {
         assert!(one.starts_with("alfa is cut off: ") && one.contains(sign), "{one}");
         assert!(one.render(Language::Spanish).starts_with("alfa está aislado: "));
     }
+}
+
+#[test]
+fn a_node_that_is_cut_off_says_how_to_take_over_all_the_same() {
+    let mut report = Report { cut_off: true, ..alone() };
+    report.groups[0].held_back = Some("a reason".into());
+    let all = problem_messages(&report);
+    assert!(all.len() == 2 && all[1].contains("latido confirm-dead beta"), "{all:?}");
 }
 
 #[test]

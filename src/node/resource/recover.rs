@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 const PAUSES: Backoff = Backoff::millis(500, 60_000);
 /// What has failed may take so long to end by itself: clients are without it meanwhile.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
-/// Without a `start_timeout` of its own, its first restart may take so long: then another node tries.
+/// Without a `start_timeout` of its own, its first restart may take so long; then a peer tries.
 const RESTART_LIMIT: Duration = Duration::from_secs(30);
 
 /// A resource of a group fails again and again, or does not any more.

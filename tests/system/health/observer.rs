@@ -28,13 +28,16 @@ struct Seen {
     claims: Vec<(f64, String, bool)>,
 }
 
+/// Asks once, and notes the answer.
+type Look = Box<dyn Fn(&Weak<Mutex<Seen>>) + Send>;
+
 /// Its threads end when it is dropped.
 pub(crate) struct Observer(Arc<Mutex<Seen>>);
 
 impl Observer {
     pub(crate) fn start(scene: &Scene) -> Observer {
         let seen = Arc::new(Mutex::new(Seen::default()));
-        let repeat = |pause: u64, look: Box<dyn Fn(&Weak<Mutex<Seen>>) + Send>| {
+        let repeat = |pause: u64, look: Look| {
             let seen = Arc::downgrade(&seen);
             // A thread is in the network of the one that has made it.
             scene.lab.client(CLIENT).run(move || {
