@@ -50,6 +50,14 @@ impl ListedProcess {
         words.map(|word| std::ffi::OsStr::from_bytes(word).to_owned()).collect()
     }
 
+    /// Lets it go on if it is stopped (SIGCONT).
+    pub fn resume(&self) {
+        if let Some(pid) = rustix::process::Pid::from_raw(self.pid) {
+            // It may have ended since.
+            let _ = rustix::process::kill_process(pid, rustix::process::Signal::CONT);
+        }
+    }
+
     /// What tells when it ends.
     pub fn watch(&self) -> Option<WatchedProcess> {
         WatchedProcess::open(self.pid)

@@ -254,10 +254,7 @@ impl<R: Fn(JobResult)> Worker<R> {
         let mut resource = self.group.resources[index].clone();
         if failed {
             resource.stop_timeout = resource.stop_timeout.min(STOP_LIMIT);
-            if self.watched[index].family.is_frozen() {
-                // It would hear no request.
-                self.watched[index].family.kill();
-            }
+            self.watched[index].end_freeze();
         }
         resource
     }

@@ -205,6 +205,17 @@ impl WatchedResource {
         }
     }
 
+    /// A frozen process hears no request to end. What was started by hand is known only by its
+    /// command line, which is too little to kill it: it is resumed.
+    pub(super) fn end_freeze(&self) {
+        if self.family.is_frozen() {
+            self.family.kill();
+        } else if self.family.is_empty() && !self.head_lines.is_empty() {
+            let same = |process: &ListedProcess| self.head_lines.contains(&process.arguments());
+            ListedProcess::all().filter(same).for_each(|process| process.resume());
+        }
+    }
+
     /// Kills what runs of it, as far as it is known.
     pub(super) fn kill(&mut self) {
         let runs = self.families().any(|family| !family.is_empty());
