@@ -122,9 +122,10 @@ impl IncidentLog {
             one.points.iter().any(|it| it.taken() == Some(&group) && it.at > facts.since - NEAR)
         };
         if record.lost_ms.is_none() && record.peer.as_ref() != Some(&record.node) {
-            // This node was away. The owner knows whether there was an outage, and has said so.
+            // This node was away. The owner knows whether there was an outage, and has said so. But
+            // whoever has heard from this node that it is down must hear that it is not.
             self.incidents[index].outage = Some(OutageFacts { lost: 0.0, ..facts });
-            if is_untold || !by_death {
+            if is_untold {
                 ways.iter().for_each(|way| self.incidents[index].settle(way, at));
             }
         } else if by_death && is_untold {
