@@ -121,3 +121,15 @@ fn a_restart_that_hangs_keeps_the_group_from_a_healthy_peer_for_less_than_a_minu
     });
     served.expect("the promise");
 }
+
+#[test]
+fn what_was_restarted_by_hand_and_freezes_is_restarted_where_it_is() {
+    let (scene, site) = Site::pair(CHECK, "");
+    let run = web(&scene, "pi")["resources"][1]["run"].clone();
+    assert!(site.by_hand(&scene, "pi", "restart"));
+    scene.wait("a new run", || (web(&scene, "pi")["resources"][1]["run"] != run).then_some(()));
+    wait_health(&scene, "serving", Some("pi"));
+    assert!(site.signal(&scene, "pi", Signal::STOP));
+    scene.logged("pi", 0, &["works again"]);
+    wait_health(&scene, "serving", Some("pi"));
+}

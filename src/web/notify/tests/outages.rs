@@ -93,3 +93,15 @@ fn a_node_that_stays_off_is_notified_and_one_that_is_cut_off_blames_nobody() {
         assert!(!message.text.contains("dead"), "{}", message.text);
     }
 }
+
+#[test]
+fn an_outage_that_was_only_presumed_is_taken_back() {
+    let mut pair = Pair::new(&notify());
+    pair.check_fails(0.0);
+    pair.pass(20.0);
+    pair.groups[0] = web("attic", Serving);
+    let record = Record::new("health", "notice", "served");
+    pair.health(Record { cause: Some("serving".into()), ..record });
+    pair.pass(600.0);
+    assert_eq!(pair.titles()[1..], ["web is served by attic"]);
+}
