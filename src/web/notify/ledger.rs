@@ -2,6 +2,7 @@
 //! passes the time, in seconds.
 use super::events::{Effect, effects};
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine, Notified};
+use super::outage::OutageFacts;
 use super::snapshot::StatusView;
 use super::{ChannelReport, NotifiedReport};
 use latido_api::history::{HEALTH_EVENT, Record};
@@ -267,6 +268,12 @@ impl IncidentLog {
         };
         let all = self.incidents.iter_mut().filter(same);
         let Some(incident) = all.min_by(|a, b| apart(a).total_cmp(&apart(b))) else { return false };
+        // The next interruption may also begin while the all-clear is being sent.
+        let is_later =
+            |it: &OutageFacts| known.at < it.since || incident.ended.is_none() && it.lost > 0.0;
+        if known.over && incident.outage.as_ref().is_some_and(is_later) {
+            return incident.begin_after_all_clear(known.at);
+        }
         let ours = incident.said.entry(way.to_owned()).or_default();
         let new = known.points.iter().filter(|key| !ours.points.contains(key));
         let new: Vec<String> = new.cloned().collect();

@@ -34,6 +34,16 @@ impl Incident {
         self.ended.is_some() && self.said.is_empty() && self.outage.as_ref().is_some_and(is_short)
     }
 
+    /// People have had an all-clear at `at`, before its last interruption began: that one is news.
+    /// Whether this changes anything.
+    pub(super) fn begin_after_all_clear(&mut self, at: f64) -> bool {
+        let Some(facts) = self.outage.as_mut().filter(|_| self.began < at) else { return false };
+        self.began = facts.since;
+        facts.lost = self.ended.map_or(0.0, |ended| ended - facts.since);
+        self.said.retain(|_, known| known.at > facts.since);
+        true
+    }
+
     /// The bad answer of the check that has failed last: `403 Forbidden`.
     pub(super) fn bad_answer(&self) -> Option<Message> {
         self.lines

@@ -3,6 +3,7 @@
 use crate::world::{NODES, Scene};
 use latido_lab::CLIENT;
 use serde_json::Value;
+use std::cell::Cell;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::os::unix::net::UnixStream;
@@ -58,11 +59,14 @@ impl Observer {
         );
         for (node, host) in NODES.into_iter().zip(1..) {
             let socket = latido_api::socket_path(&scene.node(node).runtime_dir());
+            let troubled = Cell::new(0.0);
             repeat(
                 1000,
                 Box::new(move |seen| {
                     let at = now();
-                    for (view, serves) in views(&socket, ([10, 77, 0, host], 7694).into()) {
+                    for (view, serves) in
+                        views(&socket, ([10, 77, 0, host], 7694).into(), &troubled)
+                    {
                         note(seen, |seen| {
                             seen.claims.push((at, format!("{view} of {node}"), serves))
                         });
@@ -122,13 +126,17 @@ fn note(seen: &Weak<Mutex<Seen>>, change: impl FnOnce(&mut Seen)) {
 }
 
 /// What each view of a node says. One that is cut off, or has just started, claims nothing.
-fn views(socket: &Path, page: SocketAddr) -> Vec<(&'static str, bool)> {
+/// `troubled`: when its status has shown a problem last.
+fn views(socket: &Path, page: SocketAddr, troubled: &Cell<f64>) -> Vec<(&'static str, bool)> {
     let status = status(socket).unwrap_or_default();
+    if status["problems"].as_array().is_none_or(|all| !all.is_empty()) {
+        troubled.set(now());
+    }
     let state = status["groups"][0]["health"]["state"].as_str();
     let Some(state) = state.filter(|state| *state != "unknown") else { return Vec::new() };
     let mut said = vec![("status", state == "serving")];
     // It is 503 for every other problem, too.
-    let is_about_service = |ok: &bool| *ok || status["problems"][0].is_null();
+    let is_about_service = |ok: &bool| *ok || now() - troubled.get() > NOTICE;
     said.extend(
         get(page, "/health").map(|it| it.0).filter(is_about_service).map(|ok| ("/health", ok)),
     );

@@ -105,3 +105,15 @@ fn an_outage_that_was_only_presumed_is_taken_back() {
     pair.pass(600.0);
     assert_eq!(pair.titles()[1..], ["web is served by attic"]);
 }
+
+#[test]
+fn an_all_clear_of_another_desk_does_not_cover_an_outage_that_began_after_it() {
+    let (way, mut book) = (NotifyChannel::all(&[notify()]).remove(0), IncidentLog::default());
+    let record = Record::new("health", "warning", "not served");
+    let record = Record { group: Some("web".into()), cause: Some("check".into()), ..record };
+    book.take_health(&record, 103.0, &[]);
+    let points = vec![super::super::outage::OUTAGE.to_owned()];
+    let all_clear = super::super::incident::Notified { points, over: true, at: 102.0 };
+    book.know(&way.id, "group:web", 101.0, &all_clear);
+    assert!(book.incidents[0].said.is_empty());
+}

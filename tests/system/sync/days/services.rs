@@ -148,8 +148,11 @@ impl Day {
         self.judged += news.len();
         let titles: Vec<&str> = news.iter().map(|alert| &*alert.title).collect();
         self.story.push(format!("{titles:?}"));
-        let of_node =
-            |alert: &&Alert| mishap == Mishap::PowerCut && alert.title.ends_with("is back");
+        // The node may return with files that the other one lacks, and get the group back for them.
+        let of_node = |alert: &&Alert| {
+            let is_return = alert.title.ends_with("is back") || alert.title.contains("newer files");
+            mishap == Mishap::PowerCut && is_return
+        };
         let news: Vec<&Alert> = news.iter().filter(|alert| !of_node(alert)).collect();
         let is_right = match &news[..] {
             [] => mishap == Mishap::RestartByHand,
