@@ -70,16 +70,17 @@ impl Web {
     }
 }
 
+/// `None`: it was broken off.
 fn read(stream: &TcpStream) -> Option<Got> {
     let from = stream.peer_addr().ok()?.ip().to_string();
     let mut reader = BufReader::new(stream);
     let mut line = String::new();
-    reader.read_line(&mut line).ok()?;
+    reader.read_line(&mut line).ok().filter(|_| line.ends_with('\n'))?;
     let line = line.trim_end().trim_end_matches(" HTTP/1.1").to_owned();
     let mut got = Got { line, from, ..Got::default() };
     loop {
         let mut line = String::new();
-        reader.read_line(&mut line).ok()?;
+        reader.read_line(&mut line).ok().filter(|_| line.ends_with('\n'))?;
         let Some((name, value)) = line.trim().split_once(':') else { break };
         got.head.push((name.to_ascii_lowercase(), value.trim().to_owned()));
     }
