@@ -121,6 +121,8 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
     let taken = |group: &str| incident.points.iter().any(|point| point.taken() == Some(group));
     let moved: Vec<_> = all.iter().filter(|one| taken(&one.name)).collect();
     let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.server()).collect();
+    // It has served them between this death and an earlier one.
+    owners.retain(|owner| *owner != node || incident.ended.is_some());
     owners.sort_unstable();
     owners.dedup();
     let runs = owners.iter().map(|node| {

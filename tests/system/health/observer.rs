@@ -112,8 +112,12 @@ impl Observer {
 fn is_wrong(answers: &[(f64, bool)], at: f64, serves: bool) -> bool {
     let is_covered = answers.first().is_some_and(|it| it.0 < at - NOTICE)
         && answers.last().is_some_and(|it| it.0 > at + 1.0);
-    let mut around = answers.iter().filter(|(asked, _)| (at - NOTICE..at + 1.0).contains(asked));
-    is_covered && around.all(|(_, ok)| *ok != serves)
+    let is_around = |(asked, _): &&(f64, bool)| (at - NOTICE..at + 1.0).contains(asked);
+    // A question that was answered only at its second try has waited out a short outage.
+    let has_waited =
+        |pair: &[(f64, bool)]| (pair[0].0..pair[1].0).contains(&at) && pair[1].0 - pair[0].0 > 0.3;
+    let is_hidden = !serves && answers.windows(2).any(has_waited);
+    is_covered && !is_hidden && answers.iter().filter(is_around).all(|(_, ok)| *ok != serves)
 }
 
 /// Seconds of these outages since then.
@@ -129,14 +133,16 @@ fn note(seen: &Weak<Mutex<Seen>>, change: impl FnOnce(&mut Seen)) {
 /// `troubled`: when its status has shown a problem last.
 fn views(socket: &Path, page: SocketAddr, troubled: &Cell<f64>) -> Vec<(&'static str, bool)> {
     let status = status(socket).unwrap_or_default();
-    if status["problems"].as_array().is_none_or(|all| !all.is_empty()) {
+    let is_well = |status: &Value| status["problems"].as_array().is_some_and(Vec::is_empty);
+    if !is_well(&status) {
         troubled.set(now());
     }
     let state = status["groups"][0]["health"]["state"].as_str();
     let Some(state) = state.filter(|state| *state != "unknown") else { return Vec::new() };
     let mut said = vec![("status", state == "serving")];
     // It is 503 for every other problem, too.
-    let is_about_service = |ok: &bool| *ok || now() - troubled.get() > NOTICE;
+    let stays_well = || self::status(socket).is_some_and(|status| is_well(&status));
+    let is_about_service = |ok: &bool| *ok || now() - troubled.get() > NOTICE && stays_well();
     said.extend(
         get(page, "/health").map(|it| it.0).filter(is_about_service).map(|ok| ("/health", ok)),
     );

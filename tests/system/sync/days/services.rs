@@ -100,6 +100,11 @@ impl Day {
                 // A real system writes something now and then, by which a blackout is dated.
                 assert_eq!(scene.latido(owner, &["maintenance", "off"]).0, 0);
                 scene.wait("the disk", || (now() > begun + 0.5).then_some(()));
+                // At the same moment, however busy this machine is.
+                let engines = NODES.map(|node| (node, scene.node(node).engine().expect("one").pid));
+                for (node, pid) in engines {
+                    scene.node(node).signal(pid, Signal::STOP).expect("stopped");
+                }
                 self.files.blackout();
                 scene.wait("the power", || (now() > begun + 4.0).then_some(()));
                 self.boot_all();
