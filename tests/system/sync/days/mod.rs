@@ -52,6 +52,8 @@ struct Day {
     observer: Observer,
     /// So many notifications have been judged.
     judged: usize,
+    /// The node that was wiped has forgotten which of the first so many it has sent.
+    forgotten: Option<(&'static str, usize)>,
     /// From when until when the nodes were split: the client may reach either.
     splits: Vec<(f64, f64)>,
     random: Random,
@@ -86,6 +88,7 @@ impl Day {
             files,
             site,
             judged: 0,
+            forgotten: None,
             splits: Vec::new(),
             random,
             ledger: Ledger::default(),
@@ -287,6 +290,7 @@ impl Day {
         let rest = other(node);
         self.ledger.wiped(&self.disk(rest), &self.files.saved_texts(rest));
         self.files.reinstall(node);
+        self.forgotten = Some((node, self.site.alerts().len()));
         (self.wiped, self.apart) = (Some(node), true);
         self.files.boot(node);
         if self.is_on(rest) && !self.split && self.blocked.is_none() && self.full.is_none() {

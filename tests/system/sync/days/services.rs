@@ -56,7 +56,10 @@ impl Day {
         }
         self.boot_all();
         if mishap == Mishap::PowerCut {
-            let is_back = |alert: &Alert| alert.title.starts_with(&format!("{owner} is back"));
+            let is_back = |alert: &Alert| {
+                alert.title.starts_with(&format!("{owner} is back"))
+                    || alert.text.contains(&format!("{owner} is back."))
+            };
             self.files.scene.wait("its return to be notified", || {
                 self.news().iter().any(is_back).then_some(())
             });
@@ -188,9 +191,12 @@ impl Day {
         self.served();
         self.files.scene.wait("the last notification to be true", || {
             let alerts = self.site.alerts();
-            let last =
-                alerts.iter().rev().find(|it| it.title.contains("ftp is down") || ends_outage(it));
-            last.is_none_or(ends_outage).then_some(())
+            let is_about = |it: &Alert| it.title.contains("ftp is down") || ends_outage(it);
+            let Some(last) = alerts.iter().rposition(is_about) else { return Some(()) };
+            let is_forgotten = self.forgotten.is_some_and(|(node, count)| {
+                last < count && alerts[last].text.ends_with(&format!("sent by {node}."))
+            });
+            (is_forgotten || ends_outage(&alerts[last])).then_some(())
         });
     }
 }
