@@ -275,6 +275,10 @@ impl IncidentLog {
             return incident.begin_after_all_clear(known.at);
         }
         let ours = incident.said.entry(way.to_owned()).or_default();
+        if of_outage && known.over && !ours.points.is_empty() && known.at < ours.at {
+            // Since that all-clear people have heard again that it is down.
+            return false;
+        }
         let new = known.points.iter().filter(|key| !ours.points.contains(key));
         let new: Vec<String> = new.cloned().collect();
         // A few seconds are no news: two clocks tell the same moment.

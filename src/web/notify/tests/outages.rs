@@ -116,4 +116,10 @@ fn an_all_clear_of_another_desk_does_not_cover_an_outage_that_began_after_it() {
     let all_clear = super::super::incident::Notified { points, over: true, at: 102.0 };
     book.know(&way.id, "group:web", 101.0, &all_clear);
     assert!(book.incidents[0].said.is_empty());
+
+    // Nor is it the end of what people have been told later.
+    let told = |over, at| super::super::incident::Notified { over, at, ..all_clear.clone() };
+    book.know(&way.id, "group:web", 103.0, &told(false, 110.0));
+    book.know(&way.id, "group:web", 103.0, &told(true, 105.0));
+    assert!(!book.incidents[0].said[&way.id].over);
 }
