@@ -138,6 +138,8 @@ fn a_unit_that_is_killed_is_started_again_and_then_moves_with_its_disk() {
             let said = database(&pi);
             said["restarts"] == times && said["watched_by"] == "its processes and its status"
         });
+        // What ends again at once has not been cured by its restart, and moves sooner.
+        pi.until("served", || pi.does("latido status --json").contains("\"serving\""));
         assert!(!laptop.has(ADDRESS), "it stays while it can be started again");
     }
     pi.does("systemctl kill --signal=KILL database");
