@@ -281,7 +281,7 @@ fn exchange(
     identity::learn(settings, node, &key)?;
     match reply.missing.is_empty() {
         true => Ok(()),
-        false => Err(format!("there, {}", reply.missing.join("; ").replace(" here", ""))),
+        false => Err(format!("it says: {}", reply.missing.join("; "))),
     }
 }
 

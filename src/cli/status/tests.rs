@@ -110,7 +110,7 @@ PROBLEMS
   ! ftp is blocked on pi: a resource could not be stopped, so nobody may start
     it. Stop it there by hand, then there: `latido failback --group ftp`
   ! debian is dead: silent on every link for 12 s. Look at its power and its
-    cables; until it is back there is no second node. If it runs: look at the
+    cables; until it is back it cannot take over. If it runs: look at the
     firewalls (UDP port 694, if no other is configured), at the key and at the
     [cluster] name.
   ! link /dev/ttyUSB0 is down here: No such file or directory. Look at its cable

@@ -9,17 +9,18 @@ board-start-requested = it was told to
 board-start-pin = its reset pin
 state-file-damaged = it is damaged, or of a later version
 history-clock-set = this machine's clock was set
-history-unwritable = the history cannot be written to { $place }: { $error }; make that place writable, or
+history-unwritable = the history cannot be written to { $place }: { $error }; free space or make it
+    writable, or
     choose another one with --state-dir
 daemon-started = latido { $version } has started
 voters-unsaved = cannot save the list of voters in { $path }: { $error }; after the next start this node
-    claims nothing before it has heard every node: make that place writable, or choose another one with
+    claims nothing before it has heard every node: free space or make it writable, or choose another one with
     --state-dir
 leases-unsaved = cannot save the longest leases in { $path }: { $error }; until that works this node grants
     no leases longer than those noted before, and must not be rebooted with shorter times in its
-    configuration: make that place writable, or choose another one with --state-dir
+    configuration: free space or make it writable, or choose another one with --state-dir
 standby-unsaved = cannot save standby and stopped groups in { $path }: { $error }; a reboot forgets them:
-    make that place writable, or choose another one with --state-dir
+    free space or make it writable, or choose another one with --state-dir
 leftover-not-stopped = { $names }: not in the file any more, and could not be stopped here: it may run on
     two nodes; the log names the resource: stop it by hand
 panel-pin-error = panel, { $key }: { $why }

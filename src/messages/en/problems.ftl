@@ -68,8 +68,8 @@ problem-node-unsealed = frames arrive that our key does not open ({ $count } so 
     same on { $node } and here?
 problem-node-our-name = { $node } is not heard, but another machine sends with our key as { $me }: most
     likely that is { $node }, with a card or a disk that was copied from { $me }. Give it its own name there
-    (`hostnamectl hostname { $node }`, or --node { $node }), then restart Latido there. Until then there is
-    no second node.
+    (`hostnamectl hostname { $node }`, or --node { $node }), then restart Latido there. Until then it
+    cannot take over.
 problem-node-other-names = { $node } { $restarted ->
         [true] was restarted
        *[false] runs
@@ -79,12 +79,12 @@ problem-node-other-cluster = { $node } { $restarted ->
         [true] was restarted
        *[false] runs
     }, but calls its cluster by another name than this node, so neither hears the other one. Write the same
-    name into both files, and restart Latido where you changed it. Until then there is no second node.
+    name into both files, and restart Latido where you changed it. Until then it cannot take over.
 problem-node-other-key = { $node } { $restarted ->
         [true] was restarted
        *[false] runs
     }, but our key does not open its frames. Copy the key file of the node that serves to the other one,
-    then there: `latido reload`. Until then there is no second node.
+    then there: `latido reload`. Until then it cannot take over.
 problem-node-if-running = If it runs: look at the firewalls (UDP port 694, if no other is configured),
     { $heartbeat ->
         [true] at authkeys, and at the `node` lines of ha.cf: they must be the same on both nodes, each name
@@ -97,17 +97,17 @@ problem-node-foreign = { $node } is not heard, but frames of another cluster com
     you changed them. If it is another cluster, look at the power, the cables and the firewalls of
     { $node }.
 problem-node-hung = { $node } is dead: no heartbeat on any link for { $silence }, but its machine answers.
-    Look at the firewalls and at its daemon; until it is back there is no second node.{ $hint ->
+    Look at the firewalls and at its daemon; until it is back it cannot take over.{ $hint ->
         [none] {""}
        *[other] {" "}{ $hint }
     }
 problem-node-dead = { $node } is dead: silent on every link for { $silence }. Look at its power and its
-    cables; until it is back there is no second node.{ $hint ->
+    cables; until it is back it cannot take over.{ $hint ->
         [none] {""}
        *[other] {" "}{ $hint }
     }
 problem-node-late = { $node } is late: silent for { $silence }. Watch it.
-problem-node-left = { $node } was stopped on purpose. Start it again: no second node till then.
+problem-node-left = { $node } was stopped on purpose. Start it again: until then it cannot take over.
 problem-node-deaf = { $node } is heard but does not hear us. Look at our transmitting side and its
     firewall.{ $owns ->
         [true] {" "}Until it does, it may own what runs here, too.

@@ -9,17 +9,19 @@ board-start-requested = se le ordenó
 board-start-pin = su pin de reinicio
 state-file-damaged = está dañado, o es de una versión posterior
 history-clock-set = se ha puesto en hora el reloj de esta máquina
-history-unwritable = el historial no se puede escribir en { $place }: { $error }; permita escribir ahí, o
+history-unwritable = el historial no se puede escribir en { $place }: { $error }; libere espacio o
+    permita escribir ahí, o
     elija otro sitio con --state-dir
 daemon-started = latido { $version } ha arrancado
 voters-unsaved = no se puede anotar la lista de votantes en { $path }: { $error }; después del próximo
-    arranque este nodo no reclama nada antes de haber oído a todos: permita escribir ahí, o elija otro sitio
+    arranque este nodo no reclama nada antes de haber oído a todos: libere espacio o permita
+    escribir ahí, o elija otro sitio
     con --state-dir
 leases-unsaved = no se pueden anotar las concesiones más largas en { $path }: { $error }; hasta que
     funcione, este nodo no da concesiones más largas que las ya anotadas, y no se debe reiniciar con tiempos
-    más cortos en su configuración: permita escribir ahí, o elija otro sitio con --state-dir
+    más cortos en su configuración: libere espacio o permita escribir ahí, o elija otro sitio con --state-dir
 standby-unsaved = no se pueden anotar la reserva y los grupos parados en { $path }: { $error }; un reinicio
-    los olvida: permita escribir ahí, o elija otro sitio con --state-dir
+    los olvida: libere espacio o permita escribir ahí, o elija otro sitio con --state-dir
 leftover-not-stopped = { $names }: ya no está en el archivo, y no se pudo parar aquí: puede funcionar en dos
     nodos; el registro nombra el recurso: párelo a mano
 panel-pin-error = panel, { $key }: { $why }

@@ -73,7 +73,7 @@ problem-node-unsealed = llegan tramas que nuestra clave no abre ({ $count } hast
 problem-node-our-name = { $node } no se oye, pero otra máquina envía con nuestra clave como { $me }: lo más
     probable es que sea { $node }, con una tarjeta o un disco copiado de { $me }. Dele allí su propio nombre
     (`hostnamectl hostname { $node }`, o --node { $node }) y después reinicie Latido allí. Hasta entonces no
-    hay segundo nodo.
+    puede tomar el relevo.
 problem-node-other-names = lo más probable es que { $node } { $restarted ->
         [true] se haya reiniciado
        *[false] funcione
@@ -83,12 +83,13 @@ problem-node-other-cluster = { $node } { $restarted ->
         [true] se ha reiniciado
        *[false] funciona
     }, pero llama a su clúster por otro nombre que este nodo, así que ninguno oye al otro. Escriba el mismo
-    nombre en los dos archivos y reinicie Latido donde lo haya cambiado. Hasta entonces no hay segundo nodo.
+    nombre en los dos archivos y reinicie Latido donde lo haya cambiado. Hasta entonces no puede
+    tomar el relevo.
 problem-node-other-key = { $node } { $restarted ->
         [true] se ha reiniciado
        *[false] funciona
     }, pero nuestra clave no abre sus tramas. Copie el archivo de claves del nodo que da servicio al otro y
-    después, allí: `latido reload`. Hasta entonces no hay segundo nodo.
+    después, allí: `latido reload`. Hasta entonces no puede tomar el relevo.
 problem-node-if-running = Si funciona: mire los cortafuegos (puerto UDP 694, si no se ha configurado otro),
     { $heartbeat ->
         [true] authkeys y las líneas `node` de ha.cf: tienen que ser iguales en los dos nodos, cada nombre
@@ -101,17 +102,18 @@ problem-node-foreign = { $node } no se oye, pero llegan tramas de otro clúster 
     allí `uname -n`, y reinicie Latido donde las haya cambiado. Si es otro clúster, mire la alimentación,
     los cables y los cortafuegos de { $node }.
 problem-node-hung = { $node } ha caído: ningún latido por ningún enlace desde hace { $silence }, pero su
-    máquina responde. Mire los cortafuegos y su demonio; hasta que vuelva no hay segundo nodo.{ $hint ->
+    máquina responde. Mire los cortafuegos y su demonio; hasta que vuelva no puede tomar el relevo.{ $hint ->
         [none] {""}
        *[other] {" "}{ $hint }
     }
 problem-node-dead = { $node } ha caído: en silencio en todos los enlaces desde hace { $silence }. Mire su
-    alimentación y sus cables; hasta que vuelva no hay segundo nodo.{ $hint ->
+    alimentación y sus cables; hasta que vuelva no puede tomar el relevo.{ $hint ->
         [none] {""}
        *[other] {" "}{ $hint }
     }
 problem-node-late = { $node } se retrasa: en silencio desde hace { $silence }. Vigílelo.
-problem-node-left = { $node } se paró a propósito. Arránquelo de nuevo: hasta entonces no hay segundo nodo.
+problem-node-left = { $node } se paró a propósito. Arránquelo de nuevo: hasta entonces no puede
+    tomar el relevo.
 problem-node-deaf = { $node } se oye, pero no nos oye. Mire nuestro lado emisor y su cortafuegos.{ $owns ->
         [true] {" "}Hasta que lo haga, puede tener también lo que funciona aquí.
         [false] {" "}Hasta que lo haga, este nodo no toma nada.

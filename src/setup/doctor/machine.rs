@@ -6,11 +6,11 @@ use latido_platform::{gate, sched, slew};
 /// Clocks that run evenly; others jump or cost too much.
 const GOOD_CLOCKS: [&str; 5] = ["tsc", "arch_sys_counter", "kvm-clock", "stc", "timer"];
 /// Bits of `get_throttled`: now, and the same since the start 16 bits above.
-const THROTTLED: [(u32, &str); 4] = [
-    (0, "the voltage is too low"),
-    (1, "the frequency is capped"),
-    (2, "it is throttled"),
-    (3, "it is near its temperature limit"),
+const THROTTLED: [(u32, &str, &str); 4] = [
+    (0, "the voltage", "too low"),
+    (1, "the frequency", "capped"),
+    (2, "it", "throttled"),
+    (3, "it", "near its temperature limit"),
 ];
 
 pub(super) fn look(patient: &mut Diagnosis<'_>) {
@@ -132,16 +132,16 @@ fn scheduling(patient: &mut Diagnosis<'_>) {
 
 fn power(patient: &mut Diagnosis<'_>) {
     if let Some(bits) = HealthSensors::at(patient.root).throttled() {
-        let told = |shift: u32| -> Vec<&str> {
-            let set = THROTTLED.iter().filter(|(bit, _)| bits >> (bit + shift) & 1 == 1);
-            set.map(|(_, what)| *what).collect()
+        let told = |shift: u32, verb: &str| -> Vec<String> {
+            let set = THROTTLED.iter().filter(|(bit, ..)| bits >> (bit + shift) & 1 == 1);
+            set.map(|(_, what, how)| format!("{what} {verb} {how}")).collect()
         };
-        let (now, once) = (told(0), told(16));
+        let (now, once) = (told(0, "is"), told(16, "was"));
         let cure = "a stronger supply, a shorter and thicker cable, a heat sink";
         if !now.is_empty() {
             patient.say("power", FindingLevel::Fault, format!("now {}", now.join(", ")), cure);
         } else if !once.is_empty() {
-            let what = format!("since the start {}", once.join(", ").replace("is ", "was "));
+            let what = format!("since the start {}", once.join(", "));
             patient.say("power", FindingLevel::Warning, what, cure);
         } else {
             patient.good("power", "no under-voltage and no throttling since the start");
