@@ -17,7 +17,7 @@ fn is_untouched_after(happens: impl FnOnce(&Rig, &Receiver) + Send) -> bool {
         }
         fs::hard_link(rig.there.join("old/page"), rig.there.join("twin")).expect("linked");
         let receiver = rig.receive();
-        until("all is compared", || receiver.state().complete);
+        until("all is compared", || rig.reports().iter().any(|report| report.compared));
         happens(&rig, &receiver);
         untouched = Some(receiver.hand_over().0);
     });

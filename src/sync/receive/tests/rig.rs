@@ -6,7 +6,7 @@ use latido_config::FileSync;
 use latido_testing::{TempDir, wait_for, write_script};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
-use std::io::{BufRead, BufReader, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -22,11 +22,17 @@ pub(super) fn until(what: &str, so: impl Fn() -> bool) {
 }
 
 /// What ssh does for the receiver: runs the owner's end, which finds its files in `there`.
+///
+/// Each session has FIFOs of its own. The reader of a shared one would miss the end of a session if
+/// the next one opened it first.
 const SSH: &str = r#"#!/bin/sh
 shift
 if [ "$1" = session ]; then
-    cat <"DIR/down" &
-    exec cat >"DIR/up"
+    session=$(mktemp -d "DIR/session.XXXXXX")
+    mkfifo "$session/up" "$session/down"
+    echo "$session" >"DIR/sessions"
+    cat <"$session/down" &
+    exec cat >"$session/up"
 fi
 eval "set -- $*"
 for word; do
@@ -47,16 +53,41 @@ fi
 exec "$@"
 "#;
 
+/// The owner's end of the sessions of one receiver.
+#[derive(Default)]
+struct Owner {
+    reports: Mutex<Vec<ReceiverReport>>,
+    /// To the receiver, once it has connected.
+    down: Mutex<Option<File>>,
+}
+
+impl Owner {
+    /// Welcomes the receiver, and collects its reports until the session ends.
+    fn serve(&self, session: &Path, welcome: &Welcome) -> io::Result<()> {
+        let up = File::open(session.join("up"))?;
+        let mut lines = BufReader::new(up).lines().map_while(Result::ok);
+        let Some(hello) = lines.next() else { return Ok(()) };
+        let hello: Hello = serde_json::from_str(&hello).expect("a hello");
+        assert_eq!((hello.group.as_str(), hello.node.as_str()), ("www", "debian"));
+        let down = OpenOptions::new().write(true).open(session.join("down"))?;
+        write(self.down.lock().expect("no panic").insert(down), welcome)?;
+        for line in lines {
+            let report = serde_json::from_str(&line).expect("a report");
+            self.reports.lock().expect("no panic").push(report);
+        }
+        Ok(())
+    }
+}
+
 /// Two directories, and what lies between them.
 pub(super) struct Rig {
     dir: TempDir,
     pub(super) here: PathBuf,
     pub(super) there: PathBuf,
     pub(super) sync: FileSync,
-    reports: Arc<Mutex<Vec<ReceiverReport>>>,
+    /// That of the latest receiver, so that late reports of an earlier one do not count.
+    owner: Arc<Mutex<Arc<Owner>>>,
     told: Arc<Mutex<Vec<String>>>,
-    /// To the receiver that is connected.
-    down: Arc<Mutex<Option<File>>>,
     number: Mutex<u64>,
 }
 
@@ -67,20 +98,15 @@ impl Rig {
         [&here, &there].into_iter().for_each(|dir| fs::create_dir(dir).expect("made"));
         let script = dir.join("ssh");
         write_script(&script, &SSH.replace("DIR", &dir.display().to_string()));
-        for name in ["up", "down"] {
-            let mode = rustix::fs::Mode::from_raw_mode(0o600);
-            let kind = rustix::fs::FileType::Fifo;
-            rustix::fs::mknodat(rustix::fs::CWD, dir.join(name), kind, mode, 0).expect("a fifo");
-        }
+        rustix::fs::mkfifoat(rustix::fs::CWD, dir.join("sessions"), 0o600.into()).expect("a fifo");
         let sync = FileSync {
             group: "www".into(),
             exclude: vec!["*.tmp".into()],
             ..FileSync::of(here.clone())
         };
         let rig = Rig {
-            reports: Arc::default(),
+            owner: Arc::default(),
             told: Arc::default(),
-            down: Arc::default(),
             number: Mutex::new(0),
             dir,
             here,
@@ -91,32 +117,20 @@ impl Rig {
         rig
     }
 
-    /// The owner's companion: it welcomes whoever comes, and collects what is reported.
+    /// The owner's companion: it serves each session that the script announces.
     fn own(&self, sync: FileSync) {
-        let (up, down) = (self.dir.join("up"), self.dir.join("down"));
-        let (reports, to) = (Arc::clone(&self.reports), Arc::clone(&self.down));
-        let unseen = self.dir.join("unseen");
+        // Open for writing too, it never reads an end.
+        let sessions = OpenOptions::new().read(true).write(true).open(self.dir.join("sessions"));
+        let sessions = BufReader::new(sessions.expect("a fifo"));
+        let (owner, unseen) = (Arc::clone(&self.owner), self.dir.join("unseen"));
         std::thread::spawn(move || {
-            // It ends when the directory is gone.
-            while let Ok(up) = File::open(&up) {
-                let mut lines = BufReader::new(up).lines().map_while(Result::ok);
-                let Some(hello) = lines.next() else { continue };
-                let hello: Hello = serde_json::from_str(&hello).expect("a hello");
-                assert_eq!((hello.group.as_str(), hello.node.as_str()), ("www", "debian"));
-                let mut down = OpenOptions::new().write(true).open(&down).expect("a fifo");
+            for session in sessions.lines().map_while(Result::ok) {
+                let owner = Arc::clone(&owner.lock().expect("no panic"));
                 let paths = sync.paths.iter().map(|path| path.as_path().into()).collect();
-                let exclude = sync.exclude.clone();
-                let unseen = unseen.exists();
-                write(
-                    &mut down,
-                    &Welcome { term: TERM, paths, exclude, unseen, ..Welcome::default() },
-                );
-                *to.lock().expect("no panic") = Some(down);
-                for line in lines {
-                    let report = serde_json::from_str(&line).expect("a report");
-                    reports.lock().expect("no panic").push(report);
-                }
-                *to.lock().expect("no panic") = None;
+                let (exclude, unseen) = (sync.exclude.clone(), unseen.exists());
+                let welcome = Welcome { term: TERM, paths, exclude, unseen, ..Welcome::default() };
+                // It fails if the receiver has gone meanwhile.
+                std::thread::spawn(move || owner.serve(Path::new(&session), &welcome));
             }
         });
     }
@@ -136,7 +150,7 @@ impl Rig {
     }
 
     pub(super) fn receive_from(&self, from: OwnerLink) -> Receiver {
-        self.reports.lock().expect("no panic").clear();
+        *self.owner.lock().expect("no panic") = Arc::default();
         let told = Arc::clone(&self.told);
         let told = Box::new(move |text: &latido_messages::Message| {
             told.lock().expect("no panic").push(text.to_string())
@@ -156,11 +170,17 @@ impl Rig {
             entries,
             ..ChangeBatch::default()
         };
-        write(self.down.lock().expect("no panic").as_mut().expect("connected"), &news);
+        let owner = self.owner();
+        let mut down = owner.down.lock().expect("no panic");
+        write(down.as_mut().expect("connected"), &news).expect("heard");
+    }
+
+    fn owner(&self) -> Arc<Owner> {
+        Arc::clone(&self.owner.lock().expect("no panic"))
     }
 
     pub(super) fn reports(&self) -> Vec<ReceiverReport> {
-        self.reports.lock().expect("no panic").clone()
+        self.owner().reports.lock().expect("no panic").clone()
     }
 
     pub(super) fn told(&self) -> Vec<String> {
@@ -175,7 +195,8 @@ impl Rig {
     /// A receiver comes, compares everything, and goes.
     pub(super) fn compare(&self) {
         let receiver = self.receive();
-        until("all is compared", || receiver.state().complete);
+        // The report follows the record. A receiver that is stopped before it has a partial copy.
+        until("all is compared", || self.reports().iter().any(|report| report.compared));
         receiver.stop();
     }
 
@@ -220,10 +241,10 @@ pub(super) fn text(path: &Path) -> Option<String> {
     }
 }
 
-fn write(to: &mut File, words: &impl serde::Serialize) {
+fn write(to: &mut File, words: &impl serde::Serialize) -> io::Result<()> {
     let mut line = serde_json::to_vec(words).expect("written");
     line.push(b'\n');
-    to.write_all(&line).expect("heard");
+    to.write_all(&line)
 }
 
 /// Everything below a directory that is not excluded, with all that must be the same.
