@@ -58,7 +58,7 @@ pub struct Availability {
     pub known: Span,
     /// Every outage that touches it, oldest first.
     pub outages: Vec<Outage>,
-    /// How often another node took the group, by cause.
+    /// How often another node took the group and started it, by cause.
     pub moves: BTreeMap<String, u32>,
 }
 
@@ -129,10 +129,13 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
     // An outage that has begun within `wanted` may have been noticed only after it.
     for record in timed() {
         let about = record.group.as_deref() == Some(group);
-        let is_move = ["takeover", "switchover"].contains(&record.event.as_str());
-        if about && is_move && (wanted.from..=wanted.to).contains(&record.time) {
-            *moves.entry(record.event.clone()).or_default() += 1;
-        } else if about || record.event == "started" {
+        if about
+            && let Some(kind) = completed_move(record)
+            && (wanted.from..=wanted.to).contains(&record.time)
+        {
+            *moves.entry(kind.to_owned()).or_default() += 1;
+        }
+        if about || record.event == "started" {
             tracker.take(record);
         }
     }
@@ -140,6 +143,15 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
     let known = known.within(wanted);
     outages.retain(|outage| outage.span.within(known).seconds() > 0.0);
     Availability { known, outages, moves }
+}
+
+/// How the group has come to the node on which it now runs. A claim whose start fails is no move.
+fn completed_move(record: &Record) -> Option<&'static str> {
+    match (record.event.as_str(), record.cause.as_deref()?) {
+        ("group-running", "owner-dead") => Some("takeover"),
+        ("group-running", "handed-over") => Some("switchover"),
+        _ => None,
+    }
 }
 
 #[cfg(test)]
@@ -174,6 +186,19 @@ mod tests {
         assert!((found.nines().expect("an outage") - 2.92).abs() < 0.01);
         assert_eq!(found.reaches(Objective(0.999)), Some(false));
         assert_eq!(found.longest().expect("one").cause, "node-dead");
+    }
+
+    #[test]
+    fn a_start_that_fails_is_no_move() {
+        let mut records = vec![at(0.0, "a", "group-running", "free")];
+        for (time, node) in [(100.0, "b"), (110.0, "a"), (120.0, "b")] {
+            records.push(at(time, node, "switchover", "handed-over"));
+            records.push(at(time + 1.0, node, "group-failed", "start"));
+        }
+        assert_eq!(of(&records, 200.0).moves, BTreeMap::new());
+        records.push(at(130.0, "a", "switchover", "handed-over"));
+        records.push(at(131.0, "a", "group-running", "handed-over"));
+        assert_eq!(of(&records, 200.0).moves, [("switchover".to_owned(), 1)].into());
     }
 
     #[test]
