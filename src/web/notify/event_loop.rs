@@ -5,9 +5,8 @@ use super::channels::NotifyChannel;
 use super::sender_election::NotifyPeer;
 use super::snapshot::StatusView;
 use super::{Notifier, NotifierState, start, store};
-use latido_api::Quality;
 use latido_api::history::{Record, Span, availability};
-use latido_messages::{Message, msg};
+use latido_messages::msg;
 use latido_platform::clock;
 use latido_platform::thread::lock;
 use std::io;
@@ -30,8 +29,6 @@ const MEETING: f64 = 60.0;
 const BATCH: usize = 500;
 /// By then the whole history of this node has been read, in seconds.
 const READ: f64 = 15.0;
-/// A condition of this name says how this machine feels.
-const FEELINGS: [&str; 2] = ["health", "failfast"];
 
 /// Works until the engine ends.
 pub(in super::super) async fn run(desk: Arc<WebState>) {
@@ -180,12 +177,7 @@ impl Notifier {
             changed |= self.take(state, node, &records);
         }
         if let Some((report, _)) = desk.status() {
-            let bad = report.conditions.iter().filter(|one| one.state == Quality::Bad);
-            let bad = bad.filter(|one| !report.awaits_comparison(&one.name));
-            let bad = bad
-                .filter(|one| !one.needed_by.is_empty() || FEELINGS.contains(&one.name.as_str()));
-            let bad: Vec<(String, Message)> =
-                bad.map(|one| (one.name.clone(), report.messages.get(&one.why))).collect();
+            let bad = StatusView(&report).bad_conditions();
             changed |= state.book.compare(&StatusView(&report), state.scene.now);
             changed |= StatusView(&report).note_certificates(&mut state.book, state.scene.now);
             changed |= state.book.feel(&self.node, &bad, state.scene.now);

@@ -1,6 +1,7 @@
 //! A snapshot of the health of the groups, as the engine sees it.
 use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, IncidentLine};
 use super::ledger::IncidentLog;
+use latido_api::Quality;
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::resources::expiring_certificates;
@@ -12,6 +13,10 @@ pub(super) const CUT_OFF: &str = "cut-off";
 /// The point that says: it has been off for longer than a reboot takes, in seconds.
 pub(super) const STAYS_OFF: &str = "off";
 const REBOOT: u32 = 180;
+/// A condition of one of these names is about the whole machine.
+const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
+/// A state directory that cannot be written is notified as a condition of this name.
+const STATE_DIR: &str = "state-dir";
 
 /// The present moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -129,6 +134,26 @@ impl StatusView<'_> {
             changed |= incident.add(IncidentEvent { at: now, ..point });
         }
         changed
+    }
+
+    /// The bad conditions of this node that matter, each with its reason.
+    pub(super) fn bad_conditions(&self) -> Vec<(String, Message)> {
+        let report = self.0;
+        let bad = report.conditions.iter().filter(|one| {
+            let matters = !one.needed_by.is_empty() || MACHINE_CONDITIONS.contains(&&*one.name);
+            one.state == Quality::Bad && matters && !report.awaits_comparison(&one.name)
+        });
+        let bad = bad.map(|one| (one.name.clone(), report.messages.get(&one.why)));
+        let unsaved = [
+            ids::history_unwritable,
+            ids::standby_unsaved,
+            ids::voters_unsaved,
+            ids::leases_unsaved,
+        ];
+        let defects = report.blocking.iter().chain(&report.defects);
+        let mut defects = defects.map(|field| report.messages.get(field));
+        let unsaved = defects.find(|defect| unsaved.iter().any(|id| defect.is(*id)));
+        bad.chain(unsaved.map(|why| (STATE_DIR.to_owned(), why))).collect()
     }
 
     /// Notes the certificates of checked servers that expire soon. Whether that is news.

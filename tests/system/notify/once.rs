@@ -99,3 +99,26 @@ fn who_does_not_get_through_is_helped_by_the_other_one() {
     let again = || (web.got().len() > 1).then(|| web.got());
     wait::never(LATER, "it is told again", again).expect("once");
 }
+
+#[test]
+fn a_full_state_directory_is_notified_and_so_is_its_end() {
+    let scene = pair(&hook("/a", ""));
+    let web = Web::start(&scene, 8000, well);
+    let laptop = scene.lab.node("laptop");
+    let shell = |script: &str| {
+        let dir = laptop.dir().join("state").display().to_string();
+        let (exit, text) = laptop.run(["sh", "-ec", script, &dir], SOON).expect("it ends");
+        assert_eq!(exit, Exit::Code(0), "{text}");
+    };
+    shell("mkdir -p $0; mount -t tmpfs -o size=1m none $0; head -c 1M /dev/zero >$0/filler");
+    start(&scene);
+    let told = |count: usize| {
+        let enough = || Some(titles(&web, "/a")).filter(|titles| titles.len() >= count);
+        wait::until(Duration::from_secs(120), "a message", enough).expect("it is told")
+    };
+    assert_eq!(told(1), ["state-dir is bad on laptop"]);
+    let text = &web.got()[0].body;
+    assert!(text.contains("No space left on device") && text.contains("free space"), "{text}");
+    shell("rm $0/filler");
+    assert_eq!(told(2)[1..], ["state-dir is good again on laptop"]);
+}
