@@ -1,7 +1,7 @@
 //! The configuration of `latido witness`: a name, the keys of its clusters, its links, and nothing
 //! else.
 use super::check::name_links;
-use super::diagnostic::{Diagnostic, Diagnostics};
+use super::diagnostic::{Diagnostic, Diagnostics, Severity};
 use super::latido::witness::read;
 use super::{ClusterKeys, Link, Medium, keys, tag_of, values};
 use latido_core::limits::LINKS_MAX;
@@ -48,81 +48,99 @@ impl WitnessConfig {
         media: &[Medium],
     ) -> (Result<WitnessConfig, String>, Vec<Diagnostic>) {
         let mut report = Diagnostics::default();
-        let (mut written, mut wards, mut links) = (None, Vec::new(), Vec::new());
-        if let Some(file) = file
-            && let Some(found) = read(file, &mut report)
+        let config = WitnessConfig::read(file, name, (clusters, media), &mut report);
+        let checked = match report.errors() {
+            0 => config.check().map_err(|(what, cure)| format!("{what}: {cure}")),
+            _ => Err("nothing was started; the errors stand above".to_owned()),
+        };
+        (checked.map(|()| config), report.finish())
+    }
+
+    /// The same for a file alone: what does not fit together is one of the diagnostics.
+    pub fn diagnose(file: &Path) -> (Option<WitnessConfig>, Vec<Diagnostic>) {
+        let mut report = Diagnostics::default();
+        let config = WitnessConfig::read(Some(file), None, (&[], &[]), &mut report);
+        let mut found = report.finish();
+        if !found.iter().any(Diagnostic::is_error)
+            && let Err((what, cure)) = config.check()
         {
-            (written, wards, links) = found;
+            found.insert(0, Diagnostic::whole(Severity::Error, file, &what, &cure));
         }
+        ((!found.iter().any(Diagnostic::is_error)).then_some(config), found)
+    }
+
+    fn read(
+        file: Option<&Path>,
+        name: Option<&str>,
+        (clusters, media): (&[(String, PathBuf)], &[Medium]),
+        report: &mut Diagnostics,
+    ) -> WitnessConfig {
+        let (written, mut wards, mut links) =
+            file.and_then(|file| read(file, report)).unwrap_or_default();
         wards.extend_from_slice(clusters);
         links.extend_from_slice(media);
         let name = name.map(str::to_owned).or(written).unwrap_or_default();
         let clusters = wards
             .into_iter()
             .filter_map(|(cluster, file)| {
-                Some(ServedCluster { keys: keys::read(&mut report, &file)?, cluster, file })
+                Some(ServedCluster { keys: keys::read(report, &file)?, cluster, file })
             })
             .collect();
         let name = name.to_ascii_lowercase();
-        let config = WitnessConfig { name, clusters, links: name_links(links.iter()) };
-        let checked = match report.errors() {
-            0 => config.check().map(|()| config),
-            _ => Err("nothing was started; the errors stand above".to_owned()),
-        };
-        (checked, report.finish())
+        WitnessConfig { name, clusters, links: name_links(links.iter()) }
     }
 
-    fn check(&self) -> Result<(), String> {
+    /// The error is what does not fit together, and the cure.
+    fn check(&self) -> Result<(), (String, String)> {
+        let refuse = |what: &str, cure: &str| Err((what.to_owned(), cure.to_owned()));
         if self.name.is_empty() {
-            return Err("this witness has no name: add --name, the name that stands under \
-                        [[witness]] in the nodes' latido.toml"
-                .to_owned());
+            return refuse(
+                "this witness has no name",
+                "add --name, the name that stands under [[witness]] in the nodes' latido.toml",
+            );
         }
-        values::node_name(&self.name)
-            .map_err(|cure| format!("`{}` is no name of a witness: {cure}", self.name))?;
+        if let Err(cure) = values::node_name(&self.name) {
+            return refuse(&format!("`{}` is no name of a witness", self.name), &cure);
+        }
         if self.clusters.is_empty() {
-            return Err("no cluster: add --cluster NAME=KEYFILE with the name under [cluster] in \
-                        the nodes' latido.toml and a copy of their key file"
-                .to_owned());
+            return refuse(
+                "no cluster",
+                "add --cluster NAME=KEYFILE with the name under [cluster] in the nodes' \
+                 latido.toml and a copy of their key file",
+            );
         }
         if self.clusters.len() > CLUSTERS_MAX {
-            return Err(format!("more than {CLUSTERS_MAX} clusters: start a second witness"));
+            return refuse(&format!("more than {CLUSTERS_MAX} clusters"), "start a second witness");
         }
         for (index, ward) in self.clusters.iter().enumerate() {
             let tag = tag_of(&ward.cluster);
             if let Some(other) =
                 self.clusters[..index].iter().find(|other| tag_of(&other.cluster) == tag)
             {
-                return Err(format!(
-                    "clusters {} and {} cannot be told apart: name each once, and differently",
-                    other.cluster, ward.cluster
-                ));
+                let (one, other) = (&other.cluster, &ward.cluster);
+                let what = format!("clusters {one} and {other} cannot be told apart");
+                return refuse(&what, "name each once, and differently");
             }
             if ward.keys.keys.len() > KEYS_MAX {
-                return Err(format!(
-                    "{} has more than {KEYS_MAX} keys: remove those that nobody uses any more",
-                    ward.file.display()
-                ));
+                let what = format!("{} has more than {KEYS_MAX} keys", ward.file.display());
+                return refuse(&what, "remove those that nobody uses any more");
             }
         }
         if self.links.is_empty() {
-            return Err("no link: add --udp eth0 or --serial /dev/ttyUSB0".to_owned());
+            return refuse("no link", "add --udp eth0 or --serial /dev/ttyUSB0");
         }
         if self.links.len() > LINKS_MAX {
-            return Err(format!("{} links: at most {LINKS_MAX}", self.links.len()));
+            return refuse(&format!("{} links", self.links.len()), &format!("at most {LINKS_MAX}"));
         }
         for (index, link) in self.links.iter().enumerate() {
             if self.links[..index].iter().any(|other| other.medium == link.medium) {
-                return Err(format!("link {} is there twice: name it once", link.name));
+                return refuse(&format!("link {} is there twice", link.name), "name it once");
             }
             if let Medium::Serial { line, .. } = &link.medium
                 && line.bus.is_some()
             {
-                return Err(format!(
-                    "{}: on an RS-485 bus only the nodes take turns: give the witness a line to \
-                     each node",
-                    link.name
-                ));
+                let what = format!("{}: on an RS-485 bus only the nodes take turns", link.name);
+                return refuse(&what, "give the witness a line to each node");
             }
         }
         Ok(())
@@ -172,6 +190,10 @@ mod tests {
         let (faulty, said) = WitnessConfig::load(Some(&file), None, &clusters[..1], &[]);
         let why = faulty.expect_err("ftp twice");
         assert!(why.contains("ftp and ftp cannot be told apart"), "{why} {said:?}");
+        assert_eq!(WitnessConfig::diagnose(&file).0, Some(written));
+        fs::write(&file, text.replace("\"web\"", "\"ftp\"")).expect("file");
+        let (faulty, said) = WitnessConfig::diagnose(&file);
+        assert_eq!((faulty, &*said[0].cure), (None, "name each once, and differently"));
         fs::write(&file, text.replace("keys =", "key =")).expect("file");
         let (faulty, said) = WitnessConfig::load(Some(&file), None, &[], &[]);
         assert!(faulty.is_err());

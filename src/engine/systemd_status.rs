@@ -3,15 +3,17 @@
 //! A thread of its own, which asks as any command does. Nothing is sent while nothing changes.
 use latido_api::Client;
 use latido_api::report::Report;
+use latido_messages::Message;
 use latido_node::logging::systemd::SdNotify;
 use latido_platform::thread;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Between two looks.
 const ASK: Duration = Duration::from_secs(2);
+/// The details of a problem, such as how long it has lasted, are sent no more often than this.
+const REFRESH: Duration = Duration::from_secs(60);
 const STACK: usize = 256 << 10;
-const PROBLEM: &str = "; PROBLEM";
 
 /// Starts telling, if there is a service manager.
 ///
@@ -24,15 +26,15 @@ pub(super) fn start(runtime: &Path) -> std::io::Result<()> {
     }
     let runtime: PathBuf = runtime.to_owned();
     thread::start("status", STACK, move || {
-        let mut told = String::new();
+        let mut told = (StatusLine::default(), Instant::now());
         loop {
             // Anew each time: the server sleeps longer while nobody is connected.
             let report = Client::connect(&runtime).and_then(|mut client| client.status());
-            if let Ok(line) = report.map(|report| line(&report))
-                && !is_same(&line, &told)
+            if let Ok(line) = report.map(|report| StatusLine::of(&report))
+                && line.replaces(&told.0, told.1.elapsed())
             {
-                notify.status(&line);
-                told = line;
+                notify.status(&line.text());
+                told = (line, Instant::now());
             }
             std::thread::sleep(ASK);
         }
@@ -40,40 +42,61 @@ pub(super) fn start(runtime: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Whether of the problem only numbers differ: for how long something has been so is no news.
-fn is_same(one: &str, other: &str) -> bool {
-    let parts = |text: &str| {
-        let (state, problem) = text.split_once(PROBLEM).unwrap_or((text, ""));
-        (state.to_owned(), problem.replace(|letter: char| letter.is_ascii_digit(), ""))
-    };
-    parts(one) == parts(other)
+#[derive(Debug, Default, PartialEq)]
+struct StatusLine {
+    /// What runs here, and how the other nodes are.
+    state: String,
+    /// The most urgent problem, and how many more there are.
+    problem: Option<(Message, usize)>,
 }
 
-fn line(report: &Report) -> String {
-    if report.shutting_down {
-        return "hands over what runs here, and ends".to_owned();
-    }
-    let mine = |owner: &Option<String>| owner.as_deref() == Some(report.node.as_str());
-    let owned = report.groups.iter().filter(|group| mine(&group.owner));
-    let owned: Vec<&str> = owned.map(|group| group.name.as_str()).collect();
-    let owned = if owned.is_empty() { "nothing".to_owned() } else { owned.join(", ") };
-    let others = report.nodes.iter().filter(|node| !node.me);
-    let others: Vec<String> =
-        others.map(|node| format!("{} {}", node.name, node.state.to_lowercase())).collect();
-    let problem = match &report.problems[..] {
-        [] => String::new(),
-        [first, rest @ ..] => {
-            let more = if rest.is_empty() { String::new() } else { format!(" (+{})", rest.len()) };
-            format!("{PROBLEM}{more}: {first}")
+impl StatusLine {
+    fn of(report: &Report) -> StatusLine {
+        if report.shutting_down {
+            let state = "hands over what runs here, and ends".to_owned();
+            return StatusLine { state, problem: None };
         }
-    };
-    format!("runs {owned}; {}{problem}", others.join(", "))
+        let mine = |owner: &Option<String>| owner.as_deref() == Some(report.node.as_str());
+        let owned = report.groups.iter().filter(|group| mine(&group.owner));
+        let owned: Vec<&str> = owned.map(|group| group.name.as_str()).collect();
+        let owned = if owned.is_empty() { "nothing".to_owned() } else { owned.join(", ") };
+        let others = report.nodes.iter().filter(|node| !node.me);
+        let others: Vec<String> =
+            others.map(|node| format!("{} {}", node.name, node.state.to_lowercase())).collect();
+        let problem = report.problems.split_first();
+        StatusLine {
+            state: format!("runs {owned}; {}", others.join(", ")),
+            problem: problem.map(|(first, rest)| (report.messages.get(first), rest.len())),
+        }
+    }
+
+    fn text(&self) -> String {
+        let state = &self.state;
+        match &self.problem {
+            None => state.clone(),
+            Some((first, 0)) => format!("{state}; PROBLEM: {first}"),
+            Some((first, more)) => format!("{state}; PROBLEM (+{more}): {first}"),
+        }
+    }
+
+    /// Whether it is sent in place of a line of this age.
+    fn replaces(&self, told: &StatusLine, age: Duration) -> bool {
+        let kind = |line: &StatusLine| line.problem.as_ref().map(|(it, more)| (ids(it), *more));
+        self.state != told.state || kind(self) != kind(told) || (self != told && age >= REFRESH)
+    }
+}
+
+/// The id of a message, and those of the messages in it.
+fn ids(message: &Message) -> Vec<String> {
+    let parts = message.arguments().filter_map(|(name, _)| message.part(name));
+    [message.id().to_owned()].into_iter().chain(parts.flat_map(|part| ids(&part))).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use latido_api::report::{GroupReport, NodeReport};
+    use latido_messages::msg;
 
     #[test]
     fn one_line_says_what_runs_here_who_lives_and_what_is_wrong() {
@@ -91,12 +114,25 @@ mod tests {
             groups: vec![group],
             ..Report::default()
         };
-        assert_eq!(line(&report), "runs ftp; laptop alive");
+        assert_eq!(StatusLine::of(&report).text(), "runs ftp; laptop alive");
         report.problems = vec!["the cable is out.".into(), "and more.".into()];
         report.groups[0].owner = None;
         let expected = "runs nothing; laptop alive; PROBLEM (+1): the cable is out.";
-        assert_eq!(line(&report), expected);
-        assert!(is_same("runs web1; PROBLEM: for 4.01 s", "runs web1; PROBLEM: for 12.50 s"));
-        assert!(!is_same("runs web1; laptop alive", "runs web2; laptop alive"));
+        assert_eq!(StatusLine::of(&report).text(), expected);
+    }
+
+    #[test]
+    fn news_is_sent_at_once_and_the_details_of_a_problem_once_a_minute() {
+        let line = |state: &str, text: Message| StatusLine {
+            state: state.to_owned(),
+            problem: Some((msg!(labelled, label = "web", text), 0)),
+        };
+        let days = |days: u32| msg!(span_days, days);
+        let told = line("runs web1", days(2));
+        assert!(line("runs web2", days(2)).replaces(&told, ASK));
+        assert!(line("runs web1", msg!(safety_unsaved)).replaces(&told, ASK));
+        assert!(!line("runs web1", days(3)).replaces(&told, ASK));
+        assert!(line("runs web1", days(3)).replaces(&told, REFRESH));
+        assert!(!line("runs web1", days(2)).replaces(&told, REFRESH));
     }
 }

@@ -66,14 +66,13 @@ fn missing(config: &NodeConfig) -> Vec<HostFinding> {
 pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<String>) {
     let mut found = Vec::new();
     let mut notes = Vec::new();
-    if let Err(why) = resource::refuse_own(config) {
-        let (message, cure) = why.split_once(": ").unwrap_or((&why, "see `ip address`"));
-        let word = message.split(' ').next().unwrap_or_default();
-        found.push(HostFinding {
-            severity: Severity::Error,
-            ..HostFinding::warning(word, message, cure)
-        });
-    }
+    let own = match resource::find_own_address(config) {
+        Ok(own) => {
+            own.map(|own| HostFinding::warning(&own.address.to_string(), own.problem(), own.cure))
+        }
+        Err(why) => Some(HostFinding::warning("", why, "see `ip address`")),
+    };
+    found.extend(own.map(|finding| HostFinding { severity: Severity::Error, ..finding }));
     if let Some(here) = interfaces::LocalNetwork::look(config) {
         found.extend(interfaces::look(config, &here));
         found.extend(direct_links::look(config, &here));

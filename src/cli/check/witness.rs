@@ -13,34 +13,27 @@ pub(super) fn is_one(path: &Path) -> bool {
 
 /// The same outcome as for a node's file.
 pub(super) fn run(path: &Path, json: bool) -> ExitCode {
-    let (config, mut diagnostics) = WitnessConfig::load(Some(path), None, &[], &[]);
-    if let Err(why) = &config
-        && !diagnostics.iter().any(Diagnostic::is_error)
-    {
-        let (message, cure) = why.split_once(": ").unwrap_or((why, "see docs/witness.md"));
-        let whole = Diagnostic::whole(latido_config::Severity::Error, path, message, cure);
-        diagnostics.insert(0, whole);
-    }
+    let (config, diagnostics) = WitnessConfig::diagnose(path);
     let text = if json {
         let found: Vec<_> = diagnostics.iter().map(Diagnostic::json).collect();
         let checked = serde_json::json!({
             "source": path.to_string_lossy(),
             "kind": "witness",
-            "ok": config.is_ok(),
+            "ok": config.is_some(),
             "diagnostics": found,
             "summary": null,
         });
         let none: [&str; 0] = [];
         let all = serde_json::json!({
-            "schema": 1, "ok": config.is_ok(), "configurations": [checked], "differences": none,
+            "schema": 1, "ok": config.is_some(), "configurations": [checked], "differences": none,
             "notes": none,
         });
         format!("{all:#}\n")
     } else {
-        written(path, config.as_ref().ok(), &diagnostics)
+        written(path, config.as_ref(), &diagnostics)
     };
     let printed = crate::cli::show(&text);
-    if config.is_ok() && printed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if config.is_some() && printed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn written(path: &Path, config: Option<&WitnessConfig>, found: &[Diagnostic]) -> String {

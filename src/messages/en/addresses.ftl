@@ -12,12 +12,12 @@ address-left-alone = left alone: { $why }
 address-no-promotion = cannot set promote_secondaries ({ $error }): when { $address } is removed, the kernel
     may remove the machine's own address there, too. Set it by hand: `echo 1
     >/proc/sys/net/ipv4/conf/{ $name }/promote_secondaries`
-address-own-dynamic = { $address } is this machine's own address, not one that moves: it came by DHCP or from
-    a router. Give the group an address that no machine has, outside of what DHCP gives out
-address-own-static = { $address } is this machine's own address, not one that moves: give the group an address
-    that no machine has, or take it out of this machine's network configuration. If it was set by hand, or
-    Heartbeat or keepalived has left it: end that program, then `ip address del { $address }/{ $prefix } dev
-    { $name }`
+address-own = { $address } is this machine's own address, not one that moves
+address-own-dynamic = it came by DHCP or from a router. Give the group an address that no machine has,
+    outside of what DHCP gives out
+address-own-static = give the group an address that no machine has, or take it out of this machine's network
+    configuration. If it was set by hand, or Heartbeat or keepalived has left it: end that program, then
+    `ip address del { $address }/{ $prefix } dev { $name }`
 address-interface-off = the interface { $name } is switched off; switch it on (ip link set { $name } up), and
     see that it is on after a restart of the machine
 address-no-interface = there is no interface { $name } on this machine

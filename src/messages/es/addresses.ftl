@@ -12,12 +12,12 @@ address-left-alone = no se toca: { $why }
 address-no-promotion = no se puede activar promote_secondaries ({ $error }): al quitar { $address }, el núcleo
     puede quitar también la dirección propia de la máquina. Actívelo a mano: `echo 1
     >/proc/sys/net/ipv4/conf/{ $name }/promote_secondaries`
-address-own-dynamic = { $address } es la dirección propia de esta máquina, no una que se mueve: llegó por DHCP
-    o de un router. Dé al grupo una dirección que no tenga ninguna máquina, fuera del rango de DHCP
-address-own-static = { $address } es la dirección propia de esta máquina, no una que se mueve: dé al grupo una
-    dirección que no tenga ninguna máquina, o quítela de la configuración de red de esta. Si se puso a mano, o
-    la dejó Heartbeat o keepalived: termine ese programa y luego `ip address del { $address }/{ $prefix } dev
-    { $name }`
+address-own = { $address } es la dirección propia de esta máquina, no una que se mueve
+address-own-dynamic = llegó por DHCP o de un router. Dé al grupo una dirección que no tenga ninguna máquina,
+    fuera del rango de DHCP
+address-own-static = dé al grupo una dirección que no tenga ninguna máquina, o quítela de la configuración de
+    red de esta. Si se puso a mano, o la dejó Heartbeat o keepalived: termine ese programa y luego
+    `ip address del { $address }/{ $prefix } dev { $name }`
 address-interface-off = la interfaz { $name } está apagada; enciéndala (ip link set { $name } up), y asegúrese
     de que lo esté tras reiniciar la máquina
 address-no-interface = no existe la interfaz { $name } en esta máquina

@@ -74,15 +74,35 @@ pub(super) fn machines(places: &[IfAddress]) -> Option<&IfAddress> {
     places.iter().find(|place| place.is_the_machines())
 }
 
-/// Why an address that the machine itself has is left alone, and what to do.
-pub(super) fn own(socket: &mut NetlinkSocket, place: &IfAddress) -> Message {
-    let address = place.address;
-    if place.lifetime != Lifetime::FOREVER {
-        return msg!(address_own_dynamic, address);
+/// An address of a group that the machine itself has. It is left alone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OwnAddress {
+    /// Which one.
+    pub address: IpAddr,
+    /// What to do.
+    pub cure: Message,
+}
+
+impl OwnAddress {
+    pub(super) fn at(socket: &mut NetlinkSocket, place: &IfAddress) -> OwnAddress {
+        let address = place.address;
+        if place.lifetime != Lifetime::FOREVER {
+            return OwnAddress { address, cure: msg!(address_own_dynamic) };
+        }
+        let link = socket.link_by_index(place.index).ok().flatten();
+        let name = link.map_or_else(|| "INTERFACE".to_owned(), |link| link.name);
+        OwnAddress { address, cure: msg!(address_own_static, address, prefix = place.prefix, name) }
     }
-    let link = socket.link_by_index(place.index).ok().flatten();
-    let name = link.map_or_else(|| "INTERFACE".to_owned(), |link| link.name);
-    msg!(address_own_static, address, prefix = place.prefix, name)
+
+    /// What is wrong.
+    pub fn problem(&self) -> Message {
+        msg!(address_own, address = self.address)
+    }
+
+    /// The problem and the cure in one line.
+    pub(super) fn message(&self) -> Message {
+        msg!(labelled, label = self.problem(), text = self.cure)
+    }
 }
 
 /// Every place where the address is now.

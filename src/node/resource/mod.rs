@@ -42,6 +42,7 @@ mod worker;
 #[cfg(test)]
 mod tests;
 
+pub use address::OwnAddress;
 pub use address_upkeep::AddressConflict;
 pub use announce::send as announce;
 pub use environment::environment;
@@ -52,7 +53,9 @@ pub use orders::Orders;
 pub use output_reader::read_on;
 pub use pacemaker::{CrmView, answer};
 pub use partial_change::{GroupChange, GroupChanger};
-pub use preflight::{missing, own_address, processes_of, refuse_own, started_at_boot};
+pub use preflight::{
+    find_own_address, missing, own_address, processes_of, refuse_own, started_at_boot,
+};
 pub use promotable::Roles;
 pub use recover::RepeatedFailure;
 pub use serving::CheckAnswer;

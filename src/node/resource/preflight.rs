@@ -1,6 +1,6 @@
 //! Comparison of a configuration with this machine before anything of it is started: which scripts
 //! are missing, and which addresses are the machine's own.
-use super::address::{machines, own, places};
+use super::address::{OwnAddress, machines, places};
 use super::script::{ScriptKind, executable};
 use latido_config::{NodeConfig, Question, Resource, ResourceSpec, RunSpec, name_hash, subject};
 use latido_platform::netlink::NetlinkSocket;
@@ -31,12 +31,20 @@ pub fn refuse_own(config: &NodeConfig) -> Result<(), String> {
 /// # Errors
 /// The kernel's.
 pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
+    Ok(find_own_address(config)?.map(|own| own.message().into()))
+}
+
+/// The first address of a group that is this machine's own.
+///
+/// # Errors
+/// The kernel's.
+pub fn find_own_address(config: &NodeConfig) -> Result<Option<OwnAddress>, String> {
     let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
         if let ResourceSpec::Address(wanted) = &resource.kind
             && let Some(place) = machines(&places(&mut socket, wanted)?)
         {
-            return Ok(Some(own(&mut socket, place).into()));
+            return Ok(Some(OwnAddress::at(&mut socket, place)));
         }
     }
     Ok(None)

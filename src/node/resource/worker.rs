@@ -1,5 +1,5 @@
 //! The thread of one group: does its jobs, one after the other.
-use super::address::{among, machines, own, places, resolve};
+use super::address::{OwnAddress, among, machines, places, resolve};
 use super::address_upkeep::{ResourcesShared, give_way};
 use super::events::{kernel_error, log_error, log_warning};
 use super::held_address::HeldAddress;
@@ -262,7 +262,7 @@ impl<R: Fn(JobResult)> Worker<R> {
     ) -> Result<(), Message> {
         let there = places(&mut self.socket, wanted)?;
         if let Some(place) = machines(&there) {
-            return Err(own(&mut self.socket, place));
+            return Err(OwnAddress::at(&mut self.socket, place).message());
         }
         let plan = resolve(&mut self.socket, wanted, &there)?;
         if plan.fresh && self.shared.cover.get().is_some_and(|cover| !cover.wait(GATE_WAIT)) {
@@ -458,7 +458,8 @@ impl<R: Fn(JobResult)> Worker<R> {
         mut there: Vec<IfAddress>,
     ) -> Result<ScriptStatus, Message> {
         if let Some(place) = machines(&there) {
-            log_warning(label, &msg!(address_left_alone, why = own(&mut self.socket, place)));
+            let why = OwnAddress::at(&mut self.socket, place).message();
+            log_warning(label, &msg!(address_left_alone, why));
             there.retain(|place| !place.is_the_machines());
         }
         if there.is_empty() {
