@@ -1,6 +1,5 @@
 //! Execution of one action of a resource's program: with its environment, its time limit, and its
 //! output in the log.
-use super::JobResult;
 use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::script::{ScriptKind, ScriptStatus};
@@ -67,7 +66,7 @@ impl ActionOutput {
     }
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     pub(super) fn start_script(
         &mut self,
         label: &str,

@@ -1,6 +1,5 @@
 //! Restarts by an administrator or by a package upgrade, which are no failures: Latido waits for
 //! their end, and does not start the service beside them.
-use super::JobResult;
 use super::script::{LOOK_UP, unit_of};
 use super::serving::ServingState;
 use super::status::ResourceHealth;
@@ -82,7 +81,7 @@ fn limit(resource: &Resource) -> latido_core::time::Duration {
     latido_config::span(resource.stop_timeout + resource.start_timeout)
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// Whether a resource that has served until now is being restarted by somebody else; then that
     /// is waited for.
     pub(super) fn finds_intervention(&mut self, index: usize) -> bool {

@@ -4,7 +4,6 @@
 //! Under `majority` another node starts the group when its lease is over here. So an orderly stop
 //! that is still under way then is broken off, and all processes of the group are killed together:
 //! the lease has time for that, not for the longest stop.
-use super::JobResult;
 use super::events::log_warning;
 use super::script::{ScriptKind, ScriptStatus, unit_of};
 use super::watch::WatchedResource;
@@ -29,7 +28,7 @@ const ASK: Duration = Duration::from_secs(1);
 /// A script says within this time whether its resource runs. There is not much left of the lease.
 const SAID: Duration = Duration::from_millis(300);
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// When everything that is left of the group must be killed, if its lease is not renewed until
     /// then: so long before its end that the kernel has time for it. `None`: there is no lease, or
     /// nothing to kill.

@@ -6,8 +6,8 @@
 //! engine stops it. The group's own worker does that, so that the group counts as stopped here only
 //! afterwards. What does not stop is tried again with each stop of the group, and by each engine.
 use super::events::{log_error, log_warning};
+use super::lock;
 use super::worker::{ScriptAbort, Worker};
-use super::{JobResult, lock};
 use latido_config::{GroupConfig, Resource, ResourceSpec};
 use latido_messages::msg;
 use std::io;
@@ -94,7 +94,7 @@ impl Leftovers {
     }
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// Stops what is left of the group, last first; false: some of it may still run.
     pub(super) fn clear_up(&mut self, abort: ScriptAbort) -> bool {
         let Some(leftovers) = self.shared.leftovers.get().cloned() else { return true };

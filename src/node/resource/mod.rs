@@ -224,7 +224,7 @@ impl Resources {
                 (who.node, who.ha_dir),
                 Arc::clone(&slots),
                 Arc::clone(&all.shared),
-                report.clone(),
+                Box::new(report.clone()),
             )?;
             all.slots.push(slots);
             all.spawn(format!("group-{}", group.name), priority, move || worker.run())?;

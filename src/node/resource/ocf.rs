@@ -2,7 +2,6 @@
 //!
 //! The resource agent API 1.1 (github.com/ClusterLabs/OCF-spec), and what Pacemaker tells agents
 //! besides: those of Debian's `resource-agents` rely on both.
-use super::JobResult;
 use super::script::{ScriptKind, ScriptStatus};
 use super::worker::Worker;
 use latido_config::{Ocf, name_hash, suggest};
@@ -139,7 +138,7 @@ pub fn described(ocf: &Ocf) -> Option<String> {
     printed_by(agent.command("meta-data"), DESCRIBED)
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// Adds what an agent finds in its environment besides its parameters. Other programs get
     /// nothing of it. `watched`: the resource that is asked again and again whether it runs. An
     /// agent that hears of no interval takes the question for the first one, whether anything of it

@@ -2,7 +2,7 @@
 use super::address_upkeep::ResourcesShared;
 use super::serving::{CheckAnswer, ResourceFailure};
 use super::worker::Worker;
-use super::{JobResult, Resources, WorkerSlots};
+use super::{Resources, WorkerSlots};
 use latido_core::id::GroupId;
 use latido_platform::thread::lock;
 use std::collections::VecDeque;
@@ -109,7 +109,7 @@ impl Orders {
     }
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// Does what is asked for.
     pub(super) fn serve_orders(&mut self) {
         loop {

@@ -7,7 +7,7 @@ use super::leftover::is_same;
 use super::status::ResourceHealth;
 use super::watch::WatchedResource;
 use super::worker::{ScriptAbort, Worker};
-use super::{JobResult, Resources, WorkerSlots};
+use super::{Resources, WorkerSlots};
 use latido_config::GroupConfig;
 use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
@@ -111,7 +111,7 @@ impl GroupChanger {
     }
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// Carries out such an order, if there is one; whether there was.
     pub(super) fn change_part(&mut self) -> bool {
         // What the engine has asked for before comes first: it may be the adoption.

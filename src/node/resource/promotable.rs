@@ -4,7 +4,6 @@
 //! To the group such a resource runs where it is promoted. When the group leaves it is demoted, and
 //! goes on. This file keeps it running on the nodes without the group, and stops it there when the
 //! daemon ends in order, or the group is stopped on all nodes.
-use super::JobResult;
 use super::action::ActionError;
 use super::events::{log_error, log_warning};
 use super::orders::{Orders, ResourceOrder};
@@ -64,7 +63,7 @@ impl Orders {
     }
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// The group is started, stopped or asked for: how they are is found out anew after that.
     pub(super) fn unsettle(&mut self) {
         self.unpromoted.settled.clear();

@@ -1,7 +1,6 @@
 //! Recovery of a failed resource: it is restarted where it is, with what depends on it. If that
 //! brings no good answer, or is needed too often, its group goes to another node, or stays and is
 //! retried.
-use super::JobResult;
 use super::serving::{ResourceFailure, ServingState};
 use super::status::ResourceHealth;
 use super::watch::WatchedResource;
@@ -108,7 +107,7 @@ impl Restarts {
     }
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// A resource has failed.
     pub(super) fn failed(&mut self, index: usize, failure: ResourceFailure) {
         if self.finds_intervention(index) {

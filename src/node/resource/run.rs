@@ -1,5 +1,4 @@
 //! Programs in the foreground: started, watched and ended without a script.
-use super::JobResult;
 use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::worker::{ScriptAbort, Worker};
@@ -35,7 +34,7 @@ fn limit_number(name: &str) -> Option<u32> {
     Some(number as u32)
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     pub(super) fn start_program(
         &mut self,
         label: &str,

@@ -4,7 +4,6 @@
 //! tools must be able to let a group go, but not one where the tools went missing while the
 //! resource ran. An empty file in the runtime directory records it, so that the next engine and the
 //! next daemon of this boot know it too.
-use super::JobResult;
 use super::events::log_warning;
 use super::native::{MountContext, Native};
 use super::preflight::family_name;
@@ -17,7 +16,7 @@ use std::path::PathBuf;
 
 const DIRECTORY: &str = "ran";
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     fn ran_file(&self, resource: &Resource) -> Option<PathBuf> {
         let runtime = self.shared.outputs.get()?.parent()?;
         Some(runtime.join(DIRECTORY).join(family_name(resource)))

@@ -1,6 +1,5 @@
 //! The record of whether each resource serves its clients. A start does not prove that, and a
 //! restart clears no failure: only a good answer does.
-use super::JobResult;
 use super::recover::RepeatedFailure;
 use super::status::ResourceHealth;
 use super::worker::Worker;
@@ -189,7 +188,7 @@ impl ServingRecord {
     }
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// Notes which resources have proven themselves, and tells the engine how the group is. Returns
     /// when one of them will have, without further news.
     pub(super) fn judge_serving(&mut self) -> Option<Instant> {

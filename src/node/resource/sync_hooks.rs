@@ -3,8 +3,8 @@
 //!
 //! Nothing of another node may be written here once a service of the group runs; and what the
 //! service wrote last has to arrive before it runs elsewhere.
+use super::Resources;
 use super::worker::{ScriptAbort, Worker};
-use super::{JobResult, Resources};
 use std::time::Duration;
 
 /// Which of the two.
@@ -34,7 +34,7 @@ impl Resources {
     }
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// Before the first resource is started.
     pub(super) fn data_begins(&self) {
         self.tell_carrier(DataPhase::Begins, START_WAIT, ScriptAbort::OnStop);

@@ -3,7 +3,6 @@
 //!
 //! Nothing here waits: the worker sleeps until a process ends, an answer comes, or something is
 //! due, and a job of the engine's always comes first.
-use super::JobResult;
 use super::output_reader::OutputReader;
 use super::preflight::family_name;
 use super::recover::Restarts;
@@ -254,7 +253,7 @@ pub(super) enum StatusResult {
     Failed(Message),
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     /// Does what is due for each resource; when to look again at the latest.
     pub(super) fn watch(&mut self) -> Option<Duration> {
         self.pump();

@@ -53,8 +53,10 @@ impl ScriptAbort {
     }
 }
 
+type ReportResult = Box<dyn Fn(JobResult) + Send + Sync>;
+
 /// A group's worker.
-pub(super) struct Worker<R> {
+pub(super) struct Worker {
     pub(super) group: GroupConfig,
     pub(super) id: GroupId,
     pub(super) node: String,
@@ -85,17 +87,18 @@ pub(super) struct Worker<R> {
     pub(super) killed: bool,
     /// The last change of what belongs to the group.
     pub(super) changed: Option<super::partial_change::UndoLog>,
-    report: R,
+    /// Boxed: a type parameter would put all of this code into locked memory once for each caller.
+    report: ReportResult,
 }
 
-impl<R: Fn(JobResult)> Worker<R> {
+impl Worker {
     pub(super) fn new(
         group: GroupConfig,
         id: GroupId,
         (node, ha_dir): (&str, Option<&Path>),
         slots: Arc<WorkerSlots>,
         shared: Arc<ResourcesShared>,
-        report: R,
+        report: ReportResult,
     ) -> io::Result<Self> {
         Ok(Worker {
             started: vec![false; group.resources.len()],
