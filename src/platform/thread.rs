@@ -7,6 +7,7 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::{Builder, JoinHandle};
+use std::time::{Duration, Instant};
 
 /// More threads than these may run; the stacks of the others are kept whole.
 const KNOWN_MAX: usize = 96;
@@ -14,6 +15,11 @@ const KNOWN_MAX: usize = 96;
 const KEPT: usize = 4 << 10;
 /// So much of a stack may be in use already where a thread begins its work.
 const BEGUN: usize = 8 << 10;
+/// Longest wait for threads to enter their stacks in the table; a later one's is kept whole.
+const START_WAIT: Duration = Duration::from_millis(2);
+
+/// Threads that were started, and have not entered their stacks yet.
+static STARTING: AtomicUsize = AtomicUsize::new(0);
 
 /// The lowest and the highest address of what a thread has not used; both 0: free.
 struct UnusedStack {
@@ -50,14 +56,22 @@ fn start_boxed<T: Send + 'static>(
     stack: usize,
     work: Box<dyn FnOnce() -> T + Send>,
 ) -> io::Result<JoinHandle<T>> {
-    Builder::new().name(name).stack_size(stack).spawn(move || {
+    STARTING.fetch_add(1, Ordering::AcqRel);
+    let started = Builder::new().name(name).stack_size(stack).spawn(move || {
         let _place = StackSlot::take(stack);
+        STARTING.fetch_sub(1, Ordering::AcqRel);
         work()
-    })
+    });
+    started.inspect_err(|_| _ = STARTING.fetch_sub(1, Ordering::AcqRel))
 }
 
 /// The parts of all stacks that were not used when their threads began.
 pub(super) fn unused() -> Vec<Range<usize>> {
+    // Beside a caller with real-time priority, the last thread that it started has not run yet.
+    let begun = Instant::now();
+    while STARTING.load(Ordering::Acquire) > 0 && begun.elapsed() < START_WAIT {
+        std::thread::sleep(START_WAIT / 50);
+    }
     let range = |place: &UnusedStack| {
         let to = place.to.load(Ordering::Acquire);
         let from = place.from.load(Ordering::Acquire);
