@@ -181,21 +181,23 @@ fn a_name_is_looked_up_and_one_that_is_unknown_holds_up_nothing() {
 fn while_a_peer_is_late_references_are_asked_at_once_and_confirmed() {
     let cable = Cable::new();
     let slow = References { interval: SOON * 2, dead: SOON * 10, ..hosts(&[&["10.79.0.2"]]) };
+    // There are only fifty quick requests: they have to last for as long as this test may wait.
+    let every = latido_core::time::Duration::from_micros(latido_config::micros(SOON / 50));
     cable.there_has("10.79.0.2", false);
     let (mut guards, findings) = start(&cable, slow, &[]);
     let confirmed = |asking, count| GuardFinding::Confirmed(ProbeId(asking), count);
-    guards.ask(true, GroupSet::EMPTY, EVERY);
+    guards.ask(true, GroupSet::EMPTY, every);
     assert_eq!(findings.recv_timeout(ms(200)).ok(), None);
     cable.there_has("10.79.0.2", true);
     // It need not wait for its usual turn.
     assert_eq!(findings.recv_timeout(SOON), Ok(GuardFinding::Reached(1)));
     assert_eq!(findings.recv_timeout(SOON), Ok(GuardFinding::Apart(1, 1)));
     assert_eq!(findings.recv_timeout(SOON), Ok(confirmed(1, 1)));
-    guards.ask(false, GroupSet::EMPTY, EVERY);
+    guards.ask(false, GroupSet::EMPTY, every);
     assert!(!guards.is_present(ProbeId(1)));
     // What was confirmed then says nothing now.
     cable.there_has("10.79.0.2", false);
-    guards.ask(true, GroupSet::EMPTY, EVERY);
+    guards.ask(true, GroupSet::EMPTY, every);
     assert_eq!(findings.recv_timeout(ms(200)).ok(), None);
     cable.there_has("10.79.0.2", true);
     assert_eq!(findings.recv_timeout(SOON), Ok(confirmed(2, 1)));
