@@ -105,8 +105,7 @@ impl Forger {
     }
 }
 
-/// A thread that sends until it is told to end; returns how many frames it sent. On a busy machine
-/// it goes on until they are more than [`FLOOD`].
+/// A thread that sends until it is told to end; returns how many frames it sent.
 struct Flood {
     end: Arc<AtomicBool>,
     thread: JoinHandle<u64>,
@@ -121,7 +120,7 @@ impl Flood {
         let thread = std::thread::spawn(move || {
             let (begin, mut sent) = (Instant::now(), 0);
             let mut frames = frames.iter().cycle();
-            while !stop.load(Ordering::Relaxed) || sent <= u64::from(FLOOD) {
+            while !stop.load(Ordering::Relaxed) {
                 let due = (begin.elapsed() * FLOOD).as_secs();
                 // A busy machine is behind; it does not catch up with more than a burst.
                 let burst = usize::try_from((due - sent).min(400)).unwrap();
@@ -169,8 +168,8 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
     let begin = Instant::now();
     let flood = Flood::begin(socket, forger);
     still.for_as_long_as(ms(5000));
-    let sent = flood.end();
     let took = begin.elapsed();
+    let sent = flood.end();
     let per_s = |used: Duration| used.as_secs_f64() / took.as_secs_f64() * 100.0;
     eprintln!(
         "{:.0} frames per second for {took:?}; engines: {:.0} % and {:.0} % of a CPU",
@@ -178,6 +177,7 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
         per_s(cpu(0) - cpu_before[0]),
         per_s(cpu(1) - cpu_before[1]),
     );
+    assert!(sent > u64::from(FLOOD), "a flood of {sent} frames is none");
     for ((node, mark), (fresh, unsealed, stale)) in
         ["pi", "laptop"].into_iter().zip(&marks).zip(before)
     {
