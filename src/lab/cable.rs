@@ -41,6 +41,9 @@ impl CableEnd {
 #[derive(Debug)]
 pub struct NullModem {
     state: Arc<Mutex<CableState>>,
+    /// By sender: locked while bytes have left its terminal and are not yet in its queue. Taken
+    /// before `state`.
+    fetching: Arc<[Mutex<()>; 2]>,
     /// Of the thread that delivers, and of those that fetch.
     wakes: [Arc<OwnedFd>; 3],
     threads: Vec<JoinHandle<()>>,
@@ -96,13 +99,14 @@ impl NullModem {
             ways: Default::default(),
             stopped: false,
         }));
-        let mut cable = NullModem { state, wakes, threads: Vec::new() };
+        let mut cable = NullModem { state, fetching: Arc::default(), wakes, threads: Vec::new() };
         for end in [None, Some(0), Some(1)] {
             let (state, [pumps, fetches @ ..]) = (Arc::clone(&cable.state), cable.wakes.clone());
+            let fetching = Arc::clone(&cable.fetching);
             let thread =
                 std::thread::Builder::new().name("null-modem".into()).spawn(move || match end {
                     None => pump(&state, &pumps),
-                    Some(end) => fetch(&state, end, &fetches[end], &pumps),
+                    Some(end) => fetch(&state, end, &fetching[end], &fetches[end], &pumps),
                 });
             cable.threads.push(thread.doing("starting the cable's threads")?);
         }
@@ -115,14 +119,23 @@ impl NullModem {
     }
 
     /// Whether what an end sends arrives. `set(First, false)` and `set(Second, false)` together
-    /// are a cut cable, one alone is a broken wire.
+    /// are a cut cable, one alone is a broken wire. What was written before a repair never arrives.
     pub fn set(&self, sender: CableEnd, arrives: bool) {
-        let mut state = self.lock();
-        state.lost[sender.index()] = !arrives;
-        if !arrives {
-            state.ways[sender.index()].queue.clear();
+        let end = sender.index();
+        let fetching = lock(&self.fetching[end]);
+        let (was_lost, master) = {
+            let state = self.lock();
+            (state.lost[end], state.masters[end].clone())
+        };
+        if let Some(master) = master.filter(|_| was_lost && arrives) {
+            while let Ok(1..) = rustix::io::read(&master, &mut [0; BUFFER_MAX]) {}
         }
-        drop(state);
+        let mut state = self.lock();
+        state.lost[end] = !arrives;
+        if was_lost || !arrives {
+            state.ways[end].queue.clear();
+        }
+        drop((state, fetching));
         self.wake();
     }
 
@@ -188,8 +201,8 @@ impl Drop for NullModem {
     }
 }
 
-fn lock(state: &Mutex<CableState>) -> MutexGuard<'_, CableState> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A new pseudo-terminal, raw from the start, linked to from `path`.
@@ -238,10 +251,17 @@ fn pump(state: &Mutex<CableState>, wake: &OwnedFd) {
 }
 
 /// Takes what an end sends until told to stop.
-fn fetch(state: &Mutex<CableState>, end: usize, wake: &OwnedFd, pump: &OwnedFd) {
+fn fetch(
+    state: &Mutex<CableState>,
+    end: usize,
+    fetching: &Mutex<()>,
+    wake: &OwnedFd,
+    pump: &OwnedFd,
+) {
     super::machine_of_its_own();
     let mut buffer = [0; BUFFER_MAX];
     loop {
+        let fetching = lock(fetching);
         let (master, room) = {
             let state = lock(state);
             if state.stopped {
@@ -268,6 +288,7 @@ fn fetch(state: &Mutex<CableState>, end: usize, wake: &OwnedFd, pump: &OwnedFd) 
                 continue;
             }
         }
+        drop(fetching);
         // An end that nobody has open, or a full line: look now and then.
         let (line, pause) =
             if open { (master.as_deref(), None) } else { (None, Some(CLOSED_PAUSE)) };
@@ -406,6 +427,21 @@ mod tests {
         bench.cable.set(CableEnd::First, true);
         one.write_all(b"again").unwrap();
         assert_eq!(read(&mut two, 5), b"again");
+    }
+
+    #[test]
+    fn what_was_written_just_before_a_repair_is_lost() {
+        let bench = Bench::new(None);
+        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
+        for _ in 0..100 {
+            bench.cable.set(CableEnd::First, false);
+            one.write_all(b"lost").unwrap();
+            bench.cable.set(CableEnd::First, true);
+            one.write_all(b"again").unwrap();
+            // Repairing what is whole loses nothing.
+            bench.cable.set(CableEnd::First, true);
+            assert_eq!(read(&mut two, 5), b"again");
+        }
     }
 
     #[test]
