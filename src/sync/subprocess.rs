@@ -86,6 +86,9 @@ pub(super) fn read_lines(
         // `silence` may be `Duration::MAX`.
         if stop { Err(()) } else { Ok(lines.heard.checked_add(silence).unwrap_or(now + RECHECK)) }
     });
+    if matches!(end, Ok(Some(_))) {
+        lines.finish();
+    }
     let OutputLines { mut output, mut errors, last, .. } = lines;
     let ended = match end {
         _ if halt.is_said() || last == PipeRead::Enough => OutputEnd::Halted,
@@ -114,6 +117,22 @@ struct OutputLines<'a> {
     on_line: &'a mut dyn FnMut(OutputLine<'_>) -> bool,
     heard: Instant,
     last: PipeRead,
+}
+
+impl OutputLines<'_> {
+    /// After the program's exit. Its pipes may still be open: a child that another thread has just
+    /// forked holds them until its `exec`.
+    fn finish(&mut self) {
+        let Self { output, errors, halt, on_line, last, .. } = self;
+        if halt.is_said() || *last >= PipeRead::Endless {
+            return;
+        }
+        let wants_more = output.last_line(&mut |line| on_line(OutputLine::Said(line)))
+            && errors.last_line(&mut |line| on_line(OutputLine::Complained(line)));
+        if !wants_more {
+            *last = PipeRead::Enough;
+        }
+    }
 }
 
 impl ChildOutput for OutputLines<'_> {
@@ -165,9 +184,7 @@ impl Pipe {
             let count = match rustix::io::read(end, &mut part) {
                 Ok(0) => {
                     self.end = None;
-                    // A last line without its end.
-                    let last = std::mem::take(&mut self.begun);
-                    return if last.is_empty() || on_line(&last) { read } else { PipeRead::Enough };
+                    return if self.last_line(on_line) { read } else { PipeRead::Enough };
                 }
                 Ok(count) => count,
                 Err(rustix::io::Errno::INTR) => continue,
@@ -193,6 +210,12 @@ impl Pipe {
             }
         }
         read
+    }
+
+    /// Passes on a last line that has no newline, and returns what `on_line` says.
+    fn last_line(&mut self, on_line: &mut dyn FnMut(&[u8]) -> bool) -> bool {
+        let last = std::mem::take(&mut self.begun);
+        last.is_empty() || on_line(&last)
     }
 
     fn skip(&mut self) {
@@ -238,6 +261,8 @@ mod tests {
             (ended, lines),
             (OutputEnd::Exited(3), vec!["1:a".into(), "1:bc".into(), "1:e".into(), "2:d".into()])
         );
+        let held_open = run("printf e; printf f >&2; sleep 60 & exit 3", &halt, long);
+        assert_eq!(held_open, (OutputEnd::Exited(3), vec!["1:e".into(), "2:f".into()]));
         assert_eq!(run("sleep 0.05", &halt, Duration::MAX).0, OutputEnd::Exited(0));
         assert_eq!(run("kill -9 $$", &halt, long).0, OutputEnd::Signalled(9));
         assert_eq!(run("echo enough; sleep 60", &halt, long).0, OutputEnd::Halted);
