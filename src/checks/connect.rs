@@ -3,6 +3,7 @@
 use super::answer::{CheckError, CheckLimit, not_asked};
 use super::dns;
 use latido_messages::msg;
+use latido_platform::signal::uninterrupted;
 use latido_platform::thread;
 use socket2::{Domain, SockRef, Socket, Type};
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -125,8 +126,10 @@ impl TimedStream {
 
 impl Read for TimedStream {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.stream.set_read_timeout(Some(self.limit.left_io()?))?;
-        self.stream.read(buffer)
+        uninterrupted(|| {
+            self.stream.set_read_timeout(Some(self.limit.left_io()?))?;
+            self.stream.read(buffer)
+        })
     }
 }
 

@@ -1,5 +1,6 @@
 //! A server on loopback that does what a test tells it, with one client.
 use crate::{CheckError, CheckResult};
+use latido_platform::signal::uninterrupted;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::thread::JoinHandle;
@@ -75,7 +76,7 @@ fn perform(act: Act, client: &mut TcpStream, heard: &mut Vec<u8>) {
         Act::Say(words) => _ = client.write_all(words.as_bytes()),
         Act::Hear => {
             let mut part = [0; 4096];
-            let length = client.read(&mut part).unwrap_or(0);
+            let length = uninterrupted(|| client.read(&mut part)).unwrap_or(0);
             heard.extend_from_slice(&part[..length]);
         }
         Act::Pause(time) => std::thread::sleep(time),

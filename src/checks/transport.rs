@@ -42,3 +42,54 @@ pub fn exchange(
 ) -> Result<Vec<u8>, CheckError> {
     connect::exchange(server, request, limit, |reply| is_answer(reply).then(|| reply.to_vec()))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_testing::wait_until;
+    use rustix::process::{Pid, Signal, kill_process};
+    use std::net::TcpListener;
+    use std::process::{Command, Stdio};
+    use std::time::Duration;
+
+    /// Whether all threads of a process are in this state, as /proc names it.
+    fn all_threads_are(pid: u32, state: char) -> bool {
+        let threads = std::fs::read_dir(format!("/proc/{pid}/task")).expect("its threads");
+        let mut states =
+            threads.flatten().map(|one| std::fs::read_to_string(one.path().join("stat")));
+        states.all(|stat| stat.is_ok_and(|stat| stat.contains(&format!(") {state} "))))
+    }
+
+    /// The client is this test again, in a process of its own that can be stopped.
+    #[test]
+    fn a_check_that_is_stopped_and_continued_still_gets_its_answer() {
+        const PORT: &str = "LATIDO_TEST_PORT";
+        if let Ok(port) = std::env::var(PORT) {
+            let server = ("127.0.0.1", port.parse().expect("a port"));
+            let limit = CheckLimit::within(Duration::from_secs(30));
+            assert_eq!(converse(server, b"?", limit, &mut |_| None), Ok(b"!".to_vec()));
+            return;
+        }
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+        listener.set_nonblocking(true).expect("set");
+        let client = Command::new(std::env::current_exe().expect("this program"))
+            .args(["--exact", std::thread::current().name().expect("this test")])
+            .env(PORT, listener.local_addr().expect("bound").port().to_string())
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("started");
+        let (mut stream, _) =
+            latido_testing::wait_for(Duration::from_secs(30), "the client", || {
+                listener.accept().ok()
+            });
+        stream.read_exact(&mut [0]).expect("its request");
+        let pid = Pid::from_child(&client);
+        wait_until("it waits for the answer", || all_threads_are(client.id(), 'S'));
+        kill_process(pid, Signal::STOP).expect("stopped");
+        wait_until("it is stopped", || all_threads_are(client.id(), 'T'));
+        kill_process(pid, Signal::CONT).expect("continued");
+        stream.write_all(b"!").expect("answered");
+        let output = client.wait_with_output().expect("ended");
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+    }
+}

@@ -4,6 +4,7 @@ use super::command::{CommandError, conclude_as};
 use latido_api::watched;
 use latido_config::monitor::MON_PORT;
 use latido_mon::Trap;
+use latido_platform::signal::uninterrupted;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::PathBuf;
@@ -103,7 +104,7 @@ fn post(to: &str, datagram: &[u8]) -> io::Result<SocketAddr> {
     socket.connect(address)?;
     socket.send(datagram)?;
     socket.set_read_timeout(Some(REFUSAL))?;
-    match socket.recv(&mut [0]) {
+    match uninterrupted(|| socket.recv(&mut [0])) {
         Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => Err(error),
         _ => Ok(address),
     }

@@ -10,6 +10,7 @@ use super::watcher::Watcher;
 use latido_config::monitor::WATCH_PORT;
 use latido_messages::msg;
 use latido_platform::seal::{open, random, seal};
+use latido_platform::signal::uninterrupted;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
@@ -75,7 +76,7 @@ fn read_letters(watcher: &Watcher, mut stream: TcpStream) -> Option<()> {
     stream.write_all(&purpose.challenge).ok()?;
     // In one piece: a stranger who says it byte by byte keeps no thread.
     let mut greeting = [0; 1024];
-    let length = stream.read(&mut greeting).ok()?;
+    let length = uninterrupted(|| stream.read(&mut greeting)).ok()?;
     let names = open(&watcher.keys(), &purpose.next(), &greeting[..length])?;
     let (sender, receiver) = std::str::from_utf8(&names).ok()?.split_once(' ')?;
     (receiver == watcher.node && sender != receiver).then_some(())?;

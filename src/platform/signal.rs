@@ -27,6 +27,23 @@ pub struct Signals {
     reader: OwnedFd,
 }
 
+/// Repeats a system call that was interrupted.
+///
+/// A socket with a timeout fails with `EINTR` after any signal, and after the process was stopped
+/// or the machine suspended. `read_exact`, `read_line` and `write_all` repeat by themselves; a
+/// single `read`, `peek` or `recv` needs this.
+///
+/// # Errors
+/// Any other error of `call`.
+pub fn uninterrupted<T>(mut call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+    loop {
+        match call() {
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            result => return result,
+        }
+    }
+}
+
 impl Signals {
     /// Takes over these signals for the whole process, and lets those through that the parent has
     /// held back (see [`hold_back_in`]). To be called once, at the start.

@@ -8,6 +8,7 @@ use latido_config::SYNC_PORT;
 use latido_messages::{Message, msg};
 use latido_platform::connection_limit::{ConnLimiter, ConnPermit, network};
 use latido_platform::process::{Launch, spawn_serving, wait_readable};
+use latido_platform::signal::uninterrupted;
 use latido_platform::thread::{self, lock};
 use rustix::fs::OFlags;
 use rustix::net::sockopt::set_tcp_user_timeout;
@@ -281,7 +282,7 @@ fn listener() -> io::Result<TcpListener> {
 fn first(stream: &TcpStream) -> Option<u8> {
     let mut byte = [0];
     stream.set_read_timeout(Some(GREETING)).ok()?;
-    (stream.peek(&mut byte).ok()? == 1).then_some(byte[0])
+    (uninterrupted(|| stream.peek(&mut byte)).ok()? == 1).then_some(byte[0])
 }
 
 #[cfg(test)]

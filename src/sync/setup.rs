@@ -308,9 +308,11 @@ fn read_line(mut stream: &TcpStream, end: Instant) -> io::Result<String> {
         }
         stream.set_read_timeout(Some(left))?;
         let mut part = [0; 1024];
-        match stream.read(&mut part)? {
-            0 => return Err(ErrorKind::UnexpectedEof.into()),
-            length => line.extend_from_slice(&part[..length]),
+        match stream.read(&mut part) {
+            Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
+            Ok(length) => line.extend_from_slice(&part[..length]),
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
         }
         if line.len() > LINE_MAX {
             return Err(ErrorKind::InvalidData.into());

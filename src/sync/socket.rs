@@ -4,6 +4,7 @@
 use super::groups::SyncGroups;
 use super::protocol::{Hello, LINE_MAX, Welcome, WirePath};
 use super::requests::QueryReply;
+use latido_platform::signal::uninterrupted;
 use latido_platform::thread;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::os::unix::fs::PermissionsExt;
@@ -57,7 +58,7 @@ pub(super) fn open(path: &Path, groups: Arc<SyncGroups>) -> io::Result<()> {
 /// One line, and not a byte more: what follows may be for somebody else.
 fn line(stream: &mut UnixStream, longest: u64) -> io::Result<String> {
     let (mut line, mut byte) = (Vec::new(), [0]);
-    while stream.read(&mut byte)? == 1 && byte[0] != b'\n' {
+    while uninterrupted(|| stream.read(&mut byte))? == 1 && byte[0] != b'\n' {
         line.push(byte[0]);
         if line.len() as u64 > longest {
             return Err(io::ErrorKind::InvalidData.into());
