@@ -482,7 +482,8 @@ fn follow(ground: &Ground, news: &ChangeBatch) {
         above.iter().rev().filter(|above| above.is_file()).for_each(|file| {
             fs::remove_file(file).expect("removed");
         });
-        if *tree {
+        // The directory of the news may have become a file since.
+        if *tree && path.is_dir() {
             // As a comparison does it.
             let _ = remove(&to);
             copy(path, &to);

@@ -231,7 +231,7 @@ impl Notifier {
 
     /// Notes how a way has fared. Whoever does not get through for a while is a trouble.
     async fn fared(&self, desk: &WebState, way: &NotifyChannel, outcome: Result<(), HttpError>) {
-        let complaint = self.judge(way, outcome);
+        let complaint = self.judge(way, outcome, self.now());
         desk.changed();
         if let Some((cause, text)) = complaint {
             desk.note(cause, &text).await;
@@ -243,8 +243,8 @@ impl Notifier {
         &self,
         way: &NotifyChannel,
         outcome: Result<(), HttpError>,
+        now: f64,
     ) -> Option<(&'static str, Message)> {
-        let now = self.now();
         let mut state = lock(&self.state);
         let state = &mut *state;
         let course = state.book.courses.entry(way.id.clone()).or_default();

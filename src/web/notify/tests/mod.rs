@@ -199,7 +199,8 @@ impl Pair {
                     state.book.know(&way.id, subject, began, &message::learnt(part, now));
                 }
             }
-            desk.judge(&way, outcome, now);
+            desk.notices.done(&way);
+            desk.notices.judge(&way, outcome, now);
         }
         if desk.under_way.is_none() && desk.notices.begin(&way).is_some() {
             let state = desk.notices.state.lock().expect("free");
@@ -215,19 +216,6 @@ impl Pair {
             self.desks.iter().flat_map(|desk| &desk.told).collect();
         all.sort_by(|a, b| a.0.total_cmp(&b.0));
         all.into_iter().map(|(_, message)| message.title.as_str()).collect()
-    }
-}
-
-impl Desk {
-    fn judge(&self, way: &NotifyChannel, outcome: Result<(), HttpError>, now: f64) {
-        let failed = outcome.is_err();
-        self.notices.done(way);
-        self.notices.judge(way, outcome);
-        // The real clock stands still here.
-        let mut state = self.notices.state.lock().expect("free");
-        if let Some(course) = state.book.courses.get_mut(&way.id).filter(|_| failed) {
-            course.next += now;
-        }
     }
 }
 

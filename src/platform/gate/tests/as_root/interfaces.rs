@@ -3,6 +3,7 @@ use super::*;
 use crate::netlink::{Flags, Hook, IfAddress, LinkKind, NamespaceRef};
 use crate::packet;
 use latido_testing::{TempDir, wait_until};
+use rustix::process::{WaitId, WaitIdOptions, waitid};
 use rustix::thread::{CapabilitySet, CapabilitySets, set_capabilities};
 use std::fs::File;
 use std::net::{SocketAddr, UdpSocket};
@@ -698,6 +699,9 @@ fn whoever_vouches_is_stopped_or_killed() {
         };
         let struck = clock::now();
         rustix::process::kill_process(pid, number).expect("struck");
+        // `kill` returns before the signal takes effect, and until then the child renews its lease.
+        let options = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        waitid(WaitId::Pid(pid), options).expect("it is stopped or dead");
         let struck_by = clock::now();
         let mut last = struck;
         while clock::now().since(struck_by).micros() < 4 * LEASE {
