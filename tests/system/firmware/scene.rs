@@ -9,6 +9,7 @@ use super::qemu::{self, QEMU};
 use super::stalls::Stalls;
 use super::trio::{self, Caller, WITNESS, network, udp};
 use crate::world::{GROUP, NODES, PROGRAM, Scene, VIRTUAL, machine, port};
+use latido_lab::cable::CableEnd;
 use latido_lab::plan::{Cable, LabPlan};
 use latido_lab::{Exit, wait};
 use rustix::process::Signal;
@@ -281,6 +282,19 @@ impl Site {
                 (status["witnesses"][0]["state"] == state).then_some(())
             });
         }
+    }
+
+    /// Waits until the board has read all that has arrived. The emulator can be slower than its
+    /// lines, and then its terminals keep thousands of bytes that a UART would not.
+    pub(crate) fn has_read_its_lines(&self) {
+        use rustix::fs::{Mode, OFlags, open};
+        let flags = OFlags::RDONLY | OFlags::NOCTTY | OFlags::NONBLOCK | OFlags::CLOEXEC;
+        let lines = [0, 1].map(|line| {
+            let device = self.lab.cable(line).expect("a cable").path(CableEnd::Second);
+            open(device, flags, Mode::empty()).expect("the board's end")
+        });
+        let is_read = |line| rustix::io::ioctl_fionread(line).expect("a terminal") == 0;
+        self.wait("the board to read its lines", || lines.iter().all(is_read).then_some(()));
     }
 
     /// Waits until the board gives its vote to the owner: another failure would stop nothing.

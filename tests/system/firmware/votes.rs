@@ -146,6 +146,7 @@ fn garbage_on_its_lines_costs_nothing() {
         }
         site.stays(Some("pi"), site.bound / 2);
     }
+    site.has_read_its_lines();
     site.witness_is("alive");
     let cut = site.cut_power("pi");
     site.lab.cable(0).unwrap().inject(CableEnd::Second, &runs[0]);
