@@ -3,7 +3,6 @@ use super::*;
 use latido_config::RunSpec;
 use latido_platform::process::{Launch, spawn_as};
 use latido_platform::process_tree::Family;
-use latido_testing::wait_for;
 
 /// A program in the foreground that writes its process id to `file`, unless `{file}.broken` exists.
 fn program(lab: &Lab, file: &str) -> Resource {
@@ -62,14 +61,10 @@ fn what_stands_behind_a_failed_one_waits_for_it() {
     assert_eq!(lab.start(), Outcome::Running);
     let server = lab.pid("server");
     lab.break_down("disk");
-    for tries in 2..=4 {
-        wait_until("it is tried again", || lab.tries("disk") >= tries);
-    }
+    wait_until("it was tried three times", || lab.tries("disk") >= 4);
     assert!(!runs(server) && lab.tries("server") == 1, "nothing serves without its disk");
     lab.mend("disk");
-    // After three vain attempts the next one is four seconds away.
-    let patience = Duration::from_secs(4 + 5);
-    wait_for(patience, "both run again", || (lab.tries("server") == 2).then_some(()));
+    wait_until("both run again", || lab.tries("server") == 2);
     assert!(runs(lab.pid("disk")));
 }
 
