@@ -2,6 +2,7 @@
 //!
 //! Root is needed. A failing test shows the nodes' logs, because the laboratory does.
 #![allow(unreachable_pub)]
+pub mod uml;
 pub mod web;
 
 use latido_lab::client::{ClientPlan, LabClient, Probe};

@@ -1,0 +1,167 @@
+//! User-mode Linux: a kernel of its own, for tests that need modules which this machine may lack.
+//!
+//! Debian's `user-mode-linux` runs as a process and starts in about two seconds. It sees this
+//! machine's files, but what it changes in them stays in its memory, and it has no way to this
+//! machine's network. It has one processor and slow system calls, so use generous times.
+//!
+//! Its modules are in /usr/lib/uml/modules. There is no WireGuard among them (wg-quick then runs
+//! `wireguard-go`), and nftables has only the family `bridge`.
+use latido_testing::{TempDir, repository, wait_for};
+use std::fs::{self, File};
+use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+/// Set for the test program that runs in there.
+const INSIDE: &str = "LATIDO_IN_UML";
+/// What a laboratory and the daemon need.
+const MODULES: &str = "ipv6 veth bridge macvlan tun af_packet unix sch_ingress cls_bpf";
+/// [`Kernel::shared`], as the kernel sees it.
+pub const SHARED: &str = "/run/shared";
+/// The longest that a test may take in there; less than cargo-nextest allows.
+const LIMIT: Duration = Duration::from_secs(280);
+/// Gives the kernel its memory and its sockets in a file system that ends with it. The shell stays
+/// as the first process of the namespace, whose end is that of all the kernel's processes.
+const LAUNCH: &str = r#"mount -t tmpfs tmpfs "$TMPDIR" && setsid -w linux.uml "$@"; exit"#;
+
+/// Runs the calling test in user-mode Linux, with these modules loaded:
+/// `#[test] fn name() { uml::inside(&["ppp_async"], || { … }) }`.
+///
+/// The test program is started again in there, as root and for this test alone; only there is
+/// `test` called. It may build a [`Scene`](super::Scene), and write to /etc and /var.
+pub fn inside(modules: &[&str], test: impl FnOnce()) {
+    if std::env::var_os(INSIDE).is_some() {
+        test();
+        fs::write(format!("{SHARED}/passed"), "").expect("a file");
+        return;
+    }
+    let thread = std::thread::current();
+    let name = thread.name().expect("the test's own thread, which has its name");
+    let program = std::env::current_exe().expect("the test program");
+    let settings = std::env::vars().filter(|(key, _)| key.starts_with("LATIDO_"));
+    let settings: Vec<_> = settings.map(|(key, value)| quoted(&format!("{key}={value}"))).collect();
+    let script = format!(
+        "cd {} && env {INSIDE}=1 {} {} --exact {name} --include-ignored --nocapture </dev/null",
+        quoted(env!("CARGO_MANIFEST_DIR")),
+        settings.join(" "),
+        quoted(&program.to_string_lossy()),
+    );
+    let mut kernel = Kernel::new(modules, &script);
+    kernel.power_on(&["unshare", "--net"], &["mem=1G"]);
+    wait_for(LIMIT, "the end of the test in user-mode Linux", || {
+        std::thread::sleep(Duration::from_millis(50));
+        kernel.is_off().then_some(())
+    });
+    assert!(kernel.shared().join("passed").exists(), "it has failed in user-mode Linux");
+    print!("{}", kernel.output());
+}
+
+/// A word for the shell.
+pub fn quoted(word: &str) -> String {
+    format!("'{}'", word.replace('\'', r"'\''"))
+}
+
+/// One kernel. It ends when it is dropped, or with the thread that has switched it on. If that
+/// panics, all that the kernel and its script have said is shown.
+pub struct Kernel {
+    process: Option<Child>,
+    dir: TempDir,
+}
+
+impl Kernel {
+    /// A kernel that will load these modules, run a shell script, and switch itself off.
+    pub fn new(modules: &[&str], script: &str) -> Kernel {
+        assert!(rustix::process::geteuid().is_root(), "user-mode Linux is started by root");
+        let kernel = Kernel { process: None, dir: TempDir::new() };
+        for dir in [kernel.shared(), kernel.dir.path("memory")] {
+            fs::create_dir(dir).expect("a directory");
+        }
+        let modules = format!("{MODULES} {}", modules.join(" "));
+        fs::write(kernel.shared().join("modules"), modules).expect("a file");
+        fs::write(kernel.shared().join("script"), script).expect("a file");
+        kernel
+    }
+
+    /// The directory that both this machine and the kernel may write to: [`SHARED`].
+    pub fn shared(&self) -> PathBuf {
+        self.dir.path("shared")
+    }
+
+    /// Starts it. `network` is a command that runs another in a network namespace; `options` are
+    /// the kernel's, such as its memory, disks and network cards.
+    pub fn power_on(&mut self, network: &[&str], options: &[&str]) {
+        assert!(self.process.is_none(), "it is on");
+        let console = File::options().create(true).append(true).open(self.dir.path("console"));
+        let console = console.expect("a file");
+        let memory = self.dir.path("memory");
+        let process = Command::new("setpriv")
+            .args(["--pdeathsig", "KILL"])
+            .args(network)
+            .args(["unshare", "--mount", "--pid", "--fork", "--kill-child"])
+            .args(["sh", "-c", LAUNCH, "sh"])
+            .args(["rootfstype=hostfs", "rootflags=/", "ro", "quiet"])
+            .args(["con=null", "ssl=null", "con0=null,fd:1"])
+            .arg(format!("uml_dir={}", memory.display()))
+            .arg(format!("home={}", self.dir.display()))
+            .arg(format!("init={}", repository("tests/system/world/uml-init.sh").display()))
+            .args(options)
+            .env("TMPDIR", memory)
+            .process_group(0)
+            .stdin(Stdio::null())
+            .stdout(console.try_clone().expect("a file"))
+            .stderr(console)
+            .spawn();
+        self.process = Some(process.expect("setpriv, of util-linux"));
+    }
+
+    /// Pulls its plug: nothing more is sent or written.
+    pub fn cut(&mut self) {
+        if let Some(mut process) = self.process.take() {
+            let _ = process.kill();
+            let _ = process.wait();
+        }
+    }
+
+    /// Whether it has ended.
+    pub fn is_off(&mut self) -> bool {
+        self.process.as_mut().is_none_or(|process| process.try_wait().expect("a child").is_some())
+    }
+
+    /// What its script has printed, over all starts.
+    pub fn output(&self) -> String {
+        text(self.shared().join("output"))
+    }
+}
+
+impl Drop for Kernel {
+    fn drop(&mut self) {
+        self.cut();
+        if std::thread::panicking() {
+            let console = text(self.dir.path("console"));
+            eprintln!("--- user-mode Linux:\n{console}--- its script:\n{}", self.output());
+        }
+    }
+}
+
+fn text(path: PathBuf) -> String {
+    String::from_utf8_lossy(&fs::read(path).unwrap_or_default()).into_owned()
+}
+
+#[test]
+fn a_pair_runs_in_user_mode_linux_and_leaves_this_machines_files_alone() {
+    const FILES: [&str; 2] = ["/etc/latido-test-in-uml", "/var/lib/latido-test-in-uml"];
+    inside(&["dummy"], || {
+        assert!(fs::read_to_string("/proc/cpuinfo").unwrap().contains("User Mode Linux"));
+        assert!(fs::read_to_string("/proc/modules").unwrap().contains("dummy"));
+        for file in FILES {
+            fs::write(file, "written").unwrap();
+        }
+        let scene = super::Scene::pair();
+        scene.toml(&super::PAIR.replace("dead = \"1s\"", "dead = \"5s\""));
+        scene.start_and_settle();
+    });
+    for file in FILES {
+        assert_eq!(fs::exists(file).unwrap(), std::env::var_os(INSIDE).is_some(), "{file}");
+    }
+}
