@@ -313,6 +313,9 @@ pub struct GroupReport {
     pub prefer: Vec<String>,
     /// What it consists of.
     pub resources: Vec<ResourceReport>,
+    /// What would make its start fail on this node, while it does not run here.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub obstacles: Vec<String>,
     /// With `[[sync]]`: each node's copy of its files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub copies: Vec<super::CopyReport>,

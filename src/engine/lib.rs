@@ -29,6 +29,7 @@ mod reload_conflicts;
 mod removed_groups;
 mod resource_changes;
 mod roles;
+mod standby;
 mod startup;
 mod state_writer;
 pub mod supervisor;

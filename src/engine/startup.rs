@@ -317,6 +317,10 @@ impl Startup<'_> {
             .and_then(|()| panel::start(&config.panel, runtime, self.defects.clone(), teller))
             .and_then(|()| systemd_status::start(runtime))
             .and_then(|()| {
+                let (running, found) = (facts.resource_board.clone(), facts.obstacles.clone());
+                super::standby::start((config, self.me), running, found)
+            })
+            .and_then(|()| {
                 let desk = super::web::place(&self.options.state_dir, config, self.me);
                 let node = &config.nodes[self.me];
                 let said = (self.defects.clone(), facts.told.clone());

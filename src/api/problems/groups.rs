@@ -46,6 +46,19 @@ pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Mes
     alone(group, report).or(unable)
 }
 
+/// Why a takeover of a group would fail on the node that reports.
+pub fn takeover_obstacles(group: &GroupReport, report: &Report) -> Option<Message> {
+    let all = group.obstacles.iter().map(|why| report.messages.get(why));
+    let matters = !group.obstacles.is_empty() && group.local != Phase::Running;
+    matters.then(|| Message::join(all, "; "))
+}
+
+/// The same as a problem. A start that has failed here is reported with its own reason.
+pub(super) fn not_ready(group: &GroupReport, report: &Report) -> Option<Message> {
+    let why = takeover_obstacles(group, report).filter(|_| !group.failed_here)?;
+    Some(msg!(problem_not_ready, node = report.node, group = group.name, why))
+}
+
 /// Why a group has no owner.
 fn nowhere(group: &GroupReport, report: &Report) -> Message {
     let name = &group.name;

@@ -7,7 +7,7 @@ mod tests;
 
 use crate::report::{GroupReport, NodeReport, Report};
 use crate::{config_differences, own_links};
-pub use groups::group_problem_message;
+pub use groups::{group_problem_message, takeover_obstacles};
 use latido_core::io::Phase;
 use latido_messages::{Message, msg};
 
@@ -55,6 +55,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
         problems.extend(peers::problems(report));
         problems.extend(own_links::problems(report));
     }
+    problems.extend(report.groups.iter().filter_map(|group| groups::not_ready(group, report)));
     problems.extend(peers::standby_problems(report));
     problems.extend(report.defects.iter().map(sentence));
     let rest = report.log_trouble.iter().chain(&report.realtime.warnings);

@@ -3,7 +3,9 @@ use super::{
     direct_links, drbd, duplicate_addresses, interfaces, notify, ocf, page, programs, serial, sync,
     uplink,
 };
-use latido_config::{Diagnostic, GroupConfig, NodeConfig, ResourceSpec, Severity, about};
+use latido_config::{Diagnostic, NodeConfig, ResourceSpec, Severity, about};
+use latido_messages::ids;
+use latido_node::resource::Inspection;
 use latido_node::{fence, link, resource};
 
 /// What was found out, and the word of the configuration that it is about.
@@ -40,22 +42,26 @@ pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
     }
 }
 
-/// Services and scripts that are not on this machine, each with the words that name it.
-fn missing(config: &NodeConfig) -> Vec<HostFinding> {
+/// What would make a takeover fail on this node, each with the words that name its resource.
+fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
     let mut found = Vec::new();
-    let mut alone = config.clone();
-    for group in &config.groups {
-        for resource in &group.resources {
-            let Some((key, name)) = written(&resource.kind) else { continue };
+    for group in config.groups.iter().filter(|group| group.prefer.contains(&node)) {
+        let look = |how| resource::obstacles(group, &config.groups, how);
+        for obstacle in look(Inspection::Files).into_iter().chain(look(Inspection::Programs)) {
+            let resource = &group.resources[obstacle.resource];
+            // Heartbeat's scripts were looked for when their lines were read.
+            let unfound = [ids::script_not_found, ids::script_no_service, ids::script_unusable];
+            if config.source.is_heartbeat() && unfound.iter().any(|id| obstacle.why.is(*id)) {
+                continue;
+            }
+            let (key, name) = written(&resource.kind).unwrap_or(("", resource.name.clone()));
             // A group is often called after its service: its own line is where the key stands.
             let pair = format!("{key} = \"{name}\"");
             let word = if text.contains(&pair) { pair } else { name };
-            alone.groups = vec![GroupConfig { resources: vec![resource.clone()], ..group.clone() }];
-            for why in resource::missing(&alone) {
-                let cure = "install it or correct its name: it cannot run here";
-                found.push(HostFinding::warning(&word, why, cure));
-            }
+            let message = format!("group {}: {}", group.name, obstacle.why);
+            let fix = "install it or correct its name: until then a takeover fails on this node";
+            found.push(HostFinding::warning(&word, message, fix));
         }
     }
     found
@@ -86,9 +92,8 @@ pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<St
     found.extend(page::look(config));
     found.extend(drbd::look(config));
     found.extend(notify::look(config));
-    // Of Heartbeat's scripts this was said with their lines.
+    found.extend(obstacles(config, node));
     if !config.source.is_heartbeat() {
-        found.extend(missing(config));
         found.extend(ocf::look(config));
     }
     for (group, name) in resource::started_at_boot(config) {

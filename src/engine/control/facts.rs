@@ -78,6 +78,8 @@ pub struct Facts {
     pub needs: Vec<(String, Vec<String>)>,
     /// What is known of each resource here.
     pub resource_board: resource::ResourceTable,
+    /// What would make a takeover fail here.
+    pub obstacles: crate::standby::StandbyObstacles,
     /// Where what people want of a resource goes.
     pub orders: Option<resource::Orders>,
     /// What is asked of resources while they run here.
@@ -219,6 +221,7 @@ impl Facts {
             conditions: Conditions::default(),
             needs: config.groups.iter().map(|it| (it.name.clone(), it.conditions())).collect(),
             resource_board: resource::ResourceTable::default(),
+            obstacles: Default::default(),
             orders: None,
             checks: checks::placed(config),
             defects: Defects::default(),

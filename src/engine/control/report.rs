@@ -280,6 +280,7 @@ fn group_report(
         objective: facts.objectives.get(group.index()).copied().flatten(),
         waits_for: known.waits_for.map(|node| names.node(node).to_owned()),
         resources: resources::report(group, facts, messages),
+        obstacles: messages.add_all(&facts.obstacles.of(group.index())),
         copies: super::copies::report(&known.copies, names),
     }
 }

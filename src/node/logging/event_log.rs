@@ -10,7 +10,7 @@ pub(super) static LOGGER: OnceLock<Logger> = OnceLock::new();
 
 /// Logs `label: message` as an event. The label names a resource (`web/nginx`), a group, or a fence
 /// device.
-pub(crate) fn log_event(level: Level, label: &str, message: &Message) {
+pub fn log_event(level: Level, label: &str, message: &Message) {
     log_about(level, label, msg!(labelled, label, text = message));
 }
 

@@ -17,7 +17,8 @@ pub mod systemd;
 mod text;
 mod thread;
 
-pub(crate) use event_log::{log_about, log_event, log_node_event};
+pub use event_log::log_event;
+pub(crate) use event_log::{log_about, log_node_event};
 pub use heartbeat::{daemon as heartbeat_line, link_word};
 pub use hooks::{HookSettings, call};
 pub use keys::{origin, other_cluster};

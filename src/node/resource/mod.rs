@@ -27,6 +27,7 @@ mod pacemaker;
 mod partial_change;
 mod preflight;
 mod promotable;
+mod readiness;
 mod recover;
 mod route;
 mod run;
@@ -57,6 +58,7 @@ pub use preflight::{
     find_own_address, missing, own_address, processes_of, refuse_own, started_at_boot,
 };
 pub use promotable::Roles;
+pub use readiness::{Inspection, Obstacle, obstacles};
 pub use recover::RepeatedFailure;
 pub use serving::CheckAnswer;
 pub use status::{CheckStatus, ResourceHealth, ResourceStatus, ResourceTable};

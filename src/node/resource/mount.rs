@@ -1,6 +1,6 @@
 //! File systems: mounted by mount(2), or by the program `mount` where that does more; unmounted
 //! together with whatever keeps them busy.
-mod disk;
+pub(super) mod disk;
 mod holders;
 mod options;
 mod removal;
@@ -196,7 +196,7 @@ fn source_of(one: &Mounted) -> Option<&Path> {
 
 /// Whether a mount shows a disk. btrfs and FUSE have anonymous numbers, never the disk's: only
 /// their source tells.
-fn is_of(one: &Mounted, path: &Path) -> bool {
+pub(super) fn is_of(one: &Mounted, path: &Path) -> bool {
     let Some(number) = disk::number(path) else { return false };
     let is_it = |source: &Path| {
         disk::number(source) == Some(number) || one.fs == "btrfs" && disk::are_one(path, source)

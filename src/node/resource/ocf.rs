@@ -28,7 +28,7 @@ const FEATURES: &str = "3.16.2";
 const DESCRIBED: Duration = Duration::from_secs(5);
 
 /// Exit codes. Those of 190 and more are Pacemaker's: it works, and will not for long.
-const NOT_INSTALLED: i32 = 5;
+pub(super) const NOT_INSTALLED: i32 = 5;
 const NOT_RUNNING: i32 = 7;
 const PROMOTED: i32 = 8;
 const DEGRADED: i32 = 190;
@@ -101,7 +101,7 @@ impl Agent {
 
     /// `OCF_RESOURCE_INSTANCE`. Agents name their files after it, so it is the same after a restart
     /// of Latido, and another one for each resource: its parameters have a part in it.
-    fn instance(&self, group: &str) -> String {
+    pub(super) fn instance(&self, group: &str) -> String {
         let usual = |c: char| if c.is_ascii_alphanumeric() || "-_.".contains(c) { c } else { '_' };
         let mut name = format!("{group}.{}", self.ocf.agent).replace(|c| usual(c) != c, "_");
         if !self.ocf.params.is_empty() {

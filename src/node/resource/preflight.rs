@@ -1,21 +1,14 @@
 //! Comparison of a configuration with this machine before anything of it is started: which scripts
 //! are missing, and which addresses are the machine's own.
 use super::address::{OwnAddress, machines, places};
-use super::script::{ScriptKind, executable};
-use latido_config::{NodeConfig, Question, Resource, ResourceSpec, RunSpec, name_hash, subject};
+use super::readiness::{Inspection, obstacles};
+use super::script::ScriptKind;
+use latido_config::{NodeConfig, Resource, ResourceSpec, name_hash, subject};
 use latido_platform::netlink::NetlinkSocket;
-use latido_platform::user::User;
 use std::path::Path;
 
-/// Where systemd has its units; those of init.d are found by that.
-const UNITS: [&str; 6] = [
-    "/etc/systemd/system",
-    "/run/systemd/system",
-    "/run/systemd/generator.late",
-    "/usr/local/lib/systemd/system",
-    "/usr/lib/systemd/system",
-    "/lib/systemd/system",
-];
+/// Where systemd notes which units are enabled.
+const UNITS: &str = "/etc/systemd/system";
 
 /// Refuses a group's address that is this machine's own, from its network configuration: taken over
 /// or removed, it would leave the machine out of reach.
@@ -50,63 +43,16 @@ pub fn find_own_address(config: &NodeConfig) -> Result<Option<OwnAddress>, Strin
     Ok(None)
 }
 
-/// Services and scripts that are named and are not here, a sentence for each.
+/// What keeps groups from starting here, a sentence for each.
 pub fn missing(config: &NodeConfig) -> Vec<String> {
     let mut missing = Vec::new();
     for group in &config.groups {
-        for resource in &group.resources {
-            let why = match &resource.kind {
-                ResourceSpec::Address(_) => None,
-                ResourceSpec::Run(run) => flaw(run),
-                ResourceSpec::Mount(mount) => no_disk(&mount.device),
-                kind => match ScriptKind::locate(kind) {
-                    Err(why) => Some(why.into()),
-                    Ok(ScriptKind::Unit(name)) => no_unit(&name),
-                    Ok(
-                        ScriptKind::Script { .. } | ScriptKind::Agent(_) | ScriptKind::Native(_),
-                    ) => None,
-                },
-            };
-            let asked = resource.checks.iter().filter_map(|check| not_asked(&check.question));
-            let all = why.into_iter().chain(asked);
-            missing.extend(all.map(|why| format!("group {}: {why}", group.name)));
+        for how in [Inspection::Files, Inspection::Programs] {
+            let found = obstacles(group, &config.groups, how).into_iter();
+            missing.extend(found.map(|one| format!("group {}: {}", group.name, one.why)));
         }
     }
     missing
-}
-
-/// Why a program cannot be run as it is written.
-fn flaw(run: &RunSpec) -> Option<String> {
-    let program = run.command.first().map_or("", String::as_str);
-    if let Err(why) = executable(Path::new(program)) {
-        return Some(format!("the program {program} {why}"));
-    }
-    if run.user.is_some() || run.group.is_some() {
-        let found = User::find(run.user.as_deref().unwrap_or("root"), run.group.as_deref());
-        if let Err(why) = found {
-            return Some(format!("{program}: {why}"));
-        }
-    }
-    let missing = run.directory.as_ref().filter(|directory| !directory.is_dir())?;
-    Some(format!("{program} is to run in {}, which is no directory", missing.display()))
-}
-
-/// A disk without its directory.
-fn no_disk(device: &str) -> Option<String> {
-    let known = Path::new("/dev").join(device);
-    (!device.contains(['/', '=', ':']) && known.exists())
-        .then(|| format!("there is no {device}: write `device = \"{}\"`", known.display()))
-}
-
-/// Why a check cannot be asked.
-fn not_asked(question: &Question) -> Option<String> {
-    let Question::Exec { command, user } = question else { return None };
-    let program = command.first().map_or("", String::as_str);
-    if let Err(why) = executable(Path::new(program)) {
-        return Some(format!("the check {program} {why}"));
-    }
-    let why = User::find(user.as_deref()?, None).err()?;
-    Some(format!("the check {program}: {why}"))
 }
 
 /// What runs for a resource: the family of its processes, by its name, and the service manager's
@@ -133,7 +79,7 @@ pub fn started_at_boot(config: &NodeConfig) -> Vec<(String, String)> {
         for resource in &group.resources {
             if matches!(resource.kind, ResourceSpec::Service { .. })
                 && let Ok(ScriptKind::Unit(name)) = ScriptKind::locate(&resource.kind)
-                && is_enabled(Path::new(UNITS[0]), &name)
+                && is_enabled(Path::new(UNITS), &name)
             {
                 found.push((group.name.clone(), name));
             }
@@ -151,18 +97,6 @@ fn is_enabled(units: &Path, name: &str) -> bool {
         .map(|entry| entry.path())
         .filter(|path| path.extension().is_some_and(|kind| kind == "wants" || kind == "requires"));
     targets.any(|target| target.join(&file).symlink_metadata().is_ok())
-}
-
-fn no_unit(name: &str) -> Option<String> {
-    let file = if name.contains('.') { name.to_owned() } else { format!("{name}.service") };
-    // An instance stands for its template.
-    let template = file.split_once('@').and_then(|(name, rest)| {
-        let kind = rest.rsplit_once('.')?.1;
-        Some(format!("{name}@.{kind}"))
-    });
-    let there = |file: &str| UNITS.iter().any(|dir| Path::new(dir).join(file).exists());
-    (!there(&file) && !template.as_deref().is_some_and(there))
-        .then(|| format!("systemd has no unit {file}"))
 }
 
 #[cfg(test)]

@@ -445,6 +445,8 @@ impl Worker {
         });
         match asked {
             Ok(asking) => self.watched[index].asking = Some(asking),
+            // The check of the standby reports what is missing, and when it is back.
+            Err(_) if !self.up && !self.unpromoted.stands(index) => {}
             // It may run all the same: nothing is done about it.
             Err(why) => {
                 self.log(Level::Warning, index, &why);

@@ -22,7 +22,10 @@ pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance,
         }
         ("condition", _) => {
             let (name, node) = name.rsplit_once('/').unwrap_or((name, ""));
-            msg!(notify_condition, name, node, over)
+            match name.strip_prefix(super::snapshot::STANDBY) {
+                Some(group) => msg!(notify_not_ready, node, group, over),
+                None => msg!(notify_condition, name, node, over),
+            }
         }
         _ => last_line(incident),
     };

@@ -17,6 +17,8 @@ const REBOOT: u32 = 180;
 const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
 /// A state directory that cannot be written is notified as a condition of this name.
 const STATE_DIR: &str = "state-dir";
+/// With a group's name: the condition of a standby that could not start it. Real ones have no blank.
+pub(super) const STANDBY: &str = "standby for ";
 
 /// The present moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -153,7 +155,11 @@ impl StatusView<'_> {
         let defects = report.blocking.iter().chain(&report.defects);
         let mut defects = defects.map(|field| report.messages.get(field));
         let unsaved = defects.find(|defect| unsaved.iter().any(|id| defect.is(*id)));
-        bad.chain(unsaved.map(|why| (STATE_DIR.to_owned(), why))).collect()
+        let not_ready = report.groups.iter().filter_map(|group| {
+            let why = latido_api::takeover_obstacles(group, report)?;
+            Some((format!("{STANDBY}{}", group.name), why))
+        });
+        bad.chain(unsaved.map(|why| (STATE_DIR.to_owned(), why))).chain(not_ready).collect()
     }
 
     /// Notes the certificates of checked servers that expire soon. Whether that is news.

@@ -1,6 +1,6 @@
 //! Notifications: real daemons, and real receivers on the LAN of a pair.
 mod once;
-mod receivers;
+pub(crate) mod receivers;
 mod ways;
 
 use crate::world;

@@ -5,3 +5,4 @@ mod lease;
 mod many;
 mod scene;
 mod scripts;
+mod standby;

@@ -29,7 +29,7 @@ const EXT: u64 = 1024;
 const BTRFS: u64 = 65536;
 
 /// What a name of a device leads to.
-pub(super) enum MountSource {
+pub(in super::super) enum MountSource {
     Disk(PathBuf),
     /// An image of a disk, in a file.
     File(PathBuf),
@@ -39,7 +39,7 @@ pub(super) enum MountSource {
 }
 
 /// `None`: it is the name of a disk, and there is no such disk.
-pub(super) fn find(name: &str) -> Option<MountSource> {
+pub(in super::super) fn find(name: &str) -> Option<MountSource> {
     let path = match NAMES.iter().find_map(|(key, list)| Some((name.strip_prefix(key)?, list))) {
         Some((value, list)) => by_name(name, value.trim_matches('"'), list)?,
         None if name.starts_with('/') => PathBuf::from(name),
@@ -72,7 +72,7 @@ fn escaped(name: &str) -> String {
 }
 
 /// The number of a disk.
-pub(super) fn number(path: &Path) -> Option<(u32, u32)> {
+pub(in super::super) fn number(path: &Path) -> Option<(u32, u32)> {
     let meta = path.metadata().ok().filter(|meta| meta.file_type().is_block_device())?;
     Some((rustix::fs::major(meta.rdev()), rustix::fs::minor(meta.rdev())))
 }

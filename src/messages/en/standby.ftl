@@ -1,0 +1,24 @@
+### What would make a takeover fail on this node.
+
+problem-not-ready = { $node } cannot take over { $group }: { $why }. Fix that before { $node } is needed.
+standby-obstacle = a takeover would fail here: { $why }
+standby-ready = this node is ready for a takeover again
+notify-not-ready = { $node } { $over ->
+        [true] can take over { $group } again
+       *[other] cannot take over { $group }
+    }
+standby-program = the program { $program } { $why }
+standby-check-program = the check { $program } { $why }
+standby-no-interpreter = { $program } needs the interpreter { $interpreter }, which is not installed
+standby-no-directory = the directory { $directory } of { $program } is missing
+standby-no-command = the command `{ $command }` is not installed
+standby-no-unit = systemd has no unit { $unit }
+standby-unit-masked = the unit { $unit } is masked: install its package, or `systemctl unmask { $unit }`
+standby-unit-broken = systemd cannot load the unit { $unit }: see `systemctl status { $unit }`
+standby-unit-program = the program { $program } of the unit { $unit } { $why }
+standby-agent-incomplete = the agent reports that something is not installed: { $why }
+standby-device-path = there is no { $name }: write `device = "{ $path }"`
+standby-no-helper = mount.{ $fs } is not installed (Debian's package { $package })
+standby-no-credentials = the credentials file { $path } is missing
+standby-no-module = the running kernel has no module for { $name }: install it, or reboot after a kernel upgrade
+standby-drbd-undefined = DRBD cannot read the resource { $name }: { $why }

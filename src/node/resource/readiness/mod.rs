@@ -1,0 +1,158 @@
+//! The check of a standby: what would make the start of a group fail on this node.
+//!
+//! It changes nothing. What an earlier resource of the group may bring, such as a program on the
+//! group's disk or a volume that an agent activates, cannot be looked for and is not reported.
+mod programs;
+mod storage;
+
+use latido_config::{GroupConfig, Question, Resource, ResourceSpec};
+use latido_messages::{Message, msg};
+use latido_platform::mount_table::MountTable;
+use latido_platform::netlink::NetlinkSocket;
+use std::path::{Path, PathBuf};
+
+/// Links that are followed in one path.
+const LINKS_MAX: usize = 16;
+
+/// How an obstacle is looked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Inspection {
+    /// By looking at files: cheap enough for every few seconds.
+    Files,
+    /// By running programs: the agent itself, `systemctl`, `drbdadm`, `findfs`, `modprobe`.
+    Programs,
+}
+
+/// One reason why a resource would not start here.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Obstacle {
+    /// The resource's place in its group.
+    pub resource: usize,
+    /// What is missing.
+    pub why: Message,
+}
+
+/// The obstacles of one group among `all`. It may block for seconds.
+pub fn obstacles(group: &GroupConfig, all: &[GroupConfig], how: Inspection) -> Vec<Obstacle> {
+    let mut earlier = EarlierResources::among(all);
+    let mut found = Vec::new();
+    for (index, resource) in group.resources.iter().enumerate() {
+        let own = of_resource(resource, &earlier, how).err();
+        let checks = resource.checks.iter().filter(|_| how == Inspection::Files);
+        let checks = checks.filter_map(|check| match &check.question {
+            Question::Exec { command, user } => {
+                programs::check(command, user.as_deref(), &earlier).err()
+            }
+            _ => None,
+        });
+        found.extend(own.into_iter().chain(checks).map(|why| Obstacle { resource: index, why }));
+        earlier.add(&resource.kind);
+    }
+    found
+}
+
+fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection) -> Readiness {
+    match (&resource.kind, how) {
+        (ResourceSpec::Mount(mount), _) => storage::mount(mount, earlier, how),
+        (ResourceSpec::Drbd(name), _) => storage::drbd(name, how),
+        (ResourceSpec::Run(run), Inspection::Files) => programs::run(run, earlier),
+        (ResourceSpec::Route(route), Inspection::Files) => {
+            route.dev.as_deref().filter(|_| !earlier.opaque).map_or(Ok(()), interface)
+        }
+        (ResourceSpec::Service { .. } | ResourceSpec::Script { .. } | ResourceSpec::Ocf(_), _) => {
+            programs::script(&resource.kind, earlier, how)
+        }
+        // An address without its interface makes the group unable, which the core knows.
+        (
+            ResourceSpec::Address(_)
+            | ResourceSpec::Source(_)
+            | ResourceSpec::Run(_)
+            | ResourceSpec::Route(_),
+            _,
+        ) => Ok(()),
+    }
+}
+
+/// The first obstacle of a resource.
+type Readiness = Result<(), Message>;
+
+fn interface(name: &str) -> Readiness {
+    match NetlinkSocket::open().map(|mut socket| socket.link(name)) {
+        Ok(Ok(None)) => Err(msg!(address_no_interface, name)),
+        _ => Ok(()),
+    }
+}
+
+/// What the resources before one may bring when they start.
+#[derive(Default)]
+struct EarlierResources {
+    /// The directories of all groups' mounts.
+    mounts: Vec<PathBuf>,
+    /// Paths among the arguments of scripts and agents: `Filesystem` mounts there.
+    named: Vec<PathBuf>,
+    /// One of them can make a device or an interface appear.
+    opaque: bool,
+    /// One of them is a mount.
+    mounted: bool,
+}
+
+impl EarlierResources {
+    fn among(groups: &[GroupConfig]) -> EarlierResources {
+        let table = MountTable::read().unwrap_or_default();
+        let resources = groups.iter().flat_map(|group| &group.resources);
+        let mounts = resources.filter_map(|resource| match &resource.kind {
+            ResourceSpec::Mount(mount) => Some(table.name(&mount.directory)),
+            _ => None,
+        });
+        EarlierResources { mounts: mounts.collect(), ..EarlierResources::default() }
+    }
+
+    fn add(&mut self, kind: &ResourceSpec) {
+        let mut name = |word: &str| {
+            let is_path = word.starts_with('/') && word != "/";
+            self.named.extend(is_path.then(|| PathBuf::from(word)));
+        };
+        match kind {
+            ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => return,
+            ResourceSpec::Mount(_) => return self.mounted = true,
+            ResourceSpec::Script { args, .. } => args.iter().for_each(|word| name(word)),
+            ResourceSpec::Ocf(ocf) => ocf.params.iter().for_each(|(_, word)| name(word)),
+            ResourceSpec::Run(run) => run.command.iter().skip(1).for_each(|word| name(word)),
+            ResourceSpec::Service { name: unit, .. } => {
+                // systemd.mount(5): `srv-data.mount` is /srv/data.
+                let path = unit.strip_suffix(".mount").map(|path| path.replace('-', "/"));
+                path.iter().for_each(|path| name(&format!("/{}", path.replace("\\x2d", "-"))));
+            }
+            ResourceSpec::Drbd(_) => {}
+        }
+        self.opaque = true;
+    }
+
+    /// Whether a file that is missing now may be there when it is needed.
+    fn may_bring(&self, path: &Path) -> bool {
+        let is_below =
+            |path: &Path| self.mounts.iter().chain(&self.named).any(|dir| path.starts_with(dir));
+        // By its letters first: a look into a mount whose server is gone would hang.
+        is_below(path) || is_below(&resolved(path))
+    }
+}
+
+/// A path without links, also where its end or a link's target does not exist.
+fn resolved(path: &Path) -> PathBuf {
+    let mut path = path.to_owned();
+    for _ in 0..LINKS_MAX {
+        let Some(there) = path.ancestors().find(|part| part.symlink_metadata().is_ok()) else {
+            break;
+        };
+        let rest = path.strip_prefix(there).unwrap_or(&path);
+        if let Ok(real) = there.canonicalize() {
+            return real.join(rest);
+        }
+        let Ok(target) = there.read_link() else { break };
+        path = there.with_file_name("").join(target).join(rest);
+    }
+    path
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,164 @@
+//! Readiness of programs, scripts, systemd units and OCF agents.
+use super::super::ocf::{self, Agent};
+use super::super::script::{LOOK_UP, ScriptKind, executable};
+use super::{EarlierResources, Inspection, Readiness};
+use latido_config::{ResourceSpec, RunSpec};
+use latido_messages::msg;
+use latido_platform::process::{ChildExit, printed_by, spawn};
+use latido_platform::runner::CapturedOutput;
+use latido_platform::user::User;
+use latido_platform::user_program;
+use std::io::Read;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// An agent has so long for `validate-all`.
+const VALIDATION: Duration = Duration::from_secs(10);
+/// What `check_binary` of resource-agents prints before the name.
+const NO_COMMAND: &str = "couldn't find command: ";
+
+pub(super) fn run(run: &RunSpec, earlier: &EarlierResources) -> Readiness {
+    let program = run.command.first().map_or("", String::as_str);
+    if !earlier.may_bring(Path::new(program)) {
+        executable(Path::new(program)).map_err(|why| msg!(standby_program, program, why))?;
+        interpreter(Path::new(program), earlier)?;
+    }
+    if run.user.is_some() || run.group.is_some() {
+        let user = User::lookup(run.user.as_deref().unwrap_or("root"), run.group.as_deref());
+        user.map_err(|text| msg!(labelled, label = program, text))?;
+    }
+    match run.directory.as_ref().filter(|it| !it.is_dir() && !earlier.may_bring(it)) {
+        Some(directory) => Err(msg!(standby_no_directory, directory, program)),
+        None => Ok(()),
+    }
+}
+
+/// Of a check that is a program.
+pub(super) fn check(
+    command: &[String],
+    user: Option<&str>,
+    earlier: &EarlierResources,
+) -> Readiness {
+    let program = command.first().map_or("", String::as_str);
+    if !earlier.may_bring(Path::new(program)) {
+        executable(Path::new(program)).map_err(|why| msg!(standby_check_program, program, why))?;
+        interpreter(Path::new(program), earlier)?;
+    }
+    let user = user.map(|user| User::lookup(user, None)).transpose();
+    user.map(drop).map_err(|text| msg!(labelled, label = program, text))
+}
+
+pub(super) fn script(
+    kind: &ResourceSpec,
+    earlier: &EarlierResources,
+    how: Inspection,
+) -> Readiness {
+    if matches!(kind, ResourceSpec::Script { script, .. } if earlier.may_bring(script)) {
+        return Ok(());
+    }
+    match (ScriptKind::locate(kind), how) {
+        (Err(why), Inspection::Files) => Err(why),
+        (Ok(ScriptKind::Script { path, .. }), Inspection::Files) => interpreter(&path, earlier),
+        (Ok(ScriptKind::Unit(name)), Inspection::Programs) => unit(&name, earlier),
+        (Ok(ScriptKind::Agent(agent)), Inspection::Programs) => validate(&agent, earlier),
+        _ => Ok(()),
+    }
+}
+
+/// The program behind a script's `#!`, also behind `env`.
+fn interpreter(program: &Path, earlier: &EarlierResources) -> Readiness {
+    let mut head = Vec::new();
+    let _ = std::fs::File::open(program).and_then(|file| file.take(256).read_to_end(&mut head));
+    let head = String::from_utf8_lossy(&head);
+    // As the kernel reads it: the carriage return of a file from Windows belongs to the name.
+    let line = head.strip_prefix("#!").and_then(|rest| rest.split('\n').next()).unwrap_or_default();
+    let mut words = line.split([' ', '\t']).filter(|word| !word.is_empty());
+    let needed = match words.next() {
+        Some("/usr/bin/env") => words.next().filter(|word| !word.starts_with('-')),
+        first => first,
+    };
+    let is_missing = |name: &&str| {
+        user_program::find(name.as_ref(), &super::storage::SYSTEM_DIRS).is_none()
+            && !earlier.may_bring(Path::new(name))
+    };
+    match needed.filter(is_missing) {
+        Some(name) => Err(msg!(
+            standby_no_interpreter,
+            program,
+            interpreter = name.escape_debug().to_string()
+        )),
+        None => Ok(()),
+    }
+}
+
+fn unit(name: &str, earlier: &EarlierResources) -> Readiness {
+    const PROPERTIES: &str = "--property=Id,LoadState,ExecStart,User,DynamicUser,RootDirectory,\
+                              RootImage";
+    let mut command = Command::new("systemctl");
+    command.args(["show", PROPERTIES, "--", name]);
+    // A service manager that does not answer says nothing about the unit.
+    judge_unit(name, &printed_by(command, LOOK_UP).unwrap_or_default(), earlier)
+}
+
+pub(super) fn judge_unit(name: &str, shown: &str, earlier: &EarlierResources) -> Readiness {
+    let value = |key: &str| {
+        let mut values = shown.lines().filter_map(|line| line.strip_prefix(key)?.strip_prefix('='));
+        values.find(|value| !value.is_empty())
+    };
+    let unit = value("Id").unwrap_or(name);
+    match value("LoadState") {
+        Some("not-found") => return Err(msg!(standby_no_unit, unit)),
+        Some("masked") => return Err(msg!(standby_unit_masked, unit)),
+        Some("bad-setting" | "error") => return Err(msg!(standby_unit_broken, unit)),
+        _ => {}
+    }
+    if value("RootDirectory").or(value("RootImage")).is_some() {
+        return Ok(());
+    }
+    let start = value("ExecStart").filter(|line| !line.contains("ignore_errors=yes"));
+    let program = start.and_then(|line| line.strip_prefix("{ path=")?.split(" ; ").next());
+    // systemd looks for a name without a path itself.
+    if let Some(program) = program.map(Path::new).filter(|path| path.is_absolute())
+        && !earlier.may_bring(program)
+    {
+        let error = program.metadata().err();
+        let why = error.map(|error| msg!(script_cannot_run, error));
+        why.map_or(Ok(()), |why| Err(msg!(standby_unit_program, program, unit, why)))?;
+        interpreter(program, earlier)?;
+    }
+    let is_named = |user: &&str| user.parse::<u32>().is_err();
+    let user = value("User").filter(is_named).filter(|_| value("DynamicUser") != Some("yes"));
+    let user = user.map(|user| User::lookup(user, None)).transpose();
+    user.map(drop).map_err(|text| msg!(labelled, label = unit, text))
+}
+
+/// Asks the agent. Its "not installed" may mean a file on the group's disk, so behind another
+/// resource only a missing command counts.
+fn validate(agent: &Agent, earlier: &EarlierResources) -> Readiness {
+    if agent.is_promotable() {
+        // It runs on a standby, too, and is watched there.
+        return Ok(());
+    }
+    let mut command = agent.command("validate-all");
+    command.env("OCF_RESOURCE_INSTANCE", agent.instance("standby"));
+    let Ok((mut child, pipe)) = spawn(command) else { return Ok(()) };
+    let mut output = CapturedOutput::tail(pipe, 1 << 10);
+    let end = child.run_until(Instant::now() + VALIDATION, Duration::ZERO, &mut output);
+    if end != Some(ChildExit::Exited(ocf::NOT_INSTALLED)) {
+        return Ok(());
+    }
+    let text = output.text();
+    match text.lines().find_map(|line| Some(line.split_once(NO_COMMAND)?.1.trim())) {
+        // Latido gives a running agent its own versions of Pacemaker's commands.
+        Some(command) if command.contains("crm") || command.ends_with("attrd_updater") => Ok(()),
+        Some(command) if earlier.may_bring(Path::new(command)) => Ok(()),
+        Some(command) => Err(msg!(standby_no_command, command)),
+        None if earlier.opaque || earlier.mounted => Ok(()),
+        None => {
+            let last = text.lines().next_back().unwrap_or_default();
+            let why = last.rsplit_once("ERROR: ").map_or(last, |(_, why)| why).trim();
+            Err(msg!(standby_agent_incomplete, why))
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! Readiness of mounts and DRBD resources.
+use super::super::drbd;
+use super::super::mount::{self, disk};
+use super::{EarlierResources, Inspection, Readiness};
+use disk::MountSource;
+use latido_config::Mount;
+use latido_messages::msg;
+use latido_platform::mount_table::MountTable;
+use latido_platform::process::printed_by;
+use latido_platform::user_program;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+/// Where commands are that the `PATH` of an ordinary user does not reach.
+pub(super) const SYSTEM_DIRS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
+const LOOK_UP: Duration = Duration::from_secs(5);
+/// Network file systems that need a `mount.TYPE`, and Debian's package of it.
+const HELPERS: [(&str, &str); 7] = [
+    ("nfs", "nfs-common"),
+    ("nfs4", "nfs-common"),
+    ("cifs", "cifs-utils"),
+    ("smb3", "cifs-utils"),
+    ("glusterfs", "glusterfs-client"),
+    ("davfs", "davfs2"),
+    ("sshfs", "sshfs"),
+];
+
+pub(super) fn mount(it: &Mount, earlier: &EarlierResources, how: Inspection) -> Readiness {
+    // Without udev, a disk is found by its UUID or label only by reading all disks.
+    let is_named = !it.device.starts_with('/') && it.device.contains('=');
+    if is_named == (how == Inspection::Programs) {
+        device(it, earlier)?;
+    }
+    let guessed = match () {
+        () if it.device.starts_with("//") => Some("cifs"),
+        () if !it.device.starts_with('/') && it.device.contains(":/") => Some("nfs"),
+        () => None,
+    };
+    let fs = it.fs.as_deref().or(guessed).filter(|fs| *fs != "auto" && !fs.contains(','));
+    let has_helper =
+        |fs: &str| is_installed(&format!("mount.{}", fs.split('.').next().unwrap_or(fs)));
+    if how == Inspection::Programs {
+        let in_kernel = |fs: &&str| {
+            ["nfs", "nfs4", "cifs", "smb3"].contains(fs) || !has_helper(fs) && *fs != "none"
+        };
+        let is_bind = it.options.split(',').any(|option| option.ends_with("bind"));
+        let in_kernel = fs.filter(in_kernel).filter(|_| !is_bind);
+        return in_kernel.filter(|fs| !is_known(fs)).map_or(Ok(()), |fs| module(fs, "fs-"));
+    }
+    let needed = HELPERS.iter().find(|(name, _)| Some(*name) == fs);
+    if let Some((fs, package)) = needed.filter(|(fs, _)| !has_helper(fs)) {
+        return Err(msg!(standby_no_helper, fs, package));
+    }
+    if it.fsck {
+        command("fsck")?;
+    }
+    let mut options = it.options.split(',').filter_map(|option| option.split_once('='));
+    let file = options.find(|(key, _)| ["credentials", "cred"].contains(key));
+    let is_missing = |path: &&Path| path.try_exists().is_ok_and(|it| !it);
+    match file.map(|(_, path)| Path::new(path)).filter(is_missing) {
+        Some(path) if !earlier.may_bring(path) => Err(msg!(standby_no_credentials, path)),
+        _ => Ok(()),
+    }
+}
+
+/// The disk is there, and not mounted behind Latido's back.
+fn device(it: &Mount, earlier: &EarlierResources) -> Readiness {
+    let name = &it.device;
+    let path = Path::new("/dev").join(name);
+    if !name.contains(['/', '=', ':']) && disk::number(&path).is_some() {
+        return Err(msg!(standby_device_path, name, path));
+    }
+    match disk::find(name) {
+        None if earlier.opaque || earlier.may_bring(Path::new(name)) => Ok(()),
+        None => Err(msg!(mount_no_device, name)),
+        Some(MountSource::Disk(disk)) => {
+            let table = MountTable::read().unwrap_or_default();
+            let mounts: Vec<_> = table.iter().filter(|one| mount::is_of(one, &disk)).collect();
+            // The group may run here, and a subvolume may share the disk of the system.
+            let is_ours = mounts.iter().any(|one| {
+                earlier.mounts.contains(&one.directory)
+                    || one.is_anonymous() && one.directory == Path::new("/")
+            });
+            match mounts.first().filter(|_| !is_ours) {
+                Some(one) => Err(msg!(mount_shared, disk, there = one.directory)),
+                None => Ok(()),
+            }
+        }
+        Some(_) => Ok(()),
+    }
+}
+
+pub(super) fn drbd(name: &str, how: Inspection) -> Readiness {
+    if !is_installed("drbdadm") {
+        let missing = msg!(drbd_no_program, program = "drbdadm");
+        return if how == Inspection::Files { Err(missing) } else { Ok(()) };
+    }
+    // The state of a resource that is up is the condition `drbd:NAME`.
+    let is_down = || drbd::picture().is_ok_and(|state| state.of(name).is_none());
+    if how == Inspection::Files || !rustix::process::geteuid().is_root() || !is_down() {
+        return Ok(());
+    }
+    if !drbd::is_loaded() {
+        module("drbd", "")?;
+    }
+    let disks = drbd::run("drbdadm", &["sh-ll-dev", name]);
+    let disks = disks.map_err(|why| msg!(standby_drbd_undefined, name, why))?;
+    match disks.lines().find(|disk| disk.starts_with('/') && !Path::new(disk).exists()) {
+        Some(name) => Err(msg!(mount_no_device, name)),
+        None => Ok(()),
+    }
+}
+
+fn is_installed(command: &str) -> bool {
+    user_program::find(command.as_ref(), &SYSTEM_DIRS).is_some()
+}
+
+fn command(command: &str) -> Readiness {
+    if is_installed(command) { Ok(()) } else { Err(msg!(standby_no_command, command)) }
+}
+
+/// Whether the kernel has a file system built in or loaded.
+fn is_known(fs: &str) -> bool {
+    let list = std::fs::read_to_string("/proc/filesystems");
+    list.map_or(true, |list| list.split_whitespace().any(|known| known == fs))
+}
+
+/// Whether a module can be loaded; it is not.
+fn module(name: &str, prefix: &str) -> Readiness {
+    // A container has no modprobe, and its host may load the module.
+    let Some(program) = user_program::find("modprobe".as_ref(), &SYSTEM_DIRS) else {
+        return Ok(());
+    };
+    let mut command = Command::new(program);
+    command.args(["--dry-run", "--quiet", "--", &format!("{prefix}{name}")]);
+    printed_by(command, LOOK_UP).map(drop).ok_or_else(|| msg!(standby_no_module, name))
+}

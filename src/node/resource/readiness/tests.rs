@@ -1,0 +1,98 @@
+//! Tests of the standby's check, on files of their own.
+use super::*;
+use latido_config::{Failback, Mount, RunSpec};
+use latido_testing::{TempDir, write_script};
+
+fn found(kinds: Vec<ResourceSpec>) -> Vec<String> {
+    let group = GroupConfig {
+        name: "web".into(),
+        prefer: vec![0],
+        failback: Failback::Manual,
+        resources: kinds.into_iter().map(Resource::new).collect(),
+        needs: Vec::new(),
+        objective: None,
+    };
+    let look = |how| obstacles(&group, std::slice::from_ref(&group), how);
+    let all = look(Inspection::Files).into_iter().chain(look(Inspection::Programs));
+    all.map(|one| one.why.to_string()).collect()
+}
+
+#[track_caller]
+fn finds(kinds: Vec<ResourceSpec>, words: &str) {
+    let found = found(kinds);
+    assert!(found.len() == 1 && found[0].contains(words), "{found:?}");
+}
+
+fn run(program: &Path, user: Option<&str>) -> ResourceSpec {
+    let (command, user) = (vec![program.display().to_string()], user.map(str::to_owned));
+    let (env, limits) = (Vec::new(), Vec::new());
+    ResourceSpec::Run(RunSpec { command, user, group: None, directory: None, env, limits })
+}
+
+fn mount(device: &str, directory: &Path, options: &str) -> ResourceSpec {
+    let (device, directory, options) = (device.into(), directory.into(), options.into());
+    ResourceSpec::Mount(Mount { directory, device, fs: None, options, fsck: false })
+}
+
+fn script(path: &Path, args: &[&Path]) -> ResourceSpec {
+    let args = args.iter().map(|arg| arg.display().to_string()).collect();
+    ResourceSpec::Script { script: path.into(), args, script_dirs: Vec::new() }
+}
+
+#[test]
+fn a_missing_program_interpreter_or_user_is_an_obstacle() {
+    let dir = TempDir::new();
+    let program = dir.path("server");
+    finds(vec![run(&program, None)], "No such file");
+    for (first, missing) in [
+        ("#!/no/python", "/no/python"),
+        ("#!/usr/bin/env no-such-python", "no-such-python"),
+        ("#!/bin/sh\r", "/bin/sh\\r"),
+    ] {
+        write_script(&program, &format!("{first}\n"));
+        finds(vec![run(&program, None)], &format!("interpreter {missing},"));
+        finds(vec![script(&program, &[])], &format!("interpreter {missing},"));
+    }
+    write_script(&program, "#! /usr/bin/env sh\n");
+    assert_eq!(found(vec![run(&program, Some("root"))]), [""; 0]);
+    finds(vec![run(&program, Some("no-such-user"))], "no-such-user");
+}
+
+#[test]
+fn what_an_earlier_resource_brings_is_not_missing() {
+    let dir = TempDir::new();
+    let (data, source, tool) = (dir.path("data"), dir.path("source"), dir.path("Filesystem"));
+    std::fs::create_dir(&source).expect("a directory");
+    std::os::unix::fs::symlink("data/app", dir.path("app")).expect("a link");
+    write_script(&tool, "#!/bin/sh\n");
+    let disk = mount(&source.display().to_string(), &data, "bind");
+    for program in [data.join("bin/server"), dir.path("app/server")] {
+        finds(vec![run(&program, None)], "No such file");
+        assert_eq!(found(vec![disk.clone(), run(&program, None)]), [""; 0]);
+        assert_eq!(found(vec![script(&tool, &[&data]), run(&program, None)]), [""; 0]);
+    }
+    finds(vec![disk, run(&dir.path("database/server"), None)], "No such file");
+    for device in ["/dev/no-such-disk", "UUID=00000000-1111-2222-3333-444444444444"] {
+        finds(vec![mount(device, &data, "")], device);
+        assert_eq!(found(vec![script(&tool, &[]), mount(device, &data, "")]), [""; 0]);
+    }
+}
+
+#[test]
+fn a_unit_is_judged_by_what_systemd_shows() {
+    let judge = |shown: &str| programs::judge_unit("web", shown, &EarlierResources::default());
+    let start = |path: &str| format!("ExecStart={{ path={path} ; argv[]=x ; ignore_errors=no }}\n");
+    let well = format!("Id=web.service\nLoadState=loaded\n{}User=\n", start("/bin/sh"));
+    let dynamic = "User=no-such-user\nDynamicUser=yes\n";
+    for shown in ["", &well, dynamic, &format!("{}RootImage=/web.raw\n", start("/no/web"))] {
+        assert_eq!(judge(shown), Ok(()), "{shown}");
+    }
+    for (shown, words) in [
+        ("Id=web.service\nLoadState=not-found\n", "no unit web.service"),
+        ("LoadState=masked\n", "unmask"),
+        (&start("/no/web"), "/no/web"),
+        ("User=no-such-user\nDynamicUser=no\n", "no-such-user"),
+    ] {
+        assert!(judge(shown).is_err_and(|why| why.contains(words)), "{shown}");
+    }
+}

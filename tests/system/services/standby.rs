@@ -1,0 +1,86 @@
+//! The check of a standby, by `check`, `status` and a notification.
+use crate::notify::receivers::{titles, well};
+use crate::world::web::Web;
+use crate::world::{PAIR, PROGRAM, SOON, Scene, group_of};
+use latido_lab::wait;
+
+fn pair(resources: &str, tables: &str) -> Scene {
+    let scene = Scene::pair();
+    scene.toml(&(PAIR.replace("\"eth0\" }]", &format!("\"eth0\" }}, {resources}]")) + tables));
+    scene
+}
+
+fn check(scene: &Scene, node: &str) -> String {
+    let [option, path] = scene.config_args(node);
+    let command = [PROGRAM, "check", &option, &path];
+    scene.node(node).run(command, SOON).expect("it runs").1
+}
+
+/// Waits for a problem of `node` that has all these words.
+fn problem(scene: &Scene, node: &str, words: &[&str]) {
+    scene.wait_status(node, format!("a problem with {words:?}"), |status| {
+        let mut problems = status["problems"].as_array()?.iter().filter_map(|it| it.as_str());
+        problems.any(|text| words.iter().all(|word| text.contains(word))).then_some(())
+    });
+}
+
+#[test]
+fn a_script_that_vanishes_from_the_standby_is_reported_until_it_is_back() {
+    let hook = "[[notify]]\nwebhook = \"http://10.77.0.3:8000/a\"\ngather = \"1s\"\n";
+    let scene = pair("{ script = \"{dir}/resource.d/site\" }", hook);
+    let web = Web::start(&scene, 8000, well);
+    scene.recorder("resource.d", "site");
+    scene.start_and_settle();
+    let is_well =
+        |status: &serde_json::Value| status["problems"].as_array()?.is_empty().then_some(());
+    scene.wait_status("laptop", "all is well", is_well);
+
+    let script = scene.node("laptop").dir().join("resource.d/site");
+    std::fs::remove_file(script).expect("removed");
+    problem(&scene, "laptop", &["laptop cannot take over web", "resource.d/site"]);
+    let status = scene.status("laptop");
+    let obstacles = group_of(&status, "web").map(|group| &group["obstacles"]);
+    assert_eq!(obstacles.and_then(|all| all.as_array()).map(Vec::len), Some(1), "{status}");
+    assert!(check(&scene, "laptop").contains("a takeover fails on this node"));
+    assert!(!check(&scene, "pi").contains("a takeover fails on this node"));
+    let sent = |count| Some(titles(&web, "/a")).filter(|titles| titles.len() >= count);
+    let first = wait::until(SOON * 4, "a notification", || sent(1)).expect("it is sent");
+    assert_eq!(first, ["laptop cannot take over web"]);
+
+    scene.recorder("resource.d", "site");
+    scene.wait_status("laptop", "all is well", is_well);
+    assert_eq!(scene.wait("the all-clear", || sent(2))[1], "laptop can take over web again");
+    scene.settled("web", "pi");
+}
+
+#[test]
+fn a_missing_disk_agent_user_and_program_are_each_named() {
+    let scene = pair(
+        r#"{ mount = "{dir}/data", device = "{dir}/disk" },
+        { ocf = "heartbeat:Dummy" },
+        { run = ["{dir}/resource.d/server"] },
+        { run = ["{dir}/data/bin/server"] }]
+[[group]]
+name = "mail"
+prefer = ["laptop"]
+resources = [
+        { ocf = "heartbeat:Dumy" },
+        { ocf = "heartbeat:Raid1", raidconf = "/no/mdadm.conf", raiddev = "/dev/md9" },
+        { run = ["/bin/sleep", "600"], user = "no-such-user" }"#,
+        "",
+    );
+    let disk = scene.node("laptop").dir().join("disk").display().to_string();
+    let missing = [&disk, "resource.d/server", "did you mean heartbeat:Dummy", "no-such-user"];
+    let checked = check(&scene, "laptop");
+    let warnings: Vec<&str> = checked.lines().filter(|it| it.starts_with("warning")).collect();
+    for word in missing {
+        assert!(warnings.iter().any(|line| line.contains(word)), "{word}: {checked}");
+    }
+    assert!(!warnings.iter().any(|line| line.contains("data/bin/server")), "{checked}");
+    assert!(!check(&scene, "pi").contains("no-such-user:"), "mail never runs there");
+
+    // Alone, it waits for its peer and starts nothing.
+    scene.start("laptop");
+    problem(&scene, "laptop", &["cannot take over web", missing[0], missing[1]]);
+    problem(&scene, "laptop", &["cannot take over mail", missing[2], missing[3]]);
+}
