@@ -34,6 +34,8 @@ mod trap;
 mod watcher;
 
 #[doc(hidden)]
+pub mod fuzz;
+#[doc(hidden)]
 pub mod virtual_time;
 
 pub use downtime::downtimes;

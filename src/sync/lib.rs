@@ -12,6 +12,8 @@ mod conflict_store;
 mod differences;
 mod duplicate;
 mod error_messages;
+#[doc(hidden)]
+pub mod fuzz;
 mod groups;
 mod identity;
 mod known_versions;

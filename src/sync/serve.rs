@@ -167,7 +167,7 @@ fn knock(runtime: &Path, line: &str) -> Result<UnixStream, String> {
 }
 
 /// Takes `rsync --server --sender …` apart: its options, and the one path.
-fn read(asked: &str) -> Result<(Vec<String>, PathBuf), String> {
+pub(super) fn read(asked: &str) -> Result<(Vec<String>, PathBuf), String> {
     const ONLY: &str = "nothing but files is to be had here, and only to read";
     let mut words = split(asked).into_iter();
     let begins = [words.next(), words.next(), words.next()];

@@ -6,6 +6,7 @@
 //! sender cannot read. An order (somebody has logged in here and moves a group there) is carried
 //! out once: it bears a word that the other desk has given out for one order.
 use super::ddns;
+use super::logouts::EndedSessions;
 use super::notify::ChannelReport;
 use super::state::WebState;
 use http_body_util::{BodyExt, Full, Limited};
@@ -48,7 +49,7 @@ const TICKETS: usize = 64;
 /// A question.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-struct PeerRequest {
+pub(super) struct PeerRequest {
     /// Who asks.
     node: String,
     /// The number of the last event that it has of us.
@@ -83,6 +84,8 @@ pub(super) struct PeerUpdate {
     pub(super) names: Vec<ddns::SentUpdate>,
     /// Its own addresses of the page.
     pub(super) pages: Vec<SocketAddr>,
+    /// Sessions that were ended by "Log out", on any node.
+    pub(super) logouts: EndedSessions,
     /// Permits one order.
     pub(super) ticket: String,
     /// What came of an order.
@@ -122,6 +125,7 @@ pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8
             false => ControlReply::refused(msg!(web_order_stale), msg!(web_try_again)),
         });
     } else {
+        desk.with_other(&question.node, |other| other.has_seen = question.seen);
         let mut news = desk.own_news();
         let fresh = news.wait_for(|now| *now != question.seen);
         let _ = timeout(HOLD, fresh).await;
@@ -139,6 +143,7 @@ pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8
     words.told = desk.notices.told();
     words.names = desk.names.told();
     words.pages.clone_from(&latido_platform::thread::lock(&desk.own_pages));
+    words.logouts = desk.logouts.current();
     words.ticket = desk.tickets.give();
     words.time = now();
     // Bound to the question: nobody can send an older answer in its place.
@@ -307,12 +312,17 @@ async fn send(
 }
 
 /// Notes what another desk has said.
-fn take(
+pub(super) fn take(
     desk: &Arc<WebState>,
     node: &str,
     mut words: PeerUpdate,
     writes: &mpsc::Sender<Vec<Record>>,
 ) {
+    if desk.logouts.merge(std::mem::take(&mut words.logouts)) {
+        tokio::spawn(desk.logouts.save());
+        // A third node may not reach the one where it happened.
+        desk.changed();
+    }
     // By our clock: only then the records of both can be put into one order.
     let late = now() - words.time;
     let mut events = std::mem::take(&mut words.events);

@@ -20,13 +20,17 @@ mod ddns;
 mod engine;
 mod engine_requests;
 mod exchange;
+#[doc(hidden)]
+pub mod fuzz;
 mod history;
 mod http;
 mod login;
+mod logouts;
 mod metrics;
 mod notify;
 mod own_addresses;
 mod page;
+mod proxy;
 mod resolve;
 mod routes;
 mod server;

@@ -11,9 +11,12 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime};
 
 /// How long a login lasts.
-const LASTS: Duration = Duration::from_secs(12 * 3600);
+pub(super) const LASTS: Duration = Duration::from_secs(12 * 3600);
 /// Wrong passwords in a row that cost nothing: a typing mistake.
 const FREE: u32 = 3;
+/// The same for all clients of a proxy together. The proxy may pass on an address that a client has
+/// made up, and that must not buy more guesses.
+const FREE_BY_PROXY: u32 = 50;
 /// Addresses whose mistakes are counted; the one that was quiet longest makes room.
 const COUNTED: usize = 256;
 /// The pauses for those who guess.
@@ -41,7 +44,7 @@ pub fn hash(password: &str) -> Result<String, String> {
 pub(super) struct Session {
     pub(super) user: String,
     /// It ends then, in seconds since 1970.
-    until: u64,
+    pub(super) until: u64,
     /// What forms must bring back.
     pub(super) token: String,
     /// The beginning of the password's hash: another password ends what was begun by the old one.
@@ -71,7 +74,7 @@ impl Session {
     }
 }
 
-fn now() -> u64 {
+pub(super) fn now() -> u64 {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     since.as_secs()
 }
@@ -81,9 +84,32 @@ fn mark(hash: &str) -> String {
     hash.split('$').nth(4).unwrap_or_default().to_owned()
 }
 
-/// The wrong passwords that came from an address.
+/// Where wrong passwords come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LoginSource {
+    Client(IpAddr),
+    /// All clients of a reverse proxy on this machine.
+    Proxy,
+}
+
+impl LoginSource {
+    fn free(self) -> u32 {
+        if self == LoginSource::Proxy { FREE_BY_PROXY } else { FREE }
+    }
+}
+
+impl std::fmt::Display for LoginSource {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            LoginSource::Client(address) => address.fmt(f),
+            LoginSource::Proxy => f.write_str("the proxy"),
+        }
+    }
+}
+
+/// The wrong passwords of one source.
 struct FailedLogins {
-    from: IpAddr,
+    from: LoginSource,
     count: u32,
     last: Instant,
 }
@@ -117,14 +143,14 @@ impl Default for Authenticator {
 }
 
 impl Authenticator {
-    /// Looks at a name and a password that came from an address.
+    /// Looks at a name and a password that came from these sources.
     pub(super) async fn enter(
         &self,
         (name, password): (&str, String),
-        from: IpAddr,
+        from: &[LoginSource],
         users: &[(String, String)],
     ) -> Result<Session, LoginError> {
-        if let Some(left) = self.pause(from) {
+        if let Some(left) = from.iter().filter_map(|one| self.pause(*one)).max() {
             return Err(LoginError::Wait(left));
         }
         let Ok(_place) = self.waiting.try_acquire() else {
@@ -137,28 +163,28 @@ impl Authenticator {
         let looked = tokio::task::spawn_blocking(move || fits(&password, &hash)).await;
         let hash = known.filter(|_| looked.unwrap_or(false));
         let Some(hash) = hash else {
-            self.note(from);
+            from.iter().for_each(|one| self.note(*one));
             return Err(LoginError::Wrong);
         };
-        lock(&self.guesses).retain(|one| one.from != from);
+        lock(&self.guesses).retain(|one| !from.contains(&one.from));
         let (user, token) = (name.to_owned(), to_hex(&random::<16>()));
         Ok(Session { user, until: now() + LASTS.as_secs(), token, hash: mark(&hash) })
     }
 
     /// How long nobody from there is asked.
-    fn pause(&self, from: IpAddr) -> Option<Duration> {
+    fn pause(&self, from: LoginSource) -> Option<Duration> {
         let guesses = lock(&self.guesses);
         let one = guesses.iter().find(|one| one.from == from)?;
-        let excess = one.count.checked_sub(FREE)?;
+        let excess = one.count.checked_sub(from.free())?;
         PAUSES.nth(excess).checked_sub(one.last.elapsed()).filter(|left| !left.is_zero())
     }
 
-    fn note(&self, from: IpAddr) {
+    fn note(&self, from: LoginSource) {
         let mut guesses = lock(&self.guesses);
         let last = Instant::now();
         if let Some(one) = guesses.iter_mut().find(|one| one.from == from) {
             (one.count, one.last) = (one.count.saturating_add(1), last);
-            if one.count > FREE && one.count.is_power_of_two() {
+            if one.count > from.free() && one.count.is_power_of_two() {
                 println!(
                     "page: {} wrong passwords from {from}; it has to wait longer now",
                     one.count
@@ -190,6 +216,23 @@ mod tests {
 
     const KEYS: [(u8, [u8; 32]); 1] = [(1, [5; 32])];
 
+    fn client(address: [u8; 4]) -> LoginSource {
+        LoginSource::Client(address.into())
+    }
+
+    #[test]
+    fn made_up_addresses_behind_a_proxy_do_not_buy_endless_guesses() {
+        let door = Authenticator::default();
+        for last in 0..FREE_BY_PROXY {
+            assert_eq!(door.pause(LoginSource::Proxy), None, "after {last}");
+            door.note(LoginSource::Proxy);
+        }
+        (0..8).for_each(|_| door.note(LoginSource::Proxy));
+        let from = [client([192, 0, 2, 9]), LoginSource::Proxy];
+        let refused = run(door.enter(("ana", "guess".into()), &from, &[]));
+        assert!(matches!(refused, Err(LoginError::Wait(_))), "{refused:?}");
+    }
+
     fn run<T>(work: impl Future<Output = T>) -> T {
         tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work)
     }
@@ -197,7 +240,7 @@ mod tests {
     #[test]
     fn who_knows_the_password_comes_in_until_it_is_changed() {
         let users = [("ana".to_owned(), hash("correct horse").expect("hashed"))];
-        let from = IpAddr::from([192, 0, 2, 1]);
+        let from = &[client([192, 0, 2, 1])];
         let door = Authenticator::default();
         run(async {
             let session = door.enter(("ana", "correct horse".into()), from, &users).await;
@@ -217,19 +260,19 @@ mod tests {
     #[test]
     fn guessing_takes_longer_and_longer_and_keeps_nobody_else_out() {
         let users = [("ana".to_owned(), hash("secret").expect("hashed"))];
-        let (eve, ana) = (IpAddr::from([192, 0, 2, 6]), IpAddr::from([192, 0, 2, 1]));
+        let (eve, ana) = (client([192, 0, 2, 6]), client([192, 0, 2, 1]));
         let door = Authenticator::default();
         (0..10).for_each(|_| door.note(eve));
         run(async {
-            let refused = door.enter(("ana", "secret".into()), eve, &users).await;
+            let refused = door.enter(("ana", "secret".into()), &[eve], &users).await;
             assert!(
                 matches!(refused, Err(LoginError::Wait(left)) if left > Duration::from_secs(60))
             );
-            assert!(door.enter(("ana", "secret".into()), ana, &users).await.is_ok());
+            assert!(door.enter(("ana", "secret".into()), &[ana], &users).await.is_ok());
         });
         for last in 0..=255 {
             for second in 0..8 {
-                door.note(IpAddr::from([10, 0, second, last]));
+                door.note(client([10, 0, second, last]));
             }
         }
         assert_eq!(lock(&door.guesses).len(), COUNTED);

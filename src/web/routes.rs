@@ -1,7 +1,8 @@
 //! Routing of HTTP requests.
 use super::body::ResponseBody;
-use super::login::{LoginError, Session};
+use super::login::{LoginError, LoginSource, Session};
 use super::page::{self, FormAction, WatchFilter, WatchesPage};
+use super::proxy::RequestOrigin;
 use super::state::WebState;
 use super::view::View;
 use super::{commands, exchange, metrics, watches};
@@ -9,8 +10,7 @@ use http_body_util::{BodyExt, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{
     ACCEPT, ACCEPT_LANGUAGE, CACHE_CONTROL, CONNECTION, CONTENT_SECURITY_POLICY, CONTENT_TYPE,
-    COOKIE, ETAG, HOST, HeaderMap, HeaderName, HeaderValue, IF_NONE_MATCH, LOCATION, ORIGIN,
-    SET_COOKIE,
+    COOKIE, ETAG, HOST, HeaderMap, HeaderName, HeaderValue, IF_NONE_MATCH, LOCATION, SET_COOKIE,
 };
 use hyper::{Method, Request, Response, StatusCode};
 use latido_messages::{Language, Message, msg};
@@ -40,6 +40,8 @@ const USERS_ASKED: Duration = Duration::from_millis(10);
 /// A status that is older than this after a refresh is that of an engine that does not answer.
 const UNANSWERED: Duration = Duration::from_secs(2);
 const SESSION: &str = "latido";
+/// The login page sets this cookie, which a browser sends with no other site's form.
+const SAME_SITE: &str = "latido-form";
 /// What a page of ours may load, and where it may send forms.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; \
                       img-src 'self' data:; form-action 'self'; base-uri 'none'; \
@@ -67,6 +69,8 @@ impl RouteScope {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct HttpPeer {
     pub(super) from: IpAddr,
+    /// The port of ours that it has connected to.
+    pub(super) port: u16,
     pub(super) scope: RouteScope,
     /// By TLS.
     pub(super) secure: bool,
@@ -80,6 +84,7 @@ struct WebRequest<'a> {
     desk: &'a Arc<WebState>,
     visitor: HttpPeer,
     head: HeaderMap,
+    origin: RequestOrigin,
     query: FormFields,
     session: Option<Session>,
     language: Language,
@@ -106,28 +111,22 @@ pub(super) async fn answer(
             None => plain(StatusCode::FORBIDDEN, "text/plain", "not by a key of this cluster\n"),
         };
     }
-    let cookie = cookie(&head.headers);
-    let session = match cookie {
-        Some(cookie) => {
-            let users = desk.users(USERS_KNOWN).await;
-            match Session::read(cookie, &desk.keys(), &users) {
-                // The user may have been added, or the password changed, since we asked.
-                None => {
-                    let users = desk.users(USERS_RENEWED).await;
-                    Session::read(cookie, &desk.keys(), &users)
-                }
-                session => session,
-            }
-        }
+    let session = match cookie(&head.headers, SESSION) {
+        Some(cookie) => match desk.session(cookie, USERS_KNOWN).await {
+            // The user may have been added, or the password changed, since we asked.
+            None => desk.session(cookie, USERS_RENEWED).await,
+            session => session,
+        },
         None => None,
     };
+    let origin = RequestOrigin::of(&head.headers, head.version, visitor.port);
     let accepted = head.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
     let language = page::choose_language(query.get("lang").map(String::as_str), accepted);
     if path == "/login" {
         // Its page says so if nobody can log in.
         desk.users(USERS_RENEWED).await;
     }
-    let asked = WebRequest { desk, visitor, head: head.headers, query, session, language };
+    let asked = WebRequest { desk, visitor, head: head.headers, origin, query, session, language };
     match (head.method, path.as_str()) {
         (Method::GET | Method::HEAD, "/metrics") if scope.metrics && !asked.is_kept_out() => {
             desk.refresh().await;
@@ -153,7 +152,12 @@ impl WebRequest<'_> {
         match path {
             "/style.css" => self.file("text/css; charset=utf-8", page::STYLE),
             "/page.js" => self.file("text/javascript; charset=utf-8", page::SCRIPT),
-            "/login" => self.html(StatusCode::OK, page::login(&self.view(), self.language, None)),
+            "/login" => {
+                let text = page::login(&self.view(), self.language, None);
+                let mut answer = self.html(StatusCode::OK, text);
+                self.set_cookie(&mut answer, SAME_SITE, "1");
+                answer
+            }
             _ if self.must_log_in() => self.go("/login"),
             "/" => {
                 self.desk.refresh().await;
@@ -179,9 +183,10 @@ impl WebRequest<'_> {
     }
 
     /// Figures say what the page says: where that needs a login, only this machine's own programs
-    /// get them there.
+    /// get them there, and not those for which a proxy asks.
     fn is_kept_out(&self) -> bool {
-        self.visitor.scope.health && self.must_log_in() && !self.visitor.from.is_loopback()
+        let is_local = self.visitor.from.is_loopback() && !self.origin.is_proxied;
+        self.visitor.scope.health && self.must_log_in() && !is_local
     }
 
     /// For programs that watch pages: the status says whether all is well, the text what is wrong.
@@ -217,18 +222,17 @@ impl WebRequest<'_> {
         let (sender, pieces) = mpsc::channel(2);
         let (desk, language) = (self.desk.clone(), self.language);
         let session = self.session.clone();
-        let key = cookie(&self.head).filter(|_| session.is_some()).map(str::to_owned);
+        let key = cookie(&self.head, SESSION).filter(|_| session.is_some()).map(str::to_owned);
         let mut news = desk.news();
         let filter = self.query.contains_key("page").then(|| self.filter());
         tokio::spawn(async move {
             let mut last = String::new();
             loop {
-                // Whoever was removed from the users meanwhile sees no more.
-                if let Some(key) = &key {
-                    let users = desk.users(USERS_KNOWN).await;
-                    if Session::read(key, &desk.keys(), &users).is_none() {
-                        return;
-                    }
+                // It ends with a logout, and when the user is removed.
+                if let Some(key) = &key
+                    && desk.session(key, USERS_KNOWN).await.is_none()
+                {
+                    return;
                 }
                 let view = view(&desk, session.as_ref());
                 let part = match &filter {
@@ -249,12 +253,15 @@ impl WebRequest<'_> {
             }
         });
         let mut answer = plain(StatusCode::OK, "text/event-stream", "");
+        // nginx would collect the events until its buffer is full.
+        put(&mut answer, HeaderName::from_static("x-accel-buffering"), "no");
         *answer.body_mut() = ResponseBody::Stream(pieces);
         answer
     }
 
     async fn post(&self, path: &str, form: FormFields) -> WebResponse {
-        if !self.is_ours() {
+        let is_same_site = [SESSION, SAME_SITE].iter().any(|it| cookie(&self.head, it).is_some());
+        if !self.origin.is_our_page.unwrap_or(is_same_site) {
             return self.refuse(StatusCode::FORBIDDEN, &msg!(web_foreign_form));
         }
         let get = |name: &str| form.get(name).cloned().unwrap_or_default();
@@ -276,6 +283,9 @@ impl WebRequest<'_> {
         };
         match path {
             "/logout" => {
+                self.desk.logouts.end(session);
+                self.desk.changed();
+                tokio::join!(self.desk.logouts.save(), self.desk.until_shared());
                 let mut answer = self.go("/");
                 put(&mut answer, SET_COOKIE, &format!("{SESSION}=; Max-Age=0; Path=/"));
                 answer
@@ -314,18 +324,18 @@ impl WebRequest<'_> {
     async fn log_in(&self, user: String, password: String) -> WebResponse {
         // Asked anew: somebody may have been added since.
         let users = self.desk.users(USERS_ASKED).await;
-        let (desk, from) = (self.desk.clone(), self.visitor.from);
+        let from = match self.origin.client.filter(|_| self.visitor.from.is_loopback()) {
+            Some(client) => vec![LoginSource::Client(client), LoginSource::Proxy],
+            None => vec![LoginSource::Client(self.visitor.from)],
+        };
+        let desk = self.desk.clone();
         // A task of its own: it counts even if the browser breaks off.
-        let entered = async move { desk.door.enter((&user, password), from, &users).await };
+        let entered = async move { desk.door.enter((&user, password), &from, &users).await };
         let entered = tokio::spawn(entered).await.unwrap_or(Err(LoginError::Wrong));
         let (status, why) = match entered {
             Ok(session) => {
                 let mut answer = self.go("/");
-                let secure = if self.visitor.secure { "; Secure" } else { "" };
-                let cookie = session.cookie(&self.desk.keys());
-                let cookie =
-                    format!("{SESSION}={cookie}; Path=/; HttpOnly; SameSite=Strict{secure}");
-                put(&mut answer, SET_COOKIE, &cookie);
+                self.set_cookie(&mut answer, SESSION, &session.cookie(&self.desk.keys()));
                 return answer;
             }
             Err(LoginError::Wrong) => (StatusCode::FORBIDDEN, msg!(page_login_wrong)),
@@ -337,12 +347,10 @@ impl WebRequest<'_> {
         self.html(status, page::login(&self.view(), self.language, Some(&why)))
     }
 
-    /// Whether a form comes from our own page. Browsers say from which one it comes.
-    fn is_ours(&self) -> bool {
-        let text = |name: HeaderName| self.head.get(name).and_then(|value| value.to_str().ok());
-        let Some(origin) = text(ORIGIN) else { return true };
-        let host = origin.split_once("://").map(|(_, host)| host);
-        host.is_some() && host == text(HOST)
+    fn set_cookie(&self, answer: &mut WebResponse, name: &str, value: &str) {
+        let secure = if self.visitor.secure || self.origin.is_https { "; Secure" } else { "" };
+        let cookie = format!("{name}={value}; Path=/; HttpOnly; SameSite=Strict{secure}");
+        put(answer, SET_COOKIE, &cookie);
     }
 
     fn file(&self, kind: &str, text: &'static str) -> WebResponse {
@@ -452,8 +460,8 @@ fn form(text: &[u8]) -> FormFields {
     form_urlencoded::parse(text).map(|(name, value)| (name.into(), value.into())).collect()
 }
 
-fn cookie(head: &HeaderMap) -> Option<&str> {
+pub(super) fn cookie<'a>(head: &'a HeaderMap, name: &str) -> Option<&'a str> {
     let cookies = head.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
     let mut pairs = cookies.flat_map(|value| value.split(';'));
-    pairs.find_map(|pair| pair.trim().strip_prefix(SESSION)?.strip_prefix('='))
+    pairs.find_map(|pair| pair.trim().strip_prefix(name)?.strip_prefix('='))
 }

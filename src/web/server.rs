@@ -1,5 +1,5 @@
 //! The HTTP server for browsers, Prometheus and the other nodes' web companions.
-use super::routes::{self, RouteScope};
+use super::routes::{self, HttpPeer, RouteScope};
 use super::state::WebState;
 use super::{own_addresses, tls};
 use hyper::server::conn::http1;
@@ -154,7 +154,7 @@ async fn serve(house: ServerState, listener: TcpListener, scope: RouteScope) {
 async fn attend(
     house: ServerState,
     stream: TcpStream,
-    guest: (ConnPermit, IpAddr),
+    (permit, from): (ConnPermit, IpAddr),
     evicted: Arc<Notify>,
     scope: RouteScope,
 ) {
@@ -170,17 +170,19 @@ async fn attend(
         // Without its certificate the page would expose passwords; everything else goes on.
         let usable = !by_tls || desk.certificate.is_usable();
         let scope = RouteScope { page: scope.page && usable, ..scope };
+        let port = stream.local_addr().map_or(PAGE_PORT, |own| own.port());
+        let peer = HttpPeer { from, port, scope, secure: false };
         match desk.certificate.acceptor().filter(|_| scope.health || scope.metrics) {
             Some(tls) if first[0] == HANDSHAKE => {
                 if let Ok(Ok(stream)) = timeout(PATIENCE, tls.accept(stream)).await {
-                    answer(desk, stream, guest, scope, true).await;
+                    answer(desk, stream, permit, HttpPeer { secure: true, ..peer }).await;
                 }
             }
             // The other desks seal what they say by themselves.
             _ if by_tls && scope.page => {
-                answer(desk, stream, guest, scope.without_tls(), false).await;
+                answer(desk, stream, permit, HttpPeer { scope: scope.without_tls(), ..peer }).await;
             }
-            _ => answer(desk, stream, guest, scope, false).await,
+            _ => answer(desk, stream, permit, peer).await,
         }
     };
     tokio::select! {
@@ -192,13 +194,11 @@ async fn attend(
 async fn answer(
     desk: Arc<WebState>,
     stream: impl AsyncRead + AsyncWrite + Unpin,
-    (permit, from): (ConnPermit, IpAddr),
-    scope: RouteScope,
-    secure: bool,
+    permit: ConnPermit,
+    visitor: HttpPeer,
 ) {
     let service = service_fn(move |request| {
         permit.mark_busy();
-        let visitor = routes::HttpPeer { from, scope, secure };
         let desk = desk.clone();
         async move { Ok::<_, Infallible>(routes::answer(&desk, visitor, request).await) }
     });

@@ -5,7 +5,8 @@ use super::engine::EngineClient;
 use super::engine_requests;
 use super::exchange::{OneTimeTokens, PeerUpdate};
 use super::history::StatsCache;
-use super::login::Authenticator;
+use super::login::{Authenticator, Session};
+use super::logouts::Logouts;
 use super::notify::Notifier;
 use super::tls::{PageCertificate, PemFiles};
 use super::view::{JITTER, now};
@@ -31,6 +32,8 @@ const WATCHED: Duration = Duration::from_secs(1);
 const FRESH: Duration = Duration::from_millis(500);
 /// So long the page shows what could not be done.
 const REFUSED: Duration = Duration::from_secs(60);
+/// Another node that answers has our news after so long.
+const SHARED: Duration = Duration::from_secs(2);
 /// Records of one node that are kept in memory.
 pub(super) const RECORDS_MAX: usize = 4000;
 
@@ -68,6 +71,8 @@ pub(super) struct WebState {
     pub(super) watches: OverviewCache,
     /// Lets people in.
     pub(super) door: Authenticator,
+    /// Sessions that were ended, on any node.
+    pub(super) logouts: Logouts,
     users: Mutex<(Users, Instant)>,
     /// They change without a new process, and are asked for together with the users.
     keys: Mutex<Vec<(u8, [u8; 32])>>,
@@ -103,6 +108,8 @@ pub(super) struct PeerState {
     pub(super) said: Option<(Arc<PeerUpdate>, Instant)>,
     /// What it has noted, by our clock, oldest first.
     pub(super) records: Vec<Record>,
+    /// The count of our news that it has confirmed.
+    pub(super) has_seen: u64,
     /// Why its desk is not reached.
     pub(super) trouble: Option<Message>,
     /// Where it has answered.
@@ -129,6 +136,7 @@ impl WebState {
         WebState {
             keys: Mutex::new(known.keys.clone()),
             pem: Mutex::new(PemFiles::of(&known)),
+            logouts: Logouts::load(&known.place),
             known,
             engine,
             status: Mutex::default(),
@@ -228,6 +236,21 @@ impl WebState {
         let users: Users = report.map_or(known, |report| report.users.into());
         *lock(&self.users) = (users.clone(), Instant::now());
         users
+    }
+
+    /// The session of a cookie, unless it is over.
+    pub(super) async fn session(&self, cookie: &str, oldest: Duration) -> Option<Session> {
+        let users = self.users(oldest).await;
+        Session::read(cookie, &self.keys(), &users).filter(|it| !self.logouts.has_ended(it))
+    }
+
+    /// Waits a moment at most until the nodes that answer have all our news.
+    pub(super) async fn until_shared(&self) {
+        let (news, begun) = (*self.own_news.borrow(), Instant::now());
+        let lacks = |other: &PeerState| other.is_there() && other.has_seen < news;
+        while lock(&self.others).values().any(lacks) && begun.elapsed() < SHARED {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
     }
 
     /// By which the desks know each other and their visitors, as of the last [`WebState::users`].

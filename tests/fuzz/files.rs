@@ -17,7 +17,7 @@ fn fuzz_kept_files() {
 }
 
 /// Words of a dictionary (libFuzzer's form: a quoted word a line) among noise.
-fn text(dictionary: &str) -> impl Strategy<Value = Vec<u8>> + use<> {
+pub(crate) fn text(dictionary: &str) -> impl Strategy<Value = Vec<u8>> + use<> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/dictionaries").join(dictionary);
     let text = fs::read_to_string(&file).unwrap_or_else(|error| panic!("{file:?}: {error}"));
     let quoted = |line: &str| line.strip_prefix('"')?.strip_suffix('"').map(unescaped);

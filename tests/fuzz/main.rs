@@ -3,6 +3,7 @@
 //! `fuzz/run` lets libFuzzer look for more; what it finds goes to `fuzz/corpus`.
 mod bodies;
 mod files;
+mod network;
 
 use proptest::prelude::*;
 use std::path::Path;

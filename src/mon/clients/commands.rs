@@ -28,7 +28,7 @@ const STATUSES: [&str; 8] =
 pub(super) type MonReply = Result<String, String>;
 
 /// One client.
-pub(super) struct MonSession {
+pub(crate) struct MonSession {
     /// `None`: this machine's own socket, where everything is allowed.
     from: Option<IpAddr>,
     pub(super) user: Option<String>,
@@ -45,7 +45,7 @@ impl From<Option<IpAddr>> for MonSession {
 }
 
 /// The first word, and the rest.
-pub(super) fn split(text: &str) -> (&str, &str) {
+pub(crate) fn split(text: &str) -> (&str, &str) {
     let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     (word, rest.trim_start())
 }
@@ -62,28 +62,7 @@ impl MonSession {
         if reply.is_ok() && NOTED.contains(&command.as_str()) {
             watcher.note_command(&self.name(), &format!("{command} {}", unescape(rest)));
         }
-        // Clients look for these very words.
-        match (reply, command.as_str()) {
-            (Ok(_), "quit") => "220 quitting\n".to_owned(),
-            (Ok(_), "login") => "220 login accepted\n".to_owned(),
-            (Err(_), "login") => "530 login unsuccessful\n".to_owned(),
-            (Ok(_), "protid") => "220 protocol match\n".to_owned(),
-            (Ok(_), "checkauth") => "220 command authorized\n".to_owned(),
-            (Ok(_), "term") => "220 terminating server\n".to_owned(),
-            (Ok(_), "reset") => format!("220 reset PID {}@{}\n", std::process::id(), watcher.node),
-            (Ok(_), "test") if rest == "config" => {
-                "220 test config completed OK, no errors found\n".to_owned()
-            }
-            (Ok(data), "list" | "test" | "disable" | "clear") => {
-                format!("{data}220 {command} {} completed\n", one_line(split(rest).0))
-            }
-            (Ok(data), _) => format!("{data}220 {command} completed\n"),
-            (Err(why), _) => {
-                let (data, last) = why.rsplit_once('\n').unwrap_or(("", &why));
-                let data: String = data.lines().map(|line| lists::data(line) + "\n").collect();
-                format!("{data}520 {}\n", latido_checks::plain(last))
-            }
-        }
+        reply_text((&command, rest), reply, &watcher.node)
     }
 
     fn may(&self, watcher: &Watcher, command: &str) -> bool {
@@ -159,7 +138,7 @@ impl MonSession {
         right
     }
 
-    fn on_board(
+    pub(crate) fn on_board(
         &mut self,
         board: &mut Scheduler,
         (command, rest): (&str, &str),
@@ -221,6 +200,32 @@ impl MonSession {
     fn view(&self, pattern: &str) -> String {
         let all = "no view selected -- all groups will be displayed";
         self.view.as_ref().map_or(all.to_owned(), |view| pattern.replace("{}", view)) + "\n"
+    }
+}
+
+/// The whole answer to a command: its data, and the status line.
+pub(crate) fn reply_text((command, rest): (&str, &str), reply: MonReply, node: &str) -> String {
+    // Clients look for these very words.
+    match (reply, command) {
+        (Ok(_), "quit") => "220 quitting\n".to_owned(),
+        (Ok(_), "login") => "220 login accepted\n".to_owned(),
+        (Err(_), "login") => "530 login unsuccessful\n".to_owned(),
+        (Ok(_), "protid") => "220 protocol match\n".to_owned(),
+        (Ok(_), "checkauth") => "220 command authorized\n".to_owned(),
+        (Ok(_), "term") => "220 terminating server\n".to_owned(),
+        (Ok(_), "reset") => format!("220 reset PID {}@{node}\n", std::process::id()),
+        (Ok(_), "test") if rest == "config" => {
+            "220 test config completed OK, no errors found\n".to_owned()
+        }
+        (Ok(data), "list" | "test" | "disable" | "clear") => {
+            format!("{data}220 {command} {} completed\n", one_line(split(rest).0))
+        }
+        (Ok(data), _) => format!("{data}220 {command} completed\n"),
+        (Err(why), _) => {
+            let (data, last) = why.rsplit_once('\n').unwrap_or(("", &why));
+            let data: String = data.lines().map(|line| lists::data(line) + "\n").collect();
+            format!("{data}520 {}\n", latido_checks::plain(last))
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! The watcher's clients: mon's clients and traps over the network, and `latido monitor` and the
 //! page by a socket in its directory, where they may do everything.
-mod commands;
+pub(super) mod commands;
 mod lists;
 
 use super::listen;

@@ -129,13 +129,7 @@ impl Applier<'_> {
 
     /// Which of the directories a path is in, and its name there.
     fn place_of(&self, path: &Path) -> Option<(usize, PathBuf)> {
-        let within = |(index, root): (usize, &PathBuf)| {
-            let name = path.strip_prefix(root).ok()?;
-            let plain = name.components().all(|part| matches!(part, Component::Normal(_)));
-            let carried = plain && !name.starts_with(OWN);
-            carried.then(|| (index, name.components().collect()))
-        };
-        self.rsync.sync.paths.iter().enumerate().find_map(within)
+        place_among(&self.rsync.sync.paths, path)
     }
 
     fn take_root(&self, root: &Path, mut wanted: FetchList, exact: bool) -> Result<(), RsyncError> {
@@ -474,6 +468,16 @@ fn prepare(root: &Path, lane: Lane) -> Result<(), RsyncError> {
 /// What is in this place. Links to directories are not followed on the way.
 pub(super) fn here(root: &Path, name: &Path) -> Option<Metadata> {
     nearest(root, name).filter(|(place, _)| place == name).map(|(_, meta)| meta)
+}
+
+/// The one of `roots` that contains a path which the owner has named, and its name there.
+pub(super) fn place_among(roots: &[PathBuf], path: &Path) -> Option<(usize, PathBuf)> {
+    roots.iter().enumerate().find_map(|(index, root)| {
+        let name = path.strip_prefix(root).ok()?;
+        let plain = name.components().all(|part| matches!(part, Component::Normal(_)));
+        let carried = plain && !name.starts_with(OWN);
+        carried.then(|| (index, name.components().collect()))
+    })
 }
 
 /// The first on the way to a file that is no directory, or the file itself. `None`: nothing is

@@ -5,4 +5,5 @@ mod history;
 mod metrics;
 mod page;
 pub(crate) mod scene;
+mod sessions;
 mod strangers;

@@ -4,7 +4,7 @@ use super::scene::{ADDRESS, Reply, add_user, curl, pair, until};
 const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n";
 
 /// What a form brings back.
-fn token(page: &str) -> Option<String> {
+pub(super) fn token(page: &str) -> Option<String> {
     let (_, rest) = page.split_once("name=\"token\"")?;
     let (_, rest) = rest.split_once("value=\"")?;
     Some(rest.split_once('"')?.0.to_owned())

@@ -1,0 +1,141 @@
+//! Logging out, and logging in through the real nginx and Caddy as docs/page.md configures them.
+use super::page::token;
+use super::scene::{Reply, add_user, curl, pair, until};
+use crate::world::{SOON, Scene};
+
+const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\nlogin = true\n";
+const LOGIN: &str = "user=ana&password=correct+horse";
+const NODES: [&str; 2] = ["http://10.77.0.1:7694", "http://10.77.0.2:7694"];
+
+/// The cookie that a reply sets, as a browser sends it back.
+fn cookie(reply: &Reply) -> String {
+    let lines = reply.head.lines().filter_map(|line| line.split_once(": "));
+    let mut cookies = lines.filter(|(name, _)| name.eq_ignore_ascii_case("set-cookie"));
+    let (_, value) = cookies.next().unwrap_or_else(|| panic!("no cookie: {reply:?}"));
+    value.split(';').next().unwrap_or_default().to_owned()
+}
+
+fn log_in(scene: &Scene, page: &str) -> String {
+    let form = [&format!("{page}/login"), "--data", LOGIN];
+    cookie(&until(scene, &form, "a login", |reply| reply.status == 303))
+}
+
+#[test]
+fn a_logout_ends_that_session_on_all_nodes_and_for_good() {
+    let scene = pair(PAGE);
+    add_user(&scene, "ana", "correct horse");
+    let (ended, other) = (log_in(&scene, NODES[0]), log_in(&scene, NODES[0]));
+    let opens = |page: &str, cookie: &str| {
+        let reply = until(&scene, &["--cookie", cookie, page], "a reply", |it| it.status != 0);
+        reply.status == 200
+    };
+    let log_out = |cookie: &str| {
+        let proof = token(&curl(&scene, &["--cookie", cookie, NODES[0]]).body).expect("a form");
+        let (path, proof) = (format!("{}/logout", NODES[0]), format!("token={proof}"));
+        assert_eq!(curl(&scene, &["--cookie", cookie, &path, "--data", &proof]).status, 303);
+    };
+    for (page, peer) in NODES.into_iter().zip(["Work on laptop", "Work on pi"]) {
+        until(&scene, &["--cookie", &ended, page], "both nodes", |it| it.body.contains(peer));
+    }
+    log_out(&ended);
+    for page in NODES {
+        assert!(!opens(page, &ended) && opens(page, &other), "{page}");
+    }
+
+    // A node that was off learns it from its peer, and keeps it through a blackout.
+    let missed = log_in(&scene, NODES[0]);
+    scene.cut_power("laptop");
+    log_out(&missed);
+    scene.boot("laptop");
+    until(&scene, &["--cookie", &missed, NODES[1]], "its end", |reply| reply.status == 303);
+    let saved = || {
+        let state = scene.node("laptop").dir().join("state");
+        let mut files = std::fs::read_dir(state).ok()?.flatten();
+        let text = files.find_map(|dir| std::fs::read(dir.path().join("logouts.json")).ok())?;
+        let list: serde_json::Value = serde_json::from_slice(&text).ok()?;
+        (list["each"].as_array()?.len() == 2).then_some(())
+    };
+    scene.wait("both logouts on its disk", saved);
+    scene.cut_power("pi");
+    scene.cut_power("laptop");
+    scene.boot("laptop");
+    until(&scene, &["--cookie", &other, NODES[1]], "the page", |reply| reply.status == 200);
+    assert!(!opens(NODES[1], &ended) && !opens(NODES[1], &missed));
+}
+
+/// The block of the manual in this language.
+fn from_manual(language: &str) -> String {
+    let manual = std::fs::read_to_string(latido_testing::repository("docs/page.md")).expect("read");
+    let (_, rest) = manual.split_once(&format!("```{language}\n")).expect("such a block");
+    rest.split("```").next().unwrap_or_default().to_owned()
+}
+
+/// On `pi`: nginx by the manual (8080), bare (8081), with Debian's `proxy_params` (8082); Caddy.
+fn start_proxies(scene: &Scene) {
+    let bare = "location / { proxy_pass http://127.0.0.1:7694;";
+    let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
+    let temporary = temporary.map(|kind| format!("{kind}_temp_path {{dir}}/nginx.tmp;")).concat();
+    let nginx = format!(
+        "daemon off; pid {{dir}}/nginx.pid; error_log stderr; events {{}}\n\
+         http {{ access_log off; {temporary}\nserver {{ listen 8080; {} }}\n\
+         server {{ listen 8081; {bare} }} }}\n\
+         server {{ listen 8082; {bare} include /etc/nginx/proxy_params; }} }} }}\n",
+        from_manual("nginx")
+    );
+    scene.write("pi", "nginx.conf", &nginx);
+    let options = "{\nadmin off\nskip_install_trust\nauto_https disable_redirects\n}\n";
+    scene.write("pi", "Caddyfile", &format!("{options}{}", from_manual("caddy")));
+    let (pi, dir) = (scene.node("pi"), scene.node("pi").dir().display().to_string());
+    let nginx = format!("exec nginx -e stderr -c {dir}/nginx.conf");
+    let caddy = format!(
+        "HOME={dir} XDG_DATA_HOME={dir} XDG_CONFIG_HOME={dir} exec caddy run --config \
+         {dir}/Caddyfile"
+    );
+    for (name, line) in [("nginx", nginx), ("caddy", caddy)] {
+        let line = format!("PATH=$PATH:/usr/sbin; {line}");
+        pi.spawn(name, ["/bin/sh", "-c", &line]).expect("it starts");
+    }
+}
+
+#[test]
+fn the_page_works_behind_nginx_and_caddy_and_their_clients_are_not_local() {
+    let scene = pair(&format!("{PAGE}[metrics]\n"));
+    add_user(&scene, "ana", "correct horse");
+    start_proxies(&scene);
+    let plain = ["8080", "8081", "8082"].map(|port| format!("http://10.77.0.1:{port}"));
+    for page in plain.iter().map(String::as_str).chain(["https://status.lan"]) {
+        let ask = |path: &str, more: &[&str]| {
+            let address = format!("{page}{path}");
+            let usual = ["--insecure", "--resolve", "status.lan:443:10.77.0.1", &address];
+            curl(&scene, &[&usual, more].concat())
+        };
+        let form = scene.wait(page, || Some(ask("/login", &[])).filter(|it| it.status == 200));
+        let foreign = ask("/login", &["-H", "Origin: http://elsewhere.example", "--data", LOGIN]);
+        assert_eq!(foreign.status, 403, "{page}");
+        let origin = format!("Origin: {page}");
+        let entered = ask("/login", &["-H", &origin, "--cookie", &cookie(&form), "--data", LOGIN]);
+        assert_eq!(entered.status, 303, "{page}: {entered:?}");
+        assert_eq!(entered.head.contains("Secure"), page.starts_with("https"), "{entered:?}");
+        let session = cookie(&entered);
+        let stream = ask("/follow", &["--cookie", &session, "--max-time", "4"]).body;
+        assert!(stream.contains("event: page") && stream.contains("event: alive"), "{page}");
+        assert_eq!(ask("/metrics", &[]).status, 303, "{page}");
+        assert_eq!(ask("/metrics", &["--cookie", &session]).status, 200, "{page}");
+        let proof = token(&ask("/", &["--cookie", &session]).body).expect("a form");
+        let form = ["-H", &origin, "--cookie", &session, "--data", &format!("token={proof}")];
+        assert_eq!(ask("/logout", &form).status, 303, "{page}");
+        assert_eq!(ask("/", &["--cookie", &session]).status, 303, "{page}");
+    }
+    let local = ["/usr/bin/curl", "-sq", "--noproxy", "*", "http://127.0.0.1:7694/metrics"];
+    let (_, metrics) = scene.node("pi").run(local, SOON).expect("it runs");
+    assert!(metrics.contains("latido_engine_up 1"), "{metrics}");
+
+    // One client's wrong passwords do not lock the proxy's other clients out.
+    let login = format!("{}/login", plain[0]);
+    let wrong = [login.as_str(), "--data", "user=ana&password=guess"];
+    let paused = |reply: &Reply| reply.status == 429 && !reply.body.contains(" 1 second");
+    until(&scene, &wrong, "a pause", paused);
+    let right = ["/usr/bin/curl", "-sqi", "--noproxy", "*", &login, "--data", LOGIN];
+    let (_, reply) = scene.node("laptop").run(right, SOON).expect("it runs");
+    assert!(reply.starts_with("HTTP/1.1 303"), "{reply}");
+}
