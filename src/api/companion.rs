@@ -1,8 +1,11 @@
 //! The start-up and the end of a companion process, and what all companions do alike.
 //!
 //! The engine starts a companion with a restricted connection to the control socket as its standard
-//! input, and logs what it prints.
+//! input, and logs what it prints. It starts with the engine's privileges, and gives them up before
+//! it does any work.
 use crate::{Client, ClientError};
+use latido_platform::launcher::{self, ProgramList};
+use latido_platform::role::{self, ProcessRole};
 use rustix::process::{Signal, set_parent_process_death_signal};
 use std::ffi::CStr;
 use std::io::{self, Write};
@@ -15,6 +18,37 @@ pub enum AfterEngine {
     Killed,
     /// It finishes its work, and exits by itself.
     Finishes,
+}
+
+/// The privileges that a companion keeps.
+#[derive(Debug)]
+pub enum Privileges {
+    /// Root's, and the programs that it starts as other users may gain some.
+    RootForPrograms,
+    /// Root's, and nothing that it starts gains any.
+    Root,
+    /// Those of a role, and a launcher for its programs if it has any.
+    Role(ProcessRole, Option<ProgramList>),
+}
+
+impl Privileges {
+    /// Gives up all others, and hides the memory of this process. Call it before any thread starts.
+    ///
+    /// # Errors
+    /// Why that is not possible; the process must not go on.
+    pub fn keep(self) -> Result<(), String> {
+        role::hide_memory();
+        match self {
+            Privileges::RootForPrograms => {}
+            Privileges::Root => role::forbid_new_privileges(),
+            Privileges::Role(role, programs) => {
+                let started = programs.as_ref().map_or(Ok(()), launcher::start);
+                started.map_err(|error| format!("`latido programs` cannot start: {error}"))?;
+                role.enter()?;
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Why a companion exits.
@@ -33,19 +67,28 @@ impl From<ClientError> for CompanionExit {
     }
 }
 
-/// Runs this process as the companion `name`: fetches its `settings` from the engine, then calls
-/// `work`. Returns the exit code.
+/// Runs this process as the companion `name`: fetches its `settings` from the engine, keeps only
+/// the `privileges` for them, then calls `work`. Returns the exit code.
 pub fn main<S>(
     name: &CStr,
     after_engine: AfterEngine,
     settings: fn(&mut Client) -> Result<S, ClientError>,
+    privileges: impl FnOnce(&S) -> Privileges,
     work: impl FnOnce(Client, S) -> CompanionExit,
 ) -> u8 {
     // It was started as /proc/self/exe, so `top` would show it as "exe".
     let _ = rustix::thread::set_name(name);
-    if after_engine == AfterEngine::Killed {
-        let _ = set_parent_process_death_signal(Some(Signal::KILL));
-    }
+    role::hide_memory();
+    let work = |client, settings| {
+        if let Err(why) = privileges(&settings).keep() {
+            return CompanionExit::Failed(why);
+        }
+        // Only now: a change of the user clears it.
+        if after_engine == AfterEngine::Killed {
+            let _ = set_parent_process_death_signal(Some(Signal::KILL));
+        }
+        work(client, settings)
+    };
     let Ok(input) = io::stdin().as_fd().try_clone_to_owned() else { return 1 };
     let exit = run(Client::inherited(input.into()), settings, work);
     let CompanionExit::Failed(why) = exit else { return 0 };

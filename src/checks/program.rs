@@ -3,14 +3,13 @@ use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect;
 use latido_messages::Message;
 use latido_messages::msg;
-use latido_platform::permissions::reject_world_writable;
+use latido_platform::permissions::reject_untrusted_command;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
 use latido_platform::user::User;
 use latido_platform::user_program;
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;
 use std::io::{self, BufRead, Read};
-use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
@@ -75,7 +74,7 @@ pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) ->
         return not_asked(msg!(answer_no_program));
     };
     let is_root = user.map_or_else(|| rustix::process::geteuid().as_raw(), |user| user.uid) == 0;
-    if is_root && let Err(why) = reject_world_writable(Path::new(program)) {
+    if is_root && let Err(why) = reject_untrusted_command(command) {
         return not_asked(Message::join([program.into(), why], " "));
     }
     let mut asked = user_program::command(program);

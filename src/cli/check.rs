@@ -4,6 +4,7 @@ mod drbd;
 mod duplicate_addresses;
 mod fence;
 mod guards;
+mod hardening;
 mod interfaces;
 mod local_machine;
 mod notify;

@@ -78,6 +78,11 @@ fn complete(config: &NodeConfig) -> (MonPlan, Option<Auth>, Vec<Diagnostic>) {
     (plan, auth, found)
 }
 
+/// The watches of a configuration, with those of its `mon_cf`.
+pub(super) fn plan(config: &NodeConfig) -> MonPlan {
+    if config.monitor.is_wanted() { complete(config).0 } else { MonPlan::default() }
+}
+
 /// What `latido check` finds on a node. None of it keeps the node from starting.
 pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
     if !config.monitor.is_wanted() {

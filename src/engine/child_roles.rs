@@ -1,4 +1,4 @@
-//! The roles in which a takeover starts this program again, as `/proc/self/exe`.
+//! The roles in which a takeover or a companion starts this program again, as `/proc/self/exe`.
 //!
 //! They are recognised before the command line's parser runs, because that parser is not locked in
 //! memory (packaging/link).
@@ -23,6 +23,8 @@ pub fn run_child_role() -> Option<u8> {
         ("output", [file]) => resource::read_on(Path::new(file)),
         // Calls a program for each event.
         ("hooks", []) => logging::call(),
+        // Starts a companion's programs.
+        ("programs", []) => latido_platform::launcher::serve(),
         _ => return None,
     }
     Some(0)

@@ -12,6 +12,7 @@ use latido_config::{NodeConfig, Question, format_duration};
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
+use latido_platform::role::ProcessRole;
 use latido_platform::thread;
 use latido_platform::user::User;
 use log::{Level, info, warn};
@@ -45,7 +46,8 @@ const KNOCK: Duration = Duration::from_millis(50);
 /// The socket may be out of reach for so long before it is worth a word.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How one kind of companion is started, and what it may do.
+/// How one kind of companion is started, and what it may ask for. It changes its user by itself
+/// ([`latido_api::companion::Privileges`]).
 struct CompanionSpec {
     /// Its name in the log, in the list of defects and on the control socket.
     name: &'static str,
@@ -55,11 +57,7 @@ struct CompanionSpec {
     missing: fn() -> Message,
     /// The log level of what it prints.
     level: Level,
-    /// It runs as the engine's user, not as one without rights.
-    privileged: bool,
-    /// This and the next three: as in [`Launch`].
-    raw_sockets: bool,
-    routes: bool,
+    /// This and the next: as in [`Launch`].
     limits: &'static [(u32, u64)],
     outlives: bool,
     /// What its connection to the control socket may ask for.
@@ -71,9 +69,6 @@ const CHECKS: CompanionSpec = CompanionSpec {
     command: "watch",
     missing: || msg!(companion_no_checks),
     level: Level::Warn,
-    privileged: false,
-    raw_sockets: true,
-    routes: false,
     limits: &[],
     outlives: false,
     requests: &[Order::Status, Order::Checks, Order::Checked, Order::Condition],
@@ -83,9 +78,6 @@ const DESK: CompanionSpec = CompanionSpec {
     command: "desk",
     missing: || msg!(companion_no_desk),
     level: Level::Warn,
-    privileged: false,
-    raw_sockets: false,
-    routes: false,
     // No core file: its memory holds secrets.
     limits: &[(DATA, DESK_BYTES), (CORE, 0)],
     outlives: false,
@@ -112,10 +104,6 @@ const SYNC: CompanionSpec = CompanionSpec {
     missing: || msg!(companion_no_sync),
     // It prints its everyday work; what needs attention is in the status.
     level: Level::Info,
-    // It reads and writes everybody's files.
-    privileged: true,
-    raw_sockets: false,
-    routes: false,
     limits: &[(CORE, 0)],
     outlives: false,
     requests: &[Order::Status, Order::Events, Order::Note, Order::Sync, Order::Told],
@@ -125,9 +113,6 @@ const UPLINK: CompanionSpec = CompanionSpec {
     command: "uplink run",
     missing: || msg!(companion_no_uplink),
     level: Level::Info,
-    privileged: false,
-    raw_sockets: true,
-    routes: true,
     limits: &[],
     outlives: false,
     requests: &[Order::Status, Order::Events, Order::Note, Order::Uplink, Order::Told],
@@ -137,10 +122,6 @@ const MONITOR: CompanionSpec = CompanionSpec {
     command: "monitor run",
     missing: || msg!(companion_no_monitor),
     level: Level::Warn,
-    // It runs programs as several users, and starts a process without rights for the rest.
-    privileged: true,
-    raw_sockets: false,
-    routes: false,
     limits: &[(CORE, 0)],
     // It ends by itself when its connection does, after the alerts that are under way.
     outlives: true,
@@ -227,7 +208,7 @@ fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
 
 struct Companion {
     spec: &'static CompanionSpec,
-    /// For checks: the user whose programs it runs, and as whom it runs itself.
+    /// For checks: the user whose programs it runs.
     user: Option<String>,
     /// The directory that it may write to.
     place: Option<PathBuf>,
@@ -351,16 +332,13 @@ impl Companion {
     }
 
     fn spawn(&self, connection: rustix::fd::OwnedFd) -> Result<CompanionProcess, Message> {
-        let CompanionSpec { command: name, level, routes, limits, outlives, .. } = *self.spec;
-        let user = match &self.user {
-            Some(name) => Some(User::lookup(name, None)?),
-            // An engine that is not root, in a trial by hand, cannot change the user.
-            None if self.spec.privileged || !rustix::process::geteuid().is_root() => None,
-            None => Some(User::unprivileged()?),
-        };
+        let CompanionSpec { command: name, level, limits, outlives, .. } = *self.spec;
+        // It would say the same, but only in English.
+        self.user.as_ref().map(|name| User::lookup(name, None)).transpose()?;
         if let Some(place) = &self.place {
+            let role = if self.is(&DESK) { ProcessRole::Web } else { ProcessRole::Monitor };
             // Without it it forgets what people were told when it is started anew.
-            if let Err(error) = super::web::make_place(place) {
+            if let Err(error) = super::companion_dirs::prepare(place, role) {
                 warn!("{}: {error}: make it writable, or use --state-dir", place.display());
             }
         }
@@ -368,12 +346,9 @@ impl Companion {
         let mut command = Command::new("/proc/self/exe");
         command.arg0("latido").args(name.split(' '));
         command.args(self.user.iter().map(|user| format!("--user={user}")));
-        command.envs(user.iter().flat_map(User::environment));
-        let (user, raw_sockets) = (user.as_ref(), self.spec.raw_sockets && self.user.is_none());
-        let launch = Launch { user, raw_sockets, routes, limits, outlives, ..Launch::default() };
+        let launch = Launch { limits, outlives, ..Launch::default() };
         let (child, pipe) = spawn_connected(command, connection, &launch).map_err(|error| {
-            let user = user.map(|user| &user.name);
-            msg!(companion_cannot_start, command = name, user, error)
+            msg!(companion_cannot_start, command = name, user = self.user, error)
         })?;
         let output = ScriptOutput::new(pipe, self.spec.name, format!("latido {name}"), level);
         let now = Instant::now();

@@ -5,6 +5,7 @@
 //! bounded mailboxes.
 mod admin_state;
 mod child_roles;
+mod companion_dirs;
 mod companions;
 pub mod control;
 mod downtime;

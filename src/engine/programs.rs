@@ -233,7 +233,7 @@ impl ProgramJob {
         let path = self.path();
         let user = self.program.user.as_deref().map(|user| User::lookup(user, None)).transpose()?;
         if user.as_ref().is_none_or(|user| user.uid == 0) {
-            latido_platform::permissions::reject_world_writable(Path::new(path))?;
+            latido_platform::permissions::reject_untrusted_command(&self.program.command)?;
         }
         let mut command = user_program::command(path);
         command.args(&self.program.command[1..]).envs(environment.iter().cloned());

@@ -5,8 +5,6 @@ use latido_api::{ControlReply, DeskReport};
 use latido_config::{ConfigSource, NodeConfig, NotifyMethod, Tls, WebConfig, desk_key};
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::run_dir::RuntimeDir;
-use latido_platform::user::User;
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 
 /// More than this of a file is not read, in bytes.
@@ -17,30 +15,6 @@ const FILE_MAX: u64 = 256 << 10;
 pub(super) fn place(state_dir: &Path, config: &NodeConfig, me: usize) -> PathBuf {
     let node = config.nodes.get(me).map_or("", String::as_str);
     state_dir.join(format!("desk-{}-{node}", config.cluster.replace('/', "_")))
-}
-
-/// Makes that directory, or that of another companion without rights, for the user that they run
-/// as.
-///
-/// # Errors
-/// It cannot be made.
-pub(super) fn make_place(path: &Path) -> std::io::Result<()> {
-    std::fs::DirBuilder::new().recursive(true).mode(0o755).create(path)?;
-    std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o700))?;
-    // That user has to pass the state directory, which a service manager may have made for root
-    // alone. What else is in it has permissions of its own.
-    if let Some(above) = path.parent()
-        && let Ok(mode) = above.metadata().map(|known| known.permissions().mode())
-        && mode & 0o001 == 0
-    {
-        std::fs::set_permissions(above, std::fs::Permissions::from_mode(mode | 0o001))?;
-    }
-    match User::without_rights() {
-        Ok(user) if rustix::process::geteuid().is_root() => {
-            chown(path, Some(user.uid), Some(user.gid))
-        }
-        _ => Ok(()),
-    }
 }
 
 /// What the control socket's thread asks when the desk does.

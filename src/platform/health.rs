@@ -143,7 +143,9 @@ impl HealthSensors {
 
     /// The kernel mounts a disk read-only when it no longer trusts it.
     fn read_only(&self, writable: &[String]) -> Vec<String> {
-        let mounts = self.text("proc/mounts").unwrap_or_default();
+        // The machine's view: in that of a hardened unit nearly everything is read-only.
+        let mounts = self.text("proc/1/mounts").or_else(|| self.text("proc/mounts"));
+        let mounts = mounts.unwrap_or_default();
         // The last one of a place is the one that is seen.
         let mount = |path: &str| {
             let parts = mounts.lines().map(|line| line.split(' ').collect::<Vec<_>>());

@@ -1,14 +1,105 @@
-//! The permission check for programs that would run as root.
+//! The permission check for programs that run as root: nobody else may be able to change them.
+//!
+//! [`crate::process`] applies it to every child that stays root. Who starts a [`Command`] in
+//! another way calls [`admit`] first.
+use super::user_program;
 use latido_messages::{Message, msg};
-use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use rustix::process::{getegid, geteuid};
+use std::ffi::{OsStr, OsString};
+use std::fs::{self, Metadata};
+use std::io::{self, Read};
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
-/// Refuses what everybody can change: it would run as root.
+const GROUP_MAY_WRITE: u32 = 0o020;
+const ALL_MAY_WRITE: u32 = 0o002;
+const STICKY: u32 = 0o1000;
+/// As many links as the kernel follows in one path, and as many `#!` lines in a row.
+const LINKS_MAX: usize = 40;
+const INTERPRETERS_MAX: usize = 5;
+/// The owner of files whose real owner a user namespace does not show (user_namespaces(7)).
+const UNMAPPED: u32 = 65534;
+/// Programs whose first argument is a script, without the version at the end of their names.
+const INTERPRETERS: [&str; 9] =
+    ["sh", "ash", "bash", "dash", "perl", "php", "python", "ruby", "node"];
+/// The program that runs, whatever has become of its file.
+const THIS_PROGRAM: &str = "/proc/self/exe";
+/// Where a program is looked for without a `PATH`.
+const USUAL_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
+
+/// Refuses a program, or a file that names programs, if somebody but root can change it: the file,
+/// a directory above it, a link on the way to it, or the interpreter of its `#!` line. A process
+/// that is not root trusts its own user, too. A missing file passes.
+///
+/// # Errors
+/// Who can change what, with the command that fixes it.
+pub fn reject_untrusted(path: &Path) -> Result<(), Message> {
+    let mut next = Some(path.to_owned());
+    for _ in 0..INTERPRETERS_MAX {
+        let Some(path) = next.filter(|path| path.exists()) else { break };
+        walk(&path)?;
+        next = interpreter(&path);
+    }
+    Ok(())
+}
+
+/// [`reject_untrusted`] for a command line: its program, which may be a name in `PATH`, and the
+/// script that it gives to an interpreter such as `sh` or `python3`.
+///
+/// # Errors
+/// As [`reject_untrusted`].
+pub fn reject_untrusted_command(words: &[impl AsRef<OsStr>]) -> Result<(), Message> {
+    let words: Vec<&OsStr> = words.iter().map(AsRef::as_ref).collect();
+    judge_command(&words, &own_path(), Path::new("/"))
+}
+
+/// The directories of this process's `PATH` that [`admit`] leaves out, each with the reason.
+pub fn untrusted_in_path() -> Vec<(PathBuf, Message)> {
+    let path = own_path();
+    let dirs = std::env::split_paths(&path).filter(|dir| dir.is_absolute());
+    dirs.filter_map(|dir| walk(&dir).err().map(|why| (dir, why))).collect()
+}
+
+/// Applies the check to a command that this process is about to start as root. Its `PATH` loses the
+/// directories that others can change, so the check holds for the tools that it calls, too.
+///
+/// # Errors
+/// `PermissionDenied` with the reason and the fix; `NotFound` if its file is missing.
+pub fn admit(command: &mut Command) -> io::Result<()> {
+    if !geteuid().is_root() {
+        return Ok(());
+    }
+    let set = command.get_envs().find(|(name, _)| *name == "PATH").and_then(|(_, value)| value);
+    let path = set.map_or_else(own_path, OsStr::to_owned);
+    let words: Vec<&OsStr> =
+        [command.get_program()].into_iter().chain(command.get_args()).collect();
+    let directory = command.get_current_dir().unwrap_or(Path::new("."));
+    // Else somebody could put it into /tmp between the check and the start.
+    if words[0].as_bytes().contains(&b'/') && words[0] != THIS_PROGRAM {
+        directory.join(words[0]).metadata()?;
+    }
+    judge_command(&words, &path, directory).map_err(|why| {
+        let program = user_program::program_of(command).display();
+        io::Error::new(io::ErrorKind::PermissionDenied, format!("{program} {why}"))
+    })?;
+    let trusted = trusted_dirs(&path);
+    if trusted.len() < std::env::split_paths(&path).count() {
+        // An empty `PATH` would mean the working directory.
+        let kept = std::env::join_paths(trusted).ok().filter(|kept| !kept.is_empty());
+        command.env("PATH", kept.unwrap_or_else(|| "/dev/null".into()));
+    }
+    Ok(())
+}
+
+/// The check for a program that runs as another user than root: not everybody may change it.
+///
+/// # Errors
+/// Which file it is, with the command that fixes it.
 pub fn reject_world_writable(path: &Path) -> Result<(), Message> {
-    const ALL_MAY_WRITE: u32 = 0o002;
-    const STICKY: u32 = 0o1000;
     let open = |path: &Path, harmless: u32| {
-        let mode = path.metadata().map_or(0, |meta| meta.permissions().mode());
+        let mode = path.metadata().map_or(0, |meta| meta.mode());
         mode & ALL_MAY_WRITE != 0 && mode & harmless == 0
     };
     let found = [(Some(path), 0), (path.parent(), STICKY)]
@@ -18,4 +109,216 @@ pub fn reject_world_writable(path: &Path) -> Result<(), Message> {
         let path = path.display();
         Err(msg!(program_world_writable, path))
     })
+}
+
+fn own_path() -> OsString {
+    std::env::var_os("PATH").unwrap_or_else(|| USUAL_PATH.into())
+}
+
+fn trusted_dirs(path: &OsStr) -> Vec<PathBuf> {
+    std::env::split_paths(path).filter(|dir| dir.is_absolute() && walk(dir).is_ok()).collect()
+}
+
+/// `path`: its `PATH`; `directory`: where it starts.
+fn judge_command(words: &[&OsStr], path: &OsStr, directory: &Path) -> Result<(), Message> {
+    let Some((program, arguments)) = words.split_first() else { return Ok(()) };
+    if *program == THIS_PROGRAM {
+        return Ok(());
+    }
+    let file = match program.as_bytes().contains(&b'/') {
+        true => Some(directory.join(program)),
+        // A directory that is left out matters only if the program is nowhere else.
+        false => (trusted_dirs(path).into_iter().chain(std::env::split_paths(path)))
+            .map(|dir| dir.join(program))
+            .find(|file| user_program::is_executable(file)),
+    };
+    file.map_or(Ok(()), |file| reject_untrusted(&file))?;
+    let name = Path::new(program).file_name().unwrap_or_default().to_string_lossy();
+    let script = arguments.iter().find(|word| !word.as_bytes().starts_with(b"-"));
+    match script.map(|script| directory.join(script)).filter(|script| script.is_file()) {
+        Some(script) if INTERPRETERS.contains(&name.trim_end_matches(is_of_version)) => {
+            reject_untrusted(&script)
+        }
+        _ => Ok(()),
+    }
+}
+
+fn is_of_version(letter: char) -> bool {
+    letter.is_ascii_digit() || letter == '.'
+}
+
+/// The program that a file's `#!` line names.
+fn interpreter(path: &Path) -> Option<PathBuf> {
+    let mut head = Vec::new();
+    // Not a FIFO, which would block.
+    path.is_file().then(|| fs::File::open(path))?.ok()?.take(256).read_to_end(&mut head).ok()?;
+    let line = head.strip_prefix(b"#!")?.split(|byte| *byte == b'\n').next()?;
+    let word = line.trim_ascii().split(u8::is_ascii_whitespace).next()?;
+    Some(OsStr::from_bytes(word).into())
+}
+
+/// Goes along a path as the kernel does, and judges everything on the way.
+fn walk(path: &Path) -> Result<(), Message> {
+    let parts = |path: &Path| path.iter().rev().map(OsStr::to_owned).collect::<Vec<_>>();
+    let Ok(path) = std::path::absolute(path) else { return Ok(()) };
+    let (mut ahead, mut here, mut links) = (parts(&path), PathBuf::new(), 0);
+    while let Some(part) = ahead.pop() {
+        if part == ".." {
+            here.pop();
+            continue;
+        }
+        let next = here.join(part);
+        // What is missing may be made by whoever can write to its directory.
+        let Ok(found) = next.symlink_metadata() else { break };
+        judge(&next, &found, true)?;
+        if !found.is_symlink() {
+            here = next;
+        } else if links < LINKS_MAX {
+            links += 1;
+            ahead.extend(parts(&fs::read_link(&next).unwrap_or_default()));
+        }
+    }
+    here.metadata().map_or(Ok(()), |found| judge(&here, &found, false))
+}
+
+/// `passed`: the path goes on behind it, so the sticky bit of a directory protects what follows.
+fn judge(path: &Path, found: &Metadata, passed: bool) -> Result<(), Message> {
+    let (mode, owner) = (found.mode(), found.uid());
+    let is_protected = found.is_symlink() || (passed && found.is_dir() && mode & STICKY != 0);
+    if !is_protected && mode & ALL_MAY_WRITE != 0 {
+        return Err(msg!(program_world_writable, path = path.display()));
+    }
+    if !is_trusted(owner) {
+        return Err(msg!(program_foreign_owner, path = path.display(), uid = owner));
+    }
+    if !is_protected && mode & GROUP_MAY_WRITE != 0 && !is_private_group(path, found.gid()) {
+        return Err(msg!(program_group_writable, path = path.display()));
+    }
+    Ok(())
+}
+
+fn is_trusted(owner: u32) -> bool {
+    owner == 0 || owner == geteuid().as_raw() || (owner == UNMAPPED && !is_mapped(UNMAPPED))
+}
+
+/// In the user namespace of `latido demo`, the files of the real root have no owner.
+fn is_mapped(uid: u32) -> bool {
+    let Ok(map) = fs::read_to_string("/proc/self/uid_map") else { return true };
+    map.lines().any(|line| {
+        let numbers: Vec<u64> = line.split_whitespace().flat_map(str::parse).collect();
+        matches!(numbers[..], [first, _, count] if (first..first + count).contains(&uid.into()))
+    })
+}
+
+/// Whether a file's group bits give nothing to anybody else: it is this process's own group, root's
+/// has no other member, and the bits are not the mask of an access control list (acl(5)).
+fn is_private_group(path: &Path, gid: u32) -> bool {
+    // The fourth field is a user's first group, and a group's members.
+    let has = |file: &str, fits: fn(&[&str]) -> bool| {
+        let text = fs::read_to_string(file).unwrap_or_default();
+        text.lines().any(|line| fits(&line.split(':').collect::<Vec<_>>()))
+    };
+    let is_shared = || {
+        has("/etc/passwd", |user| matches!(user, [_, _, uid, "0", ..] if *uid != "0"))
+            || has("/etc/group", |it| matches!(it, [_, _, "0", all] if !["", "root"].contains(all)))
+    };
+    let has_list = rustix::fs::getxattr(path, c"system.posix_acl_access", &mut [0_u8; 0]).is_ok();
+    !has_list && if gid == 0 { !is_shared() } else { gid == getegid().as_raw() }
+}
+
+#[cfg(test)]
+mod tests {
+    mod as_root {
+        use super::super::*;
+        use crate::process::{printed_by, spawn};
+        use latido_testing::{TempDir, write_script};
+        use std::time::Duration;
+
+        /// `top/bin/tool`, after these commands were run in the directory above.
+        fn tree(commands: &str) -> TempDir {
+            let dir = TempDir::new();
+            let all = format!("umask 022; mkdir -p top/bin; cp /bin/true top/bin/tool; {commands}");
+            let done = Command::new("sh").args(["-ec", &all]).current_dir(&dir).status();
+            assert!(done.expect("a shell").success(), "these tests need root: {commands}");
+            dir
+        }
+
+        #[test]
+        fn each_way_to_change_a_program_is_refused_and_the_named_fix_works() {
+            let script = "printf '#!%s -e\\n' $PWD/top/bin/tool >script; chmod 755 script";
+            for (commands, program, fix) in [
+                ("chmod o+w top/bin/tool", "top/bin/tool", "chmod o-w {}/top/bin/tool"),
+                ("chmod o+w top", "top/bin/tool", "chmod o-w {}/top"),
+                ("chown daemon top/bin/tool", "top/bin/tool", "chown -h root {}/top/bin/tool"),
+                ("chown nobody top", "top/bin/tool", "chown -h root {}/top"),
+                ("chgrp daemon top; chmod g+w top", "top/bin/tool", "chmod g-w {}/top"),
+                ("ln -s top/bin/tool link; chmod o+w top/bin", "link", "chmod o-w {}/top/bin"),
+                ("ln -s /bin/true top/link; chmod o+w top", "top/link", "chmod o-w {}/top"),
+                ("ln -s top/bin in; chown daemon top", "in/../bin/tool", "chown -h root {}/top"),
+                (
+                    "chmod 1777 top; ln -s /bin/true top/link; chown -h daemon top/link",
+                    "top/link",
+                    "chown -h root {}/top/link",
+                ),
+                (&format!("{script}; chmod o+w top"), "script", "chmod o-w {}/top"),
+            ] {
+                let dir = tree(commands);
+                let (path, fix) = (dir.join(program), fix.replace("{}", &dir.to_string_lossy()));
+                let why = reject_untrusted(&path).expect_err(commands).to_string();
+                assert!(why.ends_with(&fix), "{commands}: {why}");
+                let error = spawn(Command::new(&path)).err().expect("it is not started");
+                assert!(error.to_string().ends_with(&fix), "{commands}: {error}");
+                assert!(Command::new("sh").args(["-c", &fix]).status().expect("sh").success());
+                assert_eq!(reject_untrusted(&path), Ok(()), "{commands}");
+            }
+        }
+
+        #[test]
+        fn what_only_root_can_change_passes() {
+            for commands in ["chmod 1777 top/bin", "chmod -R g+w top", "chgrp -R daemon top"] {
+                assert_eq!(reject_untrusted(&tree(commands).join("top/bin/tool")), Ok(()));
+            }
+            assert_eq!(reject_untrusted(&tree("ln -s loop loop").join("loop")), Ok(()));
+        }
+
+        #[test]
+        fn an_access_control_list_that_lets_a_user_write_is_refused() {
+            let dir = tree("true");
+            let path = dir.join("top/bin/tool");
+            // Version 2; then owner, the user 1, group, mask and others, each with its rights.
+            let entries =
+                [(0x01, 7, !0), (0x02, 7, 1), (0x04, 5, !0), (0x10, 7, !0), (0x20, 5, !0)];
+            let words = entries.iter().flat_map(|(tag, rights, id)| [tag | rights << 16, *id]);
+            let list: Vec<u8> =
+                [2_u32].into_iter().chain(words).flat_map(u32::to_le_bytes).collect();
+            let flags = rustix::fs::XattrFlags::empty();
+            rustix::fs::setxattr(&path, c"system.posix_acl_access", &list, flags).expect("set");
+            assert!(reject_untrusted(&path).expect_err("open").contains("chmod g-w"));
+        }
+
+        #[test]
+        fn the_script_of_an_interpreter_is_checked_too() {
+            let dir = tree("echo true >script; chmod 666 script");
+            let script = dir.join("script").display().to_string();
+            assert!(reject_untrusted_command(&["/bin/sh", "-e", &script]).is_err());
+            assert!(reject_untrusted_command(&["/usr/bin/python3.11", &script]).is_err());
+            assert_eq!(reject_untrusted_command(&["cat", &script]), Ok(()));
+        }
+
+        #[test]
+        fn nothing_is_taken_from_a_directory_in_path_that_others_can_change() {
+            let dir = tree("chmod 1777 top/bin");
+            write_script(&dir.join("top/bin/uname"), "#!/bin/sh\necho planted\n");
+            let command = |words: &[&str]| {
+                let mut command = Command::new(words[0]);
+                command.args(&words[1..]).env("PATH", format!("{}/top/bin:/bin", dir.display()));
+                command
+            };
+            for words in [&["uname"][..], &["sh", "-c", "uname"]] {
+                let printed = printed_by(command(words), Duration::from_secs(30));
+                assert_eq!(printed.as_deref(), Some("Linux\n"), "{words:?}");
+            }
+            assert!(spawn(command(&["tool"])).is_err());
+        }
+    }
 }

@@ -24,16 +24,24 @@ impl Prepared {
     /// without what only this program is told.
     ///
     /// # Errors
-    /// An empty command, or a zero byte in a word.
+    /// An empty command, a zero byte in a word, or a program that others than root can change.
     pub fn new(command: &[String], added: &[(&str, &str)]) -> io::Result<Prepared> {
         let zero = |_| io::Error::from(io::ErrorKind::InvalidInput);
         let (program, args) = command.split_first().ok_or(io::ErrorKind::InvalidInput)?;
         // A `Command` would replace a name with a zero byte, not refuse it.
         CString::new(program.as_str()).map_err(zero)?;
-        let start = super::user_program::command(program);
+        let mut start = super::user_program::command(program);
+        // A missing program shows in the exit code.
+        if let Err(error) = super::permissions::admit(start.args(args))
+            && error.get_ref().is_some()
+        {
+            return Err(error);
+        }
+        let path = start.get_envs().find_map(|(_, value)| Some(("PATH", value?.to_str()?)));
+        let added = &[added, path.as_slice()].concat();
         let start = std::iter::once(start.get_program()).chain(start.get_args());
         let mut words = Vec::new();
-        for word in start.chain(args.iter().map(AsRef::as_ref)) {
+        for word in start {
             words.push(CString::new(word.as_encoded_bytes()).map_err(zero)?);
         }
         let count = words.len();

@@ -1,8 +1,8 @@
 //! Child processes that cannot disturb the daemon: starting them and waiting for them.
-use super::private_env;
 use super::process_tree::{self, Family};
 use super::runner::{CapturedOutput, ChildOutput};
 use super::user::User;
+use super::{launcher, permissions, private_env};
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::OFlags;
@@ -91,7 +91,8 @@ impl ProcessGroup {
 
 /// A child in a session of its own, its output in a pipe.
 pub struct Child {
-    inner: std::process::Child,
+    /// `None`: it is the child of our launcher, and `pidfd` is the socket of that call.
+    inner: Option<std::process::Child>,
     pid: Pid,
     pidfd: Option<OwnedFd>,
     end: Option<ChildExit>,
@@ -105,7 +106,8 @@ pub struct Child {
 /// itself lives on.
 ///
 /// # Errors
-/// The kernel's: `NOENT` without the program, `ACCESS` if it is not executable.
+/// The kernel's: `NOENT` without the program, `ACCESS` if it is not executable. And that of
+/// [`permissions::admit`], if it would run as root.
 pub fn spawn(command: Command) -> io::Result<(Child, OwnedFd)> {
     spawn_with(command, Stdio::null(), None, &Launch::default())
 }
@@ -133,12 +135,15 @@ pub struct Launch<'a> {
     pub errors: Option<BorrowedFd<'a>>,
 }
 
-/// As [`spawn`], with more said of the child.
+/// As [`spawn`], with more said of the child. A companion that has a [`launcher`] goes through it.
 ///
 /// # Errors
 /// As [`spawn`], and what is refused of the rest.
 pub fn spawn_as(command: Command, launch: &Launch<'_>) -> io::Result<(Child, OwnedFd)> {
-    spawn_with(command, Stdio::null(), None, launch)
+    match launcher::connection() {
+        Some(launcher) => launcher::launch(launcher, &command, &file_of(&[])?),
+        None => spawn_with(command, Stdio::null(), None, launch),
+    }
 }
 
 /// As [`spawn_as`], with this as its standard input.
@@ -150,7 +155,10 @@ pub fn spawn_connected(
     input: OwnedFd,
     launch: &Launch<'_>,
 ) -> io::Result<(Child, OwnedFd)> {
-    spawn_with(command, input.into(), None, launch)
+    match launcher::connection() {
+        Some(launcher) => launcher::launch(launcher, &command, &input),
+        None => spawn_with(command, input.into(), None, launch),
+    }
 }
 
 /// As [`spawn_as`], with this socket as its standard input and output, as inetd(8) starts a server.
@@ -221,6 +229,9 @@ fn spawn_with(
     let output_end = output_end.unwrap_or_else(|| input.into());
     command.stdin(input_end).stdout(output_end).stderr(errors);
     command.current_dir(launch.directory.unwrap_or(Path::new("/")));
+    if launch.user.is_none_or(|user| user.uid == 0) {
+        permissions::admit(&mut command)?;
+    }
     private_env::VARIABLES.iter().for_each(|name| _ = command.env_remove(name));
     if let Some(mark) = launch.family.and_then(Family::mark) {
         command.env(process_tree::MARK, mark);
@@ -280,6 +291,7 @@ fn set_limit((which, value): (u32, u64)) -> io::Result<()> {
 pub fn spawn_to_stay(mut command: Command, input: OwnedFd, output: OwnedFd) -> io::Result<Child> {
     const IN_ORDER: [libc::c_int; 3] = [libc::SIGHUP, libc::SIGINT, libc::SIGTERM];
     command.stdin(input).stdout(output).stderr(Stdio::null()).current_dir("/").env_clear();
+    permissions::admit(&mut command)?;
     let stay = || {
         leave_parent()?;
         // SAFETY: what is ignored here stays ignored by the new program.
@@ -342,7 +354,18 @@ impl Child {
     fn new(inner: std::process::Child) -> Child {
         let pid = Pid::from_child(&inner);
         let pidfd = rustix::process::pidfd_open(pid, PidfdFlags::empty()).ok();
-        Child { inner, pid, pidfd, end: None }
+        Child { inner: Some(inner), pid, pidfd, end: None }
+    }
+
+    /// One that our launcher has started.
+    pub(super) fn launched(pid: i32, call: OwnedFd) -> io::Result<Child> {
+        let pid = Pid::from_raw(pid.max(0)).ok_or(io::ErrorKind::InvalidData)?;
+        Ok(Child { inner: None, pid, pidfd: Some(call), end: None })
+    }
+
+    /// The socket of the launcher's call, if it is such a one.
+    fn call(&self) -> Option<BorrowedFd<'_>> {
+        self.fd().filter(|_| self.inner.is_none())
     }
 
     /// Its process id, which is also the id of its process group and session.
@@ -362,8 +385,10 @@ impl Child {
 
     /// How it ended, if it has; reaps it.
     pub fn ended(&mut self) -> Option<ChildExit> {
-        if self.end.is_none() {
-            self.end = match self.inner.try_wait() {
+        if let (None, Some(call)) = (self.end, self.call()) {
+            self.end = launcher::ended(call);
+        } else if let (None, Some(inner)) = (self.end, &mut self.inner) {
+            self.end = match inner.try_wait() {
                 Ok(None) => None,
                 Ok(Some(status)) => Some(match (status.code(), status.signal()) {
                     (Some(code), _) => ChildExit::Exited(code),
@@ -406,11 +431,17 @@ impl Child {
 
     /// Kills what is left of its process group, without looking for more.
     pub fn kill_group(&self) {
-        let _ = kill_process_group(self.pid, Signal::KILL);
+        match self.call() {
+            Some(call) => launcher::kill(call),
+            None => _ = kill_process_group(self.pid, Signal::KILL),
+        }
     }
 
     /// Signals its group and the other groups of its session.
     fn signal_all(&self, signal: Signal) {
+        if let Some(call) = self.call() {
+            return launcher::kill(call);
+        }
         // The number stays reserved while a zombie, a group or a session of it exists. Once the
         // child is reaped and its group is empty the kernel says so, and nobody is hit.
         let _ = kill_process_group(self.pid, signal);

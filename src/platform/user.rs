@@ -1,4 +1,6 @@
 //! Users and groups by name: whom a program runs as.
+use super::process::printed_by;
+use super::user_program;
 use latido_messages::{Message, msg};
 use rustix::thread::{
     CapabilitySet, CapabilitySets, configure_capability_in_ambient_set, set_capabilities,
@@ -6,6 +8,8 @@ use rustix::thread::{
 };
 use std::ffi::CString;
 use std::io;
+use std::process::Command;
+use std::time::Duration;
 
 /// Whom a program runs as.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,16 +43,46 @@ const SET_USER: libc::c_long = libc::SYS_setresuid;
 
 /// Most groups of one user.
 const GROUPS_MAX: usize = 1024;
+/// The account that the package makes for other people's programs.
+pub(super) const PROGRAMS: &str = "latido-exec";
+/// Longest wait for `getent`, which may ask a server.
+const GETENT: Duration = Duration::from_secs(3);
 
 impl User {
     /// The user of this name, or of this number if it has none. `group`: instead of its own.
     ///
     /// # Errors
     /// There is no such user or group; the text says which.
-    #[allow(unsafe_code)]
     pub fn lookup(name: &str, group: Option<&str>) -> Result<User, Message> {
-        let none = || msg!(user_unknown, name);
-        let c_name = CString::new(name).map_err(|_| none())?;
+        let gid = group.map(group_of).transpose();
+        let known = gid.as_ref().ok().copied().flatten();
+        let user = User::by_library(name, known).or_else(|| User::by_getent(name, known));
+        let user = user.ok_or_else(|| msg!(user_unknown, name))?;
+        gid.map(|_| user)
+    }
+
+    /// As [`User::lookup`], without starting a process: the static program sees only /etc/passwd.
+    pub fn local(name: &str) -> Option<User> {
+        User::by_library(name, None)
+    }
+
+    /// musl has no nsswitch.conf(5), so the users of LDAP, sssd or systemd are found only this way.
+    fn by_getent(name: &str, gid: Option<u32>) -> Option<User> {
+        let entry = getent("passwd", name)?;
+        let [name, _, uid, own, _, home, ..] = entry.split(':').collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        let (uid, gid) = (uid.parse().ok()?, gid.or(own.parse().ok())?);
+        // The name, and the numbers of its other groups.
+        let others = getent("initgroups", name).unwrap_or_default();
+        let others = others.split_whitespace().skip(1).flat_map(str::parse).filter(|it| *it != gid);
+        let groups = [gid].into_iter().chain(others).take(GROUPS_MAX).collect();
+        Some(User { name: name.to_owned(), uid, gid, groups, home: home.to_owned() })
+    }
+
+    #[allow(unsafe_code)]
+    fn by_library(name: &str, gid: Option<u32>) -> Option<User> {
+        let c_name = CString::new(name).ok()?;
         let mut buffer = vec![0; 16 << 10];
         // SAFETY: plain data, filled in by the call.
         let mut entry: libc::passwd = unsafe { std::mem::zeroed() };
@@ -64,29 +98,30 @@ impl User {
             }
         }
         if found.is_null() {
-            return Err(none());
+            return None;
         }
         // SAFETY: the call has filled it in, with texts that lie in `buffer`.
         let text = |text: *const libc::c_char| unsafe {
             std::ffi::CStr::from_ptr(text).to_string_lossy().into_owned()
         };
         let (name, home) = (text(entry.pw_name), text(entry.pw_dir));
-        let gid = group.map_or(Ok(entry.pw_gid), group_of)?;
+        let gid = gid.unwrap_or(entry.pw_gid);
         let mut groups = vec![0; GROUPS_MAX];
         let mut count = GROUPS_MAX as libc::c_int;
         // SAFETY: there is room for `count` groups.
         unsafe { libc::getgrouplist(entry.pw_name, gid, groups.as_mut_ptr(), &mut count) };
         groups.truncate(usize::try_from(count).unwrap_or(0).min(GROUPS_MAX));
-        Ok(User { name, uid: entry.pw_uid, gid, groups, home })
+        Some(User { name, uid: entry.pw_uid, gid, groups, home })
     }
 
-    /// Whom a companion runs as that faces the network: `latido` if there is such a user, else
-    /// `nobody`.
+    /// Whom other people's programs run as when no user is named: the first of `latido`,
+    /// `latido-exec` and `nobody` that this machine has. No process with secrets runs as it.
     ///
     /// # Errors
-    /// There is neither.
+    /// There is none of them.
     pub fn unprivileged() -> Result<User, Message> {
-        User::lookup("latido", None).or_else(|_| User::lookup("nobody", None))
+        let own = User::local("latido").or_else(|| User::local(PROGRAMS));
+        own.map_or_else(|| User::lookup("nobody", None), Ok)
     }
 
     /// [`User::lookup`] with its error in English.
@@ -132,6 +167,21 @@ impl User {
         Ok(())
     }
 
+    /// Makes the whole process that user, for good.
+    ///
+    /// # Errors
+    /// Not permitted.
+    #[allow(unsafe_code)]
+    pub(super) fn become_it_in_all_threads(&self) -> io::Result<()> {
+        // SAFETY: the list is as long as it says; the others take plain numbers.
+        let failed = unsafe {
+            libc::setgroups(self.groups.len(), self.groups.as_ptr()) != 0
+                || libc::setresgid(self.gid, self.gid, self.gid) != 0
+                || libc::setresuid(self.uid, self.uid, self.uid) != 0
+        };
+        if failed { Err(io::Error::last_os_error()) } else { Ok(()) }
+    }
+
     /// Becomes that user, for good. Between fork and exec: system calls only.
     ///
     /// # Errors
@@ -160,7 +210,28 @@ pub fn behind(connection: &impl rustix::fd::AsFd) -> Option<String> {
     let login = std::fs::read_to_string(path).ok()?.trim().parse().ok();
     // Nobody has: a service, or cron.
     let uid = login.filter(|uid| *uid != u32::MAX).unwrap_or(peer.uid.as_raw());
-    User::lookup(&uid.to_string(), None).ok().map(|user| user.name)
+    User::local(&uid.to_string()).map(|user| user.name)
+}
+
+/// Whether a user or a group of this machine has this number.
+pub(super) fn is_taken(id: u32) -> bool {
+    let id = id.to_string();
+    let groups = std::fs::read_to_string("/etc/group").unwrap_or_default();
+    User::lookup(&id, None).is_ok()
+        || groups.lines().any(|line| line.split(':').nth(2) == Some(&id))
+        || getent("group", &id).is_some()
+}
+
+/// The entry of a database of nsswitch.conf(5).
+fn getent(database: &str, key: &str) -> Option<String> {
+    // Without a key it lists everything, and not every `getent` knows `--`.
+    if key.is_empty() || key.starts_with('-') {
+        return None;
+    }
+    let mut command = Command::new(user_program::find("getent".as_ref(), &["/usr/bin", "/bin"])?);
+    command.args([database, key]);
+    // A module's warnings come first.
+    Some(printed_by(command, GETENT)?.lines().next_back()?.to_owned())
 }
 
 #[allow(unsafe_code)]
@@ -176,7 +247,11 @@ fn group_of(name: &str) -> Result<u32, Message> {
         let (at, len) = (buffer.as_mut_ptr(), buffer.len());
         libc::getgrnam_r(c_name.as_ptr(), &mut entry, at, len, &mut found);
     }
-    if found.is_null() { name.parse().map_err(|_| none()) } else { Ok(entry.gr_gid) }
+    if !found.is_null() {
+        return Ok(entry.gr_gid);
+    }
+    let listed = || getent("group", name)?.split(':').nth(2)?.parse().ok();
+    name.parse().ok().or_else(listed).ok_or_else(none)
 }
 
 #[cfg(test)]
@@ -192,5 +267,17 @@ mod tests {
         assert!(other.gid > 0 && other.groups.contains(&other.gid));
         let why = User::find("nobody-of-that-name", None).expect_err("none");
         assert!(why.contains("nobody-of-that-name"), "{why}");
+    }
+
+    #[test]
+    fn getent_finds_what_the_library_finds() {
+        for (name, gid) in [("daemon", None), ("0", None), ("nobody", Some(1))] {
+            let found = User::by_getent(name, gid).expect("a user of every system");
+            assert_eq!(Some(found), User::by_library(name, gid));
+        }
+        for name in ["", "--help", "nobody-of-that-name"] {
+            assert_eq!(User::by_getent(name, None), None);
+        }
+        assert!(is_taken(0) && !is_taken(3_999_999_999));
     }
 }

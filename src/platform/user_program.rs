@@ -24,25 +24,32 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
 
 /// The program of a [`command`]: the script, not the shell that runs it.
 pub fn program_of(command: &Command) -> &OsStr {
-    let mut args = command.get_args();
-    let is_script =
-        command.get_program() == SHELL && args.next().is_some_and(|first| first == "--");
-    args.next().filter(|_| is_script).unwrap_or(command.get_program())
+    words_of(command).next().unwrap_or(command.get_program())
+}
+
+/// The command line that a [`command`] was made of.
+pub(super) fn words_of(command: &Command) -> impl Iterator<Item = &OsStr> {
+    let is_script = command.get_program() == SHELL
+        && command.get_args().next().is_some_and(|first| first == "--");
+    let all = [command.get_program()].into_iter().chain(command.get_args());
+    all.skip(if is_script { 2 } else { 0 })
 }
 
 /// The executable file of this name, in `PATH` or else in the directories `also`. A relative path
 /// is not looked at: it depends on the directory in which the child starts.
 pub fn find(program: &OsStr, also: &[&str]) -> Option<PathBuf> {
-    let is_executable = |path: &PathBuf| {
-        let file = path.metadata().ok().filter(|_| path.is_absolute());
-        file.is_some_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
-    };
     if program.as_encoded_bytes().contains(&b'/') {
-        return Some(PathBuf::from(program)).filter(is_executable);
+        return Some(PathBuf::from(program)).filter(|path| is_executable(path));
     }
     let path = std::env::var_os("PATH").unwrap_or_default();
     let dirs = std::env::split_paths(&path).chain(also.iter().map(PathBuf::from));
-    dirs.map(|dir| dir.join(program)).find(is_executable)
+    dirs.map(|dir| dir.join(program)).find(|path| is_executable(path))
+}
+
+/// Whether this absolute path is that of an executable file.
+pub(super) fn is_executable(path: &Path) -> bool {
+    let file = path.metadata().ok().filter(|_| path.is_absolute());
+    file.is_some_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }
 
 /// Whether a file is text that names no interpreter. Like a shell, this looks at its beginning.

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::{fs, io};
 
 const UNIT: &str = include_str!("../../packaging/systemd/latido.service");
+const SYSUSERS: &str = include_str!("../../packaging/sysusers.d/latido.conf");
 const TMPFILES: &str = include_str!("../../packaging/tmpfiles.d/latido.conf");
 /// Where the unit is wanted when it is enabled.
 const WANTS: &str = "etc/systemd/system/multi-user.target.wants";
@@ -49,6 +50,7 @@ pub fn add(
     };
     put(&read(cargo.program)?, "usr/bin/latido", 0o755)?;
     put(UNIT.as_bytes(), "etc/systemd/system/latido.service", 0o644)?;
+    put(SYSUSERS.as_bytes(), "etc/sysusers.d/latido.conf", 0o644)?;
     put(TMPFILES.as_bytes(), "etc/tmpfiles.d/latido.conf", 0o644)?;
     if let Some(config) = cargo.config {
         put(&read(config)?, "etc/latido/latido.toml", 0o644)?;

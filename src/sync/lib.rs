@@ -69,7 +69,9 @@ const REMIND: Duration = Duration::from_secs(10);
 
 /// The process itself. Returns the exit code.
 pub fn run() -> u8 {
-    companion::main(c"latido-sync", AfterEngine::Killed, Client::sync_settings, work)
+    // It reads and writes everybody's files.
+    let root = |_: &_| companion::Privileges::Root;
+    companion::main(c"latido-sync", AfterEngine::Killed, Client::sync_settings, root, work)
 }
 
 fn work(client: Client, settings: SyncSettings) -> CompanionExit {

@@ -53,6 +53,7 @@ pub fn missing() -> Vec<Message> {
 /// themselves.
 pub(super) fn ask(mut command: Command) -> Result<String, String> {
     command.stdin(Stdio::null()).current_dir("/");
+    latido_platform::permissions::admit(&mut command).map_err(|error| error.to_string())?;
     let output = command.output().map_err(|error| error.to_string())?;
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
     if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) }

@@ -125,6 +125,7 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     let contents = [path.as_os_str().as_bytes(), b"/"].concat();
     command.args(options).arg(".").arg(OsString::from_vec(contents));
     command.env_clear().env("PATH", "/usr/bin:/bin").current_dir("/");
+    latido_platform::permissions::admit(&mut command).map_err(|error| error.to_string())?;
     confine(&path)?;
     Ok(command.exec())
 }

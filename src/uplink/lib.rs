@@ -11,12 +11,14 @@ mod scheduler;
 mod summary;
 mod verdict;
 
-use latido_api::companion::{self, AfterEngine, CompanionExit};
+use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{Client, UplinkSettings};
+use latido_platform::role::ProcessRole;
 
 /// The process itself. Returns the exit code.
 pub fn run() -> u8 {
-    companion::main(c"latido-uplink", AfterEngine::Killed, Client::uplink_settings, work)
+    let role = |_: &_| Privileges::Role(ProcessRole::Uplink, None);
+    companion::main(c"latido-uplink", AfterEngine::Killed, Client::uplink_settings, role, work)
 }
 
 fn work(client: Client, settings: UplinkSettings) -> CompanionExit {

@@ -2,7 +2,7 @@
 //! the metrics, sends notifications, and points dynamic DNS names at the serving node.
 //!
 //! A process of its own, because it faces the network, needs large libraries, and may wait for
-//! anybody. The engine starts it ([`run`]) as a user without rights. Its standard input is a
+//! anybody. It runs ([`run`]) as an unprivileged user of its own. Its standard input is a
 //! connection to the control socket that may do no more than what the page offers. When that
 //! connection ends it ends.
 //!
@@ -46,8 +46,11 @@ pub use notify::{OpenIncident, open_notices, way_labels};
 pub use tls::certificate_problem;
 
 use engine::EngineClient;
-use latido_api::companion::{self, AfterEngine, CompanionExit};
+use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{Client, DeskReport};
+use latido_config::{Mail, NotifyMethod};
+use latido_platform::launcher::ProgramList;
+use latido_platform::role::ProcessRole;
 use state::WebState;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
@@ -64,12 +67,28 @@ pub fn sample_pages() -> Vec<(String, String)> {
 
 /// The process itself. Returns the exit code.
 pub fn run() -> u8 {
-    companion::main(c"latido-desk", AfterEngine::Killed, Client::desk, |client, known| {
+    companion::main(c"latido-desk", AfterEngine::Killed, Client::desk, role, |client, known| {
         match tokio::runtime::Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => runtime.block_on(serve(client.into_stream(), known)),
             Err(error) => CompanionExit::Failed(format!("cannot create an event loop: {error}")),
         }
     })
+}
+
+/// A user of its own, and a launcher for the programs that notify.
+fn role(known: &DeskReport) -> Privileges {
+    let mut list = ProgramList::default();
+    for notify in &known.desk.notify {
+        match &notify.way {
+            NotifyMethod::Exec { command } => list.commands.push(command.clone()),
+            NotifyMethod::Mail(mail) if mail.server.is_none() => {
+                list.programs = Mail::SENDMAIL.map(str::to_owned).to_vec();
+            }
+            _ => {}
+        }
+    }
+    let has_programs = !list.commands.is_empty() || !list.programs.is_empty();
+    Privileges::Role(ProcessRole::Web, has_programs.then_some(list))
 }
 
 async fn serve(connection: UnixStream, known: DeskReport) -> CompanionExit {

@@ -25,6 +25,7 @@ mod mon;
 mod notify;
 mod page;
 mod pair;
+mod privileges;
 mod serial;
 mod services;
 mod shipped;

@@ -6,6 +6,7 @@ mod layers;
 mod links;
 mod messages;
 mod names;
+mod permissions;
 mod protocol;
 mod samples;
 mod source;

@@ -1,7 +1,7 @@
 //! The companion `watch`: runs the checks of the resources that run here.
 //!
-//! A process of its own, because it reads what strangers say and waits for them. The engine starts
-//! it ([`run`]) as a user without rights. Its standard input is a connection to the control socket
+//! A process of its own, because it reads what strangers say and waits for them. It runs
+//! ([`run`]) as an unprivileged user of its own. Its standard input is a connection to the control socket
 //! that may do little more than this: ask which checks there are, and tell what they have come to.
 //! When that connection ends it ends.
 //!
@@ -10,17 +10,27 @@ mod scheduler;
 
 pub use crate::{CheckError, CheckResult, ask};
 
-use latido_api::Client;
-use latido_api::companion::{self, AfterEngine};
+use latido_api::companion::{self, AfterEngine, Privileges};
+use latido_api::{ChecksReport, Client};
+use latido_config::Question;
+use latido_platform::launcher::ProgramList;
+use latido_platform::role::ProcessRole;
 use scheduler::CheckLoop;
 
-/// The process itself. `user`: asks the programs that run as this user, as whom it was started;
-/// `None`: everything else. Returns the exit code.
+/// The process itself. `user`: asks the programs that run as this user; `None`: everything else.
+/// Returns the exit code.
 pub fn run(user: Option<String>) -> u8 {
-    // Raw sockets are for this program alone, not for those that it runs.
-    let _ = rustix::thread::clear_ambient_capability_set();
-    companion::main(c"latido-watch", AfterEngine::Killed, Client::checks, |client, _| {
-        let mut round = CheckLoop::new(client, user);
+    let role = |listed: &ChecksReport| {
+        let commands = listed.checks.iter().filter_map(|placed| match &placed.check.question {
+            Question::Exec { command, user: named } if *named == user => Some(command.clone()),
+            _ => None,
+        });
+        let (user, commands) = (user.clone(), commands.collect());
+        let list = ProgramList { user, commands, programs: Vec::new() };
+        Privileges::Role(ProcessRole::Checks, Some(list))
+    };
+    companion::main(c"latido-watch", AfterEngine::Killed, Client::checks, role, |client, _| {
+        let mut round = CheckLoop::new(client, user.clone());
         companion::repeat(|| round.turn())
     })
 }

@@ -88,6 +88,8 @@ pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<St
     }
     found.extend(serial::missing(config));
     found.extend(programs::missing(config));
+    found.extend(programs::untrusted(config));
+    found.extend(super::hardening::look(config));
     found.extend(sync::look(config));
     found.extend(page::look(config));
     found.extend(drbd::look(config));

@@ -1,8 +1,28 @@
-//! Programs beside the daemon and hooks that cannot run on this machine.
+//! Programs that cannot run on this machine: missing ones, and those that root refuses to run.
 use super::local_machine::HostFinding;
-use latido_config::NodeConfig;
+use latido_config::monitor::{AlertBy, MonitorBy};
+use latido_config::{NodeConfig, Question};
+use latido_platform::permissions::{reject_untrusted, reject_untrusted_command, untrusted_in_path};
 use latido_platform::user::User;
+use std::collections::BTreeSet;
 use std::path::Path;
+
+/// What Latido itself runs as root, by its name in `PATH`.
+const TOOLS: [&str; 12] = [
+    "drbdadm",
+    "drbdsetup",
+    "findfs",
+    "fsck",
+    "getent",
+    "m4",
+    "mount",
+    "rsync",
+    "ssh",
+    "ssh-keygen",
+    "sshd",
+    "systemctl",
+];
+const FIX: &str = "run that command on every node; only root may be able to change what root runs";
 
 /// What is missing, each with the word of the configuration that names it.
 pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
@@ -25,4 +45,63 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
         }
     }
     found
+}
+
+/// What fails the permission check, besides resources and fence devices, which have their own
+/// warnings; and a configuration that others can change.
+pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {
+    let mut found = Vec::new();
+    let tools = TOOLS.iter().map(|tool| vec![(*tool).to_owned()]);
+    for command in run_by_root(config).into_iter().chain(tools) {
+        if let (Some(program), Err(why)) = (command.first(), reject_untrusted_command(&command)) {
+            found.push(HostFinding::warning(program, format!("{program} {why}"), FIX));
+        }
+    }
+    // The unit's `PATH` has no private directories, whatever this shell's has.
+    for (dir, why) in untrusted_in_path().iter().filter(|(dir, _)| dir.starts_with("/usr")) {
+        let message = format!("{} is left out of PATH; what is in it {why}", dir.display());
+        found.push(HostFinding::warning("", message, FIX));
+    }
+    // A draft elsewhere is its author's.
+    let source = config.source.path();
+    let files = [source.to_owned(), source.join("ha.cf"), source.join("haresources")];
+    let mut files = files.iter().filter(|file| file.starts_with("/etc"));
+    if let Some(why) = files.find_map(|file| reject_untrusted(file).err()) {
+        let path = why.part("path").unwrap_or_default();
+        let message = format!("others than root can change {path}, and so what root runs");
+        let fix = format!("`chown root {path}; chmod go-w {path}`");
+        found.push(HostFinding::warning("", message, fix));
+    }
+    found
+}
+
+/// The command lines of hooks, programs, monitors and alerts that run as root.
+fn run_by_root(config: &NodeConfig) -> BTreeSet<Vec<String>> {
+    let is_root = |name: Option<&str>| name.and_then(User::local).is_some_and(|it| it.uid == 0);
+    let programs = config.programs.iter();
+    let programs = programs.filter(|it| it.user.is_none() || is_root(it.user.as_deref()));
+    let mut all: BTreeSet<Vec<String>> = programs.map(|it| it.command.clone()).collect();
+    all.extend(config.hooks.iter().map(|hooks| hooks.program.clone()));
+    let plan = super::super::mon::plan(config);
+    let monitors = plan.settings.text("user");
+    let alerts = plan.settings.text("alert_user").or(monitors);
+    for (_, service) in plan.services() {
+        if let Some(Question::Exec { command, user }) =
+            service.check.as_ref().map(|it| &it.question)
+            && is_root(user.as_deref().or(monitors))
+        {
+            all.insert(command.clone());
+        }
+        let monitor = service.settings.text("monitor").filter(|_| is_root(monitors));
+        if let Some(Ok((MonitorBy::Program(program, _), _))) = monitor.map(|it| plan.monitor_by(it))
+        {
+            all.insert(vec![program.display().to_string()]);
+        }
+        for line in service.alerts().filter(|_| is_root(alerts)) {
+            if let Ok((AlertBy::Program(program), _)) = plan.alert_by(line) {
+                all.insert(vec![program.display().to_string()]);
+            }
+        }
+    }
+    all
 }

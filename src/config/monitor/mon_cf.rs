@@ -9,6 +9,7 @@ use super::keywords::{
     self, GLOBAL, INHERITED, OWN_SERVICE, PERIOD, SERVICE, TAG, ValueKind, is_tag,
 };
 use super::{MonPlan, MonSettings, Period, Service, Watch, depend};
+use latido_platform::permissions;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -382,13 +383,15 @@ impl Service {
 /// The text of the file, which m4 makes if its name says so. Letters of one byte are Latin-1.
 /// `by_root`: programs that it names run as root.
 fn text_of(path: &Path, by_root: bool) -> Result<String, String> {
-    let files::Content { mut bytes, mode, .. } = files::read_up_to(path, LARGEST)?;
+    let files::Content { mut bytes, .. } = files::read_up_to(path, LARGEST)?;
     let is_made = path.extension().is_some_and(|end| end == "m4");
-    if mode & 0o002 != 0 && (by_root || is_made) {
-        return Err("everybody can change it, and so run anything as root: chmod o-w".to_owned());
+    // m4 runs the commands of `syscmd`.
+    if by_root || is_made {
+        permissions::reject_untrusted(path).map_err(|why| format!("what it names {why}"))?;
     }
     if is_made {
-        let made = Command::new("m4").arg(path).stdin(Stdio::null()).output();
+        let mut m4 = Command::new("m4");
+        let made = permissions::admit(m4.arg(path).stdin(Stdio::null())).and_then(|()| m4.output());
         let made = made.map_err(|error| format!("m4 cannot be run: {error}"))?;
         if !made.status.success() {
             return Err(format!("m4 says: {}", String::from_utf8_lossy(&made.stderr).trim()));

@@ -53,7 +53,9 @@ impl LeaseGuard {
                               systemctl kill --signal=KILL -- \"$1\"";
                 let mut command = Command::new("/bin/sh");
                 command.args(["-c", script, "sh", name]).stdin(Stdio::null());
-                match command.stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
+                command.stdout(Stdio::null()).stderr(Stdio::null());
+                let admitted = latido_platform::permissions::admit(&mut command);
+                match admitted.and_then(|()| command.spawn()) {
                     Ok(child) => self.asked.push(child),
                     Err(error) => {
                         let text = format!("systemctl cannot be run ({error}): {name} goes on");

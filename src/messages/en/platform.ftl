@@ -3,6 +3,11 @@
 mount-table-unreadable = cannot read /proc/self/mountinfo to see what is mounted; mount /proc
 program-world-writable = is not run: everybody can change { $path }, and so run anything as root; chmod o-w
     { $path }
+program-group-writable = is not run: the group of { $path } can change it, and so run anything as root;
+    chmod g-w { $path }
+program-foreign-owner = is not run: { $path } belongs to the user with the id { $uid }, who could run
+    anything as root; move the program to a place of root's, or chown -h root { $path }
+user-not-entered = cannot change to the user { $name }: { $error }; Latido needs CAP_SETUID and CAP_SETGID
 user-unknown = there is no user { $name } on this machine (`getent passwd { $name }`)
 user-group-unknown = there is no group { $name } on this machine (`getent group { $name }`)
 virtual-mac-foreign = there is an interface { $name } that is not ours: remove it

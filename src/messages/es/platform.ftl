@@ -3,6 +3,11 @@
 mount-table-unreadable = no se puede leer /proc/self/mountinfo para ver qué está montado; monte /proc
 program-world-writable = no se ejecuta: cualquiera puede modificar { $path } y ejecutar así lo que quiera
     como root; chmod o-w { $path }
+program-group-writable = no se ejecuta: el grupo de { $path } puede modificarlo y ejecutar así lo que quiera
+    como root; chmod g-w { $path }
+program-foreign-owner = no se ejecuta: { $path } pertenece al usuario con el id { $uid }, que podría ejecutar
+    lo que quiera como root; mueva el programa a un lugar de root, o chown -h root { $path }
+user-not-entered = no se puede cambiar al usuario { $name }: { $error }; Latido necesita CAP_SETUID y CAP_SETGID
 user-unknown = no hay ningún usuario { $name } en esta máquina (`getent passwd { $name }`)
 user-group-unknown = no hay ningún grupo { $name } en esta máquina (`getent group { $name }`)
 virtual-mac-foreign = hay una interfaz { $name } que no es nuestra: quítela

@@ -67,13 +67,15 @@ fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
     patterns.is_none_or(|patterns| patterns.split_whitespace().any(fits))
 }
 
-/// Serves `latido monitor` and the page until the end. Only root and the companions' own user can
-/// enter the directory.
+/// Serves `latido monitor` and the page until the end. Only root, this process and the page's
+/// can enter the directory.
 pub(super) fn serve_this_machine(watcher: &Arc<Watcher>) {
     let bind = || {
         at_socket(&watcher.place, &|path| {
             let _ = std::fs::remove_file(path);
-            UnixListener::bind(path)
+            let listener = UnixListener::bind(path)?;
+            std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o666))?;
+            Ok(listener)
         })
     };
     let listener = listen::insist(watcher, &watcher.place.display().to_string().into(), &bind);

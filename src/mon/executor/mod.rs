@@ -10,7 +10,7 @@ use super::alert::Alert;
 use super::scheduler::{MonitorRun, RunResult};
 use super::watcher::{say, spawn};
 use latido_api::Client;
-use latido_api::companion::{self, AfterEngine, CompanionExit};
+use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::watched::{self, MonitorSettings};
 use latido_config::monitor::{Auth, MonPlan, MonitorBy, complete_plan};
 use latido_config::{Diagnostic, plan_of};
@@ -18,7 +18,6 @@ use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::process::{ChildExit, Launch, spawn_between, wait_readable};
 use latido_platform::thread::lock;
-use latido_platform::user::User;
 use serde::{Deserialize, Serialize};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::fd::AsFd;
@@ -111,7 +110,8 @@ pub fn run() -> u8 {
         keep(client.into_stream(), settings)
             .unwrap_or_else(|why| CompanionExit::Failed(why.to_string()))
     };
-    companion::main(c"latido-keeper", AfterEngine::Finishes, Client::monitor_settings, work)
+    let root = |_: &_| Privileges::RootForPrograms;
+    companion::main(c"latido-keeper", AfterEngine::Finishes, Client::monitor_settings, root, work)
 }
 
 fn keep(
@@ -120,16 +120,13 @@ fn keep(
 ) -> Result<CompanionExit, Box<dyn std::error::Error>> {
     let _turn = watched::take_turn(&settings.runtime, &|| say(""));
     let (ours, theirs) = UnixStream::pair()?;
-    let user = rustix::process::geteuid().is_root().then(User::without_rights).transpose()?;
     let mut command = Command::new("/proc/self/exe");
     command.arg0("latido").args(["monitor", "watcher"]);
-    command.envs(user.iter().flat_map(User::environment));
     let log = std::io::stdout();
     // The type of a limit's number differs between C libraries.
     #[allow(clippy::unnecessary_cast)]
     let limits = [(libc::RLIMIT_DATA as u32, WATCHER_BYTES)];
-    let (user, errors) = (user.as_ref(), Some(log.as_fd()));
-    let launch = Launch { user, raw_sockets: true, limits: &limits, errors, ..Launch::default() };
+    let launch = Launch { limits: &limits, errors: Some(log.as_fd()), ..Launch::default() };
     let mut watcher = spawn_between(command, engine.into(), theirs.into(), &launch)?;
     let answers = Mutex::new(ours.try_clone()?);
     serve(&Arc::new(Executor { settings, plan: Mutex::default(), answers }), ours);

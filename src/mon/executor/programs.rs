@@ -6,7 +6,7 @@ use latido_config::format_duration;
 use latido_config::monitor::{MonPlan, MonitorBy, Service, Watch};
 use latido_messages::Message;
 use latido_messages::msg;
-use latido_platform::permissions::reject_world_writable;
+use latido_platform::permissions::reject_untrusted;
 use latido_platform::process::{ChildExit, Launch, file_of, spawn_connected};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::thread::lock;
@@ -81,7 +81,7 @@ impl<'a> ServiceCall<'a> {
         let program = user_program::program_of(&command).to_string_lossy().into_owned();
         if user.as_ref().is_some_and(|user| user.uid == 0) {
             let named = |why| Message::join([(&program).into(), why], " ");
-            reject_world_writable(Path::new(&program)).map_err(named)?;
+            reject_untrusted(Path::new(&program)).map_err(named)?;
         }
         command.envs(user.iter().flat_map(User::environment));
         let launch = Launch { user: user.as_ref(), ..Launch::default() };
@@ -139,7 +139,7 @@ pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, Me
     let user = match name {
         Some(name) => User::lookup(name, None)?,
         // Debian's mon runs as a user of its own, who owns its directories.
-        None => User::lookup("mon", None).or_else(|_| User::unprivileged())?,
+        None => User::local("mon").map_or_else(User::unprivileged, Ok)?,
     };
     *kept = Some((name.map(str::to_owned), user.clone(), Instant::now()));
     Ok(Some(user))

@@ -10,11 +10,14 @@ use super::placement::MonCluster;
 use super::scheduler::{MonitorRun, PendingAlert, RunResult, Scheduler};
 use super::{clients, monitors, peers};
 use jobs::ExecutorClient;
+use latido_api::companion::Privileges;
 use latido_api::watched::LAST_ALERTS;
 use latido_api::{Client, ClientError};
 use latido_config::monitor::{AlertBy, Auth, MonPlan};
 use latido_config::{Durability, plan_of, replace_file};
 use latido_messages::msg;
+use latido_platform::launcher::ProgramList;
+use latido_platform::role::ProcessRole;
 use latido_platform::seal::random;
 use latido_platform::thread::{self, lock};
 use std::io::Write as _;
@@ -58,8 +61,13 @@ pub(super) struct Watcher {
 pub fn run() -> u8 {
     // It was started as /proc/self/exe, and `top` would know it as "exe".
     let _ = rustix::thread::set_name(c"latido-watcher");
-    // Raw sockets are for this program alone, not for those that it runs.
-    let _ = rustix::thread::clear_ambient_capability_set();
+    // The launcher is for `curl`; the keeper runs monitors and alerts.
+    if let Err(why) = Privileges::Role(ProcessRole::Monitor, Some(ProgramList::default())).keep() {
+        say(&why);
+        return 1;
+    }
+    // A change of the user has cleared it.
+    let _ = rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL));
     match Watcher::new() {
         Ok(watcher) => Arc::new(watcher).work(),
         Err(why) => {

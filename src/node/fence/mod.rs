@@ -32,12 +32,17 @@ pub fn missing(config: &NodeConfig) -> Vec<&str> {
     programs(config).filter(|name| program::locate(name).is_none()).collect()
 }
 
-/// The programs of devices and of `self_fence` that are not run because everybody can change them,
-/// each with a sentence that says so.
+/// The programs of devices and of `self_fence` that are not run because others than root can
+/// change them, each with a sentence that says so.
 pub fn rejected(config: &NodeConfig) -> Vec<(&str, Message)> {
-    let own = config.fencing.own.iter().filter_map(|own| own.command.first());
-    let names = programs(config).chain(own.map(String::as_str));
-    names.filter_map(|name| Some((name, program::rejection(name)?))).collect()
+    let devices = config.fencing.devices.iter().filter_map(|device| {
+        Some((program::name(&device.kind)?, program::device_rejection(&device.kind)?))
+    });
+    let own =
+        config.fencing.own.iter().filter_map(|own| {
+            Some((own.command.first()?.as_str(), program::rejection(&own.command)?))
+        });
+    devices.chain(own).collect()
 }
 
 fn programs(config: &NodeConfig) -> impl Iterator<Item = &str> {

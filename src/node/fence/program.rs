@@ -3,7 +3,7 @@ use super::relay::{ActionResult, GpioRelay};
 use super::witness::WitnessRelay;
 use latido_config::{DeviceKind, DeviceOptions, FenceDevice, Method, Parameters};
 use latido_messages::{Message, msg};
-use latido_platform::permissions::reject_world_writable;
+use latido_platform::permissions::{reject_untrusted, reject_untrusted_command};
 use latido_platform::process::ChildExit;
 use latido_platform::user_program;
 use std::cell::RefCell;
@@ -14,6 +14,8 @@ use std::time::{Duration, Instant};
 
 /// Where programs are looked for besides the `PATH`.
 const DIRS: &str = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
+/// Where cluster-glue has the plug-ins of `stonith`.
+const PLUGINS: [&str; 2] = ["/usr/lib/stonith/plugins", "/usr/lib64/stonith/plugins"];
 
 /// The program of a device that is called by one.
 pub(super) fn name(kind: &DeviceKind) -> Option<&str> {
@@ -37,15 +39,32 @@ pub(super) fn locate(name: &str) -> Option<PathBuf> {
     if runs(&first) { Some(first) } else { files.find(runs).or(Some(first)) }
 }
 
-/// Why a program must not be run: everybody can change it, or it is empty. A shell would run an
-/// empty one with success, and a node would count as fenced.
-pub(super) fn rejection(name: &str) -> Option<Message> {
+/// Why a command line must not be run: others than root can change its program, or that is empty.
+/// A shell would run an empty one with success, and a node would count as fenced.
+pub(super) fn rejection(words: &[String]) -> Option<Message> {
+    let (name, arguments) = words.split_first()?;
     let path = locate(name)?;
     if path.metadata().is_ok_and(|file| file.len() == 0) {
         return Some(msg!(fence_program_empty, name));
     }
-    let why = reject_world_writable(&path).err()?;
+    let words: Vec<&Path> = [&*path].into_iter().chain(arguments.iter().map(Path::new)).collect();
+    let why = reject_untrusted_command(&words).err()?;
     Some(Message::join([name.into(), why], " "))
+}
+
+/// The same for a device: for its program, and for the plug-in that `stonith` loads or runs.
+pub(super) fn device_rejection(kind: &DeviceKind) -> Option<Message> {
+    if let DeviceKind::Command(words) = kind {
+        return rejection(words);
+    }
+    rejection(&[name(kind)?.to_owned()]).or_else(|| {
+        let DeviceKind::Stonith { plugin, .. } = kind else { return None };
+        let mut files = vec![format!("stonith2/{}.so", plugin.split('/').next()?)];
+        files.push(plugin.replace("rhcs/", "rhcs/fence_"));
+        let paths = PLUGINS.iter().flat_map(|dir| files.iter().map(|it| Path::new(dir).join(it)));
+        let why = paths.into_iter().find_map(|path| reject_untrusted(&path).err())?;
+        Some(Message::join([plugin.into(), why], " "))
+    })
 }
 
 /// The command for the file that [`rejection`] has judged.
@@ -167,7 +186,7 @@ impl FenceProgram {
 
     /// Parameters go through the environment or standard input: others may see a command line.
     fn stonith(&self, plugin: &str, from: &Parameters, action: FenceAction) -> (Command, Vec<u8>) {
-        let mut command = Command::new("stonith");
+        let mut command = located("stonith");
         command.args(["-t", plugin]);
         let mut told = Vec::new();
         match from {

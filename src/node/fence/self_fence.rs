@@ -77,7 +77,7 @@ impl SelfFencer {
 /// Whether the command passes the permission check. One that does not is replaced by a reset: the
 /// other nodes count on this machine's end.
 pub(super) fn is_permitted(own: &SelfFence) -> bool {
-    let Some(why) = own.command.first().and_then(|name| super::program::rejection(name)) else {
+    let Some(why) = super::program::rejection(&own.command) else {
         return true;
     };
     log_node_event(Level::Error, msg!(self_fence_replaced, why));

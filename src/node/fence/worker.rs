@@ -332,7 +332,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
                 ActionResult::Aborted => Err(AgentError::Aborted),
             };
         }
-        if let Some(why) = program::name(&program.device.kind).and_then(program::rejection) {
+        if let Some(why) = program::device_rejection(&program.device.kind) {
             return Err(AgentError::Because(why));
         }
         let grace = GRACE.min(program.device.timeout / 4);

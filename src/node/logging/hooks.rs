@@ -18,7 +18,7 @@ use rustix::io::Errno;
 use rustix::pipe::{PipeFlags, pipe_with};
 use serde::{Deserialize, Serialize};
 use std::io::{BufRead, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
@@ -314,7 +314,7 @@ pub fn call() {
 
 fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
     let program = &calls.program[0];
-    latido_platform::permissions::reject_world_writable(Path::new(program))?;
+    latido_platform::permissions::reject_untrusted_command(&calls.program)?;
     let mut command = user_program::command(program);
     command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
     command.envs(told.variables());

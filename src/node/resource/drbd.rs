@@ -153,11 +153,10 @@ fn allows_two(name: &str) -> bool {
 
 /// Runs one of DRBD's programs: what it prints, or why it failed.
 pub fn run(program: &str, args: &[&str]) -> Result<String, Message> {
-    let output = Command::new(program)
-        .args(args)
-        .env("DRBD_DONT_WARN_ON_VERSION_MISMATCH", "1")
-        .stdin(Stdio::null())
-        .output()
+    let mut command = Command::new(program);
+    command.args(args).env("DRBD_DONT_WARN_ON_VERSION_MISMATCH", "1").stdin(Stdio::null());
+    let output = latido_platform::permissions::admit(&mut command)
+        .and_then(|()| command.output())
         .map_err(|error| match error.kind() {
             std::io::ErrorKind::NotFound => {
                 msg!(drbd_no_program, program)

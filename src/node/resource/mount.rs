@@ -324,7 +324,8 @@ fn mount_by_program(it: &Mount, directory: &Path) -> NativeResult {
         command.args(["-o", &options::in_foreground(&it.options)]);
     }
     // Its words go to the log, as ours do. It may leave a process behind, which is not waited for.
-    let status = command.arg("--").arg(&it.device).arg(directory).status();
+    command.arg("--").arg(&it.device).arg(directory);
+    let status = latido_platform::permissions::admit(&mut command).and_then(|()| command.status());
     match status.map(|status| status.code()) {
         Ok(Some(0)) if !is_mounted_soon(directory)? => {
             Err(msg!(mount_no_effect, device = it.device, directory))

@@ -7,7 +7,7 @@ use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as, wait_readable};
 use latido_platform::user::User;
-use latido_platform::user_program;
+use latido_platform::{permissions, user_program};
 use log::{Level, info};
 use std::time::{Duration, Instant};
 
@@ -85,7 +85,10 @@ impl Worker {
             }
         };
         let program = run.command.first().map_or("", String::as_str);
-        latido_platform::permissions::reject_world_writable(std::path::Path::new(program))?;
+        match user.as_ref().is_none_or(|user| user.uid == 0) {
+            true => permissions::reject_untrusted_command(&run.command)?,
+            false => permissions::reject_world_writable(std::path::Path::new(program))?,
+        }
         let mut command = user_program::command(program);
         command.args(run.command.iter().skip(1));
         let mut command = self.prepare(command, "start", Duration::ZERO);

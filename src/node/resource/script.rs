@@ -4,7 +4,9 @@ use super::ocf::Agent;
 use latido_config::ResourceSpec;
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
-use latido_platform::permissions::reject_world_writable;
+use latido_platform::permissions::{
+    reject_untrusted, reject_untrusted_command, reject_world_writable,
+};
 use latido_platform::process::{ChildExit, printed_by};
 use latido_platform::user_program;
 use rustix::fd::OwnedFd;
@@ -282,12 +284,22 @@ fn denies(printed: &[u8]) -> bool {
 /// must not be run.
 fn search(name: &Path, dirs: &[PathBuf]) -> Result<Option<PathBuf>, Message> {
     let found = dirs.iter().map(|dir| dir.join(name)).find(|path| can_run(path).is_ok());
-    found.map(|path| reject_world_writable(&path).map(|()| path)).transpose()
+    found.map(|path| reject_untrusted(&path).map(|()| path)).transpose()
 }
 
-/// Whether it may be run, or why not.
+/// Whether root may run it, or why not.
 pub(super) fn executable(path: &Path) -> Result<(), Message> {
-    can_run(path).and_then(|()| reject_world_writable(path))
+    can_run(path).and_then(|()| reject_untrusted(path))
+}
+
+/// The same for a command line that runs as this user; `None`: as the user for programs.
+pub(super) fn executable_by(command: &[String], user: Option<&str>) -> Result<(), Message> {
+    let path = Path::new(command.first().map_or("", String::as_str));
+    can_run(path)?;
+    match user.and_then(latido_platform::user::User::local).is_some_and(|user| user.uid == 0) {
+        true => reject_untrusted_command(command),
+        false => reject_world_writable(path),
+    }
 }
 
 fn can_run(path: &Path) -> Result<(), Message> {

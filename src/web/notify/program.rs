@@ -1,5 +1,5 @@
-//! Notification programs: those of the configuration, and this machine's `sendmail`. They run
-//! unprivileged, like the web companion.
+//! Notification programs: those of the configuration, and this machine's `sendmail`. The launcher
+//! runs them, as another user than the web companion.
 use super::super::http::HttpError;
 use super::message::Notification;
 use latido_messages::msg;

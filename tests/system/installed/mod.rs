@@ -3,9 +3,11 @@
 //! Root is needed, systemd, dpkg, and the package that `./test` makes. Each machine is this one's
 //! own system in namespaces of its own ([`machine`]); nothing of it is changed.
 mod disk;
+mod hardening;
 mod lease;
 mod machine;
 mod restart;
+mod users;
 
 use crate::world::key_file;
 use machine::{Machine, Ran};
@@ -319,7 +321,7 @@ fn companions_without_rights_keep_what_they_know_also_under_the_hardened_unit() 
         node.run("cp /usr/share/doc/latido/examples/hardening.conf /etc/systemd/system/latido.service.d/");
         node.does("systemctl daemon-reload && systemctl start latido");
     }
-    assert_eq!([&pi, &laptop].map(|node| node.unit("NoNewPrivileges")), ["no", "yes"]);
+    assert_eq!([&pi, &laptop].map(|node| node.unit("ProtectSystem")), ["no", "strict"]);
     for node in [&pi, &laptop] {
         let kept = "grep -q notify.alert /var/lib/latido/monitor-site-*/ledger \
                     && ls /var/lib/latido/desk-site-*/*/*";

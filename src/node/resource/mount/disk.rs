@@ -123,7 +123,9 @@ pub(super) fn check(path: &Path, fs: Option<&str>) -> Result<(), Message> {
     if let Some(fs) = fs {
         command.args(["-t", fs]);
     }
-    let status = command.arg(path).status().map_err(|error| msg!(mount_no_fsck, disk, error))?;
+    let status = latido_platform::permissions::admit(command.arg(path));
+    let status =
+        status.and_then(|()| command.status()).map_err(|error| msg!(mount_no_fsck, disk, error))?;
     match status.code() {
         Some(code) if code < LEFT => Ok(()),
         Some(code) if code & LEFT != 0 => Err(msg!(mount_damaged, disk)),

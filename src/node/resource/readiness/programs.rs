@@ -1,6 +1,6 @@
 //! Readiness of programs, scripts, systemd units and OCF agents.
 use super::super::ocf::{self, Agent};
-use super::super::script::{LOOK_UP, ScriptKind, executable};
+use super::super::script::{LOOK_UP, ScriptKind, executable_by};
 use super::{EarlierResources, Inspection, Readiness};
 use latido_config::{ResourceSpec, RunSpec};
 use latido_messages::msg;
@@ -21,7 +21,8 @@ const NO_COMMAND: &str = "couldn't find command: ";
 pub(super) fn run(run: &RunSpec, earlier: &EarlierResources) -> Readiness {
     let program = run.command.first().map_or("", String::as_str);
     if !earlier.may_bring(Path::new(program)) {
-        executable(Path::new(program)).map_err(|why| msg!(standby_program, program, why))?;
+        executable_by(&run.command, run.user.as_deref().or(Some("root")))
+            .map_err(|why| msg!(standby_program, program, why))?;
         interpreter(Path::new(program), earlier)?;
     }
     if run.user.is_some() || run.group.is_some() {
@@ -42,7 +43,7 @@ pub(super) fn check(
 ) -> Readiness {
     let program = command.first().map_or("", String::as_str);
     if !earlier.may_bring(Path::new(program)) {
-        executable(Path::new(program)).map_err(|why| msg!(standby_check_program, program, why))?;
+        executable_by(command, user).map_err(|why| msg!(standby_check_program, program, why))?;
         interpreter(Path::new(program), earlier)?;
     }
     let user = user.map(|user| User::lookup(user, None)).transpose();

@@ -79,6 +79,7 @@ fn output(program: &str, args: &[&str]) -> String {
     let places = ["/usr/sbin/", "/sbin/", "/usr/bin/", ""];
     let run = |place: &&str| {
         let mut command = Command::new(format!("{place}{program}"));
+        latido_platform::permissions::admit(&mut command).ok()?;
         command.args(args).stdin(Stdio::null()).stderr(Stdio::null()).output().ok()
     };
     let found = places.iter().find_map(run).filter(|output| output.status.success());

@@ -1,0 +1,124 @@
+//! The users of Latido's own processes, and the step by which a process gives up its privileges.
+use super::user::{self, User};
+use latido_messages::{Message, msg};
+use rustix::process::{DumpableBehavior, geteuid, set_dumpable_behavior};
+use rustix::thread::{CapabilitySet, CapabilitySets};
+use std::io;
+
+/// Users that have no account get numbers from this range, which neither `useradd`, Debian nor
+/// systemd hands out. It fits into the 16 bits that a container usually has.
+const SPARE_IDS: std::ops::Range<u32> = 61000..61180;
+const ROLES: u32 = 4;
+
+/// What a process without root's privileges does. Each role has a user of its own
+/// (packaging/sysusers.d), so none can read another's memory or files, or signal it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProcessRole {
+    /// The page, metrics, notifications and dynamic DNS.
+    Web,
+    /// The checks of resources.
+    Checks,
+    /// Watches, traps and mon's clients.
+    Monitor,
+    /// The choice among uplinks.
+    Uplink,
+}
+
+impl ProcessRole {
+    fn account(self) -> &'static str {
+        match self {
+            ProcessRole::Web => "latido-web",
+            ProcessRole::Checks => "latido-check",
+            ProcessRole::Monitor => "latido-mon",
+            ProcessRole::Uplink => "latido-uplink",
+        }
+    }
+
+    fn capabilities(self) -> CapabilitySet {
+        match self {
+            ProcessRole::Web => CapabilitySet::empty(),
+            ProcessRole::Checks | ProcessRole::Monitor => CapabilitySet::NET_RAW,
+            ProcessRole::Uplink => CapabilitySet::NET_RAW | CapabilitySet::NET_ADMIN,
+        }
+    }
+
+    /// Its account; without one, a number that no user and no group of this machine has.
+    ///
+    /// # Errors
+    /// There is neither.
+    pub fn user(self) -> Result<User, Message> {
+        let name = self.account();
+        User::local(name).map_or_else(|| self.without_account(&user::is_taken), Ok)
+    }
+
+    fn without_account(self, is_taken: &dyn Fn(u32) -> bool) -> Result<User, Message> {
+        let name = self.account().to_owned();
+        let mut ids = SPARE_IDS.filter(|id| id % ROLES == self as u32);
+        let id = ids.find(|id| !is_taken(*id)).ok_or_else(|| msg!(user_unknown, name))?;
+        Ok(User { name, uid: id, gid: id, groups: vec![id], home: "/".to_owned() })
+    }
+
+    /// Makes this process the role's user for good, with only the role's capabilities. A process
+    /// that is not root stays its user. Call it before any thread is started.
+    ///
+    /// # Errors
+    /// There is no such user, or the kernel refuses.
+    pub fn enter(self) -> Result<(), Message> {
+        let user = geteuid().is_root().then(|| self.user()).transpose()?;
+        let enter = || -> io::Result<()> {
+            if let Some(user) = &user {
+                rustix::thread::set_keep_capabilities(true)?;
+                user.become_it_in_all_threads()?;
+                rustix::thread::set_keep_capabilities(false)?;
+            }
+            let kept = rustix::thread::capabilities(None)?.permitted & self.capabilities();
+            let inheritable = CapabilitySet::empty();
+            let sets = CapabilitySets { effective: kept, permitted: kept, inheritable };
+            Ok(rustix::thread::set_capabilities(None, sets)?)
+        };
+        enter().map_err(|error| msg!(user_not_entered, name = self.account(), error))?;
+        // A change of the user has set it to what `fs.suid_dumpable` says.
+        hide_memory();
+        forbid_new_privileges();
+        Ok(())
+    }
+}
+
+/// No core file is written of this process, and only root can trace it or read its memory.
+pub fn hide_memory() {
+    // The kernel refuses only other values.
+    let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);
+}
+
+/// Set-user-ID bits and file capabilities have no effect for this thread and all that it starts.
+pub fn forbid_new_privileges() {
+    // Every kernel since 3.5 has it.
+    let _ = rustix::thread::set_no_new_privs(true);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ProcessRole::{Checks, Monitor, Uplink, Web};
+
+    const ALL: [ProcessRole; ROLES as usize] = [Web, Checks, Monitor, Uplink];
+
+    #[test]
+    fn without_accounts_each_role_has_a_number_that_nobody_else_has() {
+        let ids = |is_taken: &dyn Fn(u32) -> bool| {
+            ALL.map(|role| role.without_account(is_taken).expect("a number").uid)
+        };
+        assert_eq!(ids(&|_| false), [61000, 61001, 61002, 61003]);
+        assert_eq!(ids(&|id| [61000, 61004].contains(&id)), [61008, 61001, 61002, 61003]);
+        assert!(Web.without_account(&|_| true).is_err());
+    }
+
+    #[test]
+    fn the_package_makes_each_account() {
+        let file = latido_testing::repository("packaging/sysusers.d/latido.conf");
+        let text = std::fs::read_to_string(file).expect("the file");
+        for name in ALL.map(ProcessRole::account).into_iter().chain([user::PROGRAMS]) {
+            assert!(text.contains(&format!("\nu {name} ")), "{name}");
+        }
+    }
+}
