@@ -5,7 +5,7 @@
 //! it does any work.
 use crate::{Client, ClientError};
 use latido_platform::launcher::{self, ProgramList};
-use latido_platform::role::{self, ProcessRole};
+use latido_platform::role::{self, CompanionRole};
 use rustix::process::{Signal, set_parent_process_death_signal};
 use std::ffi::CStr;
 use std::io::{self, Write};
@@ -28,7 +28,7 @@ pub enum Privileges {
     /// Root's, and nothing that it starts gains any.
     Root,
     /// Those of a role, and a launcher for its programs if it has any.
-    Role(ProcessRole, Option<ProgramList>),
+    Role(CompanionRole, Option<ProgramList>),
 }
 
 impl Privileges {

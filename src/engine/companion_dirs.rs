@@ -1,5 +1,5 @@
 //! The state directories of the companions that do not run as root.
-use latido_platform::role::ProcessRole;
+use latido_platform::role::CompanionRole;
 use rustix::fd::{AsFd, BorrowedFd};
 use rustix::fs::{AtFlags, Dir, FileType, Gid, Mode, OFlags, Uid};
 use std::fs::{DirBuilder, File, Permissions};
@@ -15,7 +15,7 @@ const DEPTH_MAX: usize = 4;
 ///
 /// # Errors
 /// It cannot be made, or handed over.
-pub(super) fn prepare(path: &Path, role: ProcessRole) -> io::Result<()> {
+pub(super) fn prepare(path: &Path, role: CompanionRole) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o755).create(path)?;
     // That user has to pass the state directory, which a service manager may have made for root
     // alone. What else is in it has permissions of its own.
@@ -29,8 +29,8 @@ pub(super) fn prepare(path: &Path, role: ProcessRole) -> io::Result<()> {
     if !rustix::process::geteuid().is_root() {
         return set_mode(0o700);
     }
-    let user = |role: ProcessRole| role.user().map_err(|why| io::Error::other(why.to_string()));
-    let (owner, page) = (user(role)?, user(ProcessRole::Web)?);
+    let user = |role: CompanionRole| role.user().map_err(|why| io::Error::other(why.to_string()));
+    let (owner, page) = (user(role)?, user(CompanionRole::Web)?);
     if path.metadata()?.uid() != owner.uid {
         // The former user is locked out first, and the new one comes in last: so a hand-over that
         // is interrupted is repeated.
@@ -41,7 +41,7 @@ pub(super) fn prepare(path: &Path, role: ProcessRole) -> io::Result<()> {
     }
     // The page asks the watcher through a socket in that one's directory.
     std::os::unix::fs::chown(path, Some(owner.uid), Some(page.gid))?;
-    set_mode(if role == ProcessRole::Web { 0o700 } else { 0o750 })
+    set_mode(if role == CompanionRole::Web { 0o700 } else { 0o750 })
 }
 
 /// Changes the owner of what is in a directory. Other programs have run as the former owner, so it
@@ -86,9 +86,9 @@ mod tests {
                         ln outside/b desk/b";
             let mut shell = std::process::Command::new("sh");
             assert!(shell.args(["-ec", made]).current_dir(&dir).status().expect("sh").success());
-            prepare(&dir.join("desk"), ProcessRole::Web).expect("handed over");
+            prepare(&dir.join("desk"), CompanionRole::Web).expect("handed over");
             let owner = |name| dir.join(name).metadata().expect(name).uid();
-            let web = ProcessRole::Web.user().expect("a user").uid;
+            let web = CompanionRole::Web.user().expect("a user").uid;
             assert_eq!(["desk", "desk/history", "desk/history/ring"].map(owner), [web; 3]);
             assert_eq!(["outside", "outside/a", "outside/b"].map(owner), [0; 3]);
         }

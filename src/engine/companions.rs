@@ -12,7 +12,7 @@ use latido_config::{NodeConfig, Question, format_duration};
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
-use latido_platform::role::ProcessRole;
+use latido_platform::role::CompanionRole;
 use latido_platform::thread;
 use latido_platform::user::User;
 use log::{Level, info, warn};
@@ -336,7 +336,7 @@ impl Companion {
         // It would say the same, but only in English.
         self.user.as_ref().map(|name| User::lookup(name, None)).transpose()?;
         if let Some(place) = &self.place {
-            let role = if self.is(&DESK) { ProcessRole::Web } else { ProcessRole::Monitor };
+            let role = if self.is(&DESK) { CompanionRole::Web } else { CompanionRole::Monitor };
             // Without it it forgets what people were told when it is started anew.
             if let Err(error) = super::companion_dirs::prepare(place, role) {
                 warn!("{}: {error}: make it writable, or use --state-dir", place.display());

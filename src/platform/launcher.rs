@@ -170,7 +170,7 @@ pub fn serve() {
 }
 
 /// The command that a request asks for, and whether it is one of the listed ones.
-fn command_of(request: &[u8], listed: &[Packet]) -> (Option<Command>, bool) {
+fn command_of(request: &[u8], listed: &[LauncherMessage]) -> (Option<Command>, bool) {
     let words = request.strip_suffix(b"\0").unwrap_or_default().split(|byte| *byte == 0);
     let mut words = words.map(OsStr::from_bytes);
     let mut variables = Vec::new();
@@ -178,7 +178,8 @@ fn command_of(request: &[u8], listed: &[Packet]) -> (Option<Command>, bool) {
         variables.push((name, words.next().unwrap_or_default()));
     }
     let line = encode(words.clone());
-    let fits = |it: &Packet| line == it.body || (it.tag == PREFIX && line.starts_with(&it.body));
+    let fits =
+        |it: &LauncherMessage| line == it.body || (it.tag == PREFIX && line.starts_with(&it.body));
     let is_listed = listed.iter().any(fits);
     // `LD_PRELOAD` and the like would make another program of a listed one.
     variables.retain(|(name, _)| !is_listed || name.as_bytes().starts_with(b"LATIDO_"));
@@ -217,13 +218,13 @@ fn run(command: Command, input: OwnedFd, call: BorrowedFd<'_>) -> Result<(), Err
 }
 
 /// One message. At the end of the connection its tag is 0.
-struct Packet {
+struct LauncherMessage {
     tag: u8,
     body: Vec<u8>,
     fds: Vec<OwnedFd>,
 }
 
-impl Packet {
+impl LauncherMessage {
     fn number(&self) -> Option<i32> {
         str::from_utf8(&self.body).ok()?.parse().ok()
     }
@@ -258,7 +259,7 @@ fn send(socket: BorrowedFd<'_>, tag: u8, body: &[u8], fds: &[BorrowedFd<'_>]) ->
     rustix::io::retry_on_intr(send).map(drop)
 }
 
-fn receive(socket: BorrowedFd<'_>, flags: RecvFlags) -> Result<Packet, Errno> {
+fn receive(socket: BorrowedFd<'_>, flags: RecvFlags) -> Result<LauncherMessage, Errno> {
     // Its length first: most are a few bytes long.
     let peek = flags | RecvFlags::PEEK | RecvFlags::TRUNC;
     let (_, length) = rustix::io::retry_on_intr(|| rustix::net::recv(socket, &mut [0_u8], peek))?;
@@ -277,7 +278,7 @@ fn receive(socket: BorrowedFd<'_>, flags: RecvFlags) -> Result<Packet, Errno> {
     if received.flags.contains(ReturnFlags::TRUNC) {
         return Err(Errno::MSGSIZE);
     }
-    Ok(Packet { tag: tag[0], body, fds })
+    Ok(LauncherMessage { tag: tag[0], body, fds })
 }
 
 #[cfg(test)]
@@ -286,7 +287,8 @@ mod tests {
 
     #[test]
     fn only_the_configured_command_lines_count_as_listed_and_they_get_only_our_variables() {
-        let packet = |tag, body: &[u8]| Packet { tag, body: body.to_vec(), fds: Vec::new() };
+        let packet =
+            |tag, body: &[u8]| LauncherMessage { tag, body: body.to_vec(), fds: Vec::new() };
         let listed = [packet(EXACT, b"/bin/echo\0a\0"), packet(PREFIX, b"/bin/true\0")];
         let asked = |line: &str| {
             let request = format!("LATIDO_TITLE\0\0LD_PRELOAD\0x\0\0{line}\0");

@@ -13,7 +13,7 @@ const ROLES: u32 = 4;
 /// What a process without root's privileges does. Each role has a user of its own
 /// (packaging/sysusers.d), so none can read another's memory or files, or signal it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProcessRole {
+pub enum CompanionRole {
     /// The page, metrics, notifications and dynamic DNS.
     Web,
     /// The checks of resources.
@@ -24,21 +24,21 @@ pub enum ProcessRole {
     Uplink,
 }
 
-impl ProcessRole {
+impl CompanionRole {
     fn account(self) -> &'static str {
         match self {
-            ProcessRole::Web => "latido-web",
-            ProcessRole::Checks => "latido-check",
-            ProcessRole::Monitor => "latido-mon",
-            ProcessRole::Uplink => "latido-uplink",
+            CompanionRole::Web => "latido-web",
+            CompanionRole::Checks => "latido-check",
+            CompanionRole::Monitor => "latido-mon",
+            CompanionRole::Uplink => "latido-uplink",
         }
     }
 
     fn capabilities(self) -> CapabilitySet {
         match self {
-            ProcessRole::Web => CapabilitySet::empty(),
-            ProcessRole::Checks | ProcessRole::Monitor => CapabilitySet::NET_RAW,
-            ProcessRole::Uplink => CapabilitySet::NET_RAW | CapabilitySet::NET_ADMIN,
+            CompanionRole::Web => CapabilitySet::empty(),
+            CompanionRole::Checks | CompanionRole::Monitor => CapabilitySet::NET_RAW,
+            CompanionRole::Uplink => CapabilitySet::NET_RAW | CapabilitySet::NET_ADMIN,
         }
     }
 
@@ -99,9 +99,9 @@ pub fn forbid_new_privileges() {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ProcessRole::{Checks, Monitor, Uplink, Web};
+    use CompanionRole::{Checks, Monitor, Uplink, Web};
 
-    const ALL: [ProcessRole; ROLES as usize] = [Web, Checks, Monitor, Uplink];
+    const ALL: [CompanionRole; ROLES as usize] = [Web, Checks, Monitor, Uplink];
 
     #[test]
     fn without_accounts_each_role_has_a_number_that_nobody_else_has() {
@@ -117,7 +117,7 @@ mod tests {
     fn the_package_makes_each_account() {
         let file = latido_testing::repository("packaging/sysusers.d/latido.conf");
         let text = std::fs::read_to_string(file).expect("the file");
-        for name in ALL.map(ProcessRole::account).into_iter().chain([user::PROGRAMS]) {
+        for name in ALL.map(CompanionRole::account).into_iter().chain([user::PROGRAMS]) {
             assert!(text.contains(&format!("\nu {name} ")), "{name}");
         }
     }

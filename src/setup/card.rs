@@ -52,6 +52,8 @@ pub fn add(
     put(UNIT.as_bytes(), "etc/systemd/system/latido.service", 0o644)?;
     put(SYSUSERS.as_bytes(), "etc/sysusers.d/latido.conf", 0o644)?;
     put(TMPFILES.as_bytes(), "etc/tmpfiles.d/latido.conf", 0o644)?;
+    // With this stamp systemd would not make the users at the next boot (ConditionNeedsUpdate=).
+    let _ = fs::remove_file(root.join("etc/.updated"));
     if let Some(config) = cargo.config {
         put(&read(config)?, "etc/latido/latido.toml", 0o644)?;
     }
@@ -307,6 +309,7 @@ mod tests {
              dtoverlay=disable-bt\n"
         ));
         assert_eq!(card.read("boot/cmdline.txt"), "console=tty1 root=PARTUUID=1\n");
+        assert!(card.read("root/etc/sysusers.d/latido.conf").contains("latido-web"));
         assert!(card.read("root/etc/systemd/system/latido.service").contains("latido run"));
         assert_eq!(card.read("root/etc/latido/latido.toml"), card.read("latido.toml"));
         let keys = fs::metadata(card.0.join("root/etc/latido/keys")).expect("there");

@@ -13,11 +13,11 @@ mod verdict;
 
 use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{Client, UplinkSettings};
-use latido_platform::role::ProcessRole;
+use latido_platform::role::CompanionRole;
 
 /// The process itself. Returns the exit code.
 pub fn run() -> u8 {
-    let role = |_: &_| Privileges::Role(ProcessRole::Uplink, None);
+    let role = |_: &_| Privileges::Role(CompanionRole::Uplink, None);
     companion::main(c"latido-uplink", AfterEngine::Killed, Client::uplink_settings, role, work)
 }
 

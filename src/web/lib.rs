@@ -50,7 +50,7 @@ use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{Client, DeskReport};
 use latido_config::{Mail, NotifyMethod};
 use latido_platform::launcher::ProgramList;
-use latido_platform::role::ProcessRole;
+use latido_platform::role::CompanionRole;
 use state::WebState;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
@@ -88,7 +88,7 @@ fn role(known: &DeskReport) -> Privileges {
         }
     }
     let has_programs = !list.commands.is_empty() || !list.programs.is_empty();
-    Privileges::Role(ProcessRole::Web, has_programs.then_some(list))
+    Privileges::Role(CompanionRole::Web, has_programs.then_some(list))
 }
 
 async fn serve(connection: UnixStream, known: DeskReport) -> CompanionExit {

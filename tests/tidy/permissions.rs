@@ -18,8 +18,10 @@ fn check_starts(source: &Source, complaints: &mut Complaints) {
         return;
     }
     for (index, (at, method)) in all.iter().enumerate().skip(1) {
+        // Clients and replies have a `status`, too.
+        let of_command = all[index - 1].1 == "command" || before(code, at - 1) == Some(')');
         let starts = ["output", "spawn", "exec"].contains(&method.as_str())
-            || (method == "status" && !["client", "engine"].contains(&all[index - 1].1.as_str()));
+            || (method == "status" && of_command);
         if starts && before(code, *at) == Some('.') && rest(code, at + method.len(), 2) == "()" {
             let what =
                 "start it with `latido_platform::process`, or call `permissions::admit` first";
@@ -48,5 +50,5 @@ fn a_start_without_the_check_is_seen() {
         complaints.len()
     };
     assert_eq!(count(r#"Command::new("mount").status(); client.status();"#), 1);
-    assert_eq!(count(r#"let mut it = Command::new("mount"); admit(&mut it)?; it.status();"#), 0);
+    assert_eq!(count(r#"let mut it = Command::new("mount"); admit(&mut it)?; it.output();"#), 0);
 }

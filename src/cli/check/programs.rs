@@ -22,6 +22,8 @@ const TOOLS: [&str; 12] = [
     "sshd",
     "systemctl",
 ];
+/// The accounts of the companions.
+const OWN_USERS: [&str; 4] = ["latido-web", "latido-check", "latido-mon", "latido-uplink"];
 const FIX: &str = "run that command on every node; only root may be able to change what root runs";
 
 /// What is missing, each with the word of the configuration that names it.
@@ -48,7 +50,8 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
 }
 
 /// What fails the permission check, besides resources and fence devices, which have their own
-/// warnings; and a configuration that others can change.
+/// warnings; programs that share a user with a companion; and a configuration that others can
+/// change.
 pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     let tools = TOOLS.iter().map(|tool| vec![(*tool).to_owned()]);
@@ -61,6 +64,13 @@ pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {
     for (dir, why) in untrusted_in_path().iter().filter(|(dir, _)| dir.starts_with("/usr")) {
         let message = format!("{} is left out of PATH; what is in it {why}", dir.display());
         found.push(HostFinding::warning("", message, FIX));
+    }
+    let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
+    for word in OWN_USERS.map(|name| format!("user = \"{name}\"")) {
+        if text.contains(&word) {
+            let message = "a program of this user can read the files of one of Latido's processes";
+            found.push(HostFinding::warning(&word, message, "name latido-exec, or another user"));
+        }
     }
     // A draft elsewhere is its author's.
     let source = config.source.path();

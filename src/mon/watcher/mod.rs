@@ -17,7 +17,7 @@ use latido_config::monitor::{AlertBy, Auth, MonPlan};
 use latido_config::{Durability, plan_of, replace_file};
 use latido_messages::msg;
 use latido_platform::launcher::ProgramList;
-use latido_platform::role::ProcessRole;
+use latido_platform::role::CompanionRole;
 use latido_platform::seal::random;
 use latido_platform::thread::{self, lock};
 use std::io::Write as _;
@@ -62,7 +62,8 @@ pub fn run() -> u8 {
     // It was started as /proc/self/exe, and `top` would know it as "exe".
     let _ = rustix::thread::set_name(c"latido-watcher");
     // The launcher is for `curl`; the keeper runs monitors and alerts.
-    if let Err(why) = Privileges::Role(ProcessRole::Monitor, Some(ProgramList::default())).keep() {
+    if let Err(why) = Privileges::Role(CompanionRole::Monitor, Some(ProgramList::default())).keep()
+    {
         say(&why);
         return 1;
     }

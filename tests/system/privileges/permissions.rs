@@ -117,9 +117,11 @@ fn no_fence_program_stonith_plugin_or_m4_file_runs_if_others_can_change_it() {
 }
 
 #[test]
-fn a_tool_that_others_can_change_is_named() {
+fn a_tool_that_others_can_change_and_a_program_with_a_companions_user_are_named() {
     let scene = Scene::pair();
-    scene.toml(crate::world::PAIR);
+    let program = "[[program]]\ncommand = [\"/bin/true\"]\nuser = \"latido-web\"\n";
+    scene.toml(&format!("{}{program}", crate::world::PAIR));
+    assert!(check(&scene).contains("can read the files of one of Latido's processes"));
     assert!(!check(&scene).contains("as root"));
     shell(&scene, "install -o daemon /bin/true tool; mount --bind tool /usr/bin/m4");
     let said = check(&scene);

@@ -146,6 +146,21 @@ check = { exec = ["{dir}/init.d/probe", "check"], every = "500ms", fall = 3 }
 }
 
 #[test]
+fn a_check_program_that_hangs_is_killed_with_its_children_although_it_is_another_users() {
+    let scene = started(
+        r#"[[group]]
+name = "web"
+prefer = ["pi"]
+[[group.resources]]
+run = ["/bin/sleep", "1000"]
+check = { exec = ["/bin/sh", "-c", "tail -f /dev/null; true"], every = "2s", timeout = "2s" }
+"#,
+    );
+    let child = scene.wait("the check's child", || named(&scene, "tail").pop());
+    scene.wait("its end", || (!named(&scene, "tail").contains(&child)).then_some(()));
+}
+
+#[test]
 fn what_an_earlier_version_has_stored_as_nobody_is_still_used() {
     let scene = started(
         r#"[[group]]
