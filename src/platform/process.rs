@@ -225,6 +225,10 @@ fn spawn_with(
 ) -> io::Result<(Child, OwnedFd)> {
     let (output, input) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
     rustix::fs::fcntl_setfl(&output, OFlags::NONBLOCK)?;
+    if let Some(user) = launch.user {
+        // Else it cannot open /dev/stdout. Where this is refused, so is the change of the user.
+        let _ = std::os::unix::fs::fchown(&output, Some(user.uid), None);
+    }
     let errors = launch.errors.unwrap_or(input.as_fd()).try_clone_to_owned()?;
     let output_end = output_end.unwrap_or_else(|| input.into());
     command.stdin(input_end).stdout(output_end).stderr(errors);
