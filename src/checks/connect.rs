@@ -3,11 +3,12 @@
 use super::answer::{CheckError, CheckLimit, not_asked};
 use super::dns;
 use latido_messages::msg;
+use latido_platform::host_names;
 use latido_platform::signal::uninterrupted;
 use latido_platform::thread;
 use socket2::{Domain, SockRef, Socket, Type};
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, UdpSocket};
 use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::sync_channel;
@@ -68,7 +69,7 @@ pub(super) fn find(
     let (sender, found) = sync_channel(1);
     let name = host.to_owned();
     let look_up = move || {
-        let found = (name.as_str(), port).to_socket_addrs().map(Vec::from_iter);
+        let found = host_names::resolve(&name, port);
         LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
         // Nobody waits for it any more if it took too long.
         let _ = sender.send(found);

@@ -4,9 +4,10 @@ use super::command::{CommandError, conclude_as};
 use latido_api::watched;
 use latido_config::monitor::MON_PORT;
 use latido_mon::Trap;
+use latido_platform::host_names;
 use latido_platform::signal::uninterrupted;
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -94,7 +95,10 @@ fn send(args: &TrapSendArgs) -> Result<String, CommandError> {
 }
 
 fn post(to: &str, datagram: &[u8]) -> io::Result<SocketAddr> {
-    let found = to.to_socket_addrs().or_else(|_| (to, MON_PORT).to_socket_addrs())?;
+    let with_port = to.rsplit_once(':').filter(|_| to.parse::<Ipv6Addr>().is_err());
+    let with_port = with_port.and_then(|(host, port)| Some((host, port.parse().ok()?)));
+    let (host, port) = with_port.unwrap_or((to, MON_PORT));
+    let found = host_names::resolve(host.trim_matches(['[', ']']), port)?.into_iter();
     // mon listens by IPv4 alone, and so does Latido unless it is told otherwise.
     let address = found.min_by_key(SocketAddr::is_ipv6).ok_or(io::ErrorKind::NotFound)?;
     let socket = match address {

@@ -9,11 +9,12 @@ use super::scheduler::{Scheduler, ServiceAction};
 use super::watcher::Watcher;
 use latido_config::monitor::WATCH_PORT;
 use latido_messages::msg;
+use latido_platform::host_names;
 use latido_platform::seal::{open, random, seal};
 use latido_platform::signal::uninterrupted;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -184,7 +185,7 @@ fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, SealContext)
         latido_api::companion::peer_hosts(heard.as_deref(), named.split_whitespace())
     });
     let mut error = io::Error::other(msg!(watch_peer_no_address));
-    let found = hosts.iter().filter_map(|host| (host.as_str(), WATCH_PORT).to_socket_addrs().ok());
+    let found = hosts.iter().filter_map(|host| host_names::resolve(host, WATCH_PORT).ok());
     for (tried, address) in found.flatten().enumerate() {
         match greet(watcher, node, &address) {
             Ok(connection) => return Ok(connection),

@@ -6,11 +6,12 @@ use super::escape::{escape, unescape};
 use super::now::MonTime;
 use super::scheduler::{RunResult, Scheduler, ServiceAction};
 use latido_config::monitor::Auth;
+use latido_platform::host_names;
 use latido_platform::password;
 use latido_platform::seal::{from_hex, open, seal, to_hex};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::IpAddr;
 
 /// The oldest version of the format that mon takes.
 const VERSION: f64 = 0.3807;
@@ -137,7 +138,7 @@ impl TrapFilter {
             let addresses: Vec<Option<IpAddr>> = match for_all {
                 true => vec![None],
                 false => {
-                    let found = (host.as_str(), 0).to_socket_addrs().into_iter().flatten();
+                    let found = host_names::resolve(host, 0).into_iter().flatten();
                     found.map(|address| Some(address.ip())).collect()
                 }
             };

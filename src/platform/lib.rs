@@ -14,6 +14,7 @@ pub mod firmware;
 pub mod gate;
 pub mod gpio;
 pub mod health;
+pub mod host_names;
 pub mod icmp;
 pub mod landlock;
 pub mod launcher;

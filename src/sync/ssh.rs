@@ -4,8 +4,9 @@ use latido_api::SyncSettings;
 use latido_api::report::Report;
 use latido_config::SYNC_PORT;
 use latido_messages::{Message, msg};
+use latido_platform::host_names;
 use std::io::ErrorKind;
-use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream};
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
@@ -56,8 +57,8 @@ impl ConnectError {
 pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, ConnectError> {
     let mut last = ConnectError::Nowhere;
     for address in addresses {
-        let found: Vec<SocketAddr> = match (address.as_str(), SYNC_PORT).to_socket_addrs() {
-            Ok(found) => found.collect(),
+        let found: Vec<SocketAddr> = match host_names::resolve(address, SYNC_PORT) {
+            Ok(found) => found,
             Err(error) => {
                 last = ConnectError::Other(format!("{address}: {error}"));
                 continue;

@@ -8,8 +8,9 @@ use latido_api::{Client, ControlReply, ControlRequest, Order};
 use latido_config::monitor::{AlertBy, MonPlan};
 use latido_messages::Message;
 use latido_messages::msg;
+use latido_platform::host_names;
 use std::io::Write as _;
-use std::net::{ToSocketAddrs, UdpSocket};
+use std::net::UdpSocket;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
@@ -152,7 +153,7 @@ fn fails_here(alert: &Alert, hosts: &[String]) -> bool {
     let failed = summary(&alert.output).split_whitespace();
     let mut failed = failed.filter(|word| hosts.iter().any(|host| host == word));
     failed.any(|host| {
-        let mut addresses = (host, 0).to_socket_addrs().into_iter().flatten();
+        let mut addresses = host_names::resolve(host, 0).into_iter().flatten();
         addresses.any(|address| UdpSocket::bind(address).is_ok())
     })
 }

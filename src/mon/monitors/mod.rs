@@ -14,7 +14,6 @@ use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
-use std::net::ToSocketAddrs;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -128,7 +127,11 @@ fn in_url(host: &str) -> String {
 /// As [`each`]. A host whose name nobody knows has failed, as it has for its clients.
 fn each_host(hosts: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<CheckResult> {
     each(hosts, &|host| match ask(host) {
-        Err(CheckError::NotAsked(why)) if (host, 0).to_socket_addrs().is_err() => bad(why),
+        Err(CheckError::NotAsked(why))
+            if latido_platform::host_names::resolve(host, 0).is_err() =>
+        {
+            bad(why)
+        }
         answer => answer,
     })
 }

@@ -4,13 +4,14 @@ use latido_config::Medium;
 use latido_core::limits::FRAME_MAX;
 use latido_messages::msg;
 use latido_platform::filter::{Cast, HeaderFilter};
+use latido_platform::host_names;
 use latido_platform::local_addresses;
 use rustix::fd::{AsFd, BorrowedFd};
 use rustix::io::Errno;
 use rustix::net::{RecvFlags, SendFlags, netdevice, sockopt};
 use socket2::{Domain, InterfaceIndexOrAddress, Protocol, Socket, Type};
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6, ToSocketAddrs};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6};
 
 /// Bytes that may wait in the kernel while the engine is held up: hundreds of heartbeats.
 pub(super) const RECEIVE_BUFFER: usize = 1 << 20;
@@ -106,8 +107,8 @@ fn lookup(peer: &str) -> Vec<IpAddr> {
     let plain = peer.split('%').next().unwrap_or(peer);
     match plain.parse() {
         Ok(address) => vec![address],
-        Err(_) => match (peer, 0).to_socket_addrs() {
-            Ok(found) => found.map(|socket| socket.ip()).collect(),
+        Err(_) => match host_names::resolve(peer, 0) {
+            Ok(found) => found.iter().map(SocketAddr::ip).collect(),
             Err(_) => Vec::new(),
         },
     }

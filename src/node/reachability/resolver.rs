@@ -1,9 +1,10 @@
 //! Resolution of the names of references, in a thread of its own: a name server is often behind the
 //! very connection that is in doubt, and may take many seconds to stay silent.
+use latido_platform::host_names;
 use latido_platform::process::{Wake, wait_readable};
 use latido_platform::thread;
 use std::io;
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::IpAddr;
 use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -88,8 +89,8 @@ impl ResolverShared {
 }
 
 fn look_up(name: &str) -> LookupResult {
-    let mut all = (name, 0).to_socket_addrs().map_err(|error| format!("{name}: {error}"))?;
-    all.next()
+    let all = host_names::resolve(name, 0).map_err(|error| format!("{name}: {error}"))?;
+    all.first()
         .map(|address| address.ip())
         .ok_or_else(|| format!("{name}: {}", io::ErrorKind::AddrNotAvailable))
 }

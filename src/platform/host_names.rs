@@ -1,0 +1,95 @@
+//! The lookup of host names, as the rest of the machine does it.
+//!
+//! The static program's C library (musl) knows only /etc/hosts and DNS. `getent` is asked for the
+//! other sources in nsswitch.conf(5): mDNS, systemd-resolved, WINS, LDAP.
+use super::{process, user_program};
+use std::io;
+use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
+use std::process::Command;
+use std::time::Duration;
+
+/// Avahi gives up after five seconds.
+const GETENT_TIMEOUT: Duration = Duration::from_secs(6);
+
+/// The addresses of a host, which may be an address itself. It blocks for as long as name servers
+/// take.
+///
+/// # Errors
+/// That of the C library, if no source knows the name.
+pub fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
+    Ok(resolve_and_trace(host, port)?.0)
+}
+
+/// As [`resolve`], and whether it took `getent`: a library that looks names up itself would fail.
+///
+/// # Errors
+/// As [`resolve`].
+pub fn resolve_and_trace(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, bool)> {
+    let by_library = || (host, port).to_socket_addrs().map(|found| (found.collect(), false));
+    let by_getent = || {
+        let switch = std::fs::read_to_string("/etc/nsswitch.conf").ok()?;
+        Some((getent(&other_sources(&switch, host), host, port)?, true))
+    };
+    // Such a name is not for DNS (RFC 6762, 3), where a dead router would use up the caller's time.
+    if is_multicast_name(host) && super::local_addresses::listed(host).is_empty() {
+        return by_getent().map_or_else(by_library, Ok);
+    }
+    by_library().or_else(|error| by_getent().ok_or(error))
+}
+
+fn is_multicast_name(host: &str) -> bool {
+    host.trim_end_matches('.').to_ascii_lowercase().ends_with(".local")
+}
+
+/// The sources of host names in nsswitch.conf that musl lacks, and that could know this one.
+fn other_sources<'a>(switch: &'a str, host: &str) -> Vec<&'a str> {
+    let mut lines = switch.lines().filter_map(|line| line.split('#').next()?.split_once(':'));
+    let line = lines.find(|(database, _)| database.trim() == "hosts").unwrap_or_default().1;
+    // Actions stand in brackets: `[NOTFOUND=return]`.
+    let outside = line.split('[').filter_map(|part| part.rsplit(']').next());
+    let is_useful = |source: &&str| {
+        !["files", "dns"].contains(source)
+            && (is_multicast_name(host) || !source.ends_with("_minimal"))
+    };
+    outside.flat_map(str::split_whitespace).filter(is_useful).collect()
+}
+
+fn getent(sources: &[&str], host: &str, port: u16) -> Option<Vec<SocketAddr>> {
+    sources.first()?;
+    let mut command = Command::new(user_program::find("getent".as_ref(), &["/usr/bin", "/bin"])?);
+    command.args(["-s", &format!("hosts:{}", sources.join(" ")), "--", "ahosts", host]);
+    let text = process::printed_by(command, GETENT_TIMEOUT)?;
+    let mut found = Vec::new();
+    // Each address comes once for each type of socket.
+    for address in text.lines().filter_map(|line| line.split(' ').next()?.parse::<IpAddr>().ok()) {
+        let address = SocketAddr::new(address, port);
+        found.extend((!found.contains(&address)).then_some(address));
+    }
+    (!found.is_empty()).then_some(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_sources_that_musl_lacks_are_left_to_getent() {
+        let switch = "# hosts: nis\npasswd: files sss\nhosts:\tfiles mdns4_minimal \
+                      [NOTFOUND=return UNAVAIL=continue]resolve [!UNAVAIL=return] dns # wins\n";
+        assert_eq!(other_sources(switch, "nas.LOCAL."), ["mdns4_minimal", "resolve"]);
+        assert_eq!(other_sources(switch, "nas.example.org"), ["resolve"]);
+        for switch in ["hosts: files dns", "", "hosts"] {
+            assert!(other_sources(switch, "nas.local").is_empty(), "{switch}");
+        }
+    }
+
+    #[test]
+    fn the_answer_of_the_real_getent_is_understood() {
+        let found = getent(&["absent", "files"], "localhost", 25).expect("it is in /etc/hosts");
+        let loopback = SocketAddr::from(([127, 0, 0, 1], 25));
+        assert_eq!(found.iter().filter(|one| **one == loopback).count(), 1, "{found:?}");
+        for unknown in ["nobody.invalid", "--version", "a\0b"] {
+            assert_eq!(getent(&["files"], unknown, 25), None, "{unknown}");
+        }
+    }
+}
