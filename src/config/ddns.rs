@@ -91,6 +91,15 @@ impl DdnsProvider {
         self.row().0
     }
 
+    /// The parameters that Latido puts into the URL of an update.
+    pub fn own_parameters(self) -> &'static [&'static str] {
+        match self {
+            DdnsProvider::DuckDns => &["domains", "token", "ip", "ipv6"],
+            DdnsProvider::DeSec => &["hostname", "myip", "myipv4", "myipv6"],
+            _ => &["hostname", "myip"],
+        }
+    }
+
     /// Where it is told, unless written.
     pub(super) fn usual_server(self) -> &'static str {
         self.row().1

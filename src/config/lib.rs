@@ -41,6 +41,7 @@ mod state_file;
 mod suggest;
 mod sync;
 mod uplink;
+mod url;
 mod values;
 mod watchdog;
 mod web;
@@ -94,6 +95,7 @@ pub use suggest::suggest;
 pub use sync::SYNC_DOOR;
 pub use sync::{FileSync, SYNC_PORT, WhenUnsure};
 pub use uplink::{UPLINK_CONDITION, Uplink};
+pub use url::UrlParts;
 pub use values::{format_duration, parse_duration};
 pub use watchdog::WatchdogConfig;
 pub use web::{

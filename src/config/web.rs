@@ -313,6 +313,39 @@ impl Mail {
 }
 
 impl Webhook {
+    /// Whether `headers` has one of this name.
+    pub fn has_header(&self, name: &str) -> bool {
+        self.headers.iter().any(|(given, _)| given.eq_ignore_ascii_case(name))
+    }
+
+    /// The header in which the service expects the secret, if there is one, and the configuration
+    /// does not put it elsewhere.
+    pub fn token_header(&self) -> Option<&'static str> {
+        let name = match self.template.as_str() {
+            "ntfy" => "Authorization",
+            "gotify" => "X-Gotify-Key",
+            _ => return None,
+        };
+        (self.secret.is_some() && !self.places_secret() && !self.has_header(name)).then_some(name)
+    }
+
+    /// Whether a parameter of the URL would replace the message, or have it read as markup.
+    pub fn ignores(&self, parameter: &str) -> bool {
+        let names: &[&str] = match self.template.as_str() {
+            "ntfy" => &["message", "m", "x-message", "topic"],
+            "gotify" => &["message"],
+            "telegram" => &["text", "parse_mode", "entities"],
+            _ => &[],
+        };
+        names.contains(&parameter)
+    }
+
+    /// Whether the URL or a header has `{secret}`.
+    pub(super) fn places_secret(&self) -> bool {
+        let mut values = self.headers.iter().map(|(_, value)| value).chain([&self.url]);
+        values.any(|text| text.contains("{secret}"))
+    }
+
     fn fields(&self) -> TomlEntries {
         entry("webhook", &self.url)
             .put("template", &self.template)

@@ -236,7 +236,9 @@ async fn addresses(desk: &WebState, node: &str) -> Vec<SocketAddr> {
         };
         match whole.parse() {
             Ok(address) => found.push(address),
-            Err(_) => found.extend(tokio::net::lookup_host(whole).await.into_iter().flatten()),
+            Err(_) => {
+                found.extend(super::resolve::addresses(&name, PAGE_PORT).await.unwrap_or_default())
+            }
         }
     }
     desk.with_other(node, |other| {

@@ -1,20 +1,20 @@
 //! A small client for web servers: one request, one connection.
 use super::notify::clean;
 use super::{resolve, trust};
+use domain::utils::base64;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
 use hyper::client::conn::http1;
-use hyper::{Request, StatusCode, Uri};
+use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
-use latido_config::InlinedFile;
+use latido_config::{InlinedFile, UrlParts};
 use latido_messages::{Message, msg};
-use rustls::pki_types::ServerName;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
 /// A host has several addresses, and some may lead nowhere.
-const CONNECT: Duration = Duration::from_secs(8);
+pub(super) const CONNECT: Duration = Duration::from_secs(8);
 /// More than this of an answer is not read, in bytes.
 const ANSWER: usize = 64 << 10;
 
@@ -25,12 +25,17 @@ pub(super) enum HttpError {
     Later(Message),
     /// It works only after somebody has changed something.
     Refused(Message),
+    /// The server asks to be left alone for so long.
+    Busy(Message, Duration),
+    /// Some recipients have got it, and the others not. These are worth another try.
+    Partly(Message, Vec<String>),
 }
 
 impl HttpError {
     /// In words.
     pub(super) fn why(&self) -> &Message {
-        let (HttpError::Later(why) | HttpError::Refused(why)) = self;
+        let (Self::Later(why) | Self::Refused(why) | Self::Busy(why, _) | Self::Partly(why, _)) =
+            self;
         why
     }
 }
@@ -46,6 +51,8 @@ pub(super) struct HttpCall {
     pub(super) method: Option<&'static str>,
     /// Whether it goes by IPv6; `None`: by whatever leads there.
     pub(super) by_ipv6: Option<bool>,
+    /// Taken out of the answer: some servers quote the request, and people are shown what they say.
+    pub(super) secret: String,
 }
 
 /// What a server has answered.
@@ -64,9 +71,7 @@ pub(super) struct HttpReply {
 
 /// The host of an address, for people.
 pub(super) fn host(url: &str) -> &str {
-    let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
-    let rest = rest.split(['/', '?', '#']).next().unwrap_or_default();
-    rest.rsplit_once('@').map_or(rest, |(_, host)| host)
+    UrlParts::of(url).server
 }
 
 /// Calls an address; it answers that all is well.
@@ -105,41 +110,64 @@ async fn ask(
     ca: &Option<InlinedFile>,
     reads: BodyFilter,
 ) -> Result<HttpReply, HttpError> {
-    let url: Uri = call.url.parse().map_err(|_| {
-        let why = msg!(http_bad_url);
-        HttpError::Refused(why)
-    })?;
-    let (Some(host), Some(scheme)) = (url.host(), url.scheme_str()) else {
-        let why = msg!(http_no_host);
-        return Err(HttpError::Refused(why));
-    };
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    let is_tls = scheme == "https";
-    let port = url.port_u16().unwrap_or(if is_tls { 443 } else { 80 });
-    let stream = connect(host, port, call.by_ipv6).await?;
+    let url = UrlParts::of(&call.url);
+    let (host, port) = url.host_and_port().ok_or_else(|| HttpError::Refused(msg!(http_no_host)))?;
     let request = request(call, &url)?;
-    if !is_tls {
-        return exchange(stream, request, reads).await;
+    let stream = connect(host, port, call.by_ipv6).await?;
+    let mut answer = if url.scheme == "https" {
+        let connector = tokio_rustls::TlsConnector::from(trust::client(ca)?);
+        let stream =
+            connector.connect(trust::server_name(host)?, stream).await.map_err(|error| {
+                trust::refusal(&error)
+                    .unwrap_or_else(|| HttpError::Later(msg!(labelled, label = host, text = error)))
+            })?;
+        exchange(stream, request, reads).await?
+    } else {
+        exchange(stream, request, reads).await?
+    };
+    answer.text = without(&call.secret, &answer.text);
+    Ok(answer)
+}
+
+/// A short secret may be a word of a proper answer, and stays.
+fn without(secret: &str, text: &str) -> String {
+    if secret.len() < 8 {
+        return text.to_owned();
     }
-    let name = ServerName::try_from(host.to_owned())
-        .map_err(|_| HttpError::Refused(msg!(http_bad_host, host)))?;
-    let connector = tokio_rustls::TlsConnector::from(trust::client(ca)?);
-    let stream = connector.connect(name, stream).await.map_err(|error| {
-        trust::refusal(&error)
-            .unwrap_or_else(|| HttpError::Later(msg!(labelled, label = host, text = error)))
-    })?;
-    exchange(stream, request, reads).await
+    let forms = ["", ":", ":/"].map(|kept| encode(secret, kept));
+    forms.iter().fold(text.replace(secret, "…"), |text, form| text.replace(form, "…"))
+}
+
+/// Percent-encodes all but the unreserved characters (RFC 3986, 2.3) and those in `kept`.
+pub(super) fn encode(text: &str, kept: &str) -> String {
+    let one = |byte: u8| {
+        let is_plain = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
+        match is_plain || kept.as_bytes().contains(&byte) {
+            true => char::from(byte).to_string(),
+            false => format!("%{byte:02X}"),
+        }
+    };
+    text.bytes().map(one).collect()
+}
+
+/// The value of the header `Authorization` for `user:password` (RFC 7617).
+pub(super) fn basic(login: &str) -> String {
+    format!("Basic {}", base64::encode_string(&login))
+}
+
+/// The same for a login as a URL has it.
+fn basic_of_url(login: &str) -> String {
+    // Only in a form do `+`, `&` and `=` mean anything.
+    let form = login.replace('+', "%2B").replace('&', "%26").replace('=', "%3D");
+    let decoded = form_urlencoded::parse(form.as_bytes()).next().unwrap_or_default().0;
+    basic(&format!("{decoded}{}", if decoded.contains(':') { "" } else { ":" }))
 }
 
 /// A connection to the first address of a host that answers.
 ///
 /// # Errors
 /// None does, or the name is not known.
-pub(super) async fn connect(
-    host: &str,
-    port: u16,
-    by_ipv6: Option<bool>,
-) -> Result<TcpStream, HttpError> {
+async fn connect(host: &str, port: u16, by_ipv6: Option<bool>) -> Result<TcpStream, HttpError> {
     let addresses = resolve::addresses(host, port)
         .await
         .map_err(|error| HttpError::Later(msg!(http_lookup_failed, host, error)))?;
@@ -159,17 +187,25 @@ pub(super) async fn connect(
     Err(HttpError::Later(msg!(http_unreachable, why = last)))
 }
 
-fn request(call: &HttpCall, url: &Uri) -> Result<Request<Full<Bytes>>, HttpError> {
-    let path = url.path_and_query().map_or("/", |path| path.as_str());
-    let authority = url.authority().map_or("", |authority| authority.as_str());
-    let host = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
+fn request(call: &HttpCall, url: &UrlParts<'_>) -> Result<Request<Full<Bytes>>, HttpError> {
+    let mut target = if url.path.is_empty() { "/" } else { url.path }.to_owned();
+    target.extend(url.query.map(|query| format!("?{query}")));
+    // What is valid in a URL stays as it was written.
+    let target = encode(&target, "!$%&'()*+,/:;=?@[]").parse::<hyper::Uri>();
+    let target = target.map_err(|_| HttpError::Refused(msg!(http_bad_url)))?;
     let usual = if call.body.is_some() { "POST" } else { "GET" };
-    let method = call.method.unwrap_or(usual);
-    let agent = concat!("latido/", env!("CARGO_PKG_VERSION"));
-    let mut request = Request::builder().method(method).uri(path);
-    request = request.header("host", host).header("connection", "close");
-    if !call.head.iter().any(|(name, _)| name.eq_ignore_ascii_case("user-agent")) {
-        request = request.header("user-agent", agent);
+    let mut request = Request::builder().method(call.method.unwrap_or(usual)).uri(target);
+    let login = url.login.map(basic_of_url);
+    for (name, value) in [
+        ("host", Some(url.server)),
+        ("connection", Some("close")),
+        ("user-agent", Some(concat!("latido/", env!("CARGO_PKG_VERSION")))),
+        ("authorization", login.as_deref()),
+    ] {
+        let is_given = call.head.iter().any(|(given, _)| given.eq_ignore_ascii_case(name));
+        if let Some(value) = value.filter(|_| !is_given) {
+            request = request.header(name, value);
+        }
     }
     for (name, value) in &call.head {
         // Whatever it says, it stays one line.
@@ -206,7 +242,8 @@ where
 async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: BodyFilter) -> HttpReply {
     let status = answer.status();
     let line = |name: &str| answer.headers().get(name)?.to_str().ok().map(str::to_owned);
-    let (location, wait) = (line("location"), line("retry-after"));
+    let location = line("location");
+    let wait = line("retry-after").and_then(|text| retry_after(&text, line("date").as_deref()));
     let mut body = answer.into_body();
     let mut text = Vec::new();
     while reads(status)
@@ -220,9 +257,18 @@ async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: BodyFilter)
         status: status.as_u16(),
         said: status.to_string(),
         location,
-        wait: wait.and_then(|seconds| seconds.trim().parse().ok()).map(Duration::from_secs),
+        wait,
         text: String::from_utf8_lossy(&text).into_owned(),
     }
+}
+
+/// Seconds, or a date by the server's clock, which `date` shows (RFC 9110, 10.2.3).
+fn retry_after(text: &str, date: Option<&str>) -> Option<Duration> {
+    if let Ok(seconds) = text.trim().parse() {
+        return Duration::try_from_secs_f64(seconds).ok();
+    }
+    let now = date.and_then(|date| httpdate::parse_http_date(date).ok());
+    httpdate::parse_http_date(text).ok()?.duration_since(now.unwrap_or_else(SystemTime::now)).ok()
 }
 
 /// Whether a server has taken what it was sent.
@@ -238,6 +284,9 @@ fn judge(answer: &HttpReply) -> Result<(), HttpError> {
     };
     let said = if said.is_empty() { String::new() } else { format!(": {said}") };
     let why = msg!(http_answers, status = answer.said, said);
+    if let (429 | 500.., Some(wait)) = (answer.status, answer.wait) {
+        return Err(HttpError::Busy(msg!(http_retried, why), wait));
+    }
     Err(match answer.status {
         300..400 => match &answer.location {
             // The rest of that address may be a secret.
@@ -252,4 +301,27 @@ fn judge(answer: &HttpReply) -> Result<(), HttpError> {
         400..500 => HttpError::Refused(msg!(http_check_template, why)),
         _ => HttpError::Later(msg!(http_check_server, why)),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_secret_that_is_quoted_is_not_shown() {
+        let said = without("my&se/cret", "Cannot GET /my%26se/cret?t=my%26se%2Fcret (my&se/cret)");
+        assert_eq!(said, "Cannot GET /…?t=… (…)");
+        assert_eq!(without("good", "good 203.0.113.1"), "good 203.0.113.1");
+    }
+
+    #[test]
+    fn a_pause_is_given_in_seconds_or_as_a_date() {
+        let seconds = |text, date| retry_after(text, date).map(|wait| wait.as_secs_f64());
+        assert_eq!([seconds("120", None), seconds("1.5", None)], [Some(120.0), Some(1.5)]);
+        let (now, later) = ("Sun, 06 Nov 1994 08:49:37 GMT", "Sun, 06 Nov 1994 08:51:37 GMT");
+        assert_eq!(seconds(later, Some(now)), Some(120.0));
+        for nonsense in [later, "-1", "inf", "NaN", "1e99", "soon", ""] {
+            assert_eq!(seconds(nonsense, None), None, "{nonsense}");
+        }
+    }
 }

@@ -15,6 +15,7 @@
 //!                              └───► names ──► who answers for names in the Internet
 //! ```
 mod body;
+mod clock;
 mod commands;
 mod ddns;
 mod engine;

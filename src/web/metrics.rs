@@ -8,6 +8,7 @@ use latido_api::report::{GroupReport, NodeReport, Report};
 use latido_api::states::{SelfTest, StateWord, WatchdogKind, Worded};
 use latido_api::{Quality, SyncPeerReport, SyncRole, UplinkReport, UplinkState};
 use latido_core::io::{LinkState, NodeState, Phase};
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
@@ -18,8 +19,11 @@ const OF_GROUPS: [&str; 4] = ["takeover", "switchover", "split-brain", "health"]
 const OF_EITHER: [&str; 4] = ["held-back", "resource", "data", "command"];
 
 /// Families of series: each with its type and its help once.
+#[derive(Default)]
 struct MetricsWriter {
     text: String,
+    /// How often each series of the present family has been written.
+    written: BTreeMap<String, u32>,
     /// As OpenMetrics has it: a counter's family lacks the `_total` of its series.
     open: bool,
 }
@@ -35,16 +39,24 @@ type Labels<'a> = [(&'a str, &'a str)];
 impl MetricsWriter {
     /// Begins a family.
     fn family(&mut self, name: &str, kind: MetricKind, help: &str) {
+        self.written.clear();
         let word = if kind == MetricKind::Gauge { "gauge" } else { "counter" };
         let name = if self.open { name.strip_suffix("_total").unwrap_or(name) } else { name };
         let _ = write!(self.text, "# HELP {name} {help}\n# TYPE {name} {word}\n");
     }
 
     fn put(&mut self, name: &str, labels: &Labels<'_>, value: f64) {
+        let start = self.text.len();
         self.text.push_str(name);
         for (place, (label, text)) in labels.iter().enumerate() {
             let before = if place == 0 { '{' } else { ',' };
             let _ = write!(self.text, "{before}{label}=\"{}\"", escape(text));
+        }
+        // Two links or devices may have one name, but no series may stand twice.
+        let count = self.written.entry(self.text[start..].to_owned()).or_default();
+        *count += 1;
+        if *count > 1 && !labels.is_empty() {
+            let _ = write!(self.text, ",namesake=\"{count}\"");
         }
         let end = if labels.is_empty() { "" } else { "}" };
         let _ = writeln!(self.text, "{end} {value}");
@@ -70,7 +82,7 @@ fn escape(text: &str) -> String {
 
 /// Everything, in the format that is asked for.
 pub(super) async fn text(desk: &WebState, open: bool) -> String {
-    let mut figures = MetricsWriter { text: String::new(), open };
+    let mut figures = MetricsWriter { open, ..MetricsWriter::default() };
     figures.family("latido_build_info", MetricKind::Gauge, "The version of Latido on this node.");
     let build = [("version", env!("CARGO_PKG_VERSION")), ("node", desk.node())];
     figures.put("latido_build_info", &build, 1.0);
@@ -425,5 +437,20 @@ fn happened(figures: &mut MetricsWriter, desk: &WebState) {
     figures.family(name, MetricKind::Counter, "The length of the outages that ended on this node.");
     for (group, seconds) in lost {
         figures.put(name, &[("group", &group)], seconds);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn things_of_one_name_have_series_of_their_own() {
+        let mut figures = MetricsWriter::default();
+        [1.0, 0.0].into_iter().for_each(|up| figures.put("up", &[("link", "udp eth0")], up));
+        assert_eq!(
+            figures.text,
+            "up{link=\"udp eth0\"} 1\nup{link=\"udp eth0\",namesake=\"2\"} 0\n"
+        );
     }
 }

@@ -4,9 +4,10 @@
 //! Mostly that name server is the first router: it fails just when a name has to be changed, and
 //! people have to be told.
 use latido_checks::CheckLimit;
+use latido_platform::host_names;
 use latido_platform::thread::lock;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::pin::pin;
 use std::sync::Mutex;
 use std::time::Duration;
@@ -32,17 +33,29 @@ pub(super) async fn addresses(host: &str, port: u16) -> io::Result<Vec<SocketAdd
     Ok(find(host, port).await?.0)
 }
 
-/// For libraries that look a name up themselves: what to give them in its place, if only the spare
-/// name server knows it now. The ways out are IPv4.
+/// For a library that looks a name up itself: an address to give it instead, if it would not find
+/// the name.
 pub(super) async fn stand_in(host: &str) -> Option<IpAddr> {
-    (*lock(&SPARE))?;
-    let (found, by_spare) = find(host, 0).await.ok()?;
-    found.iter().map(SocketAddr::ip).find(|address| by_spare && address.is_ipv4())
+    let (found, _) = find(host, 0).await.ok().filter(|(_, needs_help)| *needs_help)?;
+    found.iter().map(SocketAddr::ip).min_by_key(IpAddr::is_ipv6)
 }
 
-/// The addresses, and whether it is the spare name server that has told them.
+/// This machine's address on the way to another one. No packet is sent.
+pub(super) fn source_towards(to: SocketAddr) -> Option<IpAddr> {
+    let any: IpAddr = if to.is_ipv6() { [0u16; 8].into() } else { [0u8; 4].into() };
+    let socket = UdpSocket::bind((any, 0)).ok()?;
+    socket.connect(to).ok()?;
+    Some(socket.local_addr().ok()?.ip())
+}
+
+/// The addresses, and whether the C library alone would not have found them.
 async fn find(host: &str, port: u16) -> io::Result<(Vec<SocketAddr>, bool)> {
-    let own = async { Ok((tokio::net::lookup_host((host, port)).await?.collect(), false)) };
+    if let Ok(address) = host.parse() {
+        return Ok((vec![SocketAddr::new(address, port)], false));
+    }
+    let name = host.to_owned();
+    let own = tokio::task::spawn_blocking(move || host_names::resolve_and_trace(&name, port));
+    let own = async { own.await? };
     let mut own = pin!(own);
     let Some(server) = *lock(&SPARE) else { return own.await };
     let failed = match tokio::time::timeout(FIRST, &mut own).await {

@@ -4,9 +4,13 @@ use super::http::HttpError;
 use super::tls::provider;
 use latido_config::InlinedFile;
 use latido_messages::msg;
-use rustls::pki_types::CertificateDer;
+use rustls::client::WebPkiServerVerifier;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::pem::PemObject;
-use rustls::{CertificateError, ClientConfig, RootCertStore};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::{
+    CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme,
+};
 use std::error::Error;
 use std::sync::Arc;
 
@@ -15,6 +19,35 @@ use std::sync::Arc;
 /// # Errors
 /// There are none in the file.
 pub(super) fn client(ca: &Option<InlinedFile>) -> Result<Arc<ClientConfig>, HttpError> {
+    Ok(Arc::new(config(roots(ca)?)?))
+}
+
+/// As [`client`], for a library that is given a server's address: the certificate must be for
+/// `host` all the same.
+///
+/// # Errors
+/// As [`client`].
+pub(super) fn client_of(
+    host: &str,
+    ca: &Option<InlinedFile>,
+) -> Result<Arc<ClientConfig>, HttpError> {
+    let (name, roots) = (server_name(host)?, roots(ca)?);
+    let usual = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider()).build();
+    let usual = usual.map_err(|_| HttpError::Refused(msg!(tls_unknown_issuer)))?;
+    let mut config = config(roots)?;
+    config.dangerous().set_certificate_verifier(Arc::new(NamedServerVerifier { name, usual }));
+    Ok(Arc::new(config))
+}
+
+/// A host as a certificate names it.
+///
+/// # Errors
+/// No certificate can.
+pub(super) fn server_name(host: &str) -> Result<ServerName<'static>, HttpError> {
+    ServerName::try_from(host.to_owned()).map_err(|_| HttpError::Refused(msg!(http_bad_host, host)))
+}
+
+fn roots(ca: &Option<InlinedFile>) -> Result<Arc<RootCertStore>, HttpError> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     if let Some(ca) = ca {
@@ -25,10 +58,56 @@ pub(super) fn client(ca: &Option<InlinedFile>) -> Result<Arc<ClientConfig>, Http
             return Err(HttpError::Refused(why));
         }
     }
+    Ok(Arc::new(roots))
+}
+
+fn config(roots: Arc<RootCertStore>) -> Result<ClientConfig, HttpError> {
     let config = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()
         .map_err(|error| HttpError::Refused(error.to_string().into()))?;
-    Ok(Arc::new(config.with_root_certificates(roots).with_no_client_auth()))
+    Ok(config.with_root_certificates(roots).with_no_client_auth())
+}
+
+/// The usual verification, for this name whatever was connected to.
+#[derive(Debug)]
+struct NamedServerVerifier {
+    name: ServerName<'static>,
+    usual: Arc<WebPkiServerVerifier>,
+}
+
+impl ServerCertVerifier for NamedServerVerifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        _address: &ServerName<'_>,
+        ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        self.usual.verify_server_cert(certificate, chain, &self.name, ocsp, now)
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.usual.verify_tls12_signature(message, certificate, signature)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.usual.verify_tls13_signature(message, certificate, signature)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.usual.supported_verify_schemes()
+    }
 }
 
 /// If a connection has failed because of the other side's certificate: why, and what to do.
@@ -44,6 +123,13 @@ pub(super) fn refusal(error: &(dyn Error + 'static)) -> Option<HttpError> {
             }
             CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
                 msg!(tls_not_yet_valid)
+            }
+            CertificateError::NotValidForNameContext { presented, .. } if presented.is_empty() => {
+                msg!(tls_no_alt_name)
+            }
+            // Version 1 of X.509 has no extensions.
+            other if format!("{other:?}").contains("UnsupportedCertVersion") => {
+                msg!(tls_no_alt_name)
             }
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
                 msg!(tls_wrong_name, why = why.to_string())

@@ -11,6 +11,7 @@ mod fixtures;
 mod hardware;
 mod heartbeat;
 mod properties;
+mod providers;
 mod references;
 mod relays;
 mod released;

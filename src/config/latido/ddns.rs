@@ -2,9 +2,11 @@
 use super::super::ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::suggest::did_you_mean;
+use super::super::url::UrlParts;
 use super::super::web::Login;
 use super::table::{TomlTable, keys_of};
 use super::web::{enclosed, group_names, path, word};
+use super::webhook::warn_of_unsent_parts;
 use std::time::Duration;
 
 /// More names than these are a mistake.
@@ -111,16 +113,26 @@ fn server(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) -
         return (!usual.is_empty()).then(|| usual.to_owned());
     };
     let odd = |c: char| c.is_control() || c.is_whitespace();
+    let parts = UrlParts::of(&written.value);
+    // Cloudflare's is the beginning of many URLs.
+    let takes_query = is_web && provider != DdnsProvider::Cloudflare;
     let right = match is_web {
         true => is_web_address(&written.value),
         false => !written.value.is_empty() && !written.value.contains(odd),
-    } && !written.value.contains(['?', '#', '@']);
+    } && (parts.login, parts.fragment) == (None, None)
+        && (takes_query || parts.query.is_none());
     if !right || !is_web && written.value.contains('/') {
         let cure = match is_web {
             true => "such as \"https://dyn.example.org/nic/update\", without names and passwords",
             false => "such as \"ns1.example.org\" or \"10.0.0.1:53\"",
         };
-        report.error(written.at, format!("`{}` cannot be told", written.value), cure);
+        report.error(written.at, format!("`{}` is not a valid server", written.value), cure);
+    } else if is_web {
+        warn_of_unsent_parts(&written, report);
+    }
+    for (name, _) in parts.parameters().filter(|(it, _)| provider.own_parameters().contains(it)) {
+        let message = format!("`{name}` in this URL is ignored: Latido sets it itself");
+        report.warning(written.at, message, "remove it");
     }
     if is_web && written.value.starts_with("http://") {
         let message = "the password goes over the line in the clear";
@@ -189,5 +201,6 @@ fn ask(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
         let message = format!("`{}` is no web address", page.value);
         report.error(page.at, message, "it begins with https:// or http://");
     }
+    written.iter().for_each(|page| warn_of_unsent_parts(page, report));
     written.into_iter().map(|page| page.value).collect()
 }

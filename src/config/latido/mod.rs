@@ -19,6 +19,7 @@ mod table;
 mod uplink;
 mod watchdog;
 mod web;
+mod webhook;
 pub(super) mod witness;
 
 use super::characters::Syntax;

@@ -3,10 +3,10 @@ use super::super::diagnostic::{Diagnostics, Located};
 use super::super::suggest::did_you_mean;
 use super::super::web::{
     InlinedFile, Login, Mail, Metrics, Mqtt, Notify, NotifyMethod, PAGE_PORT, Page, Security, Tls,
-    WebConfig, Webhook,
+    WebConfig,
 };
-use super::resource_kinds;
 use super::table::{TomlTable, keys_of};
+use super::webhook;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,10 +15,6 @@ use toml::de::DeValue;
 /// What people can be told of.
 const EVENTS: [&str; 9] =
     ["node", "takeover", "switchover", "group", "resource", "link", "fence", "condition", "watch"];
-/// Ready-made texts for web servers.
-const TEMPLATES: [&str; 6] = ["ntfy", "gotify", "slack", "discord", "telegram", "json"];
-/// What a text of one's own can have in braces.
-const PLACEHOLDERS: [&str; 7] = ["title", "text", "level", "cluster", "node", "subject", "secret"];
 /// The keys that say how people are told; each belongs to one way.
 const WAYS: [(&str, &[&str]); 5] = [
     ("mail", &["from", "server", "security", "user", "password_file", "ca"]),
@@ -125,7 +121,7 @@ fn notify(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> 
     }
     let way = match *key {
         "mail" => NotifyMethod::Mail(mail(table, report)?),
-        "webhook" => NotifyMethod::Webhook(webhook(table, report)?),
+        "webhook" => NotifyMethod::Webhook(webhook::read(table, report)?),
         "mqtt" => NotifyMethod::Mqtt(mqtt(table, report)?),
         "exec" => NotifyMethod::Exec { command: command(table, report)? },
         _ => ping(table, report)?,
@@ -255,11 +251,19 @@ fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
                     `sendmail` needs none";
         report.error(table.at(key), format!("`{key}` belongs to a mail server"), cure);
     }
+    server.iter().for_each(|server| warn_unless_host(&server.value, "server", table, report));
+    // There TLS begins at once (RFC 8314, 3.3).
+    let is_tls_port = server.as_ref().is_some_and(|server| server.value.ends_with(":465"));
     let security = match word(table, "security", &["starttls", "tls", "none"], report) {
         Some("tls") => Security::Tls,
         Some("none") => Security::None,
+        None if is_tls_port => Security::Tls,
         _ => Security::StartTls,
     };
+    if is_tls_port && security != Security::Tls {
+        let message = "a mail server on port 465 expects TLS from the first byte";
+        report.warning(table.at("security"), message, "remove `security`, or use port 587");
+    }
     Some(Mail {
         to: to.into_iter().map(|address| address.value).collect(),
         from: from.map(|address| address.value),
@@ -270,72 +274,20 @@ fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
     })
 }
 
+/// A login, path or query would be taken as a part of the host's name.
+fn warn_unless_host(text: &str, key: &'static str, table: &TomlTable, report: &mut Diagnostics) {
+    if text.contains(['@', '/', '?', '#']) {
+        let message = format!("`{key}` contains more than a host and a port: it cannot be reached");
+        let fix = "remove the rest; a login belongs into `user` and `password_file`";
+        report.warning(table.at(key), message, fix);
+    }
+}
+
 /// Whether a mail server would try it.
 fn is_address(text: &str) -> bool {
     let odd = |c: char| c.is_control() || c.is_whitespace() || "<>,;\"".contains(c);
     let parts = text.split_once('@');
     parts.is_some_and(|(name, host)| !name.is_empty() && !host.is_empty()) && !text.contains(odd)
-}
-
-fn url(table: &TomlTable, key: &'static str, report: &mut Diagnostics) -> Option<String> {
-    let url = table.string(key, report)?;
-    let rest = url.value.strip_prefix("https://").or_else(|| url.value.strip_prefix("http://"));
-    let odd = |c: char| c.is_control() || c == ' ';
-    if rest.is_none_or(|rest| rest.is_empty() || rest.contains(odd)) {
-        let message = format!("`{}` is no web address", url.value);
-        report.error(url.at, message, "it begins with https:// or http://");
-    }
-    Some(url.value)
-}
-
-/// What the servers that everybody uses want to have.
-fn usual_template(url: &str) -> &'static str {
-    const SERVERS: [(&str, &str); 5] = [
-        ("https://ntfy.sh/", "ntfy"),
-        ("https://hooks.slack.com/", "slack"),
-        ("https://discord.com/", "discord"),
-        ("https://discordapp.com/", "discord"),
-        ("https://api.telegram.org/", "telegram"),
-    ];
-    let found = SERVERS.iter().find(|(server, _)| url.starts_with(server));
-    found.map_or("json", |(_, template)| template)
-}
-
-fn webhook(table: &TomlTable, report: &mut Diagnostics) -> Option<Webhook> {
-    let url = url(table, "webhook", report)?;
-    let template = table.string("template", report);
-    if let Some(template) = &template
-        && !TEMPLATES.contains(&template.value.as_str())
-        && !template.value.contains('{')
-    {
-        let own = "or a text of your own with {title}, {text}, {level}, {cluster}, {node}";
-        let others = format!("one of {}, {own}", TEMPLATES.join(", "));
-        let cure = did_you_mean(&template.value, &TEMPLATES, &others);
-        report.error(template.at, format!("there is no template \"{}\"", template.value), cure);
-    }
-    for word in template.iter().flat_map(|template| placeholders(&template.value)) {
-        if !PLACEHOLDERS.contains(&word) {
-            let others = format!("it is sent as it stands; known are {}", PLACEHOLDERS.join(", "));
-            let cure = did_you_mean(word, &PLACEHOLDERS, &others);
-            report.warning(table.at("template"), format!("nothing is called `{{{word}}}`"), cure);
-        }
-    }
-    let template = template.map_or_else(|| usual_template(&url).to_owned(), |it| it.value);
-    let headers = resource_kinds::texts(table, "headers", report);
-    let secret = enclosed(table, "secret_file", report);
-    let uses = |text: &String| text.contains("{secret}");
-    let used = uses(&url) || uses(&template) || headers.iter().any(|(_, value)| uses(value));
-    if used && secret.is_none() {
-        let cure = "add `secret_file = \"/etc/latido/…\"`: a file that only root can read";
-        report.error(table.at, "nothing says what `{secret}` is", cure);
-    }
-    Some(Webhook { url, template, headers, secret, ca: enclosed(table, "ca", report) })
-}
-
-/// The words in braces; what JSON has there begins with a quotation mark or a blank.
-fn placeholders(template: &str) -> impl Iterator<Item = &str> {
-    let words = template.split('{').skip(1).filter_map(|part| Some(part.split_once('}')?.0));
-    words.filter(|word| !word.is_empty() && word.chars().all(|c| c.is_ascii_lowercase()))
 }
 
 fn mqtt(table: &TomlTable, report: &mut Diagnostics) -> Option<Mqtt> {
@@ -354,6 +306,12 @@ fn mqtt(table: &TomlTable, report: &mut Diagnostics) -> Option<Mqtt> {
         }
         None => (false, written.value.as_str()),
     };
+    let rest = rest.trim_end_matches('/');
+    warn_unless_host(rest, "mqtt", table, report);
+    if !tls && (table.has("ca") || rest.ends_with(":8883")) {
+        let message = "this connection is not encrypted, although `ca` or port 8883 is for TLS";
+        report.warning(written.at, message, "begin it with mqtts://");
+    }
     let has_port = rest.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
     let port = if has_port { "" } else { [":1883", ":8883"][usize::from(tls)] };
     let mut topic = |key: &'static str, usual: &str| {
@@ -385,7 +343,7 @@ fn command(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<String>> {
 }
 
 fn ping(table: &TomlTable, report: &mut Diagnostics) -> Option<NotifyMethod> {
-    let url = url(table, "ping", report)?;
+    let url = webhook::url(table, "ping", report)?;
     let every = table.duration("every", report);
     if let Some(every) = &every
         && !(Duration::from_secs(10)..=HOUR * 24).contains(&every.value)

@@ -60,3 +60,9 @@ ddns-needs-fix = { $name }: { $why }; when that is done: `latido ddns again`
 ddns-more = and { $more } more: `latido ddns list`
 ddns-updated = { $name } points to { $addresses } now
 ddns-working = all names can be updated again
+ddns-bad-system = it requires another `system` parameter; end `server` with `?system=dyndns`
+ddns-alias = it is an alias (CNAME) or a delegation, which cannot have an address; delete that record, or
+    put its target into `names`
+ddns-only-temporary = this node has only a temporary IPv6 address ({ $address }); give it or the group a
+    stable one
+ddns-differs = { $name } points to { $addresses }, which is not what this node had noted; it is updated

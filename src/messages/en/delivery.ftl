@@ -1,7 +1,7 @@
 ### Notification channels, and the servers behind them.
 
 http-bad-url = its address is not a valid URL; write special characters as %20
-http-no-host = its address has no host; it begins with https:// or http://
+http-no-host = its URL has no valid host and port; correct it
 http-bad-host = { $host } is not a valid name for a certificate
 http-lookup-failed = { $host }: { $error }; look at this machine's name server
 http-no-address = it has no address
@@ -52,3 +52,8 @@ mqtt-refused = it refuses this client ({ $why }); look at `user` and `password_f
     broker permits
 mqtt-unreachable = { $error }; is the broker reached from this machine?
 mqtt-bad-topic = { $topic } is not a valid topic; correct `topic`
+tls-no-alt-name = its certificate has no subjectAltName, and a common name is not enough; sign it again:
+    `openssl x509 -req -in server.csr -CA ca.crt -CAkey ca.key -days 365 -out server.crt -extfile <(echo
+    subjectAltName=DNS:NAME)`, or with `IP:ADDRESS`
+mail-partly = { $why }; the other recipients got it
+mail-no-utf8 = the server takes only ASCII addresses (no SMTPUTF8)

@@ -62,3 +62,9 @@ ddns-needs-fix = { $name }: { $why }; después: `latido ddns again`
 ddns-more = y { $more } más: `latido ddns list`
 ddns-updated = { $name } apunta ahora a { $addresses }
 ddns-working = todos los nombres se pueden actualizar de nuevo
+ddns-bad-system = exige otro parámetro `system`; termine `server` con `?system=dyndns`
+ddns-alias = es un alias (CNAME) o una delegación, que no puede tener dirección; borre ese registro, o
+    ponga su destino en `names`
+ddns-only-temporary = este nodo solo tiene una dirección IPv6 temporal ({ $address }); dele una estable,
+    a él o al grupo
+ddns-differs = { $name } apunta a { $addresses }, que no es lo que este nodo tenía anotado; se actualiza

@@ -1,7 +1,7 @@
 ### Canales de notificación, y sus servidores.
 
 http-bad-url = su URL no es válida; escriba los caracteres especiales como %20
-http-no-host = su dirección no tiene servidor; empieza por https:// o http://
+http-no-host = su URL no tiene un servidor y un puerto válidos; corríjala
 http-bad-host = { $host } no es un nombre válido para un certificado
 http-lookup-failed = { $host }: { $error }; revise el servidor de nombres de esta máquina
 http-no-address = no tiene dirección
@@ -53,3 +53,8 @@ mqtt-refused = rechaza a este cliente ({ $why }); revise `user` y `password_file
     broker
 mqtt-unreachable = { $error }; ¿se puede llegar al broker desde esta máquina?
 mqtt-bad-topic = { $topic } no es un tema válido; corrija `topic`
+tls-no-alt-name = su certificado no tiene subjectAltName, y el nombre común no basta; fírmelo de nuevo:
+    `openssl x509 -req -in server.csr -CA ca.crt -CAkey ca.key -days 365 -out server.crt -extfile <(echo
+    subjectAltName=DNS:NAME)`, o con `IP:ADDRESS`
+mail-partly = { $why }; los demás destinatarios lo han recibido
+mail-no-utf8 = el servidor solo admite direcciones ASCII (sin SMTPUTF8)

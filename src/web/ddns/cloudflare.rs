@@ -10,6 +10,11 @@ use std::net::IpAddr;
 /// How long others may remember the address, in seconds: the shortest time that is permitted.
 const TTL: u32 = 60;
 
+/// Error codes: the token is malformed, unknown or lacks a right.
+const BAD_TOKEN: [u32; 7] = [6003, 6111, 9103, 9106, 9109, 10000, 10001];
+/// Error codes: a CNAME or NS record has this name.
+const OTHER_TYPE: [u32; 4] = [81053, 81054, 81055, 81056];
+
 /// What each answer has.
 #[derive(Deserialize)]
 struct ApiResponse {
@@ -43,10 +48,8 @@ struct ApiObject {
 pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
     let zone = zone(ddns, name).await?;
     for address in addresses {
-        let kind = if address.is_ipv6() { "AAAA" } else { "A" };
-        let records = format!("/zones/{zone}/dns_records");
-        let asked = format!("{records}?type={kind}&name={name}");
-        let known: Vec<ApiObject> = things(ddns, &asked).await?;
+        let (kind, records) = (kind(*address), format!("/zones/{zone}/dns_records"));
+        let known = records_like(ddns, &zone, name, *address).await?;
         let content = address.to_string();
         match &known[..] {
             [] => {
@@ -66,6 +69,37 @@ pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Resul
         }
     }
     Ok(())
+}
+
+/// The addresses that a name has of the families of `wanted`. DNS would not show those of a proxied
+/// record.
+///
+/// # Errors
+/// As [`tell`].
+pub(super) async fn look_up(
+    ddns: &Ddns,
+    name: &str,
+    wanted: &[IpAddr],
+) -> Result<Vec<IpAddr>, DdnsError> {
+    let (zone, mut found) = (zone(ddns, name).await?, Vec::new());
+    for address in wanted {
+        let records = records_like(ddns, &zone, name, *address).await?;
+        found.extend(records.iter().filter_map(|record| record.content.parse::<IpAddr>().ok()));
+    }
+    Ok(found)
+}
+
+fn kind(address: IpAddr) -> &'static str {
+    if address.is_ipv6() { "AAAA" } else { "A" }
+}
+
+async fn records_like(
+    ddns: &Ddns,
+    zone: &str,
+    name: &str,
+    address: IpAddr,
+) -> Result<Vec<ApiObject>, DdnsError> {
+    things(ddns, &format!("/zones/{zone}/dns_records?type={}&name={name}", kind(address))).await
 }
 
 /// The zone that a name belongs to: the longest one that there is.
@@ -122,8 +156,12 @@ fn judge(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
         .map(|fault| format!("{} ({})", line(&fault.message), fault.code))
         .collect();
     let (faults, file) = (faults.join(", "), &ddns.login.password_file);
-    Err(DdnsError::Refused(match answer.status {
-        400 | 401 | 403 => msg!(ddns_bad_token, server, faults, file),
-        _ => msg!(ddns_record_refused, server, faults),
+    let has = |codes: &[u32]| said.errors.iter().any(|fault| codes.contains(&fault.code));
+    Err(DdnsError::Refused(if has(&OTHER_TYPE) {
+        msg!(ddns_refused, server, said = faults, why = msg!(ddns_alias))
+    } else if has(&BAD_TOKEN) || [401, 403].contains(&answer.status) {
+        msg!(ddns_bad_token, server, faults, file)
+    } else {
+        msg!(ddns_record_refused, server, faults)
     }))
 }

@@ -2,11 +2,11 @@
 //!
 //! <https://help.dyn.com/remote-access-api/return-codes/>,
 //! <https://www.noip.com/integrate/response>, <https://www.duckdns.org/spec.jsp>
-use super::super::http::{HttpCall, HttpReply, host};
+use super::super::http::{HttpCall, HttpReply, basic, host};
 use super::provider::{DdnsError, ask, line};
-use domain::utils::base64;
-use latido_config::{Ddns, DdnsProvider};
+use latido_config::{Ddns, DdnsProvider, UrlParts};
 use latido_messages::{Message, msg};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// Tells the addresses of names; what has come of each.
@@ -15,14 +15,47 @@ pub(super) async fn tell(
     names: &[&str],
     addresses: &[IpAddr],
 ) -> Vec<Result<(), DdnsError>> {
-    let answer = match ask(ddns, request(ddns, names, addresses)).await {
-        Ok(answer) => answer,
-        Err(trouble) => return names.iter().map(|_| Err(trouble.clone())).collect(),
-    };
-    if ddns.provider == DdnsProvider::DuckDns {
-        return names.iter().map(|_| duck(ddns, &answer)).collect();
+    let mut outcomes: Vec<Option<Result<(), DdnsError>>> = vec![None; names.len()];
+    let mut requests = batches(ddns, names);
+    while let Some(batch) = requests.pop() {
+        let asked: Vec<&str> = batch.iter().map(|index| names[*index]).collect();
+        let judged = match ask(ddns, request(ddns, &asked, addresses)).await {
+            // One wrong name must not keep the others from being updated.
+            Ok(answer) if batch.len() > 1 && blames_some_name(&answer) => {
+                requests.extend(batch.iter().rev().map(|index| vec![*index]));
+                continue;
+            }
+            Ok(answer) if ddns.provider == DdnsProvider::DuckDns => {
+                vec![duck(ddns, &answer); batch.len()]
+            }
+            Ok(answer) => judge(ddns, &asked, &answer),
+            Err(trouble) => vec![Err(trouble); batch.len()],
+        };
+        batch.into_iter().zip(judged).for_each(|(index, one)| outcomes[index] = Some(one));
     }
-    judge(ddns, names, &answer)
+    outcomes.into_iter().flatten().collect()
+}
+
+/// The places of the names that share a request. deSEC takes those of one domain at a time, and
+/// limits the requests for each; where a domain begins can only be guessed.
+fn batches(ddns: &Ddns, names: &[&str]) -> Vec<Vec<usize>> {
+    let mut domains: BTreeMap<Vec<&str>, Vec<usize>> = BTreeMap::new();
+    for (index, name) in names.iter().enumerate() {
+        let labels = match ddns.provider {
+            DdnsProvider::DeSec => 2 + usize::from(name.ends_with(".dedyn.io")),
+            _ => 0,
+        };
+        domains.entry(name.rsplit('.').take(labels).collect()).or_default().push(index);
+    }
+    domains.into_values().collect()
+}
+
+/// Whether one answer for all names refuses them because of one, or because they are several.
+fn blames_some_name(answer: &HttpReply) -> bool {
+    let text = answer.text.trim();
+    let word = text.split_whitespace().next().unwrap_or_default();
+    let of_names = ["nohost", "!yours", "notfqdn", "numhost", "KO"].contains(&word);
+    of_names && text.lines().count() == 1 || [400, 404].contains(&answer.status) && word != "badsys"
 }
 
 /// What is sent.
@@ -50,12 +83,18 @@ fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
             let both: Vec<String> = v4.into_iter().chain(v6).collect();
             query.append_pair("myip", &both.join(","));
         }
-        let secret = base64::encode_string(&format!("{}:{}", login.user, login.password));
-        head.push(("Authorization".to_owned(), format!("Basic {secret}")));
+        head.push((
+            "Authorization".to_owned(),
+            basic(&format!("{}:{}", login.user, login.password)),
+        ));
     }
     // Some providers do not read a comma that is written otherwise.
     let query = query.finish().replace("%2C", ",").replace("%3A", ":");
-    HttpCall { url: format!("{}?{query}", ddns.server), head, ..HttpCall::default() }
+    let server = UrlParts::of(&ddns.server);
+    let given = server.parameters().filter(|(it, _)| !ddns.provider.own_parameters().contains(it));
+    let pairs: Vec<&str> = given.map(|(_, pair)| pair).chain([&*query]).collect();
+    let url = UrlParts { query: Some(&pairs.join("&")), ..server }.to_string();
+    HttpCall { url, head, ..HttpCall::default() }
 }
 
 fn duck(ddns: &Ddns, answer: &HttpReply) -> Result<(), DdnsError> {
@@ -92,6 +131,7 @@ fn read(ddns: &Ddns, said: &str, answer: &HttpReply) -> Result<(), DdnsError> {
         _ if answer.status == 401 => {
             Err(DdnsError::Refused(msg!(ddns_unauthorized, server, status, file)))
         }
+        "badsys" => refused(msg!(ddns_bad_system)),
         "badagent" => refused(msg!(ddns_agent_blocked)),
         "!donator" => refused(msg!(ddns_paid_feature)),
         "abuse" => refused(msg!(ddns_abuse)),

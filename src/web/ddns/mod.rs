@@ -4,16 +4,19 @@
 //! The owner looks at the address by which it is found from outside ([`address`]), and tells it to
 //! whoever answers for the names ([`provider`]) when that is another one than they have. What was
 //! told is kept on disk, and the desks tell it each other ([`book`]): so nothing is told twice,
-//! whichever node dies meanwhile, and nobody who has refused is asked again.
+//! whichever node dies meanwhile, and nobody who has refused is asked again. Notes that may be
+//! out of date are compared with the record ([`verify`]).
 mod address;
 mod cloudflare;
 mod dyndns;
 mod name_server;
 mod provider;
 mod state;
+mod verify;
 
 pub(super) use state::SentUpdate;
 
+use super::clock::LedgerClock;
 use super::engine_requests;
 use super::notify::clean;
 use super::state::WebState;
@@ -29,8 +32,9 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 use tokio::sync::broadcast::error::RecvError;
+use verify::RecordVerifier;
 
 /// Between two looks at who owns the groups, and by which way packets leave.
 const TICK: Duration = Duration::from_secs(1);
@@ -56,8 +60,7 @@ pub(super) struct DdnsState {
     /// By the place of their table: why the own address is not known.
     unknown: Mutex<BTreeMap<usize, Message>>,
     place: PathBuf,
-    /// This desk's clock: what it read at its start, and when that was.
-    clock: (f64, Instant),
+    clock: LedgerClock,
     book: Mutex<DdnsLedger>,
     /// Whoever writes the book to the disk.
     keeper: tokio::sync::Mutex<()>,
@@ -111,13 +114,11 @@ impl DdnsTable {
 impl DdnsState {
     pub(super) fn new(known: &DeskReport) -> DdnsState {
         let book = state::file(&known.place).load().unwrap_or_default();
-        let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         DdnsState {
             tables: Mutex::new(DdnsTable::all(known)),
             unknown: Mutex::default(),
             place: known.place.clone(),
-            // It never goes back, even if the machine has forgotten the time.
-            clock: (wall.as_secs_f64().max(book.written), Instant::now()),
+            clock: LedgerClock::after(book.written),
             book: Mutex::new(book),
             keeper: tokio::sync::Mutex::default(),
             said: tokio::sync::Mutex::default(),
@@ -137,7 +138,7 @@ impl DdnsState {
     }
 
     fn now(&self) -> f64 {
-        self.clock.0 + self.clock.1.elapsed().as_secs_f64()
+        self.clock.now()
     }
 
     /// Keeps on disk what has changed. It is little, and seldom; nobody else waits for the disk.
@@ -229,7 +230,8 @@ async fn read_again(desk: &WebState) {
 struct OwnAddresses {
     /// By which way out.
     way: Option<String>,
-    at: Instant,
+    /// By the ledger's clock: after a suspend the node may be somewhere else.
+    at: f64,
     /// Nothing: it was not to be found out.
     addresses: Vec<IpAddr>,
     /// One of two families is missing, since a short time: it may come back soon.
@@ -241,13 +243,14 @@ async fn follow(desk: Arc<WebState>, place: usize) {
     let (mut found, mut unknown): (Option<OwnAddresses>, Option<Instant>) = (None, None);
     // Since when one of two families is missing.
     let mut part: Option<Instant> = None;
+    let mut verifier = RecordVerifier::default();
     loop {
         tokio::time::sleep(TICK).await;
         hear(&desk).await;
         let Some(table) = names.tables().get(place).cloned() else { return };
         let Some(way) = is_ours(&desk, &table.ddns.group) else {
             // Whoever owns it now says what is wrong.
-            (found, unknown, part) = (None, None, None);
+            (found, unknown, part, verifier) = (None, None, None, RecordVerifier::default());
             lock(&names.unknown).remove(&place);
             table.names.iter().for_each(|name| _ = lock(&names.book).leave(name));
             say_troubles(&desk).await;
@@ -256,10 +259,11 @@ async fn follow(desk: Arc<WebState>, place: usize) {
         let is_old = |found: &OwnAddresses| {
             let soon = found.addresses.is_empty() || found.is_part;
             let holds = if soon { AGAIN } else { table.ddns.every };
-            found.way != way || found.at.elapsed() >= holds
+            found.way != way || names.now() - found.at >= holds.as_secs_f64()
         };
         if found.as_ref().is_none_or(is_old) {
-            let (addresses, missing) = address::find(&table.ddns).await;
+            let of_group = group_addresses(&desk, &table.ddns.group);
+            let (addresses, missing) = address::find(&table.ddns, &of_group).await;
             let now = Instant::now();
             part = missing.as_ref().map(|_| part.unwrap_or(now));
             unknown = addresses.is_empty().then(|| unknown.unwrap_or(now));
@@ -283,12 +287,10 @@ async fn follow(desk: Arc<WebState>, place: usize) {
                 }
                 None => _ = lock(&names.unknown).remove(&place),
             }
-            found = Some(OwnAddresses { way, at: Instant::now(), addresses, is_part });
+            found = Some(OwnAddresses { way, at: names.now(), addresses, is_part });
         }
-        // Somebody else may have become the owner meanwhile.
-        if let Some(found) = found.as_ref().filter(|found| !found.addresses.is_empty())
-            && is_ours(&desk, &table.ddns.group).is_some()
-        {
+        if let Some(found) = found.as_ref().filter(|found| !found.addresses.is_empty()) {
+            verifier.run(&desk, &table, &found.addresses).await;
             tell(&desk, &table, found).await;
         }
         say_troubles(&desk).await;
@@ -306,6 +308,11 @@ async fn tell(desk: &WebState, table: &DdnsTable, found: &OwnAddresses) {
         table.names.iter().filter(due).collect()
     };
     if due.is_empty() {
+        return;
+    }
+    // Somebody else may have become the owner meanwhile.
+    desk.refresh().await;
+    if is_ours(desk, &table.ddns.group).is_none() {
         return;
     }
     let asked: Vec<&str> = due.iter().map(|name| &*name.name).collect();
@@ -360,6 +367,14 @@ fn is_ours(desk: &WebState, group: &str) -> Option<Option<String>> {
     }
     let ways = report.uplinks.iter().flat_map(|uplinks| &uplinks.ways);
     Some(ways.into_iter().find(|way| way.used).map(|way| way.name.clone()))
+}
+
+/// The addresses among a group's resources.
+fn group_addresses(desk: &WebState, group: &str) -> Vec<IpAddr> {
+    let status = desk.status();
+    let groups = status.iter().flat_map(|(report, _)| &report.groups);
+    let resources = groups.filter(|one| one.name == group).flat_map(|one| &one.resources);
+    resources.filter_map(|one| one.name.split('/').next()?.parse().ok()).collect()
 }
 
 /// Whether a node runs a group, as it says itself.

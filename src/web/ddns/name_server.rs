@@ -27,18 +27,51 @@ type UpdateBuilder = AdditionalBuilder<Vec<u8>>;
 /// # Errors
 /// Why not, and what to do.
 pub(super) async fn tell(ddns: &Ddns, name: &str, addresses: &[IpAddr]) -> Result<(), DdnsError> {
-    let key = Arc::new(key(ddns)?);
-    let name: OwnedName =
-        name.parse().map_err(|error: <OwnedName as std::str::FromStr>::Err| {
-            DdnsError::Refused(msg!(ddns_bad_name, error = error.to_string()))
-        })?;
-    let mut server = NameServer { stream: connect(&ddns.server).await?, key, ddns };
+    let (mut server, name) = open(ddns, name).await?;
     let zone = server.zone(&name).await?;
     let update = update(&zone, &name, addresses).map_err(|_| too_long())?;
     match server.ask(update).await?.header().rcode() {
         Rcode::NOERROR => Ok(()),
         code => Err(refusal(ddns, code, &zone)),
     }
+}
+
+/// The addresses that a name has of the families of `wanted`, without any cache in between.
+///
+/// # Errors
+/// As [`tell`].
+pub(super) async fn look_up(
+    ddns: &Ddns,
+    name: &str,
+    wanted: &[IpAddr],
+) -> Result<Vec<IpAddr>, DdnsError> {
+    let ((mut server, name), mut found) = (open(ddns, name).await?, Vec::new());
+    for address in wanted {
+        let mut question = message(Opcode::QUERY);
+        question.push((&name, kind(*address))).map_err(|_| too_long())?;
+        let answer = server.ask(question.additional()).await?;
+        for record in answer.answer().into_iter().flatten().flatten() {
+            found.extend(
+                record.to_record::<A>().ok().flatten().map(|it| IpAddr::from(it.data().addr())),
+            );
+            found.extend(
+                record.to_record::<Aaaa>().ok().flatten().map(|it| IpAddr::from(it.data().addr())),
+            );
+        }
+    }
+    Ok(found)
+}
+
+async fn open<'a>(ddns: &'a Ddns, name: &str) -> Result<(NameServer<'a>, OwnedName), DdnsError> {
+    let key = Arc::new(key(ddns)?);
+    let name = name.parse().map_err(|error: <OwnedName as std::str::FromStr>::Err| {
+        DdnsError::Refused(msg!(ddns_bad_name, error = error.to_string()))
+    })?;
+    Ok((NameServer { stream: connect(&ddns.server).await?, key, ddns }, name))
+}
+
+fn kind(address: IpAddr) -> Rtype {
+    if address.is_ipv6() { Rtype::AAAA } else { Rtype::A }
 }
 
 fn message(opcode: Opcode) -> QuestionBuilder<Vec<u8>> {
@@ -59,8 +92,7 @@ fn update(
     // So RFC 2136 calls it: the section of updates.
     let mut updates = message.authority();
     for address in addresses {
-        let kind = if address.is_ipv6() { Rtype::AAAA } else { Rtype::A };
-        if let Ok(nothing) = UnknownRecordData::from_octets(kind, [0u8; 0]) {
+        if let Ok(nothing) = UnknownRecordData::from_octets(kind(*address), [0u8; 0]) {
             updates.push(Record::new(name, Class::ANY, Ttl::ZERO, nothing))?;
         }
         match address {
@@ -122,6 +154,10 @@ impl NameServer<'_> {
         let code = answer.header().rcode();
         let sections = answer.answer().ok().zip(answer.authority().ok());
         let records = sections.into_iter().flat_map(|(answer, authority)| answer.chain(authority));
+        if answer.answer().into_iter().flatten().flatten().any(|it| it.rtype() == Rtype::CNAME) {
+            // Its update would be ignored, and reported as done (RFC 2136, 3.4.2.2).
+            return Err(DdnsError::Refused(msg!(ddns_alias)));
+        }
         let mut owners = records
             .flatten()
             .filter(|record| record.rtype() == Rtype::SOA)

@@ -36,9 +36,9 @@ impl DdnsError {
 impl From<HttpError> for DdnsError {
     fn from(failure: HttpError) -> DdnsError {
         match failure {
-            HttpError::Later(why) => DdnsError::later(why),
             // A certificate, for example: the provider knows nothing of it.
             HttpError::Refused(why) => DdnsError::after(10, why),
+            other => DdnsError::later(other.why().clone()),
         }
     }
 }
@@ -78,22 +78,12 @@ pub(super) async fn ask(ddns: &Ddns, mut call: HttpCall) -> Result<HttpReply, Dd
     // No-IP wants to see which program it is, and its version, and shuts out who does not say it.
     let agent = concat!("Latido latido/Linux-", env!("CARGO_PKG_VERSION"));
     call.head.push(("User-Agent".to_owned(), agent.to_owned()));
-    let mut answer = fetch(&call, &ddns.ca).await?;
-    answer.text = without(&ddns.login.password, &answer.text);
+    call.secret.clone_from(&ddns.login.password);
+    let answer = fetch(&call, &ddns.ca).await?;
     match busy(host(&ddns.server), &answer) {
         Some(trouble) => Err(trouble),
         None => Ok(answer),
     }
-}
-
-/// Some servers quote the request, and what they say is shown to people. A short secret may be a
-/// word of a proper answer, and stays.
-fn without(secret: &str, text: &str) -> String {
-    if secret.len() < 8 {
-        return text.to_owned();
-    }
-    let sent: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();
-    text.replace(secret, "…").replace(&sent, "…")
 }
 
 /// Why a web server has not even looked at what it was asked; `None`: it has.
@@ -122,13 +112,6 @@ pub(super) fn line(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_secret_that_is_quoted_is_not_shown() {
-        let said = without("my&secret", "Cannot GET /?token=my%26secret (my&secret)");
-        assert_eq!(said, "Cannot GET /?token=… (…)");
-        assert_eq!(without("good", "good 203.0.113.1"), "good 203.0.113.1");
-    }
 
     #[test]
     fn who_sends_us_on_or_is_busy_is_asked_again_by_itself() {

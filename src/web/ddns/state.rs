@@ -25,6 +25,11 @@ const LONGEST: f64 = 86_400.0;
 /// Some providers forget a name of which they have heard nothing for a month.
 const REFRESH: f64 = 28.0 * 86_400.0;
 
+/// While a record is in doubt: how long after an update it may be sent again, in seconds, by the
+/// number of updates that nothing has confirmed. Resolvers cache, some never show the record, and
+/// providers block clients that repeat themselves.
+const REPEATS: [f64; 7] = [0.0, 120.0, 900.0, HOUR, 6.0 * HOUR, 24.0 * HOUR, 168.0 * HOUR];
+
 /// A name, as all nodes know it.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct DdnsName {
@@ -87,6 +92,15 @@ struct DdnsEntry {
     unknown: Option<String>,
     /// What came of the last try, if it has failed.
     last: Option<String>,
+    /// This process has seen `addresses` confirmed; else they are only what a disk remembered.
+    #[serde(skip)]
+    confirmed: bool,
+    /// Another node has sent them: it would send no others from behind the same router.
+    #[serde(skip)]
+    by_peer: bool,
+    /// Updates since the record was last known to be right.
+    #[serde(skip)]
+    repeats: usize,
 }
 
 /// What a desk has told a provider; for the other desks.
@@ -97,6 +111,8 @@ pub(in super::super) struct SentUpdate {
     addresses: Vec<IpAddr>,
     /// So many seconds ago.
     ago: f64,
+    /// They are only what a disk remembered, and so is their age.
+    unconfirmed: bool,
     /// They are in doubt since so many seconds.
     doubted: Option<f64>,
     /// Who was refused, and so many seconds ago.
@@ -114,6 +130,44 @@ impl DdnsLedger {
         let is_right = entry.addresses == addresses && now - entry.at < REFRESH;
         let is_right = is_right && entry.doubted.is_none();
         !is_right && !self.is_refused(name) && entry.waits(now) <= 0.0
+    }
+
+    /// Whether the notes, which keep a name from being updated, may be out of date. `alone`: some
+    /// node cannot be reached.
+    pub(super) fn is_in_doubt(&mut self, name: &DdnsName, wanted: &[IpAddr], alone: bool) -> bool {
+        let is_refused = self.is_refused(name);
+        let Some(entry) = self.names.get_mut(&name.id) else { return false };
+        if entry.confirmed && !alone {
+            entry.repeats = 0;
+            return false;
+        }
+        match is_refused {
+            true => !entry.addresses.is_empty(),
+            false => entry.addresses == wanted && entry.doubted.is_none(),
+        }
+    }
+
+    /// Compares the notes with the addresses that a lookup has `found`. A name becomes due unless
+    /// they agree. Returns whether it is due because it is known to point elsewhere.
+    pub(super) fn verified(&mut self, name: &DdnsName, found: &[IpAddr], now: f64) -> bool {
+        let is_refused = self.is_refused(name);
+        let Some(entry) = self.names.get_mut(&name.id) else { return false };
+        let mut missing = entry.addresses.iter().filter(|it| !found.contains(it)).peekable();
+        if missing.peek().is_none() {
+            (entry.confirmed, entry.repeats) = (true, 0);
+            return false;
+        }
+        let differs = missing.any(|it| found.iter().any(|other| other.is_ipv6() == it.is_ipv6()));
+        let is_early = now - entry.at < REPEATS[entry.repeats.min(REPEATS.len() - 1)];
+        if is_early || !differs && (entry.by_peer || is_refused) {
+            return false;
+        }
+        if is_refused {
+            // Somebody has updated it since, so the refusal may be over: it gets one more try.
+            (entry.refused, entry.addresses) = (Some((String::new(), now)), Vec::new());
+        }
+        entry.doubted = Some(now);
+        differs
     }
 
     /// What a name is to have from now on, or why that is not known. Whether that is news.
@@ -169,6 +223,8 @@ impl DdnsLedger {
                 entry.asked.push(now);
                 (entry.addresses, entry.at) = (addresses.to_vec(), now);
                 entry.doubted = None;
+                (entry.confirmed, entry.by_peer) = (true, false);
+                entry.repeats = entry.repeats.saturating_add(1);
                 (entry.next, entry.failures) = (0.0, 0);
                 (entry.refused, entry.trouble, entry.last) = (None, None, None);
             }
@@ -233,6 +289,7 @@ impl DdnsLedger {
             id: name.id.clone(),
             addresses: entry.addresses.clone(),
             ago: now - entry.at,
+            unconfirmed: !entry.confirmed,
             doubted: entry.doubted.map(|at| now - at),
             refused: refused.map(|(seal, at)| (seal.clone(), now - at)),
             message: why.as_ref().and(entry.message.clone()),
@@ -250,12 +307,14 @@ impl DdnsLedger {
         let at = said - told.ago;
         if !told.addresses.is_empty() && is_newer(at, entry.at) {
             (entry.addresses, entry.at) = (told.addresses.clone(), at);
+            (entry.confirmed, entry.by_peer) = (false, !told.unconfirmed);
             // The provider counts what all nodes ask for.
             entry.asked.retain(|asked| (0.0..HOUR).contains(&(at - asked)));
             entry.asked.push(at);
             (entry.refused, entry.trouble, changed) = (None, None, true);
             entry.doubted = entry.doubted.filter(|doubted| is_newer(*doubted, at));
         }
+        entry.confirmed |= !told.unconfirmed && told.addresses == entry.addresses;
         let doubted = told.doubted.map(|ago| said - ago).filter(|at| is_newer(*at, entry.at));
         if entry.doubted.is_none() && doubted.is_some() {
             (entry.doubted, changed) = (doubted, true);
@@ -380,6 +439,65 @@ mod tests {
         laptop.forgive(3000.0);
         pi.hear(&name, &told(&laptop, 3001.0), 3001.0);
         assert!(pi.is_due(&name, &line(1), 3002.0));
+    }
+
+    /// The ledger as a new process reads it.
+    fn restarted(book: &DdnsLedger) -> DdnsLedger {
+        serde_json::from_value(serde_json::to_value(book).expect("JSON")).expect("a ledger")
+    }
+
+    #[test]
+    fn notes_from_the_disk_count_when_dns_or_a_running_node_confirms_them() {
+        let (mut pi, mut laptop, name) = (DdnsLedger::default(), DdnsLedger::default(), name("x"));
+        let told = |book: &DdnsLedger| [book.told(&name, 9000.0).expect("known")];
+        pi.fared(&name, &line(1), Ok(()), 1000.0);
+        laptop.hear(&name, &told(&pi), 9000.0);
+        assert!(!pi.is_in_doubt(&name, &line(1), false) && pi.is_in_doubt(&name, &line(1), true));
+        for (found, is_due) in [(line(1), false), (line(2), true), (Vec::new(), true)] {
+            let mut pi = restarted(&pi);
+            assert!(pi.is_in_doubt(&name, &line(1), false));
+            assert_eq!(pi.verified(&name, &found, 9000.0), found == line(2));
+            assert_eq!(pi.is_due(&name, &line(1), 9000.0), is_due, "{found:?}");
+        }
+        let mut pi = restarted(&pi);
+        pi.hear(&name, &told(&restarted(&laptop)), 9000.0);
+        assert!(pi.is_in_doubt(&name, &line(1), false), "two disks confirm nothing");
+        pi.hear(&name, &told(&laptop), 9000.0);
+        assert!(!pi.is_in_doubt(&name, &line(1), false));
+    }
+
+    #[test]
+    fn a_record_that_is_never_seen_right_is_repeated_ever_more_seldom() {
+        for found in [Vec::new(), line(9)] {
+            let (mut book, name, mut updates) = (DdnsLedger::default(), name("x"), Vec::new());
+            for minute in 0..7 * 24 * 60u32 {
+                let now = 1e9 + f64::from(minute) * 60.0;
+                if book.is_in_doubt(&name, &line(1), true) {
+                    book.verified(&name, &found, now);
+                }
+                if book.is_due(&name, &line(1), now) {
+                    book.fared(&name, &line(1), Ok(()), now);
+                    updates.push(minute);
+                }
+            }
+            assert_eq!(updates, [0, 2, 17, 77, 437, 1877]);
+        }
+    }
+
+    #[test]
+    fn an_old_refusal_gets_one_try_when_somebody_else_has_updated_the_name() {
+        let (mut book, name) = (DdnsLedger::default(), name("x"));
+        let refused = || Err(DdnsError::Refused("abuse".into()));
+        book.fared(&name, &line(1), Ok(()), 1000.0);
+        book.fared(&name, &line(2), refused(), 2000.0);
+        let mut book = restarted(&book);
+        for (found, is_due) in [(Vec::new(), false), (line(1), false), (line(3), true)] {
+            assert!(book.is_in_doubt(&name, &line(2), true));
+            book.verified(&name, &found, 9000.0);
+            assert_eq!(book.is_due(&name, &line(2), 9000.0), is_due, "{found:?}");
+        }
+        book.fared(&name, &line(2), refused(), 9000.0);
+        assert!(!book.is_in_doubt(&name, &line(2), true) && !book.is_due(&name, &line(2), 1e9));
     }
 
     #[test]

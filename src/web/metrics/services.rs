@@ -145,8 +145,7 @@ mod tests {
         let resources = [one("running"), one("failed"), json!({ "name": "nginx" })];
         let group = json!({ "name": "web", "owner": owner, "resources": resources });
         let report = serde_json::from_value(json!({ "node": "pi", "groups": [group] }));
-        let (report, mut figures) =
-            (report.expect("a report"), MetricsWriter { text: String::new(), open: false });
+        let (report, mut figures) = (report.expect("a report"), MetricsWriter::default());
         super::resources(&mut figures, &report);
         checks(&mut figures, &report);
         figures.text.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect()

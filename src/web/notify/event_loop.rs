@@ -1,11 +1,14 @@
 //! The task that follows events and triggers notifications.
 use super::super::exchange::SILENT;
+use super::super::http::HttpError;
 use super::super::state::{PeerState, WebState};
 use super::channels::NotifyChannel;
+use super::message::Notification;
 use super::sender_election::NotifyPeer;
 use super::snapshot::StatusView;
-use super::{Notifier, NotifierState, start, store};
+use super::{Notifier, NotifierState, is_delivered, start, store};
 use latido_api::history::{Record, Span, availability};
+use latido_config::NotifyMethod;
 use latido_messages::msg;
 use latido_platform::clock;
 use latido_platform::thread::lock;
@@ -29,6 +32,9 @@ const MEETING: f64 = 60.0;
 const BATCH: usize = 500;
 /// By then the whole history of this node has been read, in seconds.
 const READ: f64 = 15.0;
+
+/// Between the tries for recipients that a mail server has put off, in seconds: two hours in all.
+const RECIPIENT_PAUSES: [u64; 7] = [10, 60, 300, 600, 900, 1800, 3600];
 
 /// Works until the engine ends.
 pub(in super::super) async fn run(desk: Arc<WebState>) {
@@ -65,12 +71,14 @@ async fn tell(desk: Arc<WebState>, way: NotifyChannel, announces: bool) {
     if announces {
         tokio::time::sleep(ANNOUNCE).await;
     }
+    let way = notices.with_present_secrets(&desk, &way).await;
     // What it says must be true now.
     desk.refresh().await;
     notices.read(&desk);
     let Some((parts, message)) = notices.compose(&way) else { return desk.changed() };
     let outcome = way.tell(&message).await;
-    let told = outcome.is_ok();
+    let told = is_delivered(&outcome);
+    let deferred = deferred(&outcome);
     if told {
         notices.learnt(&way, &parts);
     }
@@ -78,6 +86,36 @@ async fn tell(desk: Arc<WebState>, way: NotifyChannel, announces: bool) {
     notices.fared(&desk, &way, outcome).await;
     if told {
         desk.note("told", &msg!(labelled, label = way.label, text = message.headline)).await;
+    }
+    retry_recipients(&desk, way, deferred, &message).await;
+}
+
+/// The recipients of a mail that the server has put off, while the others have got it.
+fn deferred(outcome: &Result<(), HttpError>) -> Vec<String> {
+    match outcome {
+        Err(HttpError::Partly(_, again)) => again.clone(),
+        _ => Vec::new(),
+    }
+}
+
+/// Sends a mail again to those alone who lack it: greylisting, or a full mailbox.
+async fn retry_recipients(
+    desk: &WebState,
+    mut way: NotifyChannel,
+    mut lacking: Vec<String>,
+    message: &Notification,
+) {
+    for pause in RECIPIENT_PAUSES {
+        match &mut way.notify.way {
+            NotifyMethod::Mail(mail) if !lacking.is_empty() => mail.to.clone_from(&lacking),
+            _ => return,
+        }
+        tokio::time::sleep(Duration::from_secs(pause)).await;
+        match way.tell(message).await {
+            Ok(()) => return desk.notices.fared(desk, &way, Ok(())).await,
+            Err(HttpError::Later(_)) => {}
+            outcome => lacking = deferred(&outcome),
+        }
     }
 }
 
@@ -90,6 +128,7 @@ fn test_all(desk: &Arc<WebState>) {
     for way in &desk.notices.ways {
         let (desk, way) = (desk.clone(), way.clone());
         tokio::spawn(async move {
+            let way = desk.notices.with_present_secrets(&desk, &way).await;
             let message = super::message::test(&way, desk.notices.from());
             let outcome = way.tell(&message).await;
             let (cause, text) = match &outcome {
@@ -156,7 +195,7 @@ impl Notifier {
         self.listen(desk);
         let mut state = lock(&self.state);
         let state = &mut *state;
-        let started = self.clock.1.elapsed().as_secs_f64();
+        let started = self.clock.elapsed();
         let mut changed = false;
         for node in &self.nodes {
             let own = *node == self.node;

@@ -44,6 +44,18 @@ impl<'a> Topics<'a> {
         format!("{}/message", self.base)
     }
 
+    /// Filters for all retained topics that this cluster may ever have written, and for no others.
+    pub(super) fn filters(&self) -> Vec<String> {
+        let own = "problem problems available/+ node/+ group/+/node group/+/running \
+                   group/+/health group/+/health/details";
+        let mut all: Vec<String> = own.split(' ').map(|it| format!("{}/{it}", self.base)).collect();
+        let (discovery, cluster) = (self.mqtt.discovery.trim_matches('/'), part(self.cluster));
+        for kind in ["sensor", "binary_sensor"].iter().filter(|_| !discovery.is_empty()) {
+            all.push(format!("{discovery}/{kind}/latido_{cluster}/+/config"));
+        }
+        all
+    }
+
     /// What tells Home Assistant of the device; nothing if it is not to know.
     pub(super) fn discovery(&self, nodes: &[String], report: &Report) -> Vec<RetainedTopic> {
         if self.mqtt.discovery.is_empty() {

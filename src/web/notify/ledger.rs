@@ -55,6 +55,9 @@ pub(super) struct DeliveryState {
     pub(super) why: Message,
     /// No try before this moment.
     pub(super) next: f64,
+    /// Until then its server wants no request, from the other nodes neither.
+    #[serde(skip)]
+    pub(super) paused_until: f64,
     /// The trouble stands in the history and in the status.
     pub(super) complained: bool,
     /// Since when it has been telling somebody, or has been about to.
@@ -323,6 +326,10 @@ impl IncidentLog {
             way: way.to_owned(),
             busy: course.is_some_and(|course| course.busy.is_some()),
             failing: course.is_some_and(|course| course.failing.is_some()),
+            pause: course
+                .filter(|it| it.failing.is_some())
+                .map_or(0.0, |it| it.paused_until - now)
+                .max(0.0),
             said: said.take(INCIDENTS / 2).collect(),
         }
     }

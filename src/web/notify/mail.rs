@@ -1,49 +1,77 @@
 //! Mail: by a mail server, or by this machine's own `sendmail`.
-use super::super::http::HttpError;
+use super::super::http::{CONNECT, HttpError};
 use super::super::{resolve, trust};
 use super::message::{Importance, Notification};
 use latido_config::{Mail, Security};
-use latido_messages::msg;
+use latido_messages::{Message, msg};
+use lettre::Address;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MessageBuilder};
-use lettre::transport::smtp::authentication::Credentials;
-use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
-use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
+use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
+use lettre::transport::smtp::commands;
+use lettre::transport::smtp::extension::{ClientId, Extension, MailParameter};
+use std::net::IpAddr;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// Longest wait for one answer of a server.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// The mail is taken by then: a server that does not answer QUIT is not waited for.
+const GOODBYE: Duration = Duration::from_secs(1);
 
-/// Sends a message.
+/// The recipients that do not get a mail, each with the reason.
+type MailFailures = Vec<(String, HttpError)>;
+
+/// Sends a message to every recipient that is accepted.
 ///
 /// # Errors
-/// It was not taken.
+/// It was not taken, or not for all.
 pub(super) async fn send(mail: &Mail, message: &Notification) -> Result<(), HttpError> {
     let letter = letter(mail, message)?;
-    let Some(server) = &mail.server else { return by_sendmail(&letter).await };
-    let transport = transport(mail, server).await?;
-    transport.send(letter).await.map(drop).map_err(|error| explain(&error, mail))
+    let mut failed = match &mail.server {
+        Some(server) => by_smtp(mail, server, &letter).await?,
+        None => by_sendmail(&letter).await?,
+    };
+    let invalid = mail.to.iter().filter(|to| to.parse::<Address>().is_err());
+    failed.extend(invalid.map(|to| (to.clone(), bad_address(to))));
+    let passing = failed.iter().position(|(_, why)| matches!(why, HttpError::Later(_)));
+    if failed.is_empty() {
+        return Ok(());
+    }
+    if failed.len() == mail.to.len() {
+        return Err(failed.swap_remove(passing.unwrap_or(0)).1);
+    }
+    let each = failed.iter().map(|(to, why)| msg!(labelled, label = to, text = why.why()));
+    let why = msg!(mail_partly, why = Message::join(each, "; "));
+    let again = failed.into_iter().map(|(to, _)| to).filter(|_| passing.is_some());
+    Err(HttpError::Partly(why, again.collect()))
+}
+
+fn bad_address(text: &str) -> HttpError {
+    HttpError::Refused(msg!(mail_bad_address, text))
 }
 
 fn letter(mail: &Mail, message: &Notification) -> Result<lettre::Message, HttpError> {
-    let refused = |text: &str| HttpError::Refused(msg!(mail_bad_address, text));
     let mailbox = |text: &str| text.parse().map(|one| Mailbox::new(None, one));
     let login = mail.login.as_ref().map(|login| login.user.clone());
     // Most servers take mail only from the address that belongs to the name.
     let from = mail.from.clone().or_else(|| login.filter(|user| user.contains('@')));
     let from = from.unwrap_or_else(|| format!("latido@{}", host()));
     let host = from.rsplit_once('@').map_or("localhost", |(_, host)| host).to_owned();
-    let sender =
-        Mailbox { name: Some("Latido".to_owned()), ..mailbox(&from).map_err(|_| refused(&from))? };
+    let sender = Mailbox {
+        name: Some("Latido".to_owned()),
+        ..mailbox(&from).map_err(|_| bad_address(&from))?
+    };
     let mut builder: MessageBuilder = lettre::Message::builder()
         .from(sender)
         .subject(format!("[{}] {}", message.cluster, message.title))
         .message_id(Some(format!("<{}@{host}>", message.id)))
         .date_now();
-    for to in &mail.to {
-        builder = builder.to(mailbox(to).map_err(|_| refused(to))?);
+    if mail.to.iter().all(|to| mailbox(to).is_err()) {
+        return Err(bad_address(&mail.to.join(", ")));
+    }
+    for to in mail.to.iter().flat_map(|to| mailbox(to)) {
+        builder = builder.to(to);
     }
     // No automatic answers (RFC 3834).
     let mut lines = vec![("Auto-Submitted", "auto-generated")];
@@ -62,16 +90,62 @@ fn host() -> String {
     if name.is_empty() { "localhost".to_owned() } else { name }
 }
 
-async fn transport(
+/// The name in EHLO: the host's, if it is a full one, else the address of this end (RFC 5321,
+/// 4.1.4). Servers refuse `[127.0.0.1]`, and many a name without a dot.
+fn greeting(name: String, own: Option<IpAddr>) -> ClientId {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
+    let is_full =
+        name.contains('.') && name.chars().all(is_plain) && !name.starts_with("localhost");
+    match own.filter(|own| !is_full && !own.is_loopback()) {
+        Some(IpAddr::V4(own)) => ClientId::Ipv4(own),
+        Some(IpAddr::V6(own)) => ClientId::Ipv6(own),
+        None => ClientId::Domain(name),
+    }
+}
+
+/// One transaction for all recipients. lettre's own would end at the first that is refused.
+async fn by_smtp(
     mail: &Mail,
     server: &str,
-) -> Result<AsyncSmtpTransport<Tokio1Executor>, HttpError> {
+    letter: &lettre::Message,
+) -> Result<MailFailures, HttpError> {
+    let mut session = open(mail, server).await?;
+    let (envelope, explain) = (letter.envelope(), |error| explain(&error, mail));
+    let is_ascii = |address: &Address| address.to_string().is_ascii();
+    let utf8 = session.server_info().supports_feature(Extension::SmtpUtfEight)
+        && !envelope.to().iter().chain(envelope.from()).all(is_ascii);
+    let options = utf8.then_some(MailParameter::SmtpUtfEight).into_iter().collect();
+    session
+        .command(commands::Mail::new(envelope.from().cloned(), options))
+        .await
+        .map_err(explain)?;
+    let mut failed = MailFailures::new();
+    for to in envelope.to() {
+        if !utf8 && !is_ascii(to) {
+            failed.push((to.to_string(), HttpError::Refused(msg!(mail_no_utf8))));
+        } else if let Err(error) = session.command(commands::Rcpt::new(to.clone(), vec![])).await {
+            if error.status().is_none() {
+                return Err(explain(error));
+            }
+            failed.push((to.to_string(), explain(error)));
+        }
+    }
+    if failed.len() < envelope.to().len() {
+        session.command(commands::Data).await.map_err(explain)?;
+        session.message(&letter.formatted()).await.map_err(explain)?;
+    }
+    let _ = tokio::time::timeout(GOODBYE, session.quit()).await;
+    Ok(failed)
+}
+
+/// A connection that is encrypted and logged in, as far as that is configured.
+async fn open(mail: &Mail, server: &str) -> Result<AsyncSmtpConnection, HttpError> {
     let usual = match mail.security {
         Security::StartTls => 587,
         Security::Tls => 465,
         Security::None => 25,
     };
-    let (host, port) = split(server, usual);
+    let (own_name, (host, port)) = (host(), split(server, usual));
     let encrypted = || {
         let mut parameters = TlsParameters::builder(host.to_owned());
         if let Some(ca) = &mail.ca {
@@ -81,21 +155,22 @@ async fn transport(
         }
         parameters.build().map_err(|error| HttpError::Refused(error.to_string().into()))
     };
-    let tls = match mail.security {
-        Security::StartTls => Tls::Required(encrypted()?),
-        Security::Tls => Tls::Wrapper(encrypted()?),
-        Security::None => Tls::None,
-    };
-    // The certificate is checked against the name all the same.
-    let place = resolve::stand_in(host).await.map_or_else(|| host.to_owned(), |it| it.to_string());
-    let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(place)
-        .port(port)
-        .tls(tls)
-        .timeout(Some(PATIENCE));
-    if let Some(login) = &mail.login {
-        builder = builder.credentials(Credentials::new(login.user.clone(), login.password.clone()));
+    let found = resolve::addresses(host, port).await;
+    let found = found.map_err(|error| HttpError::Later(msg!(http_lookup_failed, host, error)))?;
+    let hello = greeting(own_name, found.iter().find_map(|to| resolve::source_towards(*to)));
+    let at_once = (mail.security == Security::Tls).then(encrypted).transpose()?;
+    let explain = |error| explain(&error, mail);
+    let session =
+        AsyncSmtpConnection::connect_tokio1(&found[..], Some(CONNECT), &hello, at_once, None);
+    let mut session = session.await.map_err(explain)?;
+    if mail.security == Security::StartTls {
+        session.starttls(encrypted()?, &hello).await.map_err(explain)?;
     }
-    Ok(builder.build())
+    if let Some(login) = &mail.login {
+        let credentials = Credentials::new(login.user.clone(), login.password.clone());
+        session.auth(DEFAULT_MECHANISMS, &credentials).await.map_err(explain)?;
+    }
+    Ok(session)
 }
 
 /// `smtp.example.org:2525`, `[2001:db8::1]:25`
@@ -125,27 +200,39 @@ fn explain(error: &lettre::transport::smtp::Error, mail: &Mail) -> HttpError {
     if error.is_permanent() {
         return HttpError::Refused(msg!(mail_check_addresses, why));
     }
+    if error.is_transient() {
+        return HttpError::Later(msg!(http_check_server, why));
+    }
     if error.is_client() || error.is_tls() {
         return HttpError::Refused(msg!(mail_check_security, why));
     }
     HttpError::Later(msg!(http_unreachable, why))
 }
 
-async fn by_sendmail(letter: &lettre::Message) -> Result<(), HttpError> {
+/// Once for each recipient: a `sendmail` without a queue (msmtp) fails for all if one is refused.
+async fn by_sendmail(letter: &lettre::Message) -> Result<MailFailures, HttpError> {
     let Some(program) = Mail::SENDMAIL.iter().find(|path| Path::new(path).exists()) else {
         let why = msg!(mail_no_sendmail);
         return Err(HttpError::Refused(why));
     };
-    let mut command = Command::new(program);
-    // A line with one dot ends nothing.
-    command.arg("-i");
-    if let Some(from) = letter.envelope().from() {
-        command.arg("-f").arg(from);
-    }
-    command.arg("--").args(letter.envelope().to().iter().map(ToString::to_string));
     // Programs get lines as this system ends them.
     let text = String::from_utf8_lossy(&letter.formatted()).replace("\r\n", "\n");
-    super::program::feed(command, text.into_bytes()).await
+    let mut runs = Vec::new();
+    for to in letter.envelope().to() {
+        let mut command = Command::new(program);
+        // A line with one dot ends nothing.
+        command.arg("-i");
+        if let Some(from) = letter.envelope().from() {
+            command.arg("-f").arg(from);
+        }
+        command.arg("--").arg(to);
+        runs.push((to, super::program::feed(command, text.clone().into_bytes())));
+    }
+    let mut failed = MailFailures::new();
+    for (to, run) in runs {
+        failed.extend(run.await.err().map(|why| (to.to_string(), why)));
+    }
+    Ok(failed)
 }
 
 #[cfg(test)]
@@ -192,6 +279,15 @@ mod tests {
             let letter = letter(&mail, &Notification::default()).expect(address);
             assert_eq!(letter.envelope().to()[0].to_string(), address);
         }
+    }
+
+    #[test]
+    fn the_greeting_is_a_full_name_or_the_own_address() {
+        let said = |name: &str, own: &str| greeting(name.into(), own.parse().ok()).to_string();
+        assert_eq!(said("pi.example.org", "10.0.0.1"), "pi.example.org");
+        assert_eq!(said("pi", "10.0.0.1"), "[10.0.0.1]");
+        assert_eq!(said("localhost.localdomain", "2001:db8::1"), "[IPv6:2001:db8::1]");
+        assert_eq!(said("pi", "127.0.0.1"), "pi");
     }
 
     #[test]

@@ -17,6 +17,7 @@ mod mqtt;
 mod outage;
 mod pending;
 mod program;
+mod retained;
 mod sender_election;
 mod snapshot;
 #[cfg(test)]
@@ -26,6 +27,7 @@ mod webhook;
 pub(super) use event_loop::run;
 pub(super) use incident::clean;
 
+use super::clock::LedgerClock;
 use super::http::HttpError;
 use super::state::WebState;
 use channels::NotifyChannel;
@@ -42,7 +44,7 @@ use serde::{Deserialize, Serialize};
 use snapshot::ServingSnapshot;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 /// Between two tries by a way that does not answer, in seconds; then always the last one.
 const PAUSES: [f64; 5] = [5.0, 10.0, 20.0, 40.0, 60.0];
@@ -50,6 +52,10 @@ const PAUSES: [f64; 5] = [5.0, 10.0, 20.0, 40.0, 60.0];
 const REFUSED_PAUSES: [f64; 4] = [30.0, 60.0, 300.0, 900.0];
 /// Who does not answer for so long is a trouble, in seconds.
 const TROUBLE: f64 = 300.0;
+/// An engine that hangs delays a message by no more than this.
+const REREAD: Duration = Duration::from_secs(2);
+/// Whatever a server asks for, an alarm waits no longer for its next try.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
 
 /// What one way has told people; for the other desks.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -61,6 +67,8 @@ pub(super) struct ChannelReport {
     pub(super) busy: bool,
     /// Its last try has failed.
     pub(super) failing: bool,
+    /// For so many more seconds its server wants no request.
+    pub(super) pause: f64,
     /// What people know by it.
     pub(super) said: Vec<NotifiedReport>,
 }
@@ -88,8 +96,7 @@ pub(super) struct Notifier {
     node: String,
     nodes: Vec<String>,
     place: PathBuf,
-    /// The desk's clock: what it read at its start, and when that was.
-    clock: (f64, Instant),
+    clock: LedgerClock,
     state: Mutex<NotifierState>,
 }
 
@@ -118,16 +125,13 @@ impl Notifier {
             .for_each(|course| (course.complained, course.next) = (false, 0.0));
         let ways = NotifyChannel::all(&known.desk.notify);
         book.welcome(&ways.iter().map(|way| way.id.clone()).collect::<Vec<_>>());
-        let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        // It never goes back, even if the machine has forgotten the time.
-        let start = wall.as_secs_f64().max(book.written);
         Notifier {
             ways,
             cluster: known.cluster.clone(),
             node: known.node.clone(),
             nodes: known.nodes.clone(),
             place: known.place.clone(),
-            clock: (start, Instant::now()),
+            clock: LedgerClock::after(book.written),
             state: Mutex::new(NotifierState { book, ..NotifierState::default() }),
         }
     }
@@ -148,7 +152,7 @@ impl Notifier {
 
     /// In seconds; it only goes forward.
     fn now(&self) -> f64 {
-        self.clock.0 + self.clock.1.elapsed().as_secs_f64()
+        self.clock.now()
     }
 
     /// The present moment, as far as clocks tell.
@@ -164,6 +168,20 @@ impl Notifier {
     /// speaks for all where one is enough.
     fn is_first(&self, way: &NotifyChannel) -> bool {
         !sender_election::announces(&self.node, &self.nodes, &lock(&self.state).peers, &way.id)
+    }
+
+    /// A channel with the passwords and certificates that its files hold now: they may have been
+    /// changed since this process was started.
+    async fn with_present_secrets(&self, desk: &WebState, way: &NotifyChannel) -> NotifyChannel {
+        let request = super::engine_requests::request();
+        let known = tokio::time::timeout(REREAD, desk.engine.ask::<DeskReport>(&request)).await;
+        let present = known.ok().and_then(Result::ok).and_then(|known| {
+            let place = self.ways.iter().position(|one| one.id == way.id)?;
+            NotifyChannel::all(&known.desk.notify).into_iter().nth(place)
+        });
+        // Other channels come with another process.
+        let present = present.filter(|one| one.label == way.label);
+        NotifyChannel { id: way.id.clone(), ..present.unwrap_or_else(|| way.clone()) }
     }
 
     fn from(&self) -> MessageOrigin<'_> {
@@ -249,32 +267,37 @@ impl Notifier {
         let state = &mut *state;
         let course = state.book.courses.entry(way.id.clone()).or_default();
         // What could not be told is kept longer: a restart must not forget why.
-        state.changed |= course.failing.is_some() != outcome.is_err();
+        state.changed |= course.failing.is_some() == is_delivered(&outcome);
         let news = match outcome {
             Ok(()) => {
                 (course.failures, course.failing, course.next) = (0, None, 0.0);
                 std::mem::take(&mut course.complained)
+            }
+            // The others must neither wait for that recipient, nor get it twice.
+            Err(HttpError::Partly(why, _)) => {
+                (course.failures, course.failing, course.next) = (0, None, 0.0);
+                let is_new = !course.complained || course.why != why;
+                (course.why, course.complained) = (why, true);
+                is_new
             }
             Err(failure) => {
                 let refused = matches!(failure, HttpError::Refused(_));
                 let pauses: &[f64] = if refused { &REFUSED_PAUSES } else { &PAUSES };
                 let at = (course.failures as usize).min(pauses.len() - 1);
                 course.failures = course.failures.saturating_add(1);
-                course.next = now + pauses[at];
+                let asked = asked_pause(&failure).as_secs_f64();
+                (course.next, course.paused_until) = (now + pauses[at].max(asked), now + asked);
                 let since = course.failing.as_ref().map_or(now, |(since, _)| *since);
                 course.failing = Some((since, failure.why().to_string()));
                 course.why = failure.why().clone();
-                let bad = refused || now - since >= TROUBLE;
+                let bad = refused || now + asked - since >= TROUBLE;
                 bad && !std::mem::replace(&mut course.complained, bad)
             }
         };
         news.then(|| {
             let wrong = self.ways.iter().filter_map(|way| {
                 let course = state.book.courses.get(&way.id).filter(|one| one.complained)?;
-                course
-                    .failing
-                    .as_ref()
-                    .map(|_| msg!(labelled, label = way.label, text = course.why))
+                Some(msg!(labelled, label = way.label, text = course.why))
             });
             let why = Message::join(wrong, "; ");
             match why.is_empty() {
@@ -282,6 +305,19 @@ impl Notifier {
                 false => ("failing", msg!(notify_failing, why)),
             }
         })
+    }
+}
+
+/// Whether anybody has got the message.
+fn is_delivered(outcome: &Result<(), HttpError>) -> bool {
+    matches!(outcome, Ok(()) | Err(HttpError::Partly(..)))
+}
+
+/// For how long the server wants no request.
+fn asked_pause(failure: &HttpError) -> Duration {
+    match failure {
+        HttpError::Busy(_, pause) => RETRY_AFTER_MAX.min(*pause),
+        _ => Duration::ZERO,
     }
 }
 
@@ -325,7 +361,8 @@ async fn ping(desk: std::sync::Arc<WebState>, way: NotifyChannel, every: Duratio
     loop {
         let outcome = way.tell(&Notification::default()).await;
         // A lost one is made good soon: who watches waits for little more than one.
-        let pause = if outcome.is_ok() { every } else { every.min(Duration::from_secs(30)) };
+        let soon = every.min(Duration::from_secs(30));
+        let pause = outcome.as_ref().err().map_or(every, |failure| soon.max(asked_pause(failure)));
         desk.notices.fared(&desk, &way, outcome).await;
         tokio::time::sleep(pause).await;
     }

@@ -47,14 +47,17 @@ pub(super) async fn run(command: &[String], message: &Notification) -> Result<()
     feed(call, text.into_bytes()).await
 }
 
-/// Runs a program with this input, and waits for its end.
+/// Starts a program with this input at once; the future is its end.
 ///
 /// # Errors
 /// As [`run`].
-pub(super) async fn feed(command: Command, input: Vec<u8>) -> Result<(), HttpError> {
+pub(super) fn feed(
+    command: Command,
+    input: Vec<u8>,
+) -> impl Future<Output = Result<(), HttpError>> {
     // A thread of its own: the program ends with the thread that has started it.
-    let done = tokio::task::spawn_blocking(move || wait(command, &input)).await;
-    done.unwrap_or_else(|error| Err(HttpError::Later(error.to_string().into())))
+    let done = tokio::task::spawn_blocking(move || wait(command, &input));
+    async { done.await.unwrap_or_else(|error| Err(HttpError::Later(error.to_string().into()))) }
 }
 
 fn wait(command: Command, input: &[u8]) -> Result<(), HttpError> {

@@ -31,7 +31,7 @@ pub(super) fn is_ours(
         // A node that has no such way tells nobody by it.
         let Some(told) = peer.told.iter().find(|told| told.way == way) else { return true };
         let waits_for_it = before.contains(&&peer.name) && !told.failing && late < LONGER;
-        !told.busy && !waits_for_it
+        !told.busy && !waits_for_it && told.pause <= peer.ago
     })
 }
 
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     fn peer(name: &str, there: bool, busy: bool, failing: bool) -> NotifyPeer {
-        let told = ChannelReport { way: "w".into(), busy, failing, said: Vec::new() };
+        let told = ChannelReport { way: "w".into(), busy, failing, ..ChannelReport::default() };
         NotifyPeer { name: name.into(), there, told: vec![told], ago: 0.0 }
     }
 

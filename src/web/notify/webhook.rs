@@ -1,7 +1,7 @@
 //! Webhook requests: ready-made ones for popular services, and a custom text for all others.
 use super::super::http::{self, HttpCall, HttpError};
 use super::message::{Importance, Notification};
-use latido_config::Webhook;
+use latido_config::{UrlParts, Webhook};
 use latido_messages::msg;
 use serde_json::{Value, json};
 
@@ -29,95 +29,104 @@ fn request(hook: &Webhook, message: &Notification) -> Result<HttpCall, HttpError
         return Err(HttpError::Refused(why));
     }
     let fill = TemplateVars { message, secret };
-    let url = fill.put(&hook.url, &in_url);
     let mut head: Vec<(String, String)> = hook
         .headers
         .iter()
         .map(|(name, value)| (name.clone(), fill.put(value, &str::to_owned)))
         .collect();
-    let is_given = |name: &str| head.iter().any(|(given, _)| given.eq_ignore_ascii_case(name));
-    // Where the file does not say where the secret goes, it goes where that server looks for it.
-    let placed = hook.url.contains("{secret}")
-        || hook.headers.iter().any(|(_, value)| value.contains("{secret}"));
-    let token = match hook.template.as_str() {
-        "ntfy" => Some(("Authorization", format!("Bearer {secret}"))),
-        "gotify" => Some(("X-Gotify-Key", secret.to_owned())),
-        _ => None,
-    };
-    let token = token.filter(|(name, _)| !secret.is_empty() && !placed && !is_given(name));
-    let typed = is_given("content-type");
     let content = head.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
     let is_form = content.is_some_and(|(_, value)| value.contains("form-urlencoded"));
-    let (url, body, content) = ready_made(&hook.template, url, message).unwrap_or_else(|url| {
-        let (body, content) = own(&hook.template, &fill, is_form);
-        (url, body, content)
-    });
-    head.extend(token.map(|(name, value)| (name.to_owned(), value)));
-    head.extend((!typed).then(|| ("Content-Type".to_owned(), content.to_owned())));
-    Ok(HttpCall { url, head, body: Some(body), ..HttpCall::default() })
+    let url = fill.put_into_url(&hook.url);
+    let (url, (body, content)) = match ready_made(hook, UrlParts::of(&url), message) {
+        Some((url, body)) => (url, (body.to_string(), JSON)),
+        None => (url, own(&hook.template, &fill, is_form)),
+    };
+    head.extend(hook.token_header().map(|name| {
+        let scheme = if name == "Authorization" { "Bearer " } else { "" };
+        (name.to_owned(), format!("{scheme}{secret}"))
+    }));
+    if !hook.has_header("content-type") {
+        head.push(("Content-Type".to_owned(), content.to_owned()));
+    }
+    Ok(HttpCall { url, head, body: Some(body), secret: secret.to_owned(), ..HttpCall::default() })
 }
 
 const JSON: &str = "application/json";
 
-/// The request for one of the servers that are known by name; the address as it was for others.
+/// The URL and the body for a service that is known by name.
 fn ready_made(
-    template: &str,
-    url: String,
+    hook: &Webhook,
+    url: UrlParts<'_>,
     message: &Notification,
-) -> Result<(String, String, &'static str), String> {
+) -> Option<(String, Value)> {
     let Notification { title, importance, .. } = message;
     let text = |most: usize| cut(&message.text, most);
-    let (url, body) = match template {
-        "ntfy" => {
-            // As JSON, sent to the server itself: lines of the head take plain letters only.
-            let url = url.trim_end_matches('/');
-            let (server, topic) = url.rsplit_once('/').unwrap_or((url, ""));
-            let (priority, tag) = match importance {
-                Importance::News => (3, "information_source"),
-                Importance::Trouble => (4, "warning"),
-                Importance::Urgent => (5, "rotating_light"),
-            };
-            let body = json!({
-                "topic": topic, "title": title, "message": text(NTFY), "priority": priority,
-                "tags": [tag],
-            });
-            (format!("{server}/"), body)
-        }
+    let body = match hook.template.as_str() {
+        "ntfy" => return Some(ntfy(hook, url, message)),
         "gotify" => {
-            let url = url.trim_end_matches('/');
-            let whole = url.contains("/message");
-            let url = if whole { url.to_owned() } else { format!("{url}/message") };
+            let base = url.path.trim_end_matches('/');
+            let path = format!("{}/message", base.strip_suffix("/message").unwrap_or(base));
             let priority = [4, 7, 10][*importance as usize];
-            let text = text(LONGEST);
-            (url, json!({ "title": title, "message": text, "priority": priority }))
+            let mut body =
+                json!({ "title": title, "message": text(LONGEST), "priority": priority });
+            // Beside a JSON body it reads only `token` from the query.
+            move_into(&mut body, &url, &|name| ["title", "priority"].contains(&name));
+            return Some((UrlParts { path: &path, ..url }.to_string(), body));
         }
         "slack" => {
             // https://api.slack.com/reference/surfaces/formatting#escaping
             let plain =
                 |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-            let text = format!("*{}*\n{}", plain(title), plain(&text(SLACK)));
-            (url, json!({ "text": text }))
+            json!({ "text": format!("*{}*\n{}", plain(title), plain(&text(SLACK))) })
         }
         "discord" => {
             // A name such as @everyone calls nobody.
             let content = format!("**{title}**\n{}", text(DISCORD));
-            (url, json!({ "content": content, "allowed_mentions": { "parse": [] } }))
+            json!({ "content": content, "allowed_mentions": { "parse": [] } })
         }
         "telegram" => {
-            let (url, chat) = match url.split_once('?') {
-                Some((url, query)) => {
-                    let chat = query.split('&').find_map(|pair| pair.strip_prefix("chat_id="));
-                    (url.to_owned(), chat.unwrap_or_default().to_owned())
-                }
-                None => (url, String::new()),
-            };
-            let text = format!("{title}\n\n{}", text(TELEGRAM));
-            (url, json!({ "chat_id": chat, "text": text }))
+            let mut body = json!({ "text": format!("{title}\n\n{}", text(TELEGRAM)) });
+            move_into(&mut body, &url, &|name| !hook.ignores(name));
+            return Some((UrlParts { query: None, ..url }.to_string(), body));
         }
-        "json" => (url, super::program::json(message)),
-        _ => return Err(url),
+        "json" => super::program::json(message),
+        _ => return None,
     };
-    Ok((url, body.to_string(), JSON))
+    Some((url.to_string(), body))
+}
+
+/// As JSON, sent to the server itself and not to the topic: headers take only ASCII.
+fn ntfy(hook: &Webhook, url: UrlParts<'_>, message: &Notification) -> (String, Value) {
+    let (base, topic) = url.path.trim_end_matches('/').rsplit_once('/').unwrap_or_default();
+    let (priority, tag) = match message.importance {
+        Importance::News => (3, "information_source"),
+        Importance::Trouble => (4, "warning"),
+        Importance::Urgent => (5, "rotating_light"),
+    };
+    let mut body = json!({ "topic": topic, "message": cut(&message.text, NTFY) });
+    // A field of the body would win over the user's parameter or header of that meaning.
+    for (names, value) in [
+        (["title", "x-title", "t"].as_slice(), json!(message.title)),
+        (&["priority", "x-priority", "prio", "p"], json!(priority)),
+        (&["tags", "x-tags", "tag", "ta"], json!([tag])),
+    ] {
+        let in_query = url.parameters().any(|(name, _)| names.contains(&name));
+        if !in_query && !names.iter().any(|name| hook.has_header(name)) {
+            body[names[0]] = value;
+        }
+    }
+    (UrlParts { path: &format!("{base}/"), ..url }.to_string(), body)
+}
+
+/// Makes fields of the body of the `wanted` parameters. Of two with one name the first counts.
+fn move_into(body: &mut Value, url: &UrlParts<'_>, wanted: &dyn Fn(&str) -> bool) {
+    let query = url.query.unwrap_or_default();
+    let pairs: Vec<_> = form_urlencoded::parse(query.as_bytes()).collect();
+    for (name, text) in pairs.iter().rev().filter(|(name, _)| wanted(name)) {
+        let is_text = ["chat_id", "title"].contains(&&**name);
+        let typed = serde_json::from_str(text).ok().filter(|_| !is_text);
+        body[&**name] = typed.unwrap_or_else(|| json!(text));
+    }
 }
 
 /// A template of one's own. JSON stays JSON whatever is put into it, and so do forms.
@@ -179,6 +188,16 @@ impl TemplateVars<'_> {
         filled
     }
 
+    /// The same for a URL. Slack's and Discord's secrets are several segments of the path.
+    fn put_into_url(&self, url: &str) -> String {
+        let parts = UrlParts::of(url);
+        let pieces: Vec<String> =
+            parts.path.split("{secret}").map(|it| self.put(it, &in_url)).collect();
+        let path = pieces.join(&http::encode(self.secret, ":/"));
+        // What has been filled in has no braces left.
+        self.put(&UrlParts { path: &path, ..parts }.to_string(), &in_url)
+    }
+
     fn put_into(&self, value: &mut Value) {
         match value {
             Value::String(text) => *text = self.put(text, &str::to_owned),
@@ -191,13 +210,7 @@ impl TemplateVars<'_> {
 
 /// As a part of an address or of a form (RFC 3986). The colon stays: Telegram's secrets have one.
 fn in_url(text: &str) -> String {
-    let one = |byte: u8| match byte {
-        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' | b':' => {
-            char::from(byte).to_string()
-        }
-        _ => format!("%{byte:02X}"),
-    };
-    text.bytes().map(one).collect()
+    http::encode(text, ":")
 }
 
 /// At most so many characters.
@@ -270,12 +283,15 @@ mod tests {
         };
         let telegram = "https://api.telegram.org/bot{secret}/sendMessage?chat_id=-100&x=1";
         let (url, body, _) = sent(&secret(hook(telegram, "telegram")));
-        assert_eq!(url, "https://api.telegram.org/bot12:a%2Fb/sendMessage");
-        assert_eq!(body["chat_id"], "-100");
+        assert_eq!(url, "https://api.telegram.org/bot12:a/b/sendMessage");
+        assert_eq!((&body["chat_id"], &body["x"]), (&json!("-100"), &json!(1)));
 
         let (url, _, head) = sent(&secret(hook("https://push.lan/", "gotify")));
         assert_eq!(url, "https://push.lan/message");
         assert!(head.contains(&("X-Gotify-Key".into(), "12:a/b".into())), "{head:?}");
+
+        let (url, ..) = sent(&secret(hook("https://messages.lan/message-hub", "gotify")));
+        assert_eq!(url, "https://messages.lan/message-hub/message");
 
         let mut own = secret(hook("https://x/?t={title}", "{text}"));
         own.headers = vec![("X-Key".into(), "{secret}".into())];

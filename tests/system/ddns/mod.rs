@@ -2,6 +2,8 @@
 //! servers that answer as those of the providers do.
 mod name_server;
 mod providers;
+mod requests;
+mod stale;
 
 use crate::world;
 use latido_lab::Exit;
@@ -14,15 +16,43 @@ const OUTSIDE: &str = "10.77.0.3";
 /// The pair with these tables, `{outside}` being where the providers are; its packets leave by the
 /// machine of the clients. No daemon runs yet.
 fn pair(tables: &str) -> Scene {
+    pair_of(PAIR, tables)
+}
+
+/// The same, where a node that starts alone soon owns the group.
+fn impatient_pair(tables: &str) -> Scene {
+    pair_of(&PAIR.replace("initial_dead = \"20s\"", "initial_dead = \"3s\""), tables)
+}
+
+fn pair_of(cluster: &str, tables: &str) -> Scene {
     let scene = Scene::pair();
-    scene.toml(&format!("{PAIR}{}", tables.replace("{outside}", OUTSIDE)));
+    scene.toml(&format!("{cluster}{}", tables.replace("{outside}", OUTSIDE)));
     for node in ["pi", "laptop"] {
         scene.write(node, "password", "open sesame\n");
-        let route = ["ip", "route", "add", "default", "via", OUTSIDE];
-        let (exit, text) = scene.lab.node(node).run(route, SOON).expect("it ends");
-        assert_eq!(exit, Exit::Code(0), "{text}");
+        connect(&scene, node);
     }
     scene
+}
+
+/// Gives a node that was switched on its route and its name server.
+fn connect(scene: &Scene, node: &str) {
+    scene.write(node, "resolv.conf", &format!("nameserver {OUTSIDE}\n"));
+    let script = "ip route add default via $1; mount --bind $0/resolv.conf /etc/resolv.conf";
+    shell(scene, node, script);
+}
+
+/// Runs a script on a node: `$0` is its directory, `$1` where the providers are.
+fn shell(scene: &Scene, node: &str, script: &str) {
+    let (node, dir) = (scene.lab.node(node), scene.lab.node(node).dir().display().to_string());
+    let (exit, text) = node.run(["sh", "-ec", script, &dir, OUTSIDE], SOON).expect("it ends");
+    assert_eq!(exit, Exit::Code(0), "{text}");
+}
+
+/// Switches a node on again, and starts its daemon.
+fn boot(scene: &Scene, node: &str) {
+    scene.lab.node(node).power_on().expect("it starts");
+    connect(scene, node);
+    scene.start(node);
 }
 
 /// What a node says of names, in the order in which it happened.

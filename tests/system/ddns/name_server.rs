@@ -5,7 +5,7 @@ use crate::world::{PAIR, Scene};
 use latido_lab::CLIENT;
 use std::process::{Child, Command, Stdio};
 
-const TABLE: &str = r#"
+pub(super) const TABLE: &str = r#"
 [[ddns]]
 provider = "rfc2136"
 server = "{outside}:5353"
@@ -21,7 +21,7 @@ include "{dir}/key";
 key "other" { algorithm hmac-sha256; secret "b3RoZXI="; };
 options {
   directory "{dir}"; pid-file none; listen-on port 5353 { 10.77.0.3; }; listen-on-v6 { none; };
-  recursion no; dnssec-validation no;
+  listen-on port 53 { 10.77.0.3; }; querylog yes; notify no; recursion no; dnssec-validation no;
 };
 controls { };
 zone "example.org" {
@@ -31,10 +31,10 @@ zone "example.org" {
 "#;
 
 const ZONE: &str = "$TTL 300\n@ SOA ns hostmaster 1 3600 600 86400 60\n@ NS ns\nns A 10.77.0.3\n\
-    office A 203.0.113.200\noffice TXT \"stays\"\n";
+    office A 203.0.113.200\noffice TXT \"stays\"\nalias CNAME office\n";
 
 /// It ends with the test.
-struct Named(Child);
+pub(super) struct Named(Child);
 
 impl Drop for Named {
     fn drop(&mut self) {
@@ -44,7 +44,7 @@ impl Drop for Named {
 }
 
 /// Starts it; the key as `tsig-keygen` prints it.
-fn start(scene: &Scene) -> (Named, String) {
+pub(super) fn start(scene: &Scene) -> (Named, String) {
     let key = Command::new("tsig-keygen").args(["-a", "hmac-sha256", "pair"]).output();
     let key = String::from_utf8(key.expect("tsig-keygen runs").stdout).expect("text");
     let dir = scene.lab.dir().join("named");
@@ -64,7 +64,7 @@ fn start(scene: &Scene) -> (Named, String) {
 }
 
 /// What it answers when it is asked for the records of this kind.
-fn ask(scene: &Scene, kind: &str) -> String {
+pub(super) fn ask(scene: &Scene, kind: &str) -> String {
     let kind = kind.to_owned();
     let output = scene.lab.client(CLIENT).run(move || {
         let at = format!("@{OUTSIDE}");
@@ -106,6 +106,8 @@ fn a_name_server_takes_what_the_right_key_has_sealed() {
     scene.write("pi", "key", "b3RoZXI=\n");
     let text = refused("user = \"pair\"", "user = \"other\"", "REFUSED");
     assert!(text.contains("the key `other` may not change it"), "{text}");
+    scene.write("pi", "key", &key);
+    refused("office.example.org", "alias.example.org", "it is an alias (CNAME)");
     let text = refused("office.example.org", "office.example.net", "office.example.net");
-    assert!(text.contains("it"), "{text}");
+    assert!(text.contains("refuses (REFUSED)"), "{text}");
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
 /// A provider that is told as DynDNS is.
-const DYNDNS: &str = r#"
+pub(super) const DYNDNS: &str = r#"
 [[ddns]]
 provider = "dyndns2"
 server = "http://{outside}:8000/nic/update"
@@ -99,9 +99,7 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
     assert!(text.contains("the name or the password is wrong; correct `user` or"), "{text}");
     // Not even by a machine that has been off and on again.
     scene.lab.node("pi").power_cut().expect("it is off");
-    scene.boot("pi");
-    let route = ["ip", "route", "add", "default", "via", super::OUTSIDE];
-    scene.lab.node("pi").run(route, super::SOON).expect("it ends");
+    super::boot(&scene, "pi");
     scene.settled("web", "pi");
     let looked = page.got().len();
     scene.wait("it to look twice", || (page.got().len() >= looked + 2).then_some(()));
@@ -193,6 +191,11 @@ fn cloudflare(got: &Got, content: &mut String) -> (u16, String) {
             record(content)
         }
         "GET /v4/zones/f00/dns_records?type=A&name=new.example.org" => json!([]),
+        "GET /v4/zones/f00/dns_records?type=A&name=alias.example.org" => json!([]),
+        "POST /v4/zones/f00/dns_records" if got.body.contains("alias") => {
+            let error = json!({ "code": 81054, "message": "A CNAME record already exists." });
+            return (400, json!({ "success": false, "errors": [error] }).to_string());
+        }
         "POST /v4/zones/f00/dns_records" => json!({ "id": "cd34" }),
         line => panic!("{line}"),
     };
@@ -206,7 +209,7 @@ fn at_cloudflare_a_record_is_changed_or_made() {
 [[ddns]]
 provider = "cloudflare"
 server = "http://{outside}:8000/v4"
-names = ["www.office.example.org", "new.example.org"]
+names = ["www.office.example.org", "new.example.org", "alias.example.org"]
 password_file = "{dir}/password"
 ask = ["http://{outside}:8001/broken", "http://{outside}:8001/ip"]
 "#,
@@ -239,4 +242,6 @@ ask = ["http://{outside}:8001/broken", "http://{outside}:8001/ip"]
         "proxied": false,
     });
     assert_eq!(record, wanted);
+    let text = problem(&scene, "pi", "(81054)");
+    assert!(text.contains("it is an alias (CNAME)") && !text.contains("token"), "{text}");
 }

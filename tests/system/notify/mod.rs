@@ -1,7 +1,11 @@
 //! Notifications: real daemons, and real receivers on the LAN of a pair.
+mod broker;
+mod host_names;
+mod mail;
 mod once;
 pub(crate) mod receivers;
 mod ways;
+mod webhooks;
 
 use crate::world;
 use world::{PAIR, Scene};
@@ -27,4 +31,13 @@ fn start(scene: &Scene) {
         };
         (known("pi", "laptop") && known("laptop", "pi")).then_some(())
     });
+}
+
+/// Runs `latido notify test` on `pi` until its output is `fine`: a receiver may still be starting.
+fn tested(scene: &Scene, fine: impl Fn(i32, &str) -> bool) -> String {
+    scene.wait("the outcome of `notify test`", || {
+        let (code, text) = scene.latido("pi", &["notify", "test"]);
+        eprintln!("{text}");
+        fine(code, &text).then_some(text)
+    })
 }

@@ -67,7 +67,11 @@ pub(crate) fn run(program: &str, words: &[&str]) {
 /// An authority of the test's own, and a certificate for the receivers: `ca.pem`, `server.pem`,
 /// `server.key`.
 pub(crate) fn certify(scene: &Scene) {
-    write(scene, "name", &format!("subjectAltName=IP:{RECEIVER}\nbasicConstraints=CA:FALSE\n"));
+    write(
+        scene,
+        "name",
+        &format!("subjectAltName=IP:{RECEIVER},DNS:nas.local\nbasicConstraints=CA:FALSE\n"),
+    );
     let dir = scene.lab.dir().join("receivers");
     let at = |name: &str| dir.join(name).display().to_string();
     let key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
@@ -81,14 +85,21 @@ pub(crate) fn certify(scene: &Scene) {
     run("openssl", &[&sign[..], &by, &["-out", &at("server.pem")]].concat());
 }
 
-/// Postfix with STARTTLS; every mail ends up as a file.
+/// Postfix with STARTTLS, and with TLS on port 465; every mail ends up as a file. It refuses the
+/// recipients in the file `access`.
 pub(crate) fn mail_server(scene: &Scene) -> Server {
     let services = "smtp inet n - n - - smtpd\npickup unix n - n 60 1 pickup\n\
         cleanup unix n - n - 0 cleanup\nqmgr unix n - n 300 1 qmgr\ntlsmgr unix - - n 1000? 1 tlsmgr\n\
         rewrite unix - - n - - trivial-rewrite\nbounce unix - - n - 0 bounce\n\
         defer unix - - n - 0 bounce\ntrace unix - - n - 0 bounce\nvirtual unix - n n - - virtual\n\
         anvil unix - - n - 1 anvil\nproxymap unix - - n - - proxymap\npostlog unix-dgram n - n - 1 postlogd\n";
-    write(scene, "master.cf", services);
+    let tls = "465 inet n - n - - smtpd -o smtpd_tls_wrappermode=yes\n";
+    write(scene, "master.cf", &format!("{services}{tls}"));
+    write(
+        scene,
+        "access",
+        "gone@example.org 550 5.1.1 no such mailbox\nfull@example.org 452 4.2.2 full\n",
+    );
     write(
         scene,
         "main.cf",
@@ -98,7 +109,10 @@ pub(crate) fn mail_server(scene: &Scene) -> Server {
          smtpd_tls_cert_file = {dir}/server.pem\nsmtpd_tls_key_file = {dir}/server.key\n\
          virtual_mailbox_domains = example.org\nvirtual_mailbox_base = {dir}\n\
          virtual_mailbox_maps = static:box/\nvirtual_uid_maps = static:65534\n\
-         virtual_gid_maps = static:65534\nsmtpd_relay_restrictions = reject_unauth_destination\n",
+         virtual_gid_maps = static:65534\nsmtpd_relay_restrictions = reject_unauth_destination\n\
+         smtpd_recipient_restrictions = check_recipient_access texthash:{dir}/access\n\
+         smtpd_helo_restrictions = reject_non_fqdn_helo_hostname\nmax_use = 1\n\
+         smtpd_peername_lookup = no\n",
     );
     let dir = scene.lab.dir().join("receivers");
     let at = |name: &str| dir.join(name).display().to_string();

@@ -4,6 +4,10 @@ use latido_lab::CLIENT;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// The pause that the status 429 asks for.
+pub const RETRY_AFTER: Duration = Duration::from_secs(12);
 
 /// A request that it got.
 #[derive(Clone, Debug, Default)]
@@ -53,7 +57,10 @@ impl Web {
                 let (status, text) = answer(&request);
                 request.status = status;
                 let length = text.len();
-                let head = format!("HTTP/1.1 {status} it\r\nContent-Length: {length}\r\n\r\n");
+                let pause = format!("Retry-After: {}\r\n", RETRY_AFTER.as_secs());
+                let pause = if status == 429 { &*pause } else { "" };
+                let head =
+                    format!("HTTP/1.1 {status} it\r\n{pause}Content-Length: {length}\r\n\r\n");
                 // Noted first: whoever has the answer may look at once.
                 got.lock().expect("no panic").push(request);
                 if status > 0 {

@@ -17,7 +17,7 @@ use latido_messages::{Message, msg};
 use latido_testing::TempDir;
 use std::path::PathBuf;
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Each look of a desk is so much later than the one before, in seconds.
 const STEP: f64 = 0.2;
@@ -72,7 +72,7 @@ fn notices(node: &str, notify: &[Notify], place: PathBuf) -> Notifier {
         place,
         ..DeskReport::default()
     };
-    Notifier { clock: (0.0, Instant::now()), ..Notifier::new(&known) }
+    Notifier { clock: crate::clock::LedgerClock::at(0.0), ..Notifier::new(&known) }
 }
 
 impl Pair {

@@ -1,0 +1,64 @@
+//! The parts of an `http` or `https` URL (RFC 3986, 3), as they are written.
+
+/// A URL, taken apart. Nothing is decoded, and `{placeholders}` stay where they are.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct UrlParts<'a> {
+    /// Without `://`.
+    pub scheme: &'a str,
+    /// `user:password`.
+    pub login: Option<&'a str>,
+    /// The host, and the port if one is written.
+    pub server: &'a str,
+    /// Empty, or beginning with `/`.
+    pub path: &'a str,
+    /// Without the `?`.
+    pub query: Option<&'a str>,
+    /// Without the `#`.
+    pub fragment: Option<&'a str>,
+}
+
+impl<'a> UrlParts<'a> {
+    /// Any text has such parts; some may be empty.
+    pub fn of(url: &'a str) -> UrlParts<'a> {
+        let cut = |text: &'a str, mark| match text.split_once(mark) {
+            Some((before, after)) => (before, Some(after)),
+            None => (text, None),
+        };
+        let (scheme, rest) = url.split_once("://").unwrap_or(("", url));
+        let (rest, fragment) = cut(rest, '#');
+        let (rest, query) = cut(rest, '?');
+        let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+        let (login, server) = match authority.rsplit_once('@') {
+            Some((login, server)) => (Some(login), server),
+            None => (None, authority),
+        };
+        UrlParts { scheme, login, server, path, query, fragment }
+    }
+
+    /// The host without brackets, and the port. `None`: there is no host, or the port is invalid.
+    pub fn host_and_port(&self) -> Option<(&'a str, u16)> {
+        let (host, port) = match self.server.rsplit_once(':') {
+            Some((host, port)) if !port.ends_with(']') => (host, port),
+            _ => (self.server, ""),
+        };
+        let usual = if self.scheme == "https" { 443 } else { 80 };
+        let port = if port.is_empty() { usual } else { port.parse().ok()? };
+        (!host.is_empty()).then(|| (host.trim_matches(['[', ']']), port))
+    }
+
+    /// The `name=value` pairs of the query, whole, each with its name.
+    pub fn parameters(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
+        let pairs = self.query.unwrap_or_default().split('&').filter(|pair| !pair.is_empty());
+        pairs.map(|pair| (pair.split_once('=').map_or(pair, |(name, _)| name), pair))
+    }
+}
+
+/// The URL again, without the fragment, which is never sent.
+impl std::fmt::Display for UrlParts<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}://", self.scheme)?;
+        self.login.iter().try_for_each(|login| write!(f, "{login}@"))?;
+        write!(f, "{}{}", self.server, self.path)?;
+        self.query.iter().try_for_each(|query| write!(f, "?{query}"))
+    }
+}

@@ -1,0 +1,63 @@
+//! Host names that the C library does not find and `getent` does, as mDNS names with musl.
+use super::receivers::{broker, certify, mail_server, well};
+use super::world::web::Web;
+use super::world::{PROGRAM, SOON};
+use super::{PAIR, RECEIVER, pair, tested};
+use latido_lab::Exit;
+
+const TABLES: &str = r#"
+[[notify]]
+webhook = "http://nas.local:8000/hook"
+[[notify]]
+mail = "admin@example.org"
+server = "nas.local:25"
+ca = "{ca}"
+[[notify]]
+mqtt = "mqtts://nas.local"
+user = "latido"
+password_file = "{dir}/password"
+ca = "{ca}"
+[[notify]]
+mqtt = "mqtts://impostor.local"
+ca = "{ca}"
+[[watch]]
+name = "nas"
+hosts = ["nas.local"]
+check = { http = "http://{host}:8000/watched", every = "1s" }
+"#;
+
+/// The tests' program has glibc, which would ask a real module by itself.
+const GETENT: &str = r#"#!/bin/sh
+case "$*" in
+"-s hosts:lab_minimal -- ahosts "*.local) echo "{host}       STREAM $5" ;;
+*) exec {dir}/real-getent "$@" ;;
+esac
+"#;
+
+#[test]
+fn notifications_checks_and_watches_find_what_getent_finds() {
+    let scene = pair("");
+    certify(&scene);
+    let ca = scene.lab.dir().join("receivers/ca.pem").display().to_string();
+    let checked = r#"}, { run = ["/bin/sleep", "600"], check = { http = "http://nas.local:8000/checked" } }]"#;
+    scene.toml(&format!("{}{}", PAIR.replace("}]", checked), TABLES.replace("{ca}", &ca)));
+    scene.write("pi", "password", "open sesame\n");
+    scene.write("pi", "getent", &GETENT.replace("{host}", RECEIVER));
+    scene.write("pi", "nsswitch.conf", "passwd: files\ngroup: files\nhosts: files lab_minimal\n");
+    let script = "cd $0; cp /usr/bin/getent real-getent; chmod 755 getent
+        mount --bind getent /usr/bin/getent; mount --bind nsswitch.conf /etc/nsswitch.conf";
+    let (pi, dir) = (scene.node("pi"), scene.node("pi").dir().display().to_string());
+    let (exit, text) = pi.run(["sh", "-ec", script, &dir], SOON).expect("it ends");
+    assert_eq!(exit, Exit::Code(0), "{text}");
+    let (_postfix, _broker) = (mail_server(&scene), broker(&scene));
+    let web = Web::start(&scene, 8000, well);
+    scene.start("pi");
+    let text = tested(&scene, |_, text| text.matches("works   ").count() == 3);
+    assert!(text.contains("write the name that its certificate has"), "{text}");
+
+    let [option, path] = scene.config_args("pi");
+    pi.run([PROGRAM, "check", "--now", "--node", "pi", &option, &path], SOON).expect("it ends");
+    for path in ["/checked", "/watched"] {
+        scene.wait(path, || web.got().into_iter().find(|got| got.path() == path));
+    }
+}

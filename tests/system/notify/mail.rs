@@ -1,0 +1,35 @@
+//! Mail to several recipients, of whom Postfix refuses one and puts off another.
+use super::receivers::{certify, mail_server, mails, write};
+use super::world::SOON;
+use super::{PAIR, RECEIVER, pair, start, tested};
+use latido_lab::wait;
+
+#[test]
+fn a_refused_recipient_silences_nobody_and_one_that_is_put_off_gets_it_later() {
+    let scene = pair("");
+    certify(&scene);
+    // No `security`: the port says it.
+    scene.toml(&format!(
+        "{PAIR}[[notify]]\nmail = [\"gone@example.org\", \"full@example.org\", \"ana@example.org\"]\n\
+         server = \"{RECEIVER}:465\"\nca = \"{}/receivers/ca.pem\"\ngather = \"1s\"\n",
+        scene.lab.dir().display()
+    ));
+    let _postfix = mail_server(&scene);
+    start(&scene);
+    let text = tested(&scene, |_, text| text.contains("the other recipients got it"));
+    assert!(text.contains("FAILED") && text.contains("gone@example.org: permanent"), "{text}");
+
+    scene.cut_power("pi");
+    let alarms = |name: &str| {
+        let to = format!("Delivered-To: {name}@example.org");
+        let all = mails(&scene).into_iter();
+        Vec::from_iter(all.filter(|mail| mail.contains(&to) && mail.contains("pi is dead")))
+    };
+    let mail = scene.wait("ana's mail", || alarms("ana").pop());
+    assert!(mail.contains("Received: from [10.77.0.2] "), "its greeting: {mail}");
+    write(&scene, "access", "gone@example.org 550 5.1.1 no such mailbox\n");
+    wait::until(SOON * 3, "the mail that was put off", || alarms("full").pop()).expect("it comes");
+    assert_eq!((alarms("ana").len(), alarms("gone").len()), (1, 0));
+    let problems = scene.status("laptop")["problems"].to_string();
+    assert!(problems.contains("gone@example.org: permanent error (550)"), "{problems}");
+}
