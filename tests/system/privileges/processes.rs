@@ -117,10 +117,10 @@ fn each_companion_has_a_user_of_its_own_and_other_peoples_programs_have_none_of_
     assert_eq!(probed(&scene, "monitor"), User::local("mon").map_or(programs, |mon| mon.uid));
     assert_eq!(scene.wait("the user of curl", || uid(confined(&scene, "curl"))), programs);
 
-    // The page still reaches the watcher, which is another user now.
+    // The page reaches the watcher, which is another user, and names the watch that fails.
     scene.wait("the page to show the watches", || {
         let page = shell(&scene, "curl -s --noproxy '*' http://127.0.0.1:7694/watches || true");
-        page.contains("monitor/monitor").then_some(())
+        page.contains("curl/curl").then_some(())
     });
 }
 
