@@ -17,7 +17,7 @@ const REBOOT: u32 = 180;
 const MACHINE_CONDITIONS: [&str; 2] = ["health", "failfast"];
 /// A state directory that cannot be written is notified as a condition of this name.
 const STATE_DIR: &str = "state-dir";
-/// With a group's name: the condition of a standby that could not start it. Real ones have no blank.
+/// With a group's name: the condition of a standby that cannot start it. Real ones have no blank.
 pub(super) const STANDBY: &str = "standby for ";
 
 /// The present moment.
