@@ -226,6 +226,8 @@ pub(super) struct Diagnostics {
     files: Vec<SourceFile>,
     items: Vec<(At, Diagnostic)>,
     errors: usize,
+    /// So many were not kept.
+    omitted: usize,
 }
 
 impl Diagnostics {
@@ -284,6 +286,10 @@ impl Diagnostics {
     /// Everything that was reported: file by file, errors first, each in the order of the lines.
     pub(super) fn finish(mut self) -> Vec<Diagnostic> {
         self.items.sort_by_key(|(at, found)| (at.file, !found.is_error(), at.span));
+        if let Some((_, last)) = self.items.last_mut().filter(|_| self.omitted > 0) {
+            let more = self.omitted;
+            last.cure += &format!(" ({more} more are not shown until these are corrected)");
+        }
         self.items.into_iter().map(|item| item.1).collect()
     }
 
@@ -298,6 +304,7 @@ impl Diagnostics {
         let first = (is_error && self.errors == 1)
             || (stops_group && !self.items.iter().any(|(_, known)| known.stops_group));
         if self.items.len() >= DIAGNOSTICS_MAX && !first {
+            self.omitted += 1;
             return;
         }
         let (line, column, length, source) = self.locate(at);
@@ -399,5 +406,6 @@ mod tests {
         let items = report.finish();
         assert_eq!(items.len(), DIAGNOSTICS_MAX + 1);
         assert!(items.iter().any(|item| item.message == "the reason"));
+        assert!(items[DIAGNOSTICS_MAX].cure.contains("10 more are not shown"));
     }
 }

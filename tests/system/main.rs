@@ -5,6 +5,7 @@
 mod addresses;
 mod agents;
 mod checks;
+mod copiers;
 mod ddns;
 mod demo;
 mod faults;

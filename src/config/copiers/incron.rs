@@ -1,15 +1,14 @@
 //! incrontab(5): a path, what must happen there, and a command.
 use super::super::suggest::did_you_mean;
-use super::rsync::{self, RsyncTarget};
-use super::{At, CopiedDir, Diagnostics, full_path, say_deletes, say_moved};
+use super::rsync::{self, RsyncCommand, RsyncTarget};
+use super::{At, CopiedDir, Diagnostics, Dropped, full_path, say_deletes, say_moved};
 use std::path::Path;
 
-/// What can happen to a file, and what else stands there.
-const EVENTS: [&str; 22] = [
-    "IN_ACCESS",
+/// The events of a mask that Latido copies after, too. It never runs two copies of one file at
+/// once, and takes all directories.
+const HONOURED: [&str; 16] = [
     "IN_ATTRIB",
     "IN_CLOSE_WRITE",
-    "IN_CLOSE_NOWRITE",
     "IN_CREATE",
     "IN_DELETE",
     "IN_DELETE_SELF",
@@ -17,18 +16,29 @@ const EVENTS: [&str; 22] = [
     "IN_MOVE_SELF",
     "IN_MOVED_FROM",
     "IN_MOVED_TO",
-    "IN_OPEN",
     "IN_ALL_EVENTS",
     "IN_CLOSE",
     "IN_MOVE",
-    "IN_DONT_FOLLOW",
-    "IN_ONLYDIR",
-    "IN_ONESHOT",
     "IN_NO_LOOP",
-    "loopable",
-    "recursive",
-    "dotdirs",
+    "loopable=true",
+    "recursive=true",
+    "dotdirs=true",
 ];
+/// The others, with their bits in a numeric mask: inotify(7).
+const OTHERS: [(&str, u32); 10] = [
+    ("IN_ACCESS", 0x1),
+    ("IN_CLOSE_NOWRITE", 0x10),
+    ("IN_OPEN", 0x20),
+    ("IN_UNMOUNT", 0x2000),
+    ("IN_Q_OVERFLOW", 0x4000),
+    ("IN_IGNORED", 0x8000),
+    ("IN_ONLYDIR", 0x0100_0000),
+    ("IN_DONT_FOLLOW", 0x0200_0000),
+    ("IN_ISDIR", 0x4000_0000),
+    ("IN_ONESHOT", 0x8000_0000),
+];
+/// `IN_ALL_EVENTS` as a number.
+const ALL_EVENTS: u32 = 0xfff;
 
 /// Reads the text of an incrontab that is registered as `file`.
 pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<CopiedDir> {
@@ -52,12 +62,13 @@ pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Cop
             say_short(at, report);
             continue;
         }
-        say_events(events, at, report);
+        let mut dropped = Dropped::new(report);
+        say_events(events, at, &mut dropped);
         match full_path(path) {
-            Some(path) => sources.extend(copied(&path, command, at, report)),
+            Some(path) => sources.extend(copied(&path, command, at, &mut dropped)),
             None => {
                 let message = format!("`{path}` is no full path");
-                report.error(at, message, "a line begins with a path such as /var/www");
+                dropped.report.error(at, message, "a line begins with a path such as /var/www");
             }
         }
     }
@@ -98,22 +109,27 @@ fn words(line: &str) -> Vec<String> {
     words
 }
 
-fn say_events(events: &str, at: At, report: &mut Diagnostics) {
-    for event in events.split(',').filter(|event| event.parse::<u32>().is_err()) {
-        let name = event.split_once('=').map_or(event, |(name, _)| name);
-        if !EVENTS.contains(&name) {
-            let cure = did_you_mean(name, &EVENTS, "incrontab(5) names them all");
-            report.warning(at, format!("there is no event {name}"), cure);
-        }
-        if event == "recursive=false" {
-            let message = "only this directory was copied, and none below it";
-            report.warning(at, message, "name in `exclude` those that are to be left out");
+fn say_events(events: &str, at: At, dropped: &mut Dropped) {
+    const ALWAYS: &str = "Latido copies after every change, and after nothing else";
+    for event in events.split(',').filter(|event| !HONOURED.contains(event)) {
+        if let Ok(mask) = event.parse::<u32>() {
+            let mask = if mask & ALL_EVENTS == ALL_EVENTS { mask & !ALL_EVENTS } else { mask };
+            let others = OTHERS.iter().filter(|(_, bit)| mask & bit != 0);
+            others.for_each(|(name, _)| dropped.name(name, ALWAYS, at));
+        } else if event == "recursive=false" {
+            let message = "only this directory was copied, and none below it (`recursive=false`)";
+            dropped.report.warning(at, message, "name in `exclude` those that are to be left out");
+        } else if event.contains('=') || OTHERS.iter().any(|(name, _)| *name == event) {
+            dropped.name(event, ALWAYS, at);
+        } else {
+            let cure = did_you_mean(event, &HONOURED, "incrontab(5) names them all");
+            dropped.report.warning(at, format!("there is no event {event}"), cure);
         }
     }
 }
 
 /// What a line copies to another machine, if it does.
-fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> Vec<CopiedDir> {
+fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec<CopiedDir> {
     let program = command[0].rsplit('/').next().unwrap_or_default();
     if !["rsync", "scp"].contains(&program) {
         let message = format!("only {} itself knows what it does", command[0]);
@@ -122,12 +138,12 @@ fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> 
              does more, leave that to incron",
             path.display()
         );
-        report.warning(at, message, cure);
+        dropped.report.warning(at, message, cure);
         return Vec::new();
     }
-    let command = first_command(command, at, report);
-    let words = if program == "scp" { &command[..] } else { command.get(1..).unwrap_or_default() };
-    let mut read = rsync::read(words, at, report);
+    let (mut read, words) = (RsyncCommand::default(), first_command(command, at, dropped));
+    read.read(words.get(1..).unwrap_or_default(), program == "scp", at, dropped);
+    let report = &mut *dropped.report;
     let watched = path.to_string_lossy();
     let target = read.places.pop().unwrap_or_default().replace("$@", &watched);
     let to = rsync::target(target.strip_suffix("$#").unwrap_or(&target));
@@ -138,12 +154,23 @@ fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> 
     if read.places.is_empty() {
         read.places.push("$@/".to_owned());
     }
+    let host = rsync::host(&target).map(str::to_owned);
     let source = |place: &String| {
+        if place.ends_with("/*") {
+            let message = format!("`{place}` left out the names that begin with a dot");
+            report.warning(at, message, "Latido copies them, unless `exclude` has \"/.*\"");
+        }
         // The file that has changed, or all files, stand for what is in their directory.
         let place = place.strip_suffix("/*").map_or(place.clone(), |dir| format!("{dir}/"));
         let whole = place.strip_suffix("$#");
-        let place = whole.unwrap_or(&place).replace("$@", &watched);
-        let path = full_path(&place).unwrap_or_else(|| path.to_owned());
+        let place = whole.map_or(&*place, |dir| if dir.is_empty() { "$@/" } else { dir });
+        let place = place.replace("$@", &watched);
+        let is_plain = !place.contains(['*', '?', '[', '{', '$', '`']);
+        let Some(path) = full_path(&place).filter(|_| is_plain) else {
+            let message = format!("`{place}` is not the full path of one directory");
+            report.warning(at, message, "write the directories into `paths` by hand");
+            return None;
+        };
         // What the names of its files begin with, at the target and in patterns.
         let above = match whole.is_some() || place.ends_with('/') {
             _ if read.relative => path.display().to_string(),
@@ -157,27 +184,38 @@ fn copied(path: &Path, command: &[String], at: At, report: &mut Diagnostics) -> 
             let rest = pattern.strip_prefix(&above).filter(|rest| rest.starts_with('/'));
             rest.unwrap_or(pattern).to_owned()
         };
-        CopiedDir { path, exclude: read.exclude.iter().map(within).collect(), at }
+        let exclude = read.exclude.iter().map(within).collect();
+        Some(CopiedDir { path, exclude, bwlimit: read.bwlimit, host: host.clone(), at })
     };
-    let sources = read.places.iter().map(source).collect();
+    let sources: Vec<CopiedDir> = read.places.iter().filter_map(source).collect();
+    let is_watched = |it: &CopiedDir| it.path.starts_with(path) || path.starts_with(&it.path);
+    if !sources.is_empty() && !sources.iter().any(is_watched) {
+        let message = format!("the files were copied only when {watched} changed");
+        report.warning(at, message, "Latido copies each file as soon as it changes itself");
+    }
     if !read.deletes {
-        say_deletes(at, report);
+        say_deletes("without `--delete`", at, report);
     }
     sources
 }
 
 /// The words of the first command of a line, without where a shell sends its output.
-fn first_command(words: &[String], at: At, report: &mut Diagnostics) -> Vec<String> {
+fn first_command(words: &[String], at: At, dropped: &mut Dropped) -> Vec<String> {
     let parts = |word: &String| ["&&", "||", "|", "&"].contains(&&**word) || word.ends_with(';');
     let end = words.iter().position(parts).map_or(words.len(), |place| place + 1);
     let (first, rest) = words.split_at(end);
     if !rest.is_empty() {
         let message = format!("`{}` is not run by Latido", rest.join(" "));
-        report.warning(at, message, "leave that to incron, if you need it");
+        dropped.report.warning(at, message, "leave that to incron, if you need it");
     }
-    let is_own = |word: &&str| {
-        !word.trim_start_matches(['1', '2']).starts_with(['>', '<', '&', '|']) && !word.is_empty()
-    };
-    let first = first.iter().map(|word| word.trim_end_matches(';'));
-    first.take_while(is_own).map(str::to_owned).collect()
+    let (mut own, mut first) = (Vec::new(), first.iter().map(|word| word.trim_end_matches(';')));
+    while let Some(word) = first.next() {
+        if word.trim_start_matches(['1', '2', '&']).starts_with(['>', '<']) {
+            let file = if word.ends_with(['>', '<']) { first.next() } else { None };
+            dropped.needless(&format!("{word}{}", file.unwrap_or_default()), at);
+        } else if !["", "&&", "||", "|", "&"].contains(&word) {
+            own.push(word.to_owned());
+        }
+    }
+    own
 }

@@ -16,7 +16,8 @@ pub(super) enum LuaValue {
     /// `default.rsync`
     Name(String),
     Table(Vec<LuaField>),
-    /// A number, or what only a program knows.
+    Number(String),
+    /// What only a program knows.
     Other,
 }
 
@@ -40,7 +41,7 @@ pub(super) struct LuaCall {
 enum LuaToken {
     Name(String),
     Text(String),
-    Number,
+    Number(String),
     /// One character, or `..` as `.` twice.
     Sign(char),
 }
@@ -77,11 +78,13 @@ pub(super) fn calls(
             }
         } else if reader.take('=') {
             match reader.value(0) {
-                LuaValue::Table(fields) if !is_list(&fields) => {}
-                value @ (LuaValue::Text(_) | LuaValue::Table(_)) => {
-                    reader.names.insert(name.clone(), value);
+                LuaValue::Table(fields) if !is_list(&fields) => _ = reader.names.remove(name),
+                // More statements may have been passed over with it.
+                LuaValue::Other => {
+                    reader.names.remove(name);
+                    program.get_or_insert(at);
                 }
-                _ => {}
+                value => _ = reader.names.insert(name.clone(), value),
             }
             continue;
         }
@@ -98,7 +101,7 @@ pub(super) fn calls(
 struct LuaParser<'a> {
     tokens: &'a [(LuaToken, At)],
     next: usize,
-    /// Texts, and lists of them, that have a name.
+    /// Plain values, and lists of texts, that have a name.
     names: BTreeMap<String, LuaValue>,
     end: At,
 }
@@ -183,6 +186,10 @@ impl LuaParser<'_> {
             let fields = self.fields('}', depth + 1);
             return if self.is_over() { LuaValue::Table(fields) } else { self.computed() };
         }
+        if let Some(LuaToken::Number(number)) = self.peek().cloned() {
+            self.next += 1;
+            return if self.is_over() { LuaValue::Number(number) } else { self.computed() };
+        }
         let mut text = String::new();
         loop {
             match self.peek().cloned() {
@@ -230,7 +237,8 @@ impl LuaParser<'_> {
     fn is_over(&self) -> bool {
         let ends = |sign: &char| [',', ';', '}', ')'].contains(sign);
         match self.peek() {
-            None | Some(LuaToken::Name(_)) => true,
+            Some(LuaToken::Name(name)) => !["and", "or"].contains(&name.as_str()),
+            None => true,
             Some(LuaToken::Sign(sign)) => ends(sign),
             Some(_) => false,
         }
@@ -289,9 +297,8 @@ fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(LuaToken, A
             let is_number = first.is_numeric();
             let part = |c: char| !(c.is_alphanumeric() || c == '_' || is_number && c == '.');
             let length = rest.find(part).unwrap_or(rest.len());
-            let token =
-                if is_number { LuaToken::Number } else { LuaToken::Name(rest[..length].into()) };
-            tokens.push((token, at(length)));
+            let token = if is_number { LuaToken::Number } else { LuaToken::Name };
+            tokens.push((token(rest[..length].into()), at(length)));
             length
         } else {
             tokens.push((LuaToken::Sign(first), at(first.len_utf8())));

@@ -9,6 +9,7 @@ use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics};
 use super::latido::own_place;
 use super::{Diagnostic, FileSync, files};
+use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 /// A program that copies files.
@@ -44,7 +45,44 @@ impl Copied {
 struct CopiedDir {
     path: PathBuf,
     exclude: Vec<String>,
+    /// In KiB per second.
+    bwlimit: Option<u32>,
+    /// The machine that it went to.
+    host: Option<String>,
     at: At,
+}
+
+/// Names the options of one command or table that are not carried over.
+struct Dropped<'a> {
+    report: &'a mut Diagnostics,
+    /// Those that change no file, and where the first stands. They share one warning.
+    needless: Option<(Vec<String>, At)>,
+}
+
+impl<'a> Dropped<'a> {
+    /// For an option of which nothing more is known.
+    const CURE: &'static str = "if you need it, leave this directory to the other program";
+
+    fn new(report: &'a mut Diagnostics) -> Dropped<'a> {
+        Dropped { report, needless: None }
+    }
+
+    fn name(&mut self, option: &str, cure: &str, at: At) {
+        self.report.warning(at, format!("`{option}` has no counterpart"), cure);
+    }
+
+    fn needless(&mut self, option: &str, at: At) {
+        self.needless.get_or_insert((Vec::new(), at)).0.push(format!("`{option}`"));
+    }
+}
+
+impl Drop for Dropped<'_> {
+    fn drop(&mut self) {
+        if let Some((options, at)) = self.needless.take() {
+            let cure = "nothing to do: Latido has its own connection, pace and log";
+            self.report.warning(at, format!("not carried over: {}", options.join(", ")), cure);
+        }
+    }
 }
 
 /// Reads such a file.
@@ -61,7 +99,13 @@ pub fn read_copier(copier: Copier, path: &Path) -> Copied {
         Copier::Incron => incron::read(&text, file, &mut report),
         Copier::Lsyncd => lsyncd::read(&text, file, &mut report),
     };
+    let hosts: BTreeSet<String> = sources.iter().filter_map(|it| it.host.clone()).collect();
     let syncs = gather(sources, &mut report);
+    if !syncs.is_empty() && !hosts.is_empty() {
+        let message = format!("the files went to {}", Vec::from_iter(hosts).join(", "));
+        let cure = "Latido copies them to the other nodes of the group, and to no other machine";
+        report.warning(At::file(file), message, cure);
+    }
     if !syncs.is_empty() {
         let message = "two programs that copy the same files undo each other's work";
         let cure = "end the other one on all nodes before Latido has these tables";
@@ -73,7 +117,12 @@ pub fn read_copier(copier: Copier, path: &Path) -> Copied {
 /// One table for all directories: a group has no more. So all leave out the same.
 fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
     let mut kept: Vec<CopiedDir> = Vec::new();
+    let bwlimit = sources.iter().filter_map(|source| source.bwlimit).min();
     for source in sources {
+        if let Some(lowest) = bwlimit.filter(|_| source.bwlimit != bwlimit) {
+            let message = format!("this directory gets the `bwlimit` of another one, {lowest}");
+            report.warning(source.at, message, "a group has one limit: look at `bwlimit`");
+        }
         let shown = source.path.display();
         if let Some(own) = own_place(&source.path) {
             let message = format!("{shown} cannot be the same on all nodes: {own} is each one's");
@@ -92,10 +141,10 @@ fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
         }
     }
     let mut all: Option<FileSync> = None;
-    for CopiedDir { path, mut exclude, at } in kept {
+    for CopiedDir { path, mut exclude, at, .. } in kept {
         exclude.retain(|pattern| !pattern.is_empty() && !pattern.contains('\0'));
         let Some(sync) = &mut all else {
-            all = Some(FileSync { exclude, ..FileSync::of(path) });
+            all = Some(FileSync { exclude, bwlimit, ..FileSync::of(path) });
             continue;
         };
         if sync.exclude != exclude {
@@ -140,8 +189,8 @@ fn say_moved(path: &Path, went: &str, at: At, report: &mut Diagnostics) {
 }
 
 /// Says what becomes of files that are removed.
-fn say_deletes(at: At, report: &mut Diagnostics) {
-    let message = "what was deleted here has stayed on the other machine";
+fn say_deletes(why: &str, at: At, report: &mut Diagnostics) {
+    let message = format!("what was deleted here has stayed on the other machine, {why}");
     let cure = "Latido deletes it there, too, and keeps no copy: if you need one, make backups";
     report.warning(at, message, cure);
 }
@@ -184,7 +233,9 @@ mod tests {
             "\n[[sync]]\npaths = [\"/var/www\", \"/srv/my files\"]\nexclude = [\"*.tmp\"]\n"
         );
         let other = "4: this directory leaves out something else";
-        says(&said, &["4: only this directory", "4: what was deleted here has stayed", other]);
+        let idle = ["2: not carried over: `-v`, `-z`", "3: not carried over: `-z`"];
+        let last = ["4: only this directory", "4: what was deleted here has stayed", other];
+        says(&said, &[&idle[..], &last].concat());
     }
 
     #[test]
@@ -197,18 +248,25 @@ mod tests {
             /etc/latido IN_MODIFY rsync -a --delete $@/ host:/etc/latido\n\
             /srv/e 2 rsync -a --delete --bwlimit=100 -e 'ssh -p 22' $@/ host::module/e\n";
         let (tables, said) = read(Copier::Incron, text);
-        assert_eq!(tables, "\n[[sync]]\npaths = [\"/var/www\", \"/srv/d\", \"/srv/e\"]\n");
+        assert_eq!(
+            tables,
+            "\n[[sync]]\npaths = [\"/var/www\", \"/srv/d\", \"/srv/e\"]\nbwlimit = 100\n"
+        );
         says(
             &said,
             &[
                 "4: a line has three parts",
                 "1: /var/www went to /var/www/www on the other machine",
+                "1: not carried over: `-v`, `-z`",
+                "1: this directory gets the `bwlimit` of another one, 100",
                 "2: this copies within this machine",
                 "3: only /usr/local/bin/tell.sh itself knows",
                 "5: there is no event IN_MODFIY; did you mean `IN_MODIFY`?",
+                "5: this directory gets the `bwlimit`",
+                "6: this directory gets the `bwlimit`",
                 "6: /etc/latido cannot be the same",
-                "7: `--bwlimit=100` has no counterpart",
                 "7: only the other machine's rsyncd.conf says where",
+                "7: not carried over: `-e`",
             ],
         );
     }
@@ -218,10 +276,17 @@ mod tests {
         let www = "paths = [\"/srv/www\"]\n";
         let without = |patterns: &str| format!("{www}exclude = [{patterns}]\n");
         for (command, table, words) in [
-            ("/srv/www/* b:/srv/www/", www.into(), &[][..]),
+            ("/srv/www/* b:/srv/www/", www.into(), &["begin with a dot"][..]),
             ("$@/ b:$@", www.into(), &[]),
             ("$@/$# b:$@/$#", www.into(), &[]),
-            ("$@/ b:/srv/www/ >> /var/log/sync.log 2>&1", www.into(), &[]),
+            ("$@/ b:/srv/www/ >> /var/log/sync.log 2>&1", www.into(), &["`>>/var/log/sync.log`"]),
+            ("> log --exclude a $@/ b:$@", without("\"a\""), &["not carried over: `>log`"]),
+            ("-f '- a' -f'+ b' $@/ b:$@", without("\"a\""), &["`-f` has no counterpart"]),
+            ("-e 'sshpass -p R' -essh $@/ b:$@", www.into(), &["over: `-e`, `-e`; nothing"]),
+            ("--bwlimit 1.5m $@/ b:$@", format!("{www}bwlimit = 1536\n"), &[]),
+            ("--bwlimit=1 $@/ b:$@", www.into(), &["`--bwlimit` has no counterpart"]),
+            ("$@/ $@/*.php b:$@", www.into(), &["`/srv/www/*.php` is not the full path"]),
+            ("/srv/up b:/srv", "paths = [\"/srv/up\"]\n".into(), &["only when /srv/www changed"]),
             ("$@/ b:/srv/www/ && logger done", www.into(), &["`logger done` is not run"]),
             ("$@/ b:/srv/www/; logger done", www.into(), &["`logger done` is not run"]),
             ("--remove-source-files $@/ b:$@", www.into(), &["`--remove-source-files` has no"]),
@@ -275,7 +340,8 @@ mod tests {
              exclude = [\"*.tmp\", \".git\", \"cache/\"]\n"
         );
         let other = ["12: this directory leaves out", "13: this directory leaves out"];
-        says(&said, &other);
+        let idle = ["2: not carried over: `logfile`, `statusFile`", "9: not carried over: `delay`"];
+        says(&said, &[idle, other].concat());
     }
 
     #[test]
@@ -297,6 +363,7 @@ mod tests {
             &[
                 "11: this `sync` has no source",
                 "2: this is a program",
+                "3: what `target` is here only the program knows",
                 "5: this copies within this machine",
                 "6: which directory this is only the program knows",
                 "8: `bash` is a program of this file's own",
