@@ -1,6 +1,8 @@
 //! Checks of services by real daemons: what fails is started again, then moved; and the companion
 //! that asks can die or hang without anybody else noticing.
 
+mod servers;
+
 use crate::world;
 use latido_lab::Exit;
 use latido_lab::process::NodeProcess;

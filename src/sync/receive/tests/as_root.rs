@@ -68,6 +68,37 @@ fn nothing_is_written_below_a_disk_that_is_not_mounted() {
     });
 }
 
+/// ext4 with inodes of 128 bytes keeps whole seconds.
+#[test]
+fn a_disk_with_coarse_times_is_not_written_anew_at_each_comparison() {
+    latido_testing::with_own_mounts(|| {
+        let rig = Rig::new();
+        let line = "cd ..; truncate -s 8M card; mkfs.ext4 -qF -I 128 card; mount -o loop card here
+                    rmdir here/lost+found";
+        let done = Command::new("sh").args(["-ec", line]).current_dir(&rig.there).output();
+        assert!(done.as_ref().is_ok_and(|done| done.status.success()), "{done:?}");
+        let write = |text: &str, seconds: u64| {
+            fs::write(rig.there.join("file"), text).expect("written");
+            let time = std::time::UNIX_EPOCH + Duration::new(seconds, 987_654_321);
+            fs::File::open(rig.there.join("file"))
+                .and_then(|it| it.set_modified(time))
+                .expect("set");
+        };
+        write("one", 1_700_000_000);
+        rig.compare();
+        // While it is open no new file can get its inode's number.
+        let first = fs::File::open(rig.here.join("file")).expect("copied");
+        assert_eq!(first.metadata().expect("there").mtime_nsec(), 0, "the disk is a coarse one");
+        rig.compare();
+        assert_eq!(first.metadata().expect("there").nlink(), 1, "it was replaced");
+        write("two", 1_700_000_001);
+        rig.compare();
+        assert_eq!(fs::read_to_string(rig.here.join("file")).expect("there"), "two");
+        assert_eq!(rig.kept(), vec![]);
+        rustix::mount::unmount(&rig.here, rustix::mount::UnmountFlags::DETACH).expect("unmounted");
+    });
+}
+
 /// The system is on an SD card, say, and the files are on a USB disk.
 #[test]
 fn what_was_saved_on_another_disk_outlives_a_power_cut() {
