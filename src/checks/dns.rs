@@ -30,27 +30,29 @@ pub struct Records {
     pub authoritative: bool,
     /// It has told none, and would not by TCP.
     pub is_empty: bool,
+    /// There are more than fit into a datagram.
+    pub is_cut: bool,
     /// Those that are addresses.
     pub addresses: Vec<IpAddr>,
     /// The others, each as the number of its type and its data.
     pub others: Vec<(u16, Vec<u8>)>,
 }
 
-/// Asks a name server for the records of a type.
+/// Asks a name server for the records of a type; `recursive`: it may ask others for them.
 ///
 /// # Errors
 /// It does not answer.
 pub fn records(
     server: &str,
     name: &str,
-    kind: u16,
+    (kind, recursive): (u16, bool),
     limit: CheckLimit,
 ) -> Result<Records, CheckError> {
     let DnsReply { code, addresses, cut, authoritative, others } =
-        exchange((server, super::DNS_PORT), name, kind.into(), limit)?;
+        query((server, super::DNS_PORT), name, (kind.into(), recursive), limit)?;
     let refusal = (code != DnsRcode::NoError).then(|| refusal(code, name));
     let is_empty = addresses.is_empty() && others.is_empty() && !cut;
-    Ok(Records { refusal, authoritative, is_empty, addresses, others })
+    Ok(Records { refusal, authoritative, is_empty, is_cut: cut, addresses, others })
 }
 
 /// Asks for the addresses of a name; `wanted` must be among them.
@@ -110,13 +112,25 @@ fn exchange(
     kind: DnsQueryType,
     limit: CheckLimit,
 ) -> Result<DnsReply, CheckError> {
+    query(server, name, (kind, true), limit)
+}
+
+fn query(
+    server: (&str, u16),
+    name: &str,
+    (kind, recursive): (DnsQueryType, bool),
+    limit: CheckLimit,
+) -> Result<DnsReply, CheckError> {
     let Some(labels) = labels(name) else { return not_asked(msg!(answer_dns_bad_name, name)) };
     let mut id = [0; 2];
     if let Err(error) = getrandom(&mut id, GetRandomFlags::empty()) {
         return not_asked(msg!(answer_no_random, error = error.to_string()));
     }
     let id = u16::from_ne_bytes(id);
-    let request = request(id, &labels, kind);
+    let mut request = request(id, &labels, kind);
+    if !recursive {
+        DnsPacket::new_unchecked(&mut request[..]).set_flags(DnsFlags::empty());
+    }
     connect::exchange(server, &request, limit, |reply| parse(reply, id))
 }
 

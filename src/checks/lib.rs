@@ -23,8 +23,9 @@ pub use answer::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict
 pub use certificate::certificate_expiry;
 pub use connect::Egress;
 pub use dns::{Records, records};
+pub use echo::round_trip;
 pub use rise_fall::RiseFall;
-pub use transport::{converse, exchange};
+pub use transport::{Dialogue, converse, exchange};
 
 use latido_config::{Check, Protocol, Question};
 use latido_platform::user::User;

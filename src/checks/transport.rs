@@ -1,10 +1,60 @@
 //! Transport for caller-defined requests: it sends them and returns the answer.
 use super::answer::{CheckError, CheckLimit};
 use super::connect::{self, TimedStream};
-use std::io::{Read, Write};
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::net::SocketAddr;
 
-/// So much of an answer is read, in bytes.
+/// So much of an answer is read by [`converse`], in bytes.
 const HEARD_MAX: usize = 1 << 20;
+
+/// A TCP connection whose every step ends with the limit.
+pub struct Dialogue {
+    reader: BufReader<TimedStream>,
+    limit: CheckLimit,
+}
+
+impl Dialogue {
+    /// Connects to the first IPv4 address of a host, as mon's monitors do; without one, by IPv6.
+    ///
+    /// # Errors
+    /// No connection, or the time is over.
+    pub fn open((host, port): (&str, u16), limit: CheckLimit) -> Result<Dialogue, CheckError> {
+        let first = connect::find(host, port, limit)?.into_iter().find(SocketAddr::is_ipv4);
+        let address = first.map_or_else(|| host.to_owned(), |it| it.ip().to_string());
+        Ok(Dialogue { reader: connect::reader(TimedStream::open(&address, port, limit)?), limit })
+    }
+
+    /// Sends this. If the server has hung up, the next answer shows it.
+    pub fn say(&mut self, words: &[u8]) {
+        let _ = self.reader.get_mut().write_all(words);
+    }
+
+    /// The next line with its end, or its first 4 KiB; empty when the server has hung up.
+    ///
+    /// # Errors
+    /// The time is over.
+    pub fn line(&mut self) -> Result<Vec<u8>, CheckError> {
+        let line = connect::line(&mut self.reader).map(Option::unwrap_or_default);
+        line.or_else(|error| self.ended(&error))
+    }
+
+    /// Whatever comes next; empty when the server has hung up.
+    ///
+    /// # Errors
+    /// The time is over.
+    pub fn bytes(&mut self) -> Result<Vec<u8>, CheckError> {
+        let bytes = self.reader.fill_buf().map(<[u8]>::to_vec);
+        self.reader.consume(bytes.as_ref().map_or(0, Vec::len));
+        bytes.or_else(|error| self.ended(&error))
+    }
+
+    fn ended(&self, error: &io::Error) -> Result<Vec<u8>, CheckError> {
+        match error.kind() {
+            io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe => Ok(Vec::new()),
+            _ => Err(self.limit.judge(error)),
+        }
+    }
+}
 
 /// Says something over TCP, and returns what is answered. `more` gets all that was heard so far: it
 /// returns what is said next, which may be nothing, or `None` if it has heard enough.
@@ -67,7 +117,9 @@ mod tests {
         if let Ok(port) = std::env::var(PORT) {
             let server = ("127.0.0.1", port.parse().expect("a port"));
             let limit = CheckLimit::within(Duration::from_secs(30));
-            assert_eq!(converse(server, b"?", limit, &mut |_| None), Ok(b"!".to_vec()));
+            let mut dialogue = Dialogue::open(server, limit).expect("connected");
+            dialogue.say(b"?");
+            assert_eq!(dialogue.bytes(), Ok(b"!".to_vec()));
             return;
         }
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");

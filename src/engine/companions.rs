@@ -319,7 +319,7 @@ impl Companion {
             }
         };
         self.knocking = None;
-        match self.spawn(connection) {
+        match self.spawn(connection, runtime) {
             Ok(process) => {
                 info!("process {}: `latido {}`", process.child.pid(), self.spec.command);
                 if self.is(&UPLINK) {
@@ -331,7 +331,11 @@ impl Companion {
         }
     }
 
-    fn spawn(&self, connection: rustix::fd::OwnedFd) -> Result<CompanionProcess, Message> {
+    fn spawn(
+        &self,
+        connection: rustix::fd::OwnedFd,
+        runtime: &Path,
+    ) -> Result<CompanionProcess, Message> {
         let CompanionSpec { command: name, level, limits, outlives, .. } = *self.spec;
         // It would say the same, but only in English.
         self.user.as_ref().map(|name| User::lookup(name, None)).transpose()?;
@@ -345,6 +349,8 @@ impl Companion {
         // Not the path: a package upgrade may have replaced the file.
         let mut command = Command::new("/proc/self/exe");
         command.arg0("latido").args(name.split(' '));
+        // For the checks, monitors and alerts that it starts.
+        command.env(super::RUNTIME_DIR, runtime);
         command.args(self.user.iter().map(|user| format!("--user={user}")));
         let launch = Launch { limits, outlives, ..Launch::default() };
         let (child, pipe) = spawn_connected(command, connection, &launch).map_err(|error| {

@@ -86,7 +86,7 @@ pub fn look_up(server: Ipv4Addr, name: &str, limit: CheckLimit) -> Result<Vec<Ip
 }
 
 pub fn records(server: &str, name: &str, kind: u16, limit: CheckLimit) -> Result<Records, Trouble> {
-    let latido_checks::Records { refusal, authoritative, is_empty, addresses, others } =
-        latido_checks::records(server, name, kind, limit).map_err(trouble)?;
+    let latido_checks::Records { refusal, authoritative, is_empty, addresses, others, .. } =
+        latido_checks::records(server, name, (kind, true), limit).map_err(trouble)?;
     Ok(Records { refusal: refusal.map(trouble), authoritative, is_empty, addresses, others })
 }

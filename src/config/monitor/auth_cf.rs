@@ -1,9 +1,33 @@
 //! mon's `auth.cf`: who may give which command, and whose traps are taken.
 use super::super::diagnostic::{At, Diagnostic, Diagnostics};
 use super::super::files;
+use super::super::suggest::did_you_mean;
 use super::MonPlan;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
+
+/// The commands that need a rule.
+const GUARDED: [&str; 16] = [
+    "ack",
+    "clear",
+    "disable",
+    "enable",
+    "get",
+    "list",
+    "loadstate",
+    "reload",
+    "reset",
+    "savestate",
+    "servertime",
+    "set",
+    "start",
+    "stop",
+    "term",
+    "test",
+];
+/// The commands that everybody may give, whatever the rules say. So it is with mon.
+pub const FREE_COMMANDS: [&str; 7] =
+    ["quit", "protid", "login", "version", "setview", "getview", "checkauth"];
 
 /// The rules. What they do not allow is refused.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,9 +58,11 @@ impl Auth {
         }
         let by_file = plan.settings.text("authtype").is_some_and(|all| all.contains("userfile"));
         let users = by_file.then(|| secret_text(&plan.path("userfile"), &mut report)).flatten();
-        for line in users.iter().flat_map(|(_, text)| text.lines()) {
-            let user = line.split_once(':').filter(|_| !line.trim_start().starts_with('#'));
-            auth.users.extend(user.map(|(name, hash)| (name.trim().into(), hash.trim().into())));
+        for (line, at) in users.iter().flat_map(|(file, text)| lines(*file, text)) {
+            match line.split_once(':') {
+                Some((name, hash)) => auth.users.push((name.trim().into(), hash.trim().into())),
+                None => report.warning(at, "this line names no user", "write NAME:HASH"),
+            }
         }
         (Some(auth), report.finish())
     }
@@ -52,14 +78,10 @@ impl Auth {
     }
 
     fn read_rules(&mut self, file: usize, text: &str, clear: bool, report: &mut Diagnostics) {
-        let (mut traps, mut start) = (false, 0);
-        for line in text.split_inclusive('\n') {
-            let at = At::span(file, start, start + line.trim_end().len());
-            start += line.len();
+        let (mut traps, mut for_one_host) = (false, Vec::new());
+        for (line, at) in lines(file, text) {
             let words: Vec<&str> = line.split_whitespace().collect();
             match (&words[..], line.split_once(':')) {
-                ([], _) => {}
-                ([first, ..], _) if first.starts_with('#') => {}
                 ([section @ ("command" | "trap"), "section", ..], _) => traps = *section == "trap",
                 ([host, user, password], _) if traps => {
                     if *user != "*" && !clear {
@@ -68,17 +90,58 @@ impl Auth {
                                     senders need `clear_passwords = true` in [monitor]";
                         report.warning(at, message, cure);
                     }
+                    for_one_host.extend((*host != "*").then_some(at));
                     self.traps.push([host, user, password].map(|word| (*word).to_owned()));
                 }
                 _ if traps => report.error(at, "this is no rule for traps", "HOST USER PASSWORD"),
                 (_, Some((command, users))) => {
                     let command = command.trim().to_ascii_lowercase();
+                    doubt_rule(&command, users, at, report);
                     let rule = |user: &str| (command.clone(), user.trim().to_owned());
                     self.commands.extend(users.split(',').map(rule));
                 }
                 _ => report.error(at, "this is no rule for a command", "such as `ack: ana, luis`"),
             }
         }
+        if for_one_host.len() < self.traps.len() {
+            let message = "this rule has no effect beside one for the host `*`, as with mon";
+            for at in for_one_host {
+                report.warning(at, message, "write `*` as its host, or name the host in all rules");
+            }
+        }
+    }
+}
+
+/// The lines that are neither empty nor comments.
+fn lines(file: usize, text: &str) -> Vec<(&str, At)> {
+    let (mut lines, mut start) = (Vec::new(), 0);
+    for line in text.split_inclusive('\n') {
+        if !line.trim().is_empty() && !line.trim_start().starts_with('#') {
+            lines.push((line, At::span(file, start, start + line.trim_end().len())));
+        }
+        start += line.len();
+    }
+    lines
+}
+
+/// Says that a rule for a command has no effect, if so.
+fn doubt_rule(command: &str, users: &str, at: At, report: &mut Diagnostics) {
+    let mut users = users.split(',').map(str::trim);
+    if FREE_COMMANDS.contains(&command) {
+        if users.any(|user| user != "all") {
+            let message = format!("everybody may give `{command}`, as with mon");
+            report.warning(at, message, "write `all`, or remove the line");
+        }
+    } else if !GUARDED.contains(&command) {
+        // A misplaced rule for traps has a password in it.
+        let is_word = command.chars().all(|c| c.is_ascii_alphabetic());
+        let shown = if is_word { format!(" `{command}`") } else { " of this name".to_owned() };
+        let cure = did_you_mean(command, &GUARDED, "remove the line");
+        report.warning(at, format!("this rule has no effect: there is no command{shown}"), cure);
+    } else if users.any(|user| user.contains(char::is_whitespace) || user == "!all") {
+        let cure = "put commas between users, and comments on lines of their own; nobody is \
+                    `!AUTH_ANY`";
+        report.warning(at, format!("a part of this rule for `{command}` names no user"), cure);
     }
 }
 

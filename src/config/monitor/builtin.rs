@@ -1,5 +1,6 @@
 //! The monitors that are built in, with the names and the options of mon's own programs.
 use super::super::Protocol;
+use super::options::MonitorOptions;
 use super::pattern::{needs_perl, prompt_needs_perl};
 use std::time::Duration;
 
@@ -14,6 +15,19 @@ pub struct Builtin {
     pub timeout: Duration,
     /// What stands behind the options: hosts, or processes, or directories.
     pub arguments: Vec<String>,
+}
+
+/// A `monitor` line that is built in.
+#[derive(Clone, Debug, PartialEq)]
+pub struct BuiltinCall {
+    /// The monitor.
+    pub builtin: Builtin,
+    /// Its name, without `.monitor`.
+    pub name: String,
+    /// Of `ping` and `fping`: one echo request is sent for each, and waited for so long.
+    pub waits: Vec<Duration>,
+    /// What mon's program understands differently, so that only it gives the right verdict.
+    pub(super) inexact: Option<String>,
 }
 
 /// What a monitor asks.
@@ -45,7 +59,7 @@ pub enum MonitorKind {
     Dns(Dns),
     /// For echoes by the echo service.
     Echo {
-        /// By so many datagrams; 0: by TCP.
+        /// By so many datagrams; if none comes back, by TCP.
         datagrams: u64,
         /// The quickest one must not take longer.
         slowest: Option<Duration>,
@@ -90,47 +104,14 @@ const TYPES: [(&str, u16); 10] = [
     ("ANY", 255),
 ];
 
-/// The options of a command line.
-struct MonitorOptions {
-    found: Vec<(String, String)>,
-    arguments: Vec<String>,
-}
-
-impl MonitorOptions {
-    /// `known`: their names between blanks; one that takes a value ends with `:`.
-    fn read(words: &[String], known: &str) -> Result<MonitorOptions, String> {
-        let (mut found, mut rest) = (Vec::new(), words.iter().peekable());
-        let has = |name: &str| known.split(' ').any(|one| one == name);
-        while let Some(word) = rest.next_if(|word| word.starts_with('-')) {
-            let name = word.trim_start_matches('-');
-            let glued = name.split_once('=').or(name.split_at_checked(1));
-            found.push(match glued {
-                _ if !name.is_empty() && !name.ends_with(':') && has(name) => (name, ""),
-                _ if has(&format!("{name}:")) => {
-                    (name, rest.next().ok_or_else(|| format!("`{word}` lacks its value"))?.as_str())
-                }
-                Some((short, value)) if has(&format!("{short}:")) => (short, value),
-                _ => return Err(format!("it has no option `{word}`")),
-            });
-        }
-        let found = found.into_iter().map(|(name, value)| (name.into(), value.into())).collect();
-        Ok(MonitorOptions { found, arguments: rest.cloned().collect() })
-    }
-
-    fn all(&self, name: &str) -> Vec<String> {
-        self.found.iter().filter(|one| one.0 == name).map(|one| one.1.clone()).collect()
-    }
-
-    fn text(&self, name: &str) -> Option<String> {
-        self.all(name).pop()
-    }
-
-    fn number(&self, name: &str) -> Result<Option<f64>, String> {
-        let Some(text) = self.text(name) else { return Ok(None) };
-        let number = text.parse().ok().filter(|number| (0.0..=1e6).contains(number));
-        number.map(Some).ok_or_else(|| format!("`{text}` behind `-{name}` is no number"))
-    }
-}
+/// The names of the built-in monitors that mon has no program of.
+const NOT_IN_MON: [&str; 4] = ["https", "ssh", "ntp", "disk"];
+/// mon 1.3.6's programs of these names die under Perl 5.36, whatever they are asked.
+const DYING: [&str; 5] = ["smtp", "pop3", "imap", "up_rtt", "process"];
+/// The longest time for one host, in seconds.
+const LONGEST: f64 = 3600.0;
+/// fping(8): each retry waits so much longer than the one before it.
+const BACKOFF: f64 = 1.5;
 
 impl Builtin {
     /// The monitor that a command line means; `None`: none of this name is built in.
@@ -138,6 +119,13 @@ impl Builtin {
     /// # Errors
     /// It is, and cannot do what the arguments ask for.
     pub fn of(program: &str, arguments: &[String]) -> Option<Result<Builtin, String>> {
+        Some(BuiltinCall::of(program, arguments)?.map(|call| call.builtin))
+    }
+}
+
+impl BuiltinCall {
+    /// As [`Builtin::of`].
+    pub fn of(program: &str, arguments: &[String]) -> Option<Result<BuiltinCall, String>> {
         let name = program.strip_suffix(".monitor").unwrap_or(program);
         let known = match name {
             "fping" => "a r: s: t:",
@@ -155,62 +143,143 @@ impl Builtin {
             "ps" | "disk" | "freespace" => "",
             _ => return None,
         };
-        Some(
-            MonitorOptions::read(arguments, known).and_then(|options| Builtin::with(name, options)),
-        )
+        Some(MonitorOptions::read(arguments, known).and_then(|it| BuiltinCall::with(name, &it)))
     }
 
-    fn with(name: &str, options: MonitorOptions) -> Result<Builtin, String> {
-        let path = options.text("u").unwrap_or_else(|| "/".to_owned());
-        let mut seconds = options.number("t")?;
-        let prompt = options.text("l").filter(|it| prompt_needs_perl(it));
-        if let Some(pattern) = options.text("m").filter(|it| needs_perl(it)).or(prompt) {
-            return Err(format!("only Perl understands `{pattern}`"));
-        }
-        let (monitor, port, usual_seconds) = match name {
-            "fping" => {
-                let tries = options.number("r")?.unwrap_or(3.0) + 1.0;
-                let each = seconds.take().unwrap_or(2000.0) / 1e3;
-                let slowest = options.number("s")?.map(|ms| Duration::from_secs_f64(ms / 1e3));
-                (MonitorKind::Ping { any: options.text("a").is_some(), slowest }, 0, tries * each)
-            }
-            "ping" => (MonitorKind::Ping { any: false, slowest: None }, 0, 10.0),
-            "http" => {
-                let agent = options.text("a").unwrap_or_else(|| "mon.d/http.monitor".to_owned());
-                (MonitorKind::Http { path, agent, pattern: options.text("m") }, 80, 30.0)
-            }
-            "https" => (MonitorKind::Https(path), 443, 30.0),
-            "telnet" => {
-                let prompt = options.text("l").unwrap_or_else(|| "/ogin:/i".to_owned());
-                (MonitorKind::Telnet(prompt), 23, 10.0)
-            }
-            "dns" => {
-                (MonitorKind::Dns(dns(&options)?), 53, options.number("timeout")?.unwrap_or(10.0))
-            }
-            "up_rtt" => {
-                let slowest = options.number("T")?.map(Duration::from_secs_f64);
-                let datagrams = options.number("U")?.unwrap_or(0.0) as u64;
-                (MonitorKind::Echo { datagrams, slowest }, 7, 10.0)
-            }
-            "process" if !options.arguments.iter().any(|word| is_process(word)) => {
-                (MonitorKind::Snmp(options.text("c").unwrap_or_else(|| "public".into())), 161, 10.0)
-            }
-            "process" | "ps" => (MonitorKind::Processes, 0, 10.0),
-            "disk" | "freespace" => (MonitorKind::Room { mounted: name == "freespace" }, 0, 10.0),
-            _ => {
-                let protocol = Protocol::ALL.into_iter().find(|known| known.word() == name);
-                let protocol = protocol.unwrap_or(Protocol::Tcp);
-                let seconds = if protocol == Protocol::Tcp { 10.0 } else { 30.0 };
-                (MonitorKind::Greeting(protocol), protocol.port().unwrap_or(23), seconds)
-            }
-        };
+    /// Whether mon comes with a program of this name, which the built-in monitor replaces.
+    pub(super) fn is_in_mon(program: &str) -> bool {
+        program.strip_suffix(".monitor").is_some_and(|name| !NOT_IN_MON.contains(&name))
+    }
+
+    /// Whether mon's program is the better judge of this line.
+    pub(super) fn wants_program(&self) -> bool {
+        self.inexact.is_some() && !DYING.contains(&self.name.as_str())
+    }
+
+    fn with(name: &str, options: &MonitorOptions) -> Result<BuiltinCall, String> {
+        let (monitor, port, usual_seconds) = kind(name, options)?;
         let port = match options.text("p") {
             Some(text) => text.parse().map_err(|_| format!("`{text}` behind `-p` is no port"))?,
             None => port,
         };
-        let timeout = Duration::from_secs_f64(seconds.unwrap_or(usual_seconds).clamp(0.01, 3600.0));
-        Ok(Builtin { monitor, port, timeout, arguments: options.arguments })
+        let waits = waits(name, options)?;
+        let seconds = match waits.is_empty() {
+            true => options.count("t", LONGEST)?.unwrap_or(usual_seconds),
+            false => waits.iter().sum(),
+        };
+        let time = |seconds: f64| Duration::from_secs_f64(seconds.clamp(0.001, LONGEST));
+        let arguments = options.arguments.clone();
+        Ok(BuiltinCall {
+            builtin: Builtin { monitor, port, timeout: time(seconds), arguments },
+            name: name.to_owned(),
+            waits: waits.into_iter().map(time).collect(),
+            inexact: options.inexact(),
+        })
     }
+}
+
+/// The monitor of this name, with its usual port and its usual time in seconds.
+fn kind(name: &str, options: &MonitorOptions) -> Result<(MonitorKind, u16, f64), String> {
+    let path = options.text("u").unwrap_or_else(|| "/".to_owned());
+    let pattern = options.all("m").pop().filter(|pattern| !pattern.is_empty());
+    let prompt = options.text("l").unwrap_or_else(|| "/ogin:/i".to_owned());
+    let for_perl = Some(&prompt).filter(|it| prompt_needs_perl(it));
+    if let Some(pattern) = pattern.as_ref().filter(|it| needs_perl(it)).or(for_perl) {
+        return Err(format!("only Perl understands `{pattern}`"));
+    }
+    let unless = |is_exact: &dyn Fn(&str) -> bool| {
+        options.arguments.iter().filter(|it| !is_exact(it)).for_each(|it| options.differs(it));
+    };
+    Ok(match name {
+        "fping" | "ping" => {
+            let slowest = options.number("s")?.map(|ms| Duration::from_secs_f64(ms / 1e3));
+            (MonitorKind::Ping { any: options.has("a"), slowest }, 0, 0.0)
+        }
+        "http" => {
+            let agent = options.text("a").unwrap_or_else(|| "mon.d/http.monitor".to_owned());
+            (MonitorKind::Http { path, agent, pattern }, 80, 30.0)
+        }
+        "https" => (MonitorKind::Https(path), 443, 30.0),
+        "telnet" => {
+            // Perl ends the pattern at the first slash that has no backslash before it.
+            let code = prompt.replace("\\\\", "").replace("\\/", "");
+            if !code.starts_with('/') || code.matches('/').count() != 2 {
+                options.differs(&format!("-l {prompt}"));
+            }
+            (MonitorKind::Telnet(prompt), 23, 10.0)
+        }
+        "dns" => (MonitorKind::Dns(dns(options)?), 53, dns_seconds(options)?),
+        "up_rtt" => {
+            let slowest = options.number("T")?.map(Duration::from_secs_f64);
+            let datagrams = options.count("U", 100.0)?.unwrap_or(5.0) as u64;
+            (MonitorKind::Echo { datagrams, slowest }, 7, 10.0)
+        }
+        // Net-SNMP sends six requests, a second apart.
+        "process" if !options.arguments.iter().any(|word| is_process(word)) => {
+            (MonitorKind::Snmp(options.text("c").unwrap_or_else(|| "public".into())), 161, 6.0)
+        }
+        "process" => (MonitorKind::Processes, 0, 10.0),
+        "ps" => {
+            unless(&is_plain_process);
+            (MonitorKind::Processes, 0, 10.0)
+        }
+        "disk" | "freespace" => {
+            unless(&is_plain_disk);
+            (MonitorKind::Room { mounted: name == "freespace" }, 0, 10.0)
+        }
+        _ => {
+            let protocol = Protocol::ALL.into_iter().find(|known| known.word() == name);
+            let protocol = protocol.unwrap_or(Protocol::Tcp);
+            let seconds = if protocol == Protocol::Tcp { 10.0 } else { 30.0 };
+            (MonitorKind::Greeting(protocol), protocol.port().unwrap_or(23), seconds)
+        }
+    })
+}
+
+/// The seconds that each echo request is waited for.
+fn waits(name: &str, options: &MonitorOptions) -> Result<Vec<f64>, String> {
+    Ok(match name {
+        "fping" => {
+            let first = options.number("t")?.unwrap_or(2000.0) / 1e3;
+            let retries = options.count("r", 20.0)?.unwrap_or(3.0) as i32;
+            (0..=retries).map(|retry| first * BACKOFF.powi(retry)).collect()
+        }
+        // ping(8) sends one each second, and waits ten more after the last.
+        "ping" => {
+            if options.has("c") && options.text("c").is_none() {
+                options.differs("-c 0");
+            }
+            let count = options.count("c", 100.0)?.unwrap_or(1.0) as usize;
+            (1..count).map(|_| 1.0).chain([10.0]).collect()
+        }
+        _ => Vec::new(),
+    })
+}
+
+fn is_digits(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// `named:1-2`. `ps.monitor` expands wildcards, and splits its arguments at blanks.
+fn is_plain_process(word: &str) -> bool {
+    let (name, counts) = word.split_once(':').unwrap_or_default();
+    let are_counts = counts.split_once('-').is_some_and(|it| is_digits(it.0) && is_digits(it.1));
+    are_counts && !name.is_empty() && !name.contains([' ', '*', '?', '[', '{', '~', '\\'])
+}
+
+/// `/var:2G:10%`. To `freespace.monitor` the path is a regular expression, and inodes have no unit.
+fn is_plain_disk(word: &str) -> bool {
+    let is_amount = |text: &str, units: &str| {
+        let number = text.strip_suffix(|unit| units.contains(unit)).unwrap_or(text);
+        let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
+        [whole, fraction].iter().all(|digits| !digits.is_empty() && is_digits(digits))
+    };
+    let mut parts = word.splitn(3, ':');
+    let path = parts.next().unwrap_or_default();
+    path.chars().all(|c| c.is_alphanumeric() || "/._- ".contains(c))
+        && (path == "/" || path.split('/').skip(1).all(|name| !["", ".", ".."].contains(&name)))
+        && parts.next().is_none_or(|room| is_amount(room, "%kKmMgGtT"))
+        && parts.next().is_none_or(|inodes| is_amount(inodes, "%"))
 }
 
 /// `named:1-`, and no IPv6 address.
@@ -229,13 +298,32 @@ fn dns(options: &MonitorOptions) -> Result<Dns, String> {
         if value.as_ref().is_some_and(|value| value.parse::<std::net::IpAddr>().is_err()) {
             return Err(format!("it compares only addresses, and `{query}` has none"));
         }
+        // Net::DNS turns an address into its name below in-addr.arpa.
+        if name.ends_with(|c: char| c.is_ascii_digit()) {
+            options.differs(&format!("-query {query}"));
+        }
         queries.push((name.to_owned(), *number, value));
+    }
+    // mon's program does either the one or the other.
+    if options.has("zone") && (options.has("query") || options.has("caching_only")) {
+        options.differs(if options.has("caching_only") { "-zone" } else { "-query" });
     }
     Ok(Dns {
         zones: options.all("zone"),
         masters: options.all("master"),
         threshold: options.number("serial_threshold")?.unwrap_or(0.0) as u64,
-        every_master: options.text("failsingle").is_some(),
+        every_master: options.has("failsingle"),
         queries,
     })
+}
+
+/// Net::DNS waits twice as long after each try. `-timeout` limits only its queries by TCP.
+fn dns_seconds(options: &MonitorOptions) -> Result<f64, String> {
+    let at_least_one = |name, usual, most| {
+        let usual = if options.has(name) { 1.0 } else { usual };
+        options.count(name, most).map(|number| number.unwrap_or(usual))
+    };
+    options.count("timeout", LONGEST)?;
+    let tries = at_least_one("retry", 2.0, 10.0)? as i32;
+    Ok(at_least_one("retransmit", 5.0, LONGEST)? * (2_f64.powi(tries) - 1.0))
 }

@@ -1,7 +1,8 @@
 //! mon's keywords and Latido's own: where each may stand, and what its value must look like.
 use super::super::check::{CONDITION_NAME, is_condition};
 use super::super::diagnostic::{At, Diagnostics};
-use super::{Moment, MonSettings, depend, period};
+use super::pattern::needs_perl;
+use super::{MONITORS_MAX, Moment, MonSettings, depend, period};
 use std::ops::RangeInclusive;
 
 /// What a value is.
@@ -177,6 +178,9 @@ impl MonSettings {
             report.error(at, format!("`{value}` cannot be the value of `{keyword}`"), cure);
             return false;
         }
+        if let Some((message, cure)) = unheeded(keyword, value) {
+            report.warning(at, message, cure);
+        }
         let value = match kind {
             Flag => (flag(value) == Some(true)).to_string(),
             Count | Port => value.parse::<u32>().unwrap_or_default().to_string(),
@@ -186,6 +190,28 @@ impl MonSettings {
         self.0.push((keyword, value));
         self.sort();
         true
+    }
+}
+
+/// The part of a valid value that has no effect, and the cure.
+fn unheeded(keyword: &str, value: &str) -> Option<(String, &'static str)> {
+    let mut words = value.split_whitespace();
+    match keyword {
+        "maxprocs" if value.parse().is_ok_and(|count: u64| count > MONITORS_MAX) => {
+            let message = format!("`maxprocs`: no more than {MONITORS_MAX} monitors run at once");
+            Some((message, "write a lower number"))
+        }
+        "authtype" => {
+            let word = words.find(|word| !["userfile", "trustlocal"].contains(word))?;
+            let message = format!("nobody can log in by `authtype = {word}`");
+            Some((message, "use `userfile`: this machine's own passwords are not checked"))
+        }
+        "clientallow" => {
+            let pattern = words.find(|pattern| needs_perl(pattern))?;
+            let message = format!("`clientallow`: only Perl understands `{pattern}`");
+            Some((message, r"write addresses, or simple patterns such as `10.0.0.\d+`"))
+        }
+        _ => None,
     }
 }
 

@@ -7,14 +7,16 @@ mod auth_cf;
 mod builtin;
 mod depend;
 pub(super) mod keywords;
+mod m4;
 mod mon_cf;
+mod options;
 mod pattern;
 mod period;
 mod programs;
 mod write;
 
-pub use auth_cf::Auth;
-pub use builtin::{Builtin, Dns, MonitorKind};
+pub use auth_cf::{Auth, FREE_COMMANDS};
+pub use builtin::{Builtin, BuiltinCall, Dns, MonitorKind};
 pub use depend::{depends_on, holds};
 pub use keywords::{AlertAfter, Sameness, words};
 pub(super) use mon_cf::is_variable;
@@ -31,6 +33,8 @@ use std::path::{Path, PathBuf};
 pub const MON_PORT: u16 = 2583;
 /// The TCP port by which the nodes tell each other what they know of watched services.
 pub const WATCH_PORT: u16 = 7696;
+/// So many monitors run at once, whatever `maxprocs` says.
+pub const MONITORS_MAX: u64 = 128;
 /// In a check of a watch it stands for each of the hosts.
 pub const EACH_HOST: &str = "{host}";
 

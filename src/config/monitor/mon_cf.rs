@@ -8,11 +8,10 @@ use super::super::suggest::did_you_mean;
 use super::keywords::{
     self, GLOBAL, INHERITED, OWN_SERVICE, PERIOD, SERVICE, TAG, ValueKind, is_tag,
 };
-use super::{MonPlan, MonSettings, Period, Service, Watch, depend};
+use super::{MonPlan, MonSettings, Period, Service, Watch, depend, m4};
 use latido_platform::permissions;
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::{Command, Stdio};
 
 /// Largest `mon.cf`, in bytes: enough for ten thousand services.
 const LARGEST: u64 = 4 << 20;
@@ -100,6 +99,8 @@ struct MonCfParser {
     block: Block,
     /// Where each value stands, by watch, service and value.
     places: BTreeMap<String, At>,
+    /// Where each keyword was last written, by what it belongs to and its name.
+    written: BTreeMap<String, At>,
     /// The differences from mon 1.3.6 that have been said.
     noted: Vec<&'static str>,
     /// Some line stands outside of every block.
@@ -160,7 +161,7 @@ impl MonCfParser {
             (_, Block::Watch(watch, true), Some((name, _))) if is_variable(name) => {
                 self.variable(watch, line, at);
             }
-            (_, Block::None | Block::Hosts(_) | Block::View, Some(global)) => {
+            (_, Block::None | Block::Hosts(_) | Block::View | Block::Alias, Some(global)) => {
                 self.global(global, at)
             }
             ("hostgroup", ..) => self.host_group(rest, at),
@@ -176,7 +177,7 @@ impl MonCfParser {
             (_, Block::Alias, _) => {
                 self.plan.aliases.last_mut().into_iter().for_each(|it| it.1.push(line.to_owned()));
             }
-            ("watch", ..) => self.watch(split(rest).0, at),
+            ("watch", ..) => self.watch(split(rest), at),
             (_, Block::Hosts(watch), _) => self.plan.watches[watch].hosts.extend(list(line)),
             (_, Block::View, _) => {
                 self.plan.views.last_mut().into_iter().for_each(|it| it.1.extend(list(line)));
@@ -211,6 +212,18 @@ impl MonCfParser {
         let settings = if inherited.is_some() { &mut self.inherited } else { &mut self.globals };
         if settings.set(keyword, value, at, &mut self.report) {
             self.note(name, value, at);
+            // An inherited one counts for the services between it and the next.
+            let above = inherited.map(|_| self.plan.services().count());
+            self.once(format!("{above:?}"), name, at);
+        }
+    }
+
+    /// Says that a line replaces an earlier one with the same keyword for the same `owner`.
+    fn once(&mut self, owner: String, keyword: &str, at: At) {
+        if let Some(earlier) = self.written.insert(format!("{owner} {keyword}"), at) {
+            let line = self.report.line(at);
+            let message = format!("this `{keyword}` has no effect: line {line} replaces it");
+            self.report.warning(earlier, message, "remove one of the two");
         }
     }
 
@@ -237,9 +250,14 @@ impl MonCfParser {
         let Some(number) = self.named(name, at) else { return };
         self.plan.watches[number].hosts = list(hosts);
         self.block = Block::Hosts(number);
+        self.once(name.to_owned(), "hostgroup", at);
     }
 
-    fn watch(&mut self, name: &str, at: At) {
+    fn watch(&mut self, (name, more): (&str, &str), at: At) {
+        if let Some(word) = list(more).first() {
+            let message = format!("`{word}` has no effect: a watch has one name");
+            self.report.warning(at, message, "list its hosts in a `hostgroup` of that name");
+        }
         let is_new = self.plan.watch(name).is_none();
         let Some(number) = self.named(name, at) else { return };
         let watch = &mut self.plan.watches[number];
@@ -297,6 +315,8 @@ impl MonCfParser {
             let cure = did_you_mean(word, &known.concat(), "remove the line");
             return self.report.error(at, format!("mon has no keyword `{word}`"), cure);
         };
+        let period = keywords::find(&[PERIOD], word).map(|_| service.periods.len());
+        let owner = format!("{watch} {} {period:?}", service.name);
         let settings = match (keywords::find(&[PERIOD], word), service.periods.last_mut()) {
             (Some(_), Some(period)) => &mut period.settings,
             (Some(_), None) => {
@@ -315,6 +335,9 @@ impl MonCfParser {
             let command = keywords::alert(value).1;
             self.places.insert(format!("{watch} {} {command}", service.name), at);
             self.note(word, value, at);
+            if kind != ValueKind::Alerts {
+                self.once(owner, word, at);
+            }
         }
     }
 
@@ -330,10 +353,6 @@ impl MonCfParser {
     /// Says, once, where this is done by mon's manual and not as mon 1.3.6 does it.
     fn note(&mut self, keyword: &str, value: &str, at: At) {
         let difference = match keyword {
-            "authtype" if value.contains("pam") || value.contains("getpwnam") => {
-                let message = "nobody can log in by this machine's own passwords";
-                return self.report.warning(at, message, "use `authtype = userfile`");
-            }
             _ if keyword.ends_with("depend") && depend::lacks_operator(value) => {
                 "all of these must be well; mon 1.3.6 cannot read this, and never alerts"
             }
@@ -390,13 +409,7 @@ fn text_of(path: &Path, by_root: bool) -> Result<String, String> {
         permissions::reject_untrusted(path).map_err(|why| format!("what it names {why}"))?;
     }
     if is_made {
-        let mut m4 = Command::new("m4");
-        let made = permissions::admit(m4.arg(path).stdin(Stdio::null())).and_then(|()| m4.output());
-        let made = made.map_err(|error| format!("m4 cannot be run: {error}"))?;
-        if !made.status.success() {
-            return Err(format!("m4 says: {}", String::from_utf8_lossy(&made.stderr).trim()));
-        }
-        bytes = made.stdout;
+        bytes = m4::expand(path, LARGEST)?;
     }
     let latin = |error: std::string::FromUtf8Error| {
         error.as_bytes().iter().map(|byte| char::from(*byte)).collect()

@@ -1,8 +1,11 @@
 //! Resolution of each monitor and alert on this machine to a program or a built-in. Also the checks
 //! of a plan that need all of it.
 use super::keywords::words;
-use super::{AlertAfter, Builtin, MonPlan, On, Service, depends_on};
+use super::{AlertAfter, Builtin, BuiltinCall, MonPlan, On, Service, depends_on};
 use std::path::{Path, PathBuf};
+
+/// Where packages install mon's own monitors and alerts.
+const MON_PLACES: [&str; 2] = ["/usr/lib/mon", "/usr/lib64/mon"];
 
 /// Who asks a service.
 #[derive(Clone, Debug, PartialEq)]
@@ -69,21 +72,29 @@ impl MonPlan {
     /// # Errors
     /// Nobody can.
     pub fn monitor_by(&self, line: &str) -> Result<(MonitorBy, bool), String> {
-        let alone = line.trim_end().strip_suffix(";;");
-        let words = words(alone.unwrap_or(line)).unwrap_or_default();
-        let (name, arguments) = words.split_first().ok_or("no monitor is named")?;
-        let preferred = self.settings.is_on("prefer_programs");
-        let by = match (Builtin::of(name, arguments), self.program("mondir", name)) {
-            (Some(Ok(builtin)), program) if !preferred || program.is_err() => {
-                MonitorBy::Builtin(builtin)
+        let (name, arguments, with_hosts) = monitor_words(line)?;
+        let is_own = self.settings.is_on("prefer_programs") || !BuiltinCall::is_in_mon(&name);
+        let by = match (BuiltinCall::of(&name, &arguments), self.program("mondir", &name)) {
+            (Some(Ok(call)), program) if program.is_err() || !is_own && !call.wants_program() => {
+                MonitorBy::Builtin(call.builtin)
             }
-            (_, Ok(program)) => MonitorBy::Program(program, arguments.to_vec()),
+            (_, Ok(program)) => MonitorBy::Program(program, arguments),
             (Some(Err(why)), Err(none)) => {
                 return Err(format!("{name} is built in, but {why}, and {none}"));
             }
             (_, Err(none)) => return Err(none),
         };
-        Ok((by, alone.is_none()))
+        Ok((by, with_hosts))
+    }
+
+    /// The program of a `monitor` line even if one is built in; its arguments; and whether the
+    /// hosts are added to them.
+    ///
+    /// # Errors
+    /// There is none.
+    pub fn monitor_program(&self, line: &str) -> Result<(PathBuf, Vec<String>, bool), String> {
+        let (name, arguments, with_hosts) = monitor_words(line)?;
+        Ok((self.program("mondir", &name)?, arguments, with_hosts))
     }
 
     /// Who does the work of an alert, and its arguments.
@@ -103,7 +114,8 @@ impl MonPlan {
             "dns.alert" => (Some(AlertBy::Restart(&["named", "bind9", "bind"])), true),
             _ => (None, true),
         };
-        let preferred = stands_in || self.settings.is_on("prefer_programs");
+        let is_inexact = builtin.as_ref().is_some_and(|it| it.ignored(arguments).is_some());
+        let preferred = stands_in || is_inexact || self.settings.is_on("prefer_programs");
         let by = match (builtin, self.program("alertdir", name)) {
             (Some(builtin), program) if !preferred || program.is_err() => builtin,
             (_, program) => AlertBy::Program(program?),
@@ -160,6 +172,7 @@ impl MonPlan {
         {
             doubt(line, why, "install it, or correct the line; until then it is not asked");
         }
+        self.doubt_builtins(service, doubt);
         if let Some(interval) = service.settings.text("interval")
             && service.interval(false).is_none()
             && service.settings.text("traptimeout").is_none()
@@ -188,9 +201,80 @@ impl MonPlan {
             }
         }
     }
+
+    /// Names what the built-in monitor and alerts of a service leave out of its lines.
+    fn doubt_builtins<'a>(
+        &self,
+        service: &'a Service,
+        doubt: &mut dyn FnMut(&'a str, String, &str),
+    ) {
+        let mut built_in = Vec::new();
+        if let Some(line) = service.settings.text("monitor")
+            && let Ok((MonitorBy::Builtin(_), _)) = self.monitor_by(line)
+            && let Ok((name, arguments, _)) = monitor_words(line)
+        {
+            let call = BuiltinCall::of(&name, &arguments).and_then(Result::ok);
+            let inexact = call.and_then(|call| call.inexact);
+            if let Some(words) = inexact.filter(|_| BuiltinCall::is_in_mon(&name)) {
+                let message = format!("the built-in {name} does not treat `{words}` as mon's does");
+                doubt(line, message, "change it, or name mon's program by its full path");
+            }
+            if name == "imap.monitor" {
+                let message = "imap.monitor fails unless the server accepts the login ANONYMOUS";
+                let cure = "for the greeting alone write `telnet.monitor -p 143 -l /OK/`";
+                doubt(line, message.to_owned(), cure);
+            }
+            built_in.push((line, "mondir"));
+        }
+        for line in service.alerts() {
+            let Ok((by, arguments)) = self.alert_by(line) else { continue };
+            if let Some(word) = by.ignored(&arguments) {
+                let message = format!("`{word}` has no effect on this built-in alert");
+                doubt(line, message, "remove it, or install the program into `alertdir`");
+            }
+            built_in.extend((!matches!(by, AlertBy::Program(_))).then_some((line, "alertdir")));
+        }
+        for (line, keyword) in built_in {
+            let name = words(line).and_then(|words| words.into_iter().next()).unwrap_or_default();
+            let Ok(program) = self.program(keyword, &name) else { continue };
+            if !MON_PLACES.iter().any(|place| program.starts_with(place)) {
+                let message = format!("{} is not run: {name} is built in", program.display());
+                let cure = "to run it, write its full path, or `prefer_programs = true` in \
+                            [monitor]";
+                doubt(line, message, cure);
+            }
+        }
+    }
+}
+
+/// The name in a `monitor` line, its arguments, and whether the hosts are added to them.
+fn monitor_words(line: &str) -> Result<(String, Vec<String>, bool), String> {
+    let alone = line.trim_end().strip_suffix(";;");
+    let mut words = words(alone.unwrap_or(line)).unwrap_or_default().into_iter();
+    Ok((words.next().ok_or("no monitor is named")?, words.collect(), alone.is_none()))
 }
 
 impl AlertBy {
+    /// The first argument that a built-in alert makes no use of.
+    fn ignored<'a>(&self, arguments: &'a [String]) -> Option<&'a String> {
+        let (known, most): (&[&str], usize) = match self {
+            AlertBy::Mail => (&["-S", "-f"], usize::MAX),
+            AlertBy::File => (&["-S", "-d"], 1),
+            AlertBy::Restart([]) => (&[], usize::MAX),
+            AlertBy::Restart(_) | AlertBy::Notify => (&[], 0),
+            AlertBy::Program(_) => return None,
+        };
+        let mut words = arguments.iter().peekable();
+        while let Some(word) = words.next_if(|word| word.starts_with('-')) {
+            if known.contains(&word.as_str()) {
+                words.next();
+            } else if !known.iter().any(|option| word.starts_with(option)) {
+                return Some(word);
+            }
+        }
+        words.nth(most)
+    }
+
     /// Whether a name of [`AlertBy::Restart`] means the resource that is called so. A script has it
     /// at the end of its path, a unit before its suffix.
     pub fn restarts(name: &str, resource: &str) -> bool {

@@ -8,6 +8,7 @@ use super::super::scheduler::{DisableTarget, RunResult, Scheduler, ServiceAction
 use super::super::service_state::one_line;
 use super::super::watcher::Watcher;
 use super::lists;
+use latido_config::monitor::FREE_COMMANDS;
 use latido_platform::password;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -16,8 +17,6 @@ use std::time::Duration;
 const VERSION: &str = "9745";
 /// Who gives a wrong password waits so long for the answer.
 const WRONG: Duration = Duration::from_secs(1);
-/// What everybody may say.
-const FREE: [&str; 7] = ["quit", "protid", "login", "version", "setview", "getview", "checkauth"];
 /// What stands in the history with the name of who has said it.
 const NOTED: [&str; 8] = ["ack", "disable", "enable", "stop", "start", "reset", "set", "term"];
 /// mon's names of the values of `opstatus`.
@@ -55,7 +54,7 @@ impl MonSession {
     pub(super) fn answer(&mut self, watcher: &Watcher, line: &str) -> String {
         let (command, rest) = split(line);
         let command = command.to_ascii_lowercase();
-        let reply = match FREE.contains(&command.as_str()) || self.may(watcher, &command) {
+        let reply = match FREE_COMMANDS.contains(&command.as_str()) || self.may(watcher, &command) {
             true => self.carry_out(watcher, &command, rest),
             false => Err("command could not be executed: auth.cf does not allow it".to_owned()),
         };

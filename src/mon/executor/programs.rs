@@ -3,7 +3,7 @@ use super::super::alert::Alert;
 use super::super::monitors;
 use super::super::scheduler::RunResult;
 use latido_config::format_duration;
-use latido_config::monitor::{MonPlan, MonitorBy, Service, Watch};
+use latido_config::monitor::{MonPlan, Service, Watch};
 use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::permissions::reject_untrusted;
@@ -156,12 +156,11 @@ pub(super) fn monitor(plan: &MonPlan, job: &Alert) -> Result<RunResult, Message>
         ));
     }
     let line = call.service.settings.text("monitor").unwrap_or_default();
-    match plan.monitor_by(line)? {
-        (MonitorBy::Program(program, arguments), with_hosts) => {
-            let mut command = call.command(&program);
-            command.args(arguments).args(call.hosts().iter().filter(|_| with_hosts));
-            call.run(command, "", ProgramRole::Monitor)
-        }
-        (MonitorBy::Builtin(_), _) => Err(msg!(monitor_gone)),
-    }
+    // A built-in monitor that is unsure leaves the verdict to the program of its name.
+    plan.monitor_by(line)?;
+    let found = plan.monitor_program(line).map_err(|_| msg!(monitor_gone));
+    let (program, arguments, with_hosts) = found?;
+    let mut command = call.command(&program);
+    command.args(arguments).args(call.hosts().iter().filter(|_| with_hosts));
+    call.run(command, "", ProgramRole::Monitor)
 }

@@ -1,6 +1,6 @@
 //! mon's `dns.monitor`: name servers have the master's zones, or know some names, or just answer.
 use super::super::scheduler::RunResult;
-use super::{bad, each_host, sum_up};
+use super::{CheckMeasures, bad, each_host, sum_up};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Records};
 use latido_config::monitor::Dns;
 use latido_messages::Message;
@@ -9,50 +9,85 @@ use std::time::Duration;
 
 /// The type of the record that has a zone's serial number (RFC 1035, section 3.3.13).
 const SOA: u16 = 6;
-/// The program's exit codes if one master fails, and if all do.
+/// The program's exit codes if its one master fails, and if all do or they disagree.
 const ONE_MASTER: i32 = 251;
 const ALL_MASTERS: i32 = 252;
 
-pub(super) fn ask(wanted: &Dns, servers: &[String], timeout: Duration) -> RunResult {
+pub(super) fn ask(
+    wanted: &Dns,
+    servers: &[String],
+    timeout: Duration,
+    measures: &CheckMeasures,
+) -> RunResult {
     let records = |server: &str, name: &str, kind| {
-        latido_checks::records(server, name, kind, CheckLimit::within(timeout))
+        let found = latido_checks::records(server, name, kind, CheckLimit::within(timeout))?;
+        // mon's program asks again by TCP.
+        if found.is_cut {
+            measures.doubt();
+        }
+        Ok(found)
     };
-    let serial = |server: &str, zone: &str| serial(zone, &records(server, zone, SOA)?);
-    let mut newest = Vec::new();
+    let serial = |server: &str, zone: &str| serial(zone, &records(server, zone, (SOA, false))?);
+    // The answers of all servers, for each zone and each query.
+    let mut rounds = Vec::new();
     for zone in &wanted.zones {
-        let answers = each_host(&wanted.masters, &|master| {
-            serial(master, zone).map(|it| it.to_string().into())
-        });
-        let serials: Vec<u32> = answers.iter().flatten().filter_map(|it| it.parse().ok()).collect();
-        let failed = |exit| RunResult { exit: Some(exit), ..sum_up(&wanted.masters, &answers) };
-        match serials.len() {
-            count if count == answers.len() => {}
-            0 => return failed(ALL_MASTERS),
-            _ if wanted.every_master => return failed(ONE_MASTER),
-            _ => {}
-        }
-        newest.push(serials.into_iter().max());
+        let newest = match newest(wanted, zone, &|master| serial(master, zone)) {
+            Ok(newest) => newest,
+            Err(failure) => return failure,
+        };
+        let ask = |server: &str| is_near(zone, serial(server, zone)?, newest, wanted.threshold);
+        rounds.push(each_host(servers, &ask));
     }
-    let one = |server: &str| -> CheckResult {
-        for (zone, newest) in wanted.zones.iter().zip(&newest) {
-            let own = serial(server, zone)?;
-            if let Some(newest) = newest.filter(|it| u64::from(it.abs_diff(own)) > wanted.threshold)
-            {
-                return bad(msg!(monitor_zone_serial, zone, own, newest));
-            }
-        }
-        for (name, kind, address) in &wanted.queries {
-            knows(name, address.as_deref(), &records(server, name, *kind)?)?;
-        }
-        // A server that serves its own zones only refuses this, which is an answer, too.
-        if wanted.zones.is_empty() && wanted.queries.is_empty() {
-            records(server, ".", SOA)?;
-        }
-        Ok(Message::default())
+    for (name, kind, address) in &wanted.queries {
+        let found = |server: &str| records(server, name, (*kind, true));
+        rounds.push(each_host(servers, &|it| knows(name, address.as_deref(), &found(it)?)));
+    }
+    // A server that serves its own zones only refuses this, which is an answer, too.
+    if rounds.is_empty() {
+        let ask = |server: &str| records(server, ".", (SOA, true)).map(|_| Message::default());
+        rounds.push(each_host(servers, &ask));
+    }
+    let failures = |round: &Vec<CheckResult>| round.iter().filter(|it| it.is_err()).count();
+    let most = rounds.iter().map(failures).max().unwrap_or(0).min(250);
+    let of = |server: usize| rounds.iter().map(|round| round[server].clone()).find(Result::is_err);
+    let answers = (0..servers.len()).map(|server| of(server).unwrap_or(Ok(Message::default())));
+    RunResult { exit: i32::try_from(most).ok(), ..sum_up(servers, &Vec::from_iter(answers)) }
+}
+
+/// The highest serial number of the masters; `None`: none is named.
+fn newest(
+    wanted: &Dns,
+    zone: &str,
+    serial: &(dyn Fn(&str) -> Result<u32, CheckError> + Sync),
+) -> Result<Option<u32>, RunResult> {
+    let masters = &wanted.masters;
+    let failed = |exit, answers: &[CheckResult]| {
+        Err(RunResult { exit: Some(exit), ..sum_up(masters, answers) })
     };
-    let answers = each_host(servers, &one);
-    let failed = answers.iter().filter(|answer| answer.is_err()).count().min(250);
-    RunResult { exit: i32::try_from(failed).ok(), ..sum_up(servers, &answers) }
+    let answers = each_host(masters, &|master| serial(master).map(|it| it.to_string().into()));
+    let number = |answer: &CheckResult| answer.as_ref().ok()?.parse::<u32>().ok();
+    let newest = answers.iter().filter_map(number).max();
+    match (answers.iter().any(Result::is_err), newest) {
+        (true, _) if wanted.every_master || masters.len() == 1 => {
+            return failed(ONE_MASTER, &answers);
+        }
+        (true, None) => return failed(ALL_MASTERS, &answers),
+        (_, Some(0)) => return failed(ALL_MASTERS, &[bad(msg!(monitor_no_serial, zone))]),
+        _ => {}
+    }
+    let near = |answer| match number(answer) {
+        Some(own) => is_near(zone, own, newest, wanted.threshold),
+        None => Ok(Message::default()),
+    };
+    let answers: Vec<CheckResult> = answers.iter().map(near).collect();
+    if answers.iter().any(Result::is_err) { failed(ALL_MASTERS, &answers) } else { Ok(newest) }
+}
+
+fn is_near(zone: &str, own: u32, newest: Option<u32>, threshold: u64) -> CheckResult {
+    match newest.filter(|newest| u64::from(newest.abs_diff(own)) > threshold) {
+        Some(newest) => bad(msg!(monitor_zone_serial, zone, own, newest)),
+        None => Ok(Message::default()),
+    }
 }
 
 fn serial(zone: &str, records: &Records) -> Result<u32, CheckError> {
@@ -61,7 +96,7 @@ fn serial(zone: &str, records: &Records) -> Result<u32, CheckError> {
     let number =
         |data: &[u8]| data.last_chunk::<20>()?.first_chunk().map(|it| u32::from_be_bytes(*it));
     let found = records.others.iter().find(|(kind, _)| *kind == SOA).and_then(|it| number(&it.1));
-    match found.filter(|_| records.authoritative) {
+    match found.filter(|_| records.authoritative && records.others.len() == 1) {
         Some(serial) => Ok(serial),
         None => bad(msg!(monitor_no_authority, zone)),
     }

@@ -4,29 +4,30 @@ use latido_checks::{CheckError, CheckResult};
 use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::mount_table::MountTable;
+use std::path::Path;
 
 /// Linux keeps so many bytes of a program's name.
 const NAME_MAX: usize = 15;
 
-/// Each as Debian's `ps.monitor` has it: `named:1-2`, `sshd:1-`.
-pub(super) fn processes(wanted: &[String]) -> Vec<CheckResult> {
+/// `ps.monitor` counts these by the name of their script.
+const INTERPRETERS: [&str; 6] = ["perl", "python", "python3", "python3.9", "lua5.1", "lua5.2"];
+
+/// Each as `named:1-2`, `sshd:1-`. `as_ps`: by the rules of Debian's `ps.monitor`, which counts
+/// zombies, too, and takes a bound of 0 for none.
+pub(super) fn processes(wanted: &[String], as_ps: bool) -> Vec<CheckResult> {
     let all = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let all =
         all.filter(|it| it.file_name().to_string_lossy().starts_with(|c: char| c.is_ascii_digit()));
-    let living = |stat: String| {
-        let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
-        (!rest.starts_with('Z')).then(|| name.to_owned())
-    };
-    let stats = all.filter_map(|entry| std::fs::read_to_string(entry.path().join("stat")).ok());
-    let names: Vec<String> = stats.filter_map(living).collect();
+    let names: Vec<String> = all.filter_map(|entry| process_name(&entry.path(), as_ps)).collect();
     let one = |word: &String| {
         let (name, counts) = word.rsplit_once(':').unwrap_or((word, "1-"));
         let (least, most) = counts.split_once('-').unwrap_or((counts, counts));
-        let bound = |text: &str, usual| if text.is_empty() { Ok(usual) } else { text.parse() };
+        let is_none = |text: &str| text.is_empty() || as_ps && text == "0";
+        let bound = |text: &str, usual| if is_none(text) { Ok(usual) } else { text.parse() };
         let (Ok(least), Ok(most)) = (bound(least, 0), bound(most, usize::MAX)) else {
             return Err(CheckError::NotAsked(msg!(monitor_processes_syntax)));
         };
-        let short = &name[..name.floor_char_boundary(NAME_MAX)];
+        let short = if as_ps { name } else { &name[..name.floor_char_boundary(NAME_MAX)] };
         match names.iter().filter(|known| *known == short).count() {
             count if (least..=most).contains(&count) => Ok(Message::default()),
             count => bad(msg!(monitor_processes, count)),
@@ -35,26 +36,48 @@ pub(super) fn processes(wanted: &[String]) -> Vec<CheckResult> {
     wanted.iter().map(one).collect()
 }
 
+fn process_name(process: &Path, as_ps: bool) -> Option<String> {
+    let read =
+        |file| Some(String::from_utf8_lossy(&std::fs::read(process.join(file)).ok()?).into());
+    let stat: String = read("stat")?;
+    let (name, rest) = stat.split_once('(')?.1.rsplit_once(") ")?;
+    if !as_ps {
+        return (!rest.starts_with('Z')).then(|| name.to_owned());
+    }
+    let name = name.rsplit('/').next()?.split(' ').next()?;
+    if !INTERPRETERS.contains(&name) {
+        return Some(name.to_owned());
+    }
+    let line = read("cmdline")?;
+    Some(line.split(['\0', ' ']).nth(1)?.rsplit('/').next()?.to_owned())
+}
+
 /// As Debian's `freespace.monitor` has it: `/var:10%`, `/var:500000` (KiB), and inodes behind that:
 /// `/var:2G:1000`. `mounted`: a disk must be mounted just there, which tells when one is lost.
+/// Without it this is `disk.monitor`, which counts as df(1) does and wants a tenth by default.
 pub(super) fn room(word: &str, mounted: bool) -> CheckResult {
     let mut parts = word.split(':');
     let path = parts.next().unwrap_or_default();
     let disk = rustix::fs::statvfs(path).or_else(|error| bad(error.to_string()))?;
-    if mounted && !is_mount_point(path) {
+    if mounted && (disk.f_blocks == 0 || !is_mount_point(path)) {
         return bad(msg!(monitor_not_mounted));
     }
     let (free, block) = (disk.f_bavail as f64, disk.f_frsize as f64);
     // As df(1) counts: what is kept for root is neither used nor free.
     let usable = (disk.f_blocks.saturating_sub(disk.f_bfree) + disk.f_bavail) as f64;
-    let bytes = least(parts.next(), usable * block, 1024.0);
-    let (Some(bytes), Some(inodes)) = (bytes, least(parts.next(), disk.f_files as f64, 1.0)) else {
+    let whole = if mounted { disk.f_blocks as f64 } else { usable };
+    let bytes = least(parts.next().or(mounted.then_some("0")), whole * block, 1024.0);
+    let inodes = parts.next();
+    if mounted && inodes.is_some() && disk.f_files == 0 {
+        return bad(msg!(monitor_few_inodes, count = 0));
+    }
+    let (Some(bytes), Some(inodes)) = (bytes, least(inodes, disk.f_files as f64, 1.0)) else {
         return Err(CheckError::NotAsked(msg!(monitor_space_syntax)));
     };
     if free * block < bytes {
         return bad(msg!(monitor_little_space, count = (free * block) as u64 >> 20));
     }
-    match (disk.f_favail as f64) < inodes {
+    match (disk.f_favail as f64) < inodes.floor() {
         true => bad(msg!(monitor_few_inodes, count = disk.f_favail)),
         false => Ok(Message::default()),
     }
@@ -74,6 +97,5 @@ fn least(written: Option<&str>, whole: f64, plain: f64) -> Option<f64> {
 }
 
 fn is_mount_point(path: &str) -> bool {
-    let path = std::fs::canonicalize(path).unwrap_or_default();
-    MountTable::read().is_ok_and(|table| table.at(&path).next().is_some())
+    MountTable::read().is_ok_and(|table| table.at(Path::new(path)).next().is_some())
 }

@@ -1,22 +1,24 @@
 //! The monitors that are built in, and the checks of `latido.toml`. Each answers as mon's programs
 //! do: the hosts that have failed on the first line, and below it why.
+mod dialogues;
 mod dns;
 mod machine;
+mod ping;
 mod services;
 mod snmp;
 
 use super::scheduler::RunResult;
 use latido_checks::CheckVerdict;
 use latido_checks::{CheckError, CheckLimit, CheckResult};
-use latido_config::monitor::{Builtin, EACH_HOST, MonitorKind, Service, words};
+use latido_config::monitor::{BuiltinCall, EACH_HOST, MonitorKind, Service, words};
 use latido_config::{Check, Question};
 use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
 
 /// So many hosts of one service are asked at once.
 const AT_ONCE: usize = 32;
@@ -27,12 +29,28 @@ static SPARE: AtomicUsize = AtomicUsize::new(512);
 /// What the checks of one service's hosts have measured: the slowest good answer, and the first
 /// certificate to expire.
 #[derive(Default)]
-struct CheckMeasures(Mutex<(Option<Duration>, Option<i64>)>);
+struct CheckMeasures {
+    measured: Mutex<(Option<Duration>, Option<i64>)>,
+    /// Something came up that only mon's program can judge.
+    is_unsure: AtomicBool,
+}
 
 impl CheckMeasures {
+    fn doubt(&self) {
+        self.is_unsure.store(true, Ordering::Relaxed);
+    }
+
+    fn timed(&self, ask: &dyn Fn() -> CheckResult) -> CheckResult {
+        let began = Instant::now();
+        let answer = ask()?;
+        let slowest = &mut lock(&self.measured).0;
+        *slowest = (*slowest).max(Some(began.elapsed()));
+        Ok(answer)
+    }
+
     fn ask(&self, check: &Check, user: Option<&User>) -> CheckResult {
         let outcome = latido_checks::examine(check, user);
-        let (slowest, expires) = &mut *lock(&self.0);
+        let (slowest, expires) = &mut *lock(&self.measured);
         *expires = expires.iter().copied().chain(outcome.certificate_expires).min();
         match outcome.verdict {
             CheckVerdict::Good => *slowest = (*slowest).max(Some(outcome.took)),
@@ -43,16 +61,18 @@ impl CheckMeasures {
     }
 
     fn add_to(&self, outcome: RunResult) -> RunResult {
-        let (slowest, certificate_expires) = *lock(&self.0);
+        let (slowest, certificate_expires) = *lock(&self.measured);
         slowest.into_iter().fold(RunResult { certificate_expires, ..outcome }, RunResult::or_took)
     }
 }
 
 /// Asks a service, unless that takes a program. `builtin`: the `monitor` lines that take none.
+/// `program` runs mon's monitor, whose verdict counts where the built-in one is unsure.
 pub(super) fn by_itself(
     service: &Service,
     builtin: &[String],
     hosts: &[String],
+    program: &dyn Fn() -> RunResult,
 ) -> Option<RunResult> {
     if let Some(check) = &service.check {
         let is_program = matches!(check.question, Question::Exec { .. });
@@ -63,31 +83,35 @@ pub(super) fn by_itself(
     let alone = line.strip_suffix(";;");
     let words = words(alone.unwrap_or(line))?;
     let (name, arguments) = words.split_first()?;
-    let builtin = Builtin::of(name, arguments)?.ok()?;
-    let is_local = matches!(builtin.monitor, MonitorKind::Processes | MonitorKind::Room { .. });
+    let call = BuiltinCall::of(name, arguments)?.ok()?;
+    let is_local =
+        matches!(call.builtin.monitor, MonitorKind::Processes | MonitorKind::Room { .. });
     let added = hosts.iter().filter(|_| alone.is_none() && !is_local);
-    Some(by_builtin(&builtin, &builtin.arguments.iter().chain(added).cloned().collect::<Vec<_>>()))
+    let subjects: Vec<String> = call.builtin.arguments.iter().chain(added).cloned().collect();
+    let measures = CheckMeasures::default();
+    let own = measures.add_to(by_builtin(&call, &subjects, &measures));
+    let is_unsure = subjects.is_empty() || measures.is_unsure.into_inner();
+    Some(is_unsure.then(program).filter(|it| it.exit.is_some()).unwrap_or(own))
 }
 
-fn by_builtin(builtin: &Builtin, subjects: &[String]) -> RunResult {
+fn by_builtin(call: &BuiltinCall, subjects: &[String], measures: &CheckMeasures) -> RunResult {
+    let builtin = &call.builtin;
     let limit = || CheckLimit::within(builtin.timeout);
-    let measures = CheckMeasures::default();
     let answers = match &builtin.monitor {
-        MonitorKind::Dns(wanted) => return dns::ask(wanted, subjects, builtin.timeout),
-        MonitorKind::Processes => machine::processes(subjects),
-        MonitorKind::Room { mounted } => each(subjects, &|word| machine::room(word, *mounted)),
-        MonitorKind::Snmp(community) => {
-            each_host(subjects, &|host| snmp::ask((host, builtin.port), community, limit()))
+        MonitorKind::Dns(wanted) => return dns::ask(wanted, subjects, builtin.timeout, measures),
+        MonitorKind::Ping { any, slowest } => {
+            return ping::ask(call, (*any, *slowest), subjects, measures);
         }
-        _ => each_host(subjects, &|host| services::ask(builtin, host, &measures)),
+        MonitorKind::Processes => machine::processes(subjects, call.name == "ps"),
+        MonitorKind::Room { mounted } => each(subjects, &|word| machine::room(word, *mounted)),
+        MonitorKind::Snmp(community) => each_host(subjects, &|host| {
+            // Net-SNMP takes a port behind a host.
+            let place = host.split_once(':').and_then(|it| Some((it.0, it.1.parse().ok()?)));
+            snmp::ask(place.unwrap_or((host, builtin.port)), community, limit())
+        }),
+        _ => each_host(subjects, &|host| services::ask(builtin, host, measures)),
     };
-    let mut outcome = measures.add_to(sum_up(subjects, &answers));
-    if matches!(builtin.monitor, MonitorKind::Ping { any: true, .. })
-        && answers.iter().any(Result::is_ok)
-    {
-        outcome.exit = Some(0);
-    }
-    outcome
+    sum_up(subjects, &answers)
 }
 
 /// Whether a check is asked of each host.

@@ -1,21 +1,22 @@
-//! Per-host monitors for ping, pages, greetings, prompts and echoes.
+//! Per-host monitors for pages, greetings, prompts and echoes.
 use super::super::pattern::PerlRegex;
 use super::super::service_state::one_line;
-use super::{CheckMeasures, bad, in_url};
-use latido_checks::{CheckError, CheckLimit, CheckResult};
+use super::{CheckMeasures, bad, dialogues, in_url};
+use latido_checks::{CheckError, CheckLimit, CheckResult, Dialogue};
 use latido_config::monitor::{Builtin, MonitorKind};
-use latido_config::{Check, Question, format_duration};
+use latido_config::{Check, Protocol, Question, format_duration};
 use latido_messages::Message;
 use latido_messages::msg;
 use std::time::{Duration, Instant};
 
 /// What mon's `http.monitor` takes for well.
 const STATUSES: [&str; 4] = ["200", "301", "302", "401"];
-/// So many echoes are timed by TCP, and so many by UDP at most.
-const ECHOES: u64 = 5;
-const DATAGRAMS_MAX: u64 = 100;
+/// So much of an answer is searched here, in bytes.
+const HEARD_MAX: usize = 1 << 20;
 /// Telnet's commands: RFC 854.
 const COMMAND: u8 = 255;
+const END: u8 = 240;
+const BEGIN: u8 = 250;
 const WILL: u8 = 251;
 const WONT: u8 = 252;
 const DO: u8 = 253;
@@ -23,19 +24,14 @@ const DONT: u8 = 254;
 
 pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> CheckResult {
     let Builtin { port, timeout, .. } = *builtin;
-    let limit = CheckLimit::within(timeout);
+    let (server, limit) = ((host, port), CheckLimit::within(timeout));
     let by_check = |question| measures.ask(&Check { timeout, ..Check::new(question) }, None);
     match &builtin.monitor {
-        MonitorKind::Ping { slowest, .. } => {
-            let ping = || by_check(Question::Icmp { host: host.to_owned() });
-            match slowest {
-                None => ping(),
-                // The first one may wait for the host's name and for its Ethernet address.
-                Some(_) => quickest(2, *slowest, &ping),
-            }
+        MonitorKind::Greeting(protocol @ (Protocol::Ssh | Protocol::Ntp)) => {
+            by_check(Question::Service { protocol: *protocol, host: host.to_owned(), port })
         }
         MonitorKind::Greeting(protocol) => {
-            by_check(Question::Service { protocol: *protocol, host: host.to_owned(), port })
+            measures.timed(&|| dialogues::ask(*protocol, server, limit))
         }
         MonitorKind::Https(path) => {
             let url = format!("https://{}:{port}{path}", in_url(host));
@@ -45,39 +41,18 @@ pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> Ch
             }
         }
         MonitorKind::Http { path, agent, pattern } => {
-            let site = if port == 80 { in_url(host) } else { format!("{}:{port}", in_url(host)) };
+            let site = in_url(host);
             let request =
                 format!("GET {path} HTTP/1.0\r\nHost: {site}\r\nUser-Agent: {agent}\r\n\r\n");
-            page((host, port), &request, pattern.as_deref(), limit)
+            let ask = || Dialogue::open(server, limit).map(|talk| (talk, request.as_bytes()));
+            match pattern {
+                Some(pattern) => page(ask(), pattern, measures),
+                None => status(ask()?),
+            }
         }
-        MonitorKind::Telnet(prompt) => telnet((host, port), prompt, limit),
-        MonitorKind::Echo { datagrams: 0, slowest } => {
-            quickest(ECHOES, *slowest, &|| echo((host, port), limit))
-        }
-        MonitorKind::Echo { datagrams, slowest } => {
-            let ask = || {
-                latido_checks::exchange((host, port), b"latido", limit, &mut |it| it == b"latido")
-            };
-            quickest(DATAGRAMS_MAX.min(*datagrams), *slowest, &|| ask().map(|_| Message::default()))
-        }
+        MonitorKind::Telnet(prompt) => telnet(server, prompt, limit, measures),
+        MonitorKind::Echo { datagrams, slowest } => echo(server, (*datagrams, *slowest), timeout),
         _ => Err(CheckError::NotAsked(msg!(monitor_no_host))),
-    }
-}
-
-/// Asks so many times; the quickest answer must not take longer than `slowest`.
-fn quickest(times: u64, slowest: Option<Duration>, ask: &dyn Fn() -> CheckResult) -> CheckResult {
-    let mut best = Duration::MAX;
-    for _ in 0..times {
-        let began = Instant::now();
-        match ask() {
-            Ok(_) => best = best.min(began.elapsed()),
-            Err(trouble) if best == Duration::MAX => return Err(trouble),
-            Err(_) => break,
-        }
-    }
-    match slowest.filter(|slowest| best > *slowest) {
-        Some(slowest) => bad(msg!(answer_timeout, time = format_duration(slowest))),
-        None => Ok(Message::default()),
     }
 }
 
@@ -86,63 +61,131 @@ fn compile(pattern: &str, flags: &str) -> Result<PerlRegex, CheckError> {
     PerlRegex::new(pattern, flags).ok_or_else(none)
 }
 
+fn status((mut talk, request): (Dialogue, &[u8])) -> CheckResult {
+    talk.say(request);
+    let first = String::from_utf8_lossy(&talk.line()?).into_owned();
+    let is_version =
+        |it: &str| !it.is_empty() && it.chars().all(|c| c.is_ascii_digit() || c == '.');
+    let parts = first.strip_prefix("HTTP/").and_then(|it| it.split_once(char::is_whitespace));
+    let rest = parts.filter(|(version, _)| is_version(version)).unwrap_or_default().1;
+    let status = rest.trim_start().split(|c: char| !c.is_ascii_alphanumeric() && c != '_').next();
+    match status {
+        _ if first.is_empty() => bad(msg!(answer_hung_up)),
+        Some(status) if STATUSES.contains(&status) => Ok(one_line(&first).into()),
+        _ => bad(one_line(&first)),
+    }
+}
+
+/// As with mon, the pattern counts more than the status, and more than a timeout: it is looked for
+/// in the lines that have come until then.
 fn page(
-    server: (&str, u16),
-    request: &str,
-    pattern: Option<&str>,
-    limit: CheckLimit,
+    opened: Result<(Dialogue, &[u8]), CheckError>,
+    pattern: &str,
+    measures: &CheckMeasures,
 ) -> CheckResult {
-    let wanted = pattern.map(|pattern| compile(pattern, "s")).transpose()?;
-    let mut more = |heard: &[u8]| (wanted.is_some() || !heard.contains(&b'\n')).then(Vec::new);
-    let heard = latido_checks::converse(server, request.as_bytes(), limit, &mut more)?;
-    let text = String::from_utf8_lossy(&heard);
-    let first = one_line(text.lines().next().unwrap_or_default());
-    let status = first.strip_prefix("HTTP/").and_then(|rest| rest.split(' ').nth(1));
-    match (status, wanted) {
-        (None, _) if first.is_empty() => bad(msg!(answer_hung_up)),
-        // As with mon, what is looked for counts more than the status.
-        (_, Some(wanted)) if wanted.is_in(&heard) => Ok(first.into()),
-        (_, Some(_)) => {
-            let pattern = pattern.unwrap_or_default();
-            bad(msg!(answer_page_lacks, said = first, part = pattern))
+    let (wanted, mut heard) = (compile(pattern, "s")?, Vec::new());
+    let ended = opened.and_then(|(mut talk, request)| {
+        talk.say(request);
+        while heard.len() < HEARD_MAX {
+            match talk.line()? {
+                line if line.is_empty() => break,
+                line => heard.extend(line),
+            }
         }
-        (Some(status), None) if STATUSES.contains(&status) => Ok(first.into()),
-        _ => bad(first),
+        Ok(())
+    });
+    if wanted.is_in(&heard) {
+        return Ok(Message::default());
+    }
+    if heard.len() >= HEARD_MAX {
+        measures.doubt();
+    }
+    ended?;
+    let first = heard.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    match one_line(&String::from_utf8_lossy(first)) {
+        _ if heard.is_empty() => bad(msg!(answer_hung_up)),
+        said => bad(msg!(answer_page_lacks, said, part = pattern)),
     }
 }
 
 /// `prompt`: as Perl writes it, `/ogin:/i`.
-fn telnet(server: (&str, u16), prompt: &str, limit: CheckLimit) -> CheckResult {
+fn telnet(
+    server: (&str, u16),
+    prompt: &str,
+    limit: CheckLimit,
+    measures: &CheckMeasures,
+) -> CheckResult {
     let parts = prompt.strip_prefix('/').and_then(|rest| rest.rsplit_once('/'));
     let (pattern, flags) = parts.unwrap_or((prompt, ""));
     let wanted = compile(pattern, flags)?;
-    let has_prompt = |heard: &[u8]| wanted.is_in(heard);
-    let mut answered = 0;
-    // A server shows its prompt only when all its wishes were answered: each one is refused.
-    let mut refuse = |heard: &[u8]| {
-        let mut refusals = Vec::new();
-        while let Some(three) = heard.get(answered..answered + 3) {
-            match *three {
-                [COMMAND, DO, option] => refusals.extend([COMMAND, WONT, option]),
-                [COMMAND, WILL, option] => refusals.extend([COMMAND, DONT, option]),
-                _ => {}
+    let mut talk = Dialogue::open(server, limit)?;
+    let (mut text, mut unread) = (Vec::new(), Vec::new());
+    // An empty prompt is there at once.
+    while !wanted.is_in(&text) {
+        // The whole text is searched again after each part, so less of it than of a page.
+        let is_long = text.len() + unread.len() >= HEARD_MAX / 16;
+        let more = if is_long { Vec::new() } else { talk.bytes()? };
+        if more.is_empty() {
+            if is_long {
+                measures.doubt();
             }
-            answered += 1;
+            return bad(msg!(monitor_no_prompt, prompt));
         }
-        (!has_prompt(heard)).then_some(refusals)
-    };
-    match has_prompt(&latido_checks::converse(server, b"", limit, &mut refuse)?) {
-        true => Ok(Message::default()),
-        false => bad(msg!(monitor_no_prompt, prompt)),
+        unread.extend(more);
+        talk.say(&decode(&mut unread, &mut text));
     }
+    Ok(Message::default())
 }
 
-/// The echo service: RFC 862.
-fn echo(server: (&str, u16), limit: CheckLimit) -> CheckResult {
-    const WORD: &[u8] = b"latido\n";
-    let mut more = |heard: &[u8]| (heard.len() < WORD.len()).then(Vec::new);
-    match latido_checks::converse(server, WORD, limit, &mut more)? == WORD {
-        true => Ok(Message::default()),
-        false => bad(msg!(monitor_no_echo)),
+/// Moves what is complete from `unread` to `text`, without telnet's commands and with the line ends
+/// that Net::Telnet makes. Returns the refusals of the server's options, which it waits for.
+fn decode(unread: &mut Vec<u8>, text: &mut Vec<u8>) -> Vec<u8> {
+    let (mut refusals, mut rest) = (Vec::new(), &unread[..]);
+    loop {
+        let (length, letter) = match *rest {
+            [] | [COMMAND | b'\r'] | [COMMAND, WILL..=DONT] => break,
+            [COMMAND, wish @ (DO | WILL), option, ..] => {
+                refusals.extend([COMMAND, if wish == DO { WONT } else { DONT }, option]);
+                (3, None)
+            }
+            [COMMAND, WONT | DONT, ..] => (3, None),
+            [COMMAND, BEGIN, ..] => match rest.windows(2).position(|it| it == [COMMAND, END]) {
+                Some(end) => (end + 2, None),
+                None => break,
+            },
+            [COMMAND, COMMAND, ..] => (2, Some(COMMAND)),
+            [COMMAND, ..] => (2, None),
+            [b'\r', b'\n', ..] => (2, Some(b'\n')),
+            [b'\r', 0, ..] => (2, Some(b'\r')),
+            [letter, ..] => (1, Some(letter)),
+        };
+        text.extend(letter);
+        rest = &rest[length..];
+    }
+    *unread = rest.to_vec();
+    refusals
+}
+
+/// The echo service (RFC 862), as `up_rtt.monitor` asks it: the quickest datagram must not take
+/// longer than `slowest`. If none comes back, a connection by TCP is enough.
+fn echo(
+    server: (&str, u16),
+    (datagrams, slowest): (u64, Option<Duration>),
+    timeout: Duration,
+) -> CheckResult {
+    let limit = || CheckLimit::within(timeout);
+    let mut has_echo = false;
+    for _ in 0..datagrams {
+        let began = Instant::now();
+        if latido_checks::exchange(server, b"latido", limit(), &mut |it| it == b"latido").is_ok() {
+            has_echo = true;
+            if slowest.is_none_or(|slowest| began.elapsed() <= slowest) {
+                return Ok(Message::default());
+            }
+        }
+    }
+    match slowest.filter(|_| has_echo) {
+        Some(slowest) => bad(msg!(answer_timeout, time = format_duration(slowest))),
+        None => Dialogue::open(server, limit()).map(|_| Message::default()),
     }
 }

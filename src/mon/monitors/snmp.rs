@@ -1,6 +1,6 @@
 //! mon's `process.monitor`: asks Net-SNMP's agent whether the `proc` lines of `snmpd.conf` hold.
 //!
-//! That takes one kind of request of SNMP version 1 (RFC 1157), for one column of one table.
+//! That takes one kind of request of SNMP version 2c (RFC 3416), for one column of one table.
 use super::super::service_state::one_line;
 use super::bad;
 use latido_checks::{CheckLimit, CheckResult};
@@ -27,22 +27,27 @@ pub(super) fn ask(agent: (&str, u16), community: &str, limit: CheckLimit) -> Che
         let number = [0x40, random::<1>()[0], random::<1>()[0]];
         let zero = value(INTEGER, &[0]);
         let binding = value(SEQUENCE, &[value(NAME, &name), value(NULL, &[])].concat());
-        let parts =
-            [value(INTEGER, &number), zero.clone(), zero.clone(), value(SEQUENCE, &binding)];
-        let parts = [zero, value(TEXT, community.as_bytes()), value(GET_NEXT, &parts.concat())];
+        let parts = [value(INTEGER, &number), zero.clone(), zero, value(SEQUENCE, &binding)];
+        let parts = [
+            value(INTEGER, &[1]),
+            value(TEXT, community.as_bytes()),
+            value(GET_NEXT, &parts.concat()),
+        ];
         let mut is_ours = |reply: &[u8]| read(reply, &number).is_some();
         let reply =
             latido_checks::exchange(agent, &value(SEQUENCE, &parts.concat()), limit, &mut is_ours)?;
-        match read(&reply, &number).filter(|(next, _)| next.starts_with(&MESSAGES) && *next != name)
-        {
-            Some((next, message)) => {
+        match read(&reply, &number) {
+            // The end of what this community may see. An agent without `proc` lines is well.
+            Some((next, _)) if next == MESSAGES && row == 0 => {
+                return bad(msg!(monitor_no_proc_line));
+            }
+            Some((next, message)) if next.starts_with(&MESSAGES) && next != name => {
                 wrong.extend(
                     (!message.is_empty()).then(|| String::from_utf8_lossy(message).into_owned()),
                 );
                 name = next.to_vec();
             }
-            None if row == 0 => return bad(msg!(monitor_no_proc_line)),
-            None => break,
+            _ => break,
         }
     }
     if wrong.is_empty() { Ok(Message::default()) } else { bad(one_line(&wrong.join("; "))) }

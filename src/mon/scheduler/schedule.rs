@@ -4,11 +4,9 @@ use super::super::now::MonTime;
 use super::super::placement::{Decider, STAND_IN_WAITS};
 use super::super::service_state::{ServiceRecord, UNTESTED, WELL};
 use super::{RunResult, Scheduler};
-use latido_config::monitor::{Dependency, MonPlan, MonSettings, On};
+use latido_config::monitor::{Dependency, MONITORS_MAX, MonPlan, MonSettings, On};
 use latido_messages::msg;
 
-/// Monitors under way at once, whatever `maxprocs` says: each takes a thread.
-const ASKING_MAX: u64 = 128;
 /// Without `randstart` the first questions are spread: so many in a second.
 const FIRST_EACH_SECOND: u64 = 20;
 /// A node that begins to wait for a trap waits at least so many seconds.
@@ -131,7 +129,7 @@ impl Scheduler {
         let mut questions = Vec::new();
         // Who has waited longest comes first.
         for (_, unit) in due {
-            self.throttled = self.asking as u64 >= most.unwrap_or(ASKING_MAX).min(ASKING_MAX);
+            self.throttled = self.asking as u64 >= most.unwrap_or(MONITORS_MAX).min(MONITORS_MAX);
             if self.throttled {
                 break;
             }

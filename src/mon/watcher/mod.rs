@@ -209,9 +209,9 @@ impl Watcher {
         let (plan, brief) = (self.with(|board, _| board.plan.clone()), lock(&self.brief).clone());
         let service = plan.service(&question.watch, &question.service);
         let began = Instant::now();
-        let own = service
-            .and_then(|service| monitors::by_itself(service, &brief.builtin, &question.hosts));
-        let outcome = own.unwrap_or_else(|| self.keeper.call(ExecJob::asking(question)));
+        let program = || self.keeper.call(ExecJob::asking(question));
+        let own = |it| monitors::by_itself(it, &brief.builtin, &question.hosts, &program);
+        let outcome = service.and_then(own).unwrap_or_else(program);
         let outcome = outcome.or_took(began.elapsed());
         self.with(|board, now| board.answered(question, &outcome, now));
     }

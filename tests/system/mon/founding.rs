@@ -37,7 +37,9 @@ const FILES: [(&str, &str); 5] = [
     (
         "dovecot.conf",
         "base_dir = /usr/srv/imap\nstate_dir = /usr/srv/imap\nlog_path = /usr/srv/imap.log\n\
-         protocols = imap\nlisten = *\nssl = no\npassdb {\n  driver = static\n  args = nopassword=y\n}\n",
+         protocols = imap\nlisten = *\nssl = no\npassdb {\n  driver = static\n  args = nopassword=y\n}\n\
+         disable_plaintext_auth = no\nmail_location = maildir:/usr/srv/mail\n\
+         userdb {\n  driver = static\n  args = uid=nobody gid=nogroup\n}\n",
     ),
     ("snmpd.conf", "rocommunity public\nproc named\nproc absent\n"),
 ];
@@ -64,7 +66,7 @@ const MORE_SERVERS: [(&str, &str); 8] = [
     (
         "pop3",
         r#"exec perl -MIO::Socket -e '$s = IO::Socket::INET->new(LocalPort => 110, Listen => 9);
-           print $c "+OK\r\n" while $c = $s->accept'"#,
+           print($c "+OK\r\n"), scalar <$c>, print $c "+OK\r\n" while $c = $s->accept'"#,
     ),
     (
         "ntp",
@@ -95,7 +97,8 @@ fn equip(site: &Site) {
             "cd {shared}; mkdir {node}; mount -t tmpfs tmpfs {node}; mkdir {node}/new {node}/work
              mount -t overlay overlay -o lowerdir=/usr,upperdir={node}/new,workdir={node}/work /usr
              mount --bind hosts /etc/hosts
-             mkdir -p /usr/alertas /usr/srv/dns /usr/srv/http; cp *.conf zone /usr/srv
+             mkdir -p /usr/alertas /usr/srv/dns /usr/srv/http; mkdir -m 777 /usr/srv/mail
+             cp *.conf zone /usr/srv
              rm -f /usr/sbin/sendmail; cp sendmail /usr/sbin; cp apache.alert dns.alert /usr/lib/mon/alert.d
              for server in dns http imap; do ./server $server start; done"
         ));
@@ -254,7 +257,7 @@ fn the_built_in_monitors_ask_real_servers() {
         ("http.monitor -u /gone -m Found", true),
         ("tcp.monitor -p 80 -t 1 nobody.invalid", false),
         ("up_rtt.monitor -U 3 -T 5", true),
-        ("up_rtt.monitor", false),
+        ("up_rtt.monitor 10.77.0.2", false),
         ("process.monitor -c public", false),
     ];
     let service = |(number, (line, _)): (usize, &(&str, bool))| {

@@ -4,8 +4,10 @@ mod beside_mon;
 mod clients;
 mod files;
 mod founding;
+mod keywords;
 mod load;
 mod once;
 mod scene;
+mod verdicts;
 
 use crate::web::scene as desk;

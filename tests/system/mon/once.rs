@@ -277,3 +277,24 @@ fn watchers_and_desks_know_each_other_after_a_change_of_keys_and_a_restart_of_on
     let known = || site.done("laptop", &["events"]).contains("monitor ack host down").then_some(());
     site.scene.wait("pi's history at laptop", known);
 }
+
+#[test]
+fn monitors_and_alerts_find_their_daemon() {
+    let lines = "watch host\nservice app\ninterval 1s\nmonitor disk.monitor 90 ;;\nperiod\n\
+                 numalerts 1\nalert leave.alert\n";
+    let site = Site::new(lines, OPEN, "alert_user = \"root\"\n");
+    // A program of one's own, although a monitor of this name is built in.
+    let monitor = "#!/bin/sh\necho $1 $LATIDO_RUNTIME_DIR >> {shared}/seen\n\
+                   test ! -e {shared}/full\n";
+    site.shared.write("disk.monitor", monitor);
+    std::os::unix::fs::symlink(PROGRAM, site.shared.0.join("hb_standby")).expect("linked");
+    // Without the variable it would ask this machine's own daemon.
+    let alert = "#!/bin/sh\n[ \"$LATIDO_RUNTIME_DIR\" ] && exec {shared}/hb_standby\n";
+    site.shared.write("leave.alert", alert);
+    site.start();
+    let said = format!("90 {}", site.scene.lab.node("pi").runtime_dir().display());
+    site.until_service("pi", "app", |it| it["state"] == "well");
+    assert!(site.shared.read("seen").lines().any(|line| line == said), "{said}");
+    site.shared.write("full", "");
+    site.scene.settled("web", "laptop");
+}
