@@ -140,6 +140,9 @@ pub struct UplinksReport {
     /// What needs somebody, each with what to do.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub troubles: Vec<String>,
+    /// What else decides where packets go: a VPN, another default route, IPv6.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
 }
 
 /// How a way out is.

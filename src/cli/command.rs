@@ -163,7 +163,9 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
 /// Who was killed has left its ways out behind.
 fn nothing_runs(path: &Path, runtime: &Path) -> String {
     let none = format!("no daemon answers at {}", path.display());
+    let stale = latido_node::resource::remove_stale_routes();
     match remove_left_ways(runtime) {
+        false if stale => format!("{none}; removed its routes from addresses that have gone"),
         true => format!(
             "{none}; the rules of its ways out were left, and are removed: this machine's own \
              routes decide again"

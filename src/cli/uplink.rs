@@ -144,6 +144,9 @@ fn summary(report: &UplinksReport, messages: &MessageTable, language: Language) 
         let why = msg!(uplink_not_best, why = messages.get(why));
         text.push_str(&wrapped("  ", "    ", &why.render(language)));
     }
+    for note in &report.notes {
+        text.push_str(&wrapped("  ", "    ", &messages.get(note).render(language)));
+    }
     text
 }
 

@@ -2,7 +2,7 @@
 //! chooses.
 use super::write::entry;
 use serde::{Deserialize, Serialize};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
 /// The condition that is bad on a node without any way out.
@@ -17,6 +17,9 @@ pub struct Uplink {
     pub interface: String,
     /// The router; `None`: the one that the interface's own default route names.
     pub gateway: Option<Ipv4Addr>,
+    /// The router for IPv6; `None`: the one that has announced itself on the interface.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gateway6: Option<Ipv6Addr>,
     /// The address at which its router finds a group, and that group: it is one of its resources.
     pub address: Option<(Ipv4Addr, u8)>,
     /// The group that has this address, and needs a way out.
@@ -57,6 +60,7 @@ impl Uplink {
             name: name.into(),
             interface: interface.into(),
             gateway: None,
+            gateway6: None,
             address: None,
             group: None,
             nodes: Vec::new(),
@@ -80,6 +84,7 @@ impl Uplink {
         entry("name", &self.name)
             .put("interface", &self.interface)
             .optional("gateway", self.gateway)
+            .optional("gateway6", self.gateway6.map(|gateway| gateway.to_string()))
             .optional("address", self.address.map(|(address, bits)| format!("{address}/{bits}")))
             .optional("group", self.group.as_ref())
             .list("nodes", &self.nodes)

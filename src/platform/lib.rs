@@ -48,6 +48,7 @@ pub mod tap;
 pub mod terminal;
 pub mod thread;
 pub mod tty;
+pub mod uplink_replies;
 pub mod uplink_routes;
 pub mod user;
 pub mod user_program;

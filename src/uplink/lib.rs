@@ -7,6 +7,7 @@
 mod choice;
 mod local_route;
 mod probe;
+mod routing;
 mod scheduler;
 mod summary;
 mod verdict;

@@ -3,9 +3,9 @@
 use latido_config::Uplink;
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{
-    IfAddress, Interface, NetlinkResult, NetlinkSocket, Scope, TableRoute,
+    Flags, IfAddress, Interface, Lifetime, NetlinkResult, NetlinkSocket, Scope, TableRoute,
 };
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// The beginning of a way out.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,15 +24,27 @@ pub(super) struct NextHop {
     pub(super) mac: Option<[u8; 6]>,
 }
 
+/// The beginning of an uplink for IPv6.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct NextHop6 {
+    /// The default route by this uplink.
+    pub(super) route: TableRoute,
+    /// The networks whose addresses its router expects as senders.
+    pub(super) networks: Vec<(Ipv6Addr, u8)>,
+}
+
 /// Routes and addresses of this machine at one moment.
 pub(super) struct NetSnapshot {
+    /// Of both address families, each in the order in which they count.
     pub(super) routes: Vec<TableRoute>,
     addresses: Vec<IfAddress>,
 }
 
 impl NetSnapshot {
     pub(super) fn look(socket: &mut NetlinkSocket) -> NetlinkResult<NetSnapshot> {
-        Ok(NetSnapshot { routes: socket.routes(true)?, addresses: socket.addresses()? })
+        let mut routes = socket.routes(true)?;
+        routes.extend(socket.routes(false)?);
+        Ok(NetSnapshot { routes, addresses: socket.addresses()? })
     }
 
     /// Where a way begins, or what is missing, in words.
@@ -70,18 +82,73 @@ impl NetSnapshot {
         Ok(NextHop { index: link.index, route, gateway, own, network, mac })
     }
 
-    /// Whether the machine's own default route leads by another interface than these.
-    pub(super) fn leads_beside<'a>(
+    /// Where an uplink begins for IPv6; `None`: it has none. `shared`: another uplink has the same
+    /// interface, so that nothing but `gateway6` tells their routers apart.
+    pub(super) fn place6(
         &self,
-        socket: &mut NetlinkSocket,
-        mut interfaces: impl Iterator<Item = &'a str>,
-    ) -> bool {
-        let own = self.routes.iter().filter(|it| it.table() == TableRoute::MAIN && it.to().1 == 0);
-        let best = own.min_by_key(|route| route.metric()).and_then(TableRoute::index);
-        best.is_some_and(|best| {
-            !interfaces
-                .any(|name| socket.link(name).ok().flatten().is_some_and(|it| it.index == best))
-        })
+        link: &Interface,
+        uplink: &Uplink,
+        shared: bool,
+    ) -> Option<NextHop6> {
+        let written = uplink.gateway6.map(IpAddr::V6);
+        if !link.carrier || shared && written.is_none() {
+            return None;
+        }
+        let network = |address: IpAddr, bits: u8| TableRoute::new(address, bits).to();
+        let mut own: Vec<&IfAddress> = self.addresses.iter().collect();
+        own.retain(|it| {
+            it.index == link.index && it.scope == Scope::Global && it.address.is_ipv6()
+        });
+        let is_near = |own: &&IfAddress| {
+            written.is_some_and(|it| network(it, own.prefix) == network(own.address, own.prefix))
+        };
+        let is_reached =
+            uplink.gateway6.is_some_and(|it| it.is_unicast_link_local()) || own.iter().any(is_near);
+        let made = (!own.is_empty() && (is_reached || link.no_arp)).then(|| {
+            default_route(Ipv6Addr::UNSPECIFIED.into(), link.index, written.filter(|_| is_reached))
+        });
+        let mut route = self.own_default(link.index, false, written).or(made)?;
+        if shared {
+            // The kernel would choose among the addresses of both providers.
+            own.retain(is_near);
+            let usable = own.iter().find(|own| {
+                !own.flags.contains(Flags::TENTATIVE) && !own.flags.contains(Flags::DEPRECATED)
+            });
+            route.set_source(usable.map(|own| own.address));
+        }
+        // DHCPv6 gives single addresses.
+        let networks = own.iter().map(|own| network(own.address, own.prefix.min(64)));
+        let mut networks: Vec<(Ipv6Addr, u8)> = networks
+            .filter_map(|(address, bits)| match address {
+                IpAddr::V6(address) => Some((address, bits)),
+                IpAddr::V4(_) => None,
+            })
+            .collect();
+        networks.sort_unstable();
+        networks.dedup();
+        Some(NextHop6 { route, networks })
+    }
+
+    /// The default routes that the main table chooses from: those with the lowest metric.
+    pub(super) fn best_defaults(&self, ipv4: bool) -> Vec<&TableRoute> {
+        let mut all: Vec<&TableRoute> = self.routes.iter().collect();
+        all.retain(|route| route.is_main_default() && route.to().0.is_ipv4() == ipv4);
+        let lowest = all.iter().map(|route| route.metric()).min();
+        all.retain(|route| Some(route.metric()) == lowest);
+        all
+    }
+
+    /// Our route in one of the uplinks' tables.
+    pub(super) fn ours(&self, table: u32, ipv4: bool) -> Option<&TableRoute> {
+        let mut all = self.routes.iter();
+        all.find(|it| it.is_ours() && it.table() == table && it.to().0.is_ipv4() == ipv4)
+    }
+
+    /// The networks that the main table reaches by an interface without a default route.
+    pub(super) fn near(&self, index: u32) -> Vec<(IpAddr, u8)> {
+        let main = self.routes.iter().filter(|route| route.table() == TableRoute::MAIN);
+        let by_it = main.filter(|route| route.index() == Some(index) && route.to().1 > 0);
+        by_it.map(TableRoute::to).collect()
     }
 
     /// Whether a route says that a machine is right at an interface, as hosting companies have it
@@ -93,6 +160,31 @@ impl NetSnapshot {
         })
     }
 
+    /// The machine's own default route by an interface, and by this router if one is given.
+    pub(super) fn own_default(
+        &self,
+        index: u32,
+        ipv4: bool,
+        router: Option<IpAddr>,
+    ) -> Option<TableRoute> {
+        let own = self.routes.iter().filter(|route| {
+            let is_default = route.to().1 == 0 && route.to().0.is_ipv4() == ipv4;
+            is_default && !route.is_ours() && !route.is_source_copy()
+        });
+        let own = own.filter(|route| route.index() == Some(index));
+        let own = own.filter(|route| router.is_none() || route.gateway() == router);
+        let best = own.min_by_key(|route| (route.table() != TableRoute::MAIN, route.metric()))?;
+        // Without its metric and its lifetime, which counts down.
+        let mut route = best.moved(TableRoute::MAIN);
+        // Outside of the main table a route outlives its source, and then nothing can use it.
+        let stays = |source: &IpAddr| {
+            let mut all = self.addresses.iter();
+            all.any(|own| own.address == *source && own.lifetime == Lifetime::FOREVER)
+        };
+        route.set_source(best.source().filter(stays));
+        Some(route)
+    }
+
     /// The default route by this interface: by the router that is written, or the one that its
     /// network configuration (DHCP, say) has set.
     fn route(
@@ -101,29 +193,32 @@ impl NetSnapshot {
         link: &Interface,
         networks: &[(Ipv4Addr, u8)],
     ) -> std::result::Result<TableRoute, Message> {
-        let own = self.routes.iter().filter(|route| {
-            !route.is_ours() && route.to().1 == 0 && route.index() == Some(link.index)
-        });
         let written = uplink.gateway.map(IpAddr::V4);
-        let own = own.filter(|route| written.is_none() || route.gateway() == written);
-        let best = own.min_by_key(|route| (route.table() != TableRoute::MAIN, route.metric()));
-        match (best, written) {
-            (Some(route), _) => Ok(route.clone()),
+        let direct = || default_route(Ipv4Addr::UNSPECIFIED.into(), link.index, None);
+        match (self.own_default(link.index, true, written), written) {
+            (Some(route), _) => Ok(route),
+            (None, None) if link.no_arp => Ok(direct()),
             (None, Some(IpAddr::V4(gateway)))
                 if !networks.iter().any(|network| contains(*network, gateway))
                     && !self.is_at(link, gateway) =>
             {
-                Err(msg!(uplink_gateway_elsewhere, name = link.name, gateway))
+                match link.no_arp && link.mac.is_none() {
+                    // The other end of a point-to-point line may change with each call.
+                    true => Ok(direct()),
+                    false => Err(msg!(uplink_gateway_elsewhere, name = link.name, gateway)),
+                }
             }
-            (None, Some(gateway)) => {
-                let mut route = TableRoute::new(Ipv4Addr::UNSPECIFIED.into(), 0);
-                route.set_index(link.index);
-                route.set_gateway(gateway);
-                Ok(route)
-            }
+            (None, Some(_)) => Ok(default_route(Ipv4Addr::UNSPECIFIED.into(), link.index, written)),
             (None, None) => Err(msg!(uplink_no_gateway, name = link.name)),
         }
     }
+}
+
+fn default_route(any: IpAddr, index: u32, router: Option<IpAddr>) -> TableRoute {
+    let mut route = TableRoute::new(any, 0);
+    route.set_index(index);
+    router.into_iter().for_each(|router| route.set_gateway(router));
+    route
 }
 
 impl NextHop {
@@ -151,14 +246,6 @@ pub(super) fn is_strict(interface: &str) -> bool {
     };
     // The larger one of the two counts.
     setting("all").max(setting(interface)) == 1
-}
-
-/// Whether two routes lead the same way.
-pub(super) fn same(one: &TableRoute, other: &TableRoute) -> bool {
-    one.index() == other.index()
-        && one.gateway() == other.gateway()
-        && one.source() == other.source()
-        && one.tuning() == other.tuning()
 }
 
 fn network(address: &IfAddress) -> Option<(Ipv4Addr, u8)> {

@@ -1,15 +1,16 @@
 //! The uplink loop: it tests each uplink when it is due, routes packets through the best one that
 //! works, and reports to the engine.
 use super::choice::{UplinkHealth, choose};
-use super::local_route::{NetSnapshot, NextHop, contains, is_strict, same};
+use super::local_route::{NextHop, NextHop6};
 use super::probe::{UplinkCheck, UplinkResult};
+use super::routing::UplinkRouter;
 use super::verdict::UplinkVerdict;
 use latido_api::history::Record;
 use latido_api::{Client, ClientError, ControlRequest, Order, UplinkSettings, UplinkState};
 use latido_config::{UPLINK_CONDITION, Uplink};
 use latido_core::io::Phase;
 use latido_messages::{Message, MessageTable, msg};
-use latido_platform::netlink::{self, NetlinkMonitor, NetlinkSocket};
+use latido_platform::netlink::{NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
 use latido_platform::{thread, uplink_routes};
 use std::net::{IpAddr, Ipv4Addr};
@@ -30,6 +31,9 @@ pub(super) struct UplinkSlot {
     pub(super) uplink: Uplink,
     /// Where it begins; `None`: something is missing, see `why`.
     pub(super) place: Option<NextHop>,
+    pub(super) place6: Option<NextHop6>,
+    /// The Ethernet address of its router, as it was last known; only if the interface is shared.
+    pub(super) router_mac: Option<[u8; 6]>,
     pub(super) standing: UplinkHealth,
     /// What speaks against it, or who has answered.
     pub(super) why: Message,
@@ -47,8 +51,25 @@ pub(super) struct UplinkSlot {
 }
 
 impl UplinkSlot {
+    /// Notes where it begins now, or what is missing.
+    pub(super) fn set_place(&mut self, place: Result<NextHop, Message>, now: Instant) {
+        if let Err(why) = &place {
+            self.why.clone_from(why);
+            self.standing.fail(now);
+        }
+        let place = place.ok();
+        if place != self.place {
+            (self.run, self.next, self.trouble) = (self.run + 1, now, None);
+            if self.place.is_none() {
+                // What was missing is here.
+                self.why = msg!(uplink_untested);
+            }
+            (self.place, self.router_mac) = (place, None);
+        }
+    }
+
     /// Finds out whether answers can reach this program, and says so if they cannot.
-    fn listen(&mut self, socket: &mut NetlinkSocket) {
+    pub(super) fn listen(&mut self, socket: &mut NetlinkSocket) {
         let Uplink { name, interface, targets, dns, .. } = &self.uplink;
         let someone = targets.iter().chain(dns).next().copied();
         let place = self.place.as_ref().zip(someone);
@@ -65,7 +86,7 @@ impl UplinkSlot {
 
 /// What other threads tell.
 enum UplinkEvent {
-    /// An interface has changed.
+    /// An interface, a default route or a rule has changed.
     Link,
     /// The way of this number, as it was then, was asked.
     Answer(usize, u64, UplinkResult),
@@ -74,7 +95,7 @@ enum UplinkEvent {
 /// All ways of this node.
 pub(super) struct UplinkLoop {
     client: Client,
-    socket: NetlinkSocket,
+    pub(super) socket: NetlinkSocket,
     pub(super) lines: Vec<UplinkSlot>,
     /// The one that somebody wants.
     pub(super) by_hand: Option<usize>,
@@ -83,10 +104,7 @@ pub(super) struct UplinkLoop {
     /// Nothing leads out, which was told.
     pub(super) none: bool,
     verdict: UplinkVerdict,
-    /// The machine's own default route leads by an interface that none of the ways has.
-    has_other_way: bool,
-    /// Why the kernel refuses what the ways need, and why the change to one of them.
-    refused: [Option<String>; 2],
+    pub(super) router: UplinkRouter,
     sender: Sender<UplinkEvent>,
     heard: Receiver<UplinkEvent>,
 }
@@ -104,6 +122,8 @@ impl UplinkLoop {
             standing: UplinkHealth::new(&uplink, !adopted, now),
             uplink,
             place: None,
+            place6: None,
+            router_mac: None,
             why: msg!(uplink_untested),
             trouble: None,
             deaf: false,
@@ -120,12 +140,11 @@ impl UplinkLoop {
             socket,
             by_hand: by_hand.and_then(|name| lines.iter().position(|it| it.uplink.name == name)),
             verdict: UplinkVerdict::new(lines.iter().map(|line| &line.uplink)),
-            has_other_way: false,
             lines,
             used: None,
             used_since: now,
             none: false,
-            refused: [None, None],
+            router: UplinkRouter::default(),
             sender,
             heard,
         };
@@ -142,10 +161,12 @@ impl UplinkLoop {
     fn leads(&mut self) -> Option<usize> {
         // An address of documentation, which nobody has: it goes where everything goes.
         let anywhere = IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1));
-        let route = self.socket.route_to(anywhere, None).ok()??;
-        let is_it = |place: &NextHop| {
-            place.index == route.index && place.gateway.map(IpAddr::V4) == route.gateway
+        let hop = match uplink_routes::used(&mut self.socket).ok()? {
+            // A VPN may stand in front of it.
+            Some(chosen) => (chosen.index()?, chosen.gateway()),
+            None => self.socket.route_to(anywhere, None).ok()?.map(|it| (it.index, it.gateway))?,
         };
+        let is_it = |place: &NextHop| (place.index, place.gateway.map(IpAddr::V4)) == hop;
         self.lines.iter().position(|line| line.place.as_ref().is_some_and(is_it))
     }
 
@@ -175,85 +196,6 @@ impl UplinkLoop {
                 Err(_) => {}
             }
         }
-    }
-
-    /// Where each way begins now, and the rules and routes for it.
-    fn look(&mut self) {
-        let result = self.set_up();
-        self.note(0, result);
-    }
-
-    /// Says a new refusal once.
-    fn note(&mut self, place: usize, result: netlink::NetlinkResult<()>) {
-        let why = result.err().map(|error| error.to_string());
-        if let Some(why) = why.as_ref().filter(|why| self.refused[place].as_ref() != Some(*why)) {
-            println!("{why}");
-        }
-        self.refused[place] = why;
-    }
-
-    fn set_up(&mut self) -> netlink::NetlinkResult<()> {
-        let machine = NetSnapshot::look(&mut self.socket)?;
-        let now = Instant::now();
-        let mut failed = Ok(());
-        for (number, line) in self.lines.iter_mut().enumerate() {
-            let place = machine.place(&mut self.socket, &line.uplink);
-            if let Err(why) = &place {
-                line.why.clone_from(why);
-                line.standing.fail(now);
-            }
-            let place = place.ok();
-            if place != line.place {
-                (line.run, line.next, line.trouble) = (line.run + 1, now, None);
-                if line.place.is_none() {
-                    // What was missing is here.
-                    line.why = msg!(uplink_untested);
-                }
-                line.place = place;
-            }
-            let table = uplink_routes::table(number);
-            let found = machine.routes.iter().find(|it| it.is_ours() && it.table() == table);
-            let route = line.place.as_ref().map(|place| &place.route);
-            let fine = match (found, route) {
-                (Some(found), Some(route)) => same(found, route),
-                (found, route) => found.is_none() && route.is_none(),
-            };
-            if !fine && let Err(error) = uplink_routes::set_route(&mut self.socket, number, route) {
-                failed = Err(error);
-            }
-        }
-        let interfaces = self.lines.iter().map(|line| line.uplink.interface.as_str());
-        self.has_other_way = machine.leads_beside(&mut self.socket, interfaces);
-        let needs = self.needs();
-        uplink_routes::set_rules(&mut self.socket, &needs)?;
-        self.lines.iter_mut().for_each(|line| line.listen(&mut self.socket));
-        failed
-    }
-
-    /// What each way needs of the rules. Two ways in one network cannot be told apart by the
-    /// address that a packet comes from.
-    fn needs(&self) -> Vec<uplink_routes::UplinkRules> {
-        let network = |line: &UplinkSlot| line.place.as_ref().map(|place| place.network);
-        let overlap = |one: (Ipv4Addr, u8), other: (Ipv4Addr, u8)| {
-            contains((one.0, one.1.min(other.1)), other.0)
-        };
-        let alone = |number: usize, own: (Ipv4Addr, u8)| {
-            let mut others = self.lines.iter().enumerate().filter(|(other, _)| *other != number);
-            !others.any(|(_, line)| network(line).is_some_and(|other| overlap(own, other)))
-        };
-        let need = |(number, line): (usize, &UplinkSlot)| uplink_routes::UplinkRules {
-            network: network(line).filter(|own| alone(number, *own)),
-            // A strict rp_filter drops the answers to our own questions where no rule leads back.
-            only_to: match line.uplink.policy {
-                true => Vec::new(),
-                // The page may have any address.
-                false if line.uplink.http.is_some() && is_strict(&line.uplink.interface) => {
-                    Vec::new()
-                }
-                false => line.uplink.targets.iter().chain(&line.uplink.dns).copied().collect(),
-            },
-        };
-        self.lines.iter().enumerate().map(need).collect()
     }
 
     /// Asks the ways that are due.
@@ -343,28 +285,6 @@ impl UplinkLoop {
         }
     }
 
-    /// Puts the route of the chosen way into force, if it is not. Where all ways are down the last
-    /// one stays, since they may only seem to be, unless the machine has a way of its own.
-    fn steer(&mut self) {
-        let gives_up = self.is_lost() && self.has_other_way;
-        let line = self.used.filter(|_| !gives_up).map(|used| &self.lines[used]);
-        let wanted = line.and_then(|line| Some((&line.place.as_ref()?.route, line.standing.state)));
-        let mut places = self.lines.iter().filter_map(|line| line.place.as_ref());
-        let socket = &mut self.socket;
-        let set = uplink_routes::used(socket).and_then(|found| match (found, wanted) {
-            (Some(found), Some((route, _))) if same(&found, route) => Ok(()),
-            // Before anything has answered the machine's own routes decide.
-            (None, None | Some((_, UplinkState::Unknown))) => Ok(()),
-            (_, Some((route, _))) => uplink_routes::use_route(socket, route),
-            // It may be that of a way that the configuration does not have any more.
-            (Some(found), None) if gives_up || !places.any(|it| same(&found, &it.route)) => {
-                socket.delete_route(&found).map(drop)
-            }
-            (Some(_), None) => Ok(()),
-        });
-        self.note(1, set);
-    }
-
     /// How everything is, and what follows from it for the groups.
     fn told(&mut self) -> ControlRequest {
         let (lost, client) = (self.none.then(|| self.lost()), &mut self.client);
@@ -395,7 +315,7 @@ impl UplinkLoop {
 
     /// What needs somebody.
     pub(super) fn troubles(&self) -> Vec<Message> {
-        let refused = self.refused.iter().flatten().map(|why| msg!(uplink_cannot_switch, why));
+        let refused = self.router.refused.iter().flatten().cloned();
         let asked = self.lines.iter().filter_map(|line| {
             let why = line.trouble.as_ref()?;
             Some(msg!(uplink_untestable, name = line.uplink.name, why))
@@ -422,15 +342,15 @@ fn serves(client: &mut Client) -> bool {
     status.groups.iter().any(|it| it.local != Phase::Stopped && needy.contains(&&it.name))
 }
 
-/// Tells when an interface has changed.
+/// Tells when an interface, a default route or a rule has changed.
 fn listen(sender: Sender<UplinkEvent>) -> std::io::Result<()> {
-    let mut monitor = NetlinkMonitor::links_only()?;
+    let mut monitor = NetlinkMonitor::routing()?;
     thread::start("links", STACK, move || {
         loop {
             wait_readable(&[Some(monitor.fd())], None);
             std::thread::sleep(MORE);
-            while monitor.next().is_some() {}
-            if sender.send(UplinkEvent::Link).is_err() {
+            let changed = std::iter::from_fn(|| monitor.next()).count() > 0;
+            if changed && sender.send(UplinkEvent::Link).is_err() {
                 return;
             }
         }

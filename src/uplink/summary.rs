@@ -74,6 +74,7 @@ impl UplinkLoop {
             none: self.none.then(|| messages.add(&self.lost())),
             name_server: self.name_server(),
             troubles: messages.add_all(&self.troubles()),
+            notes: messages.add_all(&self.router.notes),
         }
     }
 

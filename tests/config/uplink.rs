@@ -11,6 +11,7 @@ fn ways(lines: &str) -> Loaded {
 #[test]
 fn wrong_ones_are_named_with_the_cure() {
     assert_eq!(said(&ways("gateway = \"192.168.1.1\"")), "");
+    assert_eq!(said(&ways("gateway6 = \"fe80::1\"")), "");
     for (lines, message, cure) in [
         ("nodes = [\"pie\"]", "there is no node pie", "did you mean `pi`?"),
         ("address = \"192.168.8.9/24\"", "lte and fibre have the same address", "its own network"),
@@ -21,6 +22,7 @@ fn wrong_ones_are_named_with_the_cure() {
         ),
         ("targets = [\"one.one\", \"8.8.8.8\"]", "`one.one` is no IPv4 address", "\"1.1.1.1\""),
         ("gateway = \"192.168.1.1/24\"", "`192.168.1.1/24` is no IPv4 address", "\"192.168.1.1\""),
+        ("gateway6 = \"fe80::1%eth0\"", "is no IPv6 address of a router", "without the interface"),
         ("dns = [\"127.0.0.53\"]", "127.0.0.53 is this machine", "\"1.1.1.1\""),
         ("http_contains = \"success\"", "there is no page", "add `http"),
     ] {
@@ -37,4 +39,15 @@ fn the_router_may_be_asked_for_names_if_others_show_the_line() {
     assert_eq!(said(&ways(router)), "");
     let alone = ways(&format!("{router}\ntargets = []"));
     assert!(find(&alone, "the router itself answers although its line is dead").is_error());
+}
+
+#[test]
+fn a_route_that_would_outlive_its_source_is_named() {
+    let with = |table: &str| {
+        let route = format!("{{ route = \"default via 10.9.0.1 src 10.9.0.9{table}\" }}");
+        let group = format!("name = \"out\"\nresources = [{{ address = \"10.9.0.9\" }}, {route}]");
+        Dir::toml(&format!("{TOML}\n[[group]]\n{group}\n")).1
+    };
+    assert!(!said(&with("")).contains("outlives"));
+    assert!(!find(&with(" table 9"), "this route outlives 10.9.0.9").is_error());
 }

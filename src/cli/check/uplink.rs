@@ -12,7 +12,26 @@ pub(super) fn look(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Vec
     let name = config.nodes.get(node);
     let has =
         |way: &&Uplink| way.nodes.is_empty() || way.nodes.iter().any(|node| Some(node) == name);
-    config.uplinks.iter().filter(has).filter_map(|way| missing(way, here, &routes)).collect()
+    let ways: Vec<&Uplink> = config.uplinks.iter().filter(has).collect();
+    let missing = ways.iter().filter_map(|way| missing(way, here, &routes));
+    missing.chain(overridden(&ways, &routes)).collect()
+}
+
+/// The machine's own default route leads by an interface that is neither an uplink nor a VPN's.
+fn overridden(ways: &[&Uplink], routes: &[TableRoute]) -> Option<HostFinding> {
+    let word = format!("\"{}\"", ways.first()?.interface);
+    let best = routes.iter().find(|route| route.is_main_default())?;
+    let link = NetlinkSocket::open().ok()?.link_by_index(best.index()?).ok()??;
+    if link.may_be_vpn() || ways.iter().any(|way| way.interface == link.name) {
+        return None;
+    }
+    let name = link.name;
+    let message = format!(
+        "this machine's default route leads by {name}, which no [[uplink]] names: it is used only \
+         while no uplink works"
+    );
+    let cure = format!("to use it, add an [[uplink]] with `interface = \"{name}\"`");
+    Some(HostFinding::warning(&word, message, cure))
 }
 
 fn missing(way: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Option<HostFinding> {
@@ -28,7 +47,9 @@ fn missing(way: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Option<H
         is_default && (by.is_none() || route.gateway() == by)
     };
     let router = way.gateway.map(IpAddr::V4);
-    if routes.iter().any(|route| leads(route, router)) {
+    // A point-to-point line has no router.
+    let is_line = link.no_arp && (router.is_none() || link.mac.is_none());
+    if is_line || routes.iter().any(|route| leads(route, router)) {
         return None;
     }
     let Some(router) = router else {

@@ -52,9 +52,28 @@ fn role(kind: &ResourceSpec) -> DiskRole {
     }
 }
 
+/// Only in the main table the kernel removes an IPv4 route together with its source address.
+fn check_route_source(resource: &RawResource, before: &[RawResource], report: &mut Diagnostics) {
+    const MAIN: u32 = 254;
+    let ResourceSpec::Route(route) = &resource.kind else { return };
+    let Some(source) = route.src.filter(|source| source.is_ipv4()) else { return };
+    let moves = |one: &RawResource| match &one.kind {
+        ResourceSpec::Address(address) => address.address == source,
+        _ => false,
+    };
+    if route.table.is_some_and(|table| table != MAIN) && before.iter().any(moves) {
+        let message = format!(
+            "if Latido is killed, this route outlives {source}, and connections on it fail"
+        );
+        let cure = "remove `src` or `table`: only the main table drops a route with its source";
+        report.warning(resource.at, message, cure);
+    }
+}
+
 /// Connections can only come from an address that is there already.
 fn check_sources(resources: &[RawResource], report: &mut Diagnostics) {
     for (place, resource) in resources.iter().enumerate() {
+        check_route_source(resource, &resources[..place], report);
         let ResourceSpec::Source(source) = resource.kind else { continue };
         let is_it = |one: &RawResource| match &one.kind {
             ResourceSpec::Address(address) => address.address == source,

@@ -162,6 +162,7 @@ const KEYS: [(&str, &[&str]); 23] = [
             "name",
             "interface",
             "gateway",
+            "gateway6",
             "address",
             "group",
             "nodes",

@@ -5,7 +5,7 @@ use super::super::suggest::did_you_mean;
 use super::super::{AddressConfig, Monitoring, ResourceSpec, UPLINK_CONDITION, Uplink, values};
 use super::sync::group_of;
 use super::table::{TomlTable, keys_of};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
 /// More ways out than these are a mistake.
@@ -87,6 +87,7 @@ fn read_one(
     }
     let mut uplink = Uplink::new(name.value, interface.value);
     uplink.gateway = table.string("gateway", report).and_then(|text| ipv4(&text, ROUTER, report));
+    uplink.gateway6 = table.string("gateway6", report).and_then(|text| ipv6_router(&text, report));
     let nodes = table.strings("nodes", report).unwrap_or_default();
     uplink.nodes = nodes.into_iter().map(|node| node.value.to_ascii_lowercase()).collect();
     for (key, place) in [("targets", &mut uplink.targets), ("dns", &mut uplink.dns)] {
@@ -161,8 +162,7 @@ fn read_times(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) 
 }
 
 /// What an address that could not be read may have been meant for.
-const ROUTER: &str =
-    "such as \"192.168.1.1\"; IPv6 routers announce themselves, and are not switched";
+const ROUTER: &str = "such as \"192.168.1.1\"; the router for IPv6 is `gateway6`";
 const BEYOND: &str = "such as \"1.1.1.1\": no name, as names need the way out that is asked";
 
 fn ipv4(text: &Located<String>, cure: &str, report: &mut Diagnostics) -> Option<Ipv4Addr> {
@@ -170,6 +170,16 @@ fn ipv4(text: &Located<String>, cure: &str, report: &mut Diagnostics) -> Option<
     if address.is_none() {
         let message = format!("`{}` is no IPv4 address", text.value);
         report.error(text.at, message, cure);
+    }
+    address
+}
+
+fn ipv6_router(text: &Located<String>, report: &mut Diagnostics) -> Option<Ipv6Addr> {
+    let is_host = |it: &Ipv6Addr| !(it.is_unspecified() || it.is_loopback() || it.is_multicast());
+    let address = text.value.trim().parse().ok().filter(is_host);
+    if address.is_none() {
+        let message = format!("`{}` is no IPv6 address of a router", text.value);
+        report.error(text.at, message, "such as \"fe80::1\", without the interface");
     }
     address
 }

@@ -85,3 +85,5 @@ source-not-local = { $address } is no address of this machine: write `{ $entry }
     ({ $error })
 source-lost = the default route does not come from { $address } any more: the address has gone, or another
     program, such as a DHCP client, has replaced the route
+source-no-metric = the IPv6 default route has the metric 1, so no route from { $address } can stand in front
+    of it: give it a higher one

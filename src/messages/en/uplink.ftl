@@ -34,3 +34,13 @@ uplink-used-instead = using { $name } for { $time }; { $wanted } is wanted by ha
     ends that)
 uplink-undecided = not known yet: this machine's own routes decide
 uplink-not-best = not the best one: { $why }
+uplink-vpn-first = the default route by { $name } counts as a VPN's and comes first; if { $name } is a line,
+    add an [[uplink]] for it
+uplink-route-overridden = this machine's default route by { $name } is used only while no uplink works:
+    no [[uplink]] names { $name }
+uplink-ipv6-by = IPv6 leaves by { $name }: { $used } has no IPv6 router
+uplink-ipv6-refused = IPv6 connections are refused, so that programs use IPv4: { $used } has no IPv6 router
+uplink-ipv6-shared = IPv6 is not switched for { $name }, which shares { $interface } with another uplink: write
+    `gateway6`
+uplink-no-reply-marks = replies of forwarded connections may leave by the wrong uplink: { $why }; the kernel
+    needs nftables and conntrack, or write `policy = false`

@@ -83,3 +83,5 @@ source-not-local = { $address } no es una dirección de esta máquina: escriba `
     grupo ({ $error })
 source-lost = la ruta por defecto ya no sale de { $address }: la dirección ha desaparecido, u otro programa,
     como un cliente DHCP, ha sustituido la ruta
+source-no-metric = la ruta por defecto de IPv6 tiene la métrica 1, así que ninguna ruta desde { $address }
+    puede ir delante: dele una mayor

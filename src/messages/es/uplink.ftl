@@ -38,3 +38,14 @@ uplink-used-instead = se usa { $name } desde hace { $time }; se ha elegido { $wa
     uplink auto` lo anula)
 uplink-undecided = todavía no se sabe: deciden las rutas propias de esta máquina
 uplink-not-best = no es la mejor: { $why }
+uplink-vpn-first = la ruta por defecto por { $name } se considera de una VPN y tiene prioridad; si { $name } es
+    una línea, añada un [[uplink]] para ella
+uplink-route-overridden = la ruta por defecto de esta máquina por { $name } solo se usa mientras ninguna conexión
+    funciona: ningún [[uplink]] nombra { $name }
+uplink-ipv6-by = IPv6 sale por { $name }: { $used } no tiene router IPv6
+uplink-ipv6-refused = las conexiones IPv6 se rechazan para que los programas usen IPv4: { $used } no tiene router
+    IPv6
+uplink-ipv6-shared = IPv6 no se conmuta para { $name }, que comparte { $interface } con otra conexión: escriba
+    `gateway6`
+uplink-no-reply-marks = las respuestas de las conexiones reenviadas pueden salir por la conexión equivocada:
+    { $why }; el núcleo necesita nftables y conntrack, o escriba `policy = false`

@@ -35,6 +35,7 @@ mod run_markers;
 mod script;
 mod serving;
 mod source;
+mod source_upkeep;
 mod status;
 mod sync_hooks;
 mod watch;
@@ -60,6 +61,7 @@ pub use preflight::{
 pub use promotable::Roles;
 pub use readiness::{Inspection, Obstacle, obstacles};
 pub use recover::RepeatedFailure;
+pub use route::remove_stale as remove_stale_routes;
 pub use serving::CheckAnswer;
 pub use status::{CheckStatus, ResourceHealth, ResourceStatus, ResourceTable};
 pub use sync_hooks::DataPhase;

@@ -3,9 +3,12 @@ use super::events::kernel_error;
 use super::native::{NativeResult, NativeState};
 use latido_config::Route;
 use latido_messages::{Message, msg};
-use latido_platform::netlink::{NetlinkSocket, TableRoute};
+use latido_platform::netlink::{Lifetime, NetlinkSocket, TableRoute};
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+/// The metric of a default route that leaves the metric 0 to a DHCP client.
+const AFTER_DHCP: u32 = 1;
 
 pub(super) fn start(it: &Route) -> NativeResult {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
@@ -16,7 +19,12 @@ pub(super) fn start(it: &Route) -> NativeResult {
         println!("{text}: is there already");
         return Ok(());
     }
-    match socket.add_table_route(&wanted) {
+    let mut new = wanted.clone();
+    let is_free = !routes.iter().any(|route| is_beside(route, &wanted));
+    if is_free && leaves_room(&wanted) && !has_static_address(&mut socket, it) {
+        new.set_metric(AFTER_DHCP);
+    }
+    match socket.add_table_route(&new) {
         Ok(()) => {
             println!("{text}: added");
             Ok(())
@@ -44,7 +52,26 @@ pub(super) fn stop(it: &Route) -> NativeResult {
             println!("{}: removed", it.text());
         }
     }
+    // The kernel merges it with an IPv6 route that somebody appends; this takes only our hop.
+    if !is_ipv4(it) && it.via.is_some() && socket.delete_route(&wanted).map_err(kernel_error)? {
+        println!("{}: removed", it.text());
+    }
     Ok(())
+}
+
+/// Removes what a killed daemon has left of `source`, and its routes from addresses that have gone.
+/// True: there was something.
+pub fn remove_stale() -> bool {
+    let Ok(mut socket) = NetlinkSocket::open() else { return false };
+    let Ok(addresses) = socket.addresses() else { return false };
+    let has_gone = |source| addresses.iter().all(|own| own.address != source);
+    let is_stale = |route: &&TableRoute| {
+        route.is_source_copy() && route.source().is_none()
+            || route.is_ours() && route.source().is_some_and(has_gone)
+    };
+    let routes = [true, false].map(|ipv4| socket.routes(ipv4).unwrap_or_default()).concat();
+    routes.iter().filter(is_stale).filter(|route| socket.delete_route(route) == Ok(true)).count()
+        > 0
 }
 
 pub(super) fn status(it: &Route) -> Result<NativeState, Message> {
@@ -89,9 +116,31 @@ fn is_beside(route: &TableRoute, wanted: &TableRoute) -> bool {
         && route.metric() == wanted.metric()
 }
 
+/// Whether it would take the place of a DHCP client's route. dhclient cannot add its own then, and
+/// the machine would have none after our stop.
+fn leaves_room(wanted: &TableRoute) -> bool {
+    wanted.is_main_default() && wanted.metric() == 0
+}
+
+/// Whether the machine has an address without a lease in the network of the route's router.
+fn has_static_address(socket: &mut NetlinkSocket, it: &Route) -> bool {
+    let Some(via) = it.via else { return true };
+    let network = |address, bits| TableRoute::new(address, bits).to();
+    socket.addresses().unwrap_or_default().iter().any(|own| {
+        let is_near =
+            own.address.is_ipv4() && network(own.address, own.prefix) == network(via, own.prefix);
+        is_near && own.lifetime == Lifetime::FOREVER
+    })
+}
+
 /// Whether a route is the wanted one; the kernel finds out itself what is not said.
 fn is_it(route: &TableRoute, wanted: &TableRoute) -> bool {
-    is_beside(route, wanted)
+    let has_left_room = leaves_room(wanted)
+        && route.is_ours()
+        && route.is_main_default()
+        && route.metric() == AFTER_DHCP;
+    (is_beside(route, wanted) || has_left_room)
+        && !route.is_source_copy()
         && route.gateway() == wanted.gateway()
         && (wanted.index().is_none() || route.index() == wanted.index())
         && (wanted.source().is_none() || route.source() == wanted.source())

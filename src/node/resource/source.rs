@@ -1,134 +1,229 @@
 //! The address that connections of this machine come from: Heartbeat's IPsrcaddr.
 //!
-//! The default route gets another preferred source; where it leads stays. With the address the
-//! kernel removes the IPv4 routes that prefer it, also when the lease ends or Latido is killed. So
-//! the route as it was stays behind ours, with a metric that nothing else has: it takes over at
-//! once, and a stop knows what to put back.
+//! The machine's default route is never changed. A copy of it with another preferred source stands
+//! right in front of it, in the main table: only there the kernel removes an IPv4 route together
+//! with its source address, also when Latido stalls or was killed.
 use super::events::kernel_error;
 use super::native::{NativeResult, NativeState};
 use latido_messages::{Message, msg};
-use latido_platform::netlink::{NetlinkSocket, TableRoute};
+use latido_platform::netlink::{IfAddress, NetlinkResult, NetlinkSocket, TableRoute};
 use rustix::io::Errno;
 use std::net::IpAddr;
 
-/// So much is added to the metric of the route that stays behind.
+/// The metric of a second copy, which never counts. It is there while the first one shares the
+/// metric 0 with its original, and tells what `ip route replace default` was meant to replace.
+const REMINDER: u32 = u32::MAX;
+/// Seconds that an IPv6 copy lives: without its address it loses only the source.
+const LIFETIME: u32 = 300;
+/// It is renewed when it has fewer left.
+const RENEW: u32 = 240;
+/// Earlier releases changed the route itself, and kept the original with so much more metric.
 const BEHIND: u32 = 1 << 30;
 
-/// The default routes of the main table.
+/// What the machine's routes ask for.
+enum SourcePlan {
+    /// These routes.
+    Copies(Vec<TableRoute>),
+    /// None for now: a VPN or another interface has the best default route.
+    Yield,
+    /// None, for this reason.
+    Impossible(Message),
+}
+
+/// The default routes of the main table, in the order in which they count.
 struct DefaultRoutes {
-    /// What is used now.
-    best: Option<TableRoute>,
-    /// What was used before the start, with its old metric.
-    former: Option<TableRoute>,
+    address: IpAddr,
+    addresses: Vec<IfAddress>,
+    machines: Vec<TableRoute>,
+    copies: Vec<TableRoute>,
 }
 
 impl DefaultRoutes {
-    fn read(socket: &mut NetlinkSocket, address: IpAddr) -> Result<DefaultRoutes, Message> {
-        let routes = socket.routes(address.is_ipv4()).map_err(kernel_error)?;
-        let is_default =
-            |route: &TableRoute| route.to().1 == 0 && route.table() == TableRoute::MAIN;
-        let (behind, before): (Vec<TableRoute>, Vec<TableRoute>) =
-            routes.into_iter().filter(is_default).partition(|route| route.metric() >= BEHIND);
-        let former = behind.into_iter().next().map(|mut route| {
-            route.set_metric(route.metric() - BEHIND);
-            route
-        });
-        Ok(DefaultRoutes { best: before.into_iter().min_by_key(TableRoute::metric), former })
+    fn read(socket: &mut NetlinkSocket, address: IpAddr) -> NetlinkResult<DefaultRoutes> {
+        let mut routes = socket.routes(address.is_ipv4())?;
+        routes.retain(TableRoute::is_main_default);
+        let (mut copies, machines): (Vec<_>, Vec<_>) =
+            routes.into_iter().partition(TableRoute::is_source_copy);
+        // Another group may have one, too.
+        copies.retain(|copy| copy.source().is_none_or(|source| source == address));
+        Ok(DefaultRoutes { address, addresses: socket.addresses()?, machines, copies })
     }
 
-    fn has(&self, address: IpAddr) -> bool {
-        self.best.as_ref().is_some_and(|best| best.source() == Some(address))
+    fn place(&self) -> Option<&IfAddress> {
+        self.addresses.iter().find(|place| place.address == self.address)
     }
 
-    /// The default route as it is to be after the stop, if that is to be changed.
-    fn to_put_back(&self, address: IpAddr) -> Option<TableRoute> {
-        let Some(best) = &self.best else {
-            // It has gone with its address.
-            return self.former.clone();
+    fn plan(&self, socket: &mut NetlinkSocket) -> NetlinkResult<SourcePlan> {
+        let address = self.address;
+        let family = if address.is_ipv4() { "IPv4" } else { "IPv6" };
+        let no_route = SourcePlan::Impossible(msg!(source_no_route, family, address));
+        let Some(best) = self.machines.first() else { return Ok(no_route) };
+        let Some(link) = self.place().map(|place| socket.link_by_index(place.index)) else {
+            return Ok(SourcePlan::Impossible(not_local(address, &Errno::ADDRNOTAVAIL)));
         };
-        // With its address an IPv6 route loses only the source.
-        let lost = address.is_ipv6() && best.source().is_none() && self.former.is_some();
-        // It may lead elsewhere by now: no more than the source is put back.
-        let mut back = best.clone();
-        back.set_source(self.former.as_ref().and_then(TableRoute::source));
-        (lost || self.has(address)).then_some(back)
+        let Some(link) = link? else { return Ok(no_route) };
+        let below = link.parent.filter(|_| latido_platform::virtual_mac::is_ours(&link));
+        let lan = below.unwrap_or(link.index);
+        if let Some(own) = self.machines.iter().find(|route| route.index() == Some(lan)) {
+            // Among IPv6 routes with one metric the kernel has no fixed order.
+            let counts = own == best || address.is_ipv6() && own.metric() == best.metric();
+            return Ok(if counts { self.copies_of(own) } else { SourcePlan::Yield });
+        }
+        let out = best.index().map(|index| socket.link_by_index(index)).transpose()?.flatten();
+        if out.is_some_and(|out| out.is_vpn()) {
+            return Ok(SourcePlan::Yield);
+        }
+        // An interface that has lost its lease: the router of another one would drop the packets.
+        let has_own = self.addresses.iter().any(|own| {
+            own.index == lan && own.is_the_machines() && own.address.is_ipv4() == address.is_ipv4()
+        });
+        Ok(if has_own || link.no_arp { self.copies_of(best) } else { no_route })
+    }
+
+    fn copies_of(&self, original: &TableRoute) -> SourcePlan {
+        let copy = |metric| original.source_copy(self.address, metric);
+        SourcePlan::Copies(match (original.metric(), self.address) {
+            (0, _) => vec![copy(0), copy(REMINDER)],
+            (1, IpAddr::V6(_)) => {
+                return SourcePlan::Impossible(msg!(source_no_metric, address = self.address));
+            }
+            (metric, IpAddr::V4(_)) => vec![copy(metric - 1)],
+            (metric, IpAddr::V6(_)) => vec![copy(metric - 1).expiring(LIFETIME)],
+        })
+    }
+
+    /// `ip route replace default …` has hit our copy: the route that it replaced is still there,
+    /// behind the new one. Returns the new route and the old one.
+    fn half_replaced(&self) -> Option<(&TableRoute, &TableRoute)> {
+        let [reminder] = &self.copies[..] else { return None };
+        let (new, rest) = self.machines.split_first()?;
+        let old = rest.iter().find(|old| old.metric() == 0 && old.leads_like(reminder))?;
+        (reminder.metric() == REMINDER).then_some((new, old))
+    }
+
+    /// Completes what others have begun. True: the routes have changed.
+    fn repair(&self, socket: &mut NetlinkSocket) -> NetlinkResult<bool> {
+        if let Some((new, old)) = self.half_replaced() {
+            socket.delete_route(old)?;
+            if new.leads_like(old) {
+                // The kernel may have taken the one for the other.
+                socket.replace_route(new)?;
+            }
+            return Ok(true);
+        }
+        let Some(behind) = self.left_behind() else { return Ok(false) };
+        let mut original = behind.clone();
+        original.set_metric(behind.metric() - BEHIND);
+        match self.machines.iter().find(|route| route.metric() == original.metric()) {
+            Some(now) if now.source().is_some_and(|source| source != self.address) => {}
+            now => {
+                let mut back = now.unwrap_or(&original).clone();
+                back.set_source(original.source());
+                socket.replace_route(&back)?;
+            }
+        }
+        socket.delete_route(behind)
+    }
+
+    /// The original that an earlier release has kept.
+    fn left_behind(&self) -> Option<&TableRoute> {
+        self.machines.iter().find(|route| (BEHIND..2 * BEHIND).contains(&route.metric()))
+    }
+
+    fn has(&self, wanted: &TableRoute) -> bool {
+        self.copies.iter().any(|copy| is_same(copy, wanted))
+    }
+
+    /// Has these copies and no others. True: that was a change.
+    fn keep(&self, socket: &mut NetlinkSocket, wanted: &[TableRoute]) -> NetlinkResult<bool> {
+        let mut changed = false;
+        // The reminder first: alone it would mean that the other copy was replaced.
+        for copy in self.copies.iter().rev() {
+            if !wanted.iter().any(|wanted| is_same(copy, wanted)) {
+                changed |= socket.delete_route(copy)?;
+            }
+        }
+        for route in wanted {
+            match self.copies.iter().find(|copy| is_same(copy, route)) {
+                Some(copy) if copy.seconds_left().is_none_or(|left| left >= RENEW) => {}
+                Some(_) => socket.replace_route(route)?,
+                None => {
+                    socket.prepend_route(route)?;
+                    changed = true;
+                }
+            }
+        }
+        Ok(changed)
     }
 }
 
-/// The route as it stays behind.
-fn behind(former: &TableRoute) -> TableRoute {
-    let mut route = former.clone();
-    route.set_metric(former.metric().saturating_add(BEHIND));
-    route
+fn is_same(one: &TableRoute, other: &TableRoute) -> bool {
+    one.is_like(other) && one.metric() == other.metric()
+}
+
+fn not_local(address: IpAddr, error: &dyn std::fmt::Display) -> Message {
+    let entry = format!("{{ address = \"{address}\" }}");
+    msg!(source_not_local, address, entry, error = error.to_string())
+}
+
+fn repaired(socket: &mut NetlinkSocket, it: IpAddr) -> NetlinkResult<DefaultRoutes> {
+    let defaults = DefaultRoutes::read(socket, it)?;
+    if defaults.repair(socket)? { DefaultRoutes::read(socket, it) } else { Ok(defaults) }
+}
+
+/// Brings the copy in line with the machine's default route. Returns what has changed, for the log.
+pub(super) fn follow(socket: &mut NetlinkSocket, it: IpAddr) -> Result<Option<String>, Message> {
+    let defaults = repaired(socket, it).map_err(kernel_error)?;
+    let plan = defaults.plan(socket).map_err(kernel_error)?;
+    let wanted = if let SourcePlan::Copies(wanted) = &plan { &wanted[..] } else { &[] };
+    let changed = defaults.keep(socket, wanted).map_err(|error| match error.errno() {
+        Errno::INVAL => not_local(it, &error),
+        _ => kernel_error(error),
+    })?;
+    match plan {
+        SourcePlan::Copies(_) => Ok(changed.then(|| format!("the default route comes from {it}"))),
+        SourcePlan::Yield => Ok(changed.then(|| {
+            format!("a VPN or another interface has the default route: {it} is not its source")
+        })),
+        SourcePlan::Impossible(why) => Err(why),
+    }
 }
 
 pub(super) fn start(it: IpAddr) -> NativeResult {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
-    let defaults = DefaultRoutes::read(&mut socket, it)?;
-    if defaults.has(it) && defaults.former.is_some() {
-        println!("the default route comes from {it} already");
-        return Ok(());
-    }
-    let Some(best) = defaults.best.or(defaults.former.clone()) else {
-        let family = if it.is_ipv4() { "IPv4" } else { "IPv6" };
-        return Err(msg!(source_no_route, family, address = it));
-    };
-    let mut former = best.clone();
-    if former.source() == Some(it) {
-        former.set_source(None);
-    }
-    socket.replace_route(&behind(&former)).map_err(kernel_error)?;
-    let mut ours = best;
-    ours.set_source(Some(it));
-    if let Err(error) = socket.replace_route(&ours) {
-        // One of a former start may be the only one: a stop puts it back.
-        if defaults.former.is_none() {
-            socket.delete_route(&behind(&former)).map_err(kernel_error)?;
-        }
-        return Err(match error.errno() {
-            Errno::INVAL => msg!(
-                source_not_local,
-                address = it,
-                entry = format!("{{ address = \"{it}\" }}"),
-                error = kernel_error(error)
-            ),
-            _ => kernel_error(error),
-        });
-    }
-    // A former start has left it, and another program has changed the metric since.
-    if let Some(old) = defaults.former.filter(|old| old.metric() != former.metric()) {
-        socket.delete_route(&behind(&old)).map_err(kernel_error)?;
-    }
-    println!("the default route comes from {it}");
+    follow(&mut socket, it)?.iter().for_each(|news| println!("{news}"));
     Ok(())
 }
 
 pub(super) fn stop(it: IpAddr) -> NativeResult {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
-    let defaults = DefaultRoutes::read(&mut socket, it)?;
-    if let Some(mut back) = defaults.to_put_back(it) {
-        if let Err(error) = socket.replace_route(&back) {
-            if back.source().is_none() {
-                return Err(kernel_error(error));
-            }
-            // The old source has gone meanwhile: the kernel chooses one.
-            back.set_source(None);
-            socket.replace_route(&back).map_err(kernel_error)?;
-        }
+    let defaults = repaired(&mut socket, it).map_err(kernel_error)?;
+    if defaults.keep(&mut socket, &[]).map_err(kernel_error)? {
         println!("the default route is as it was");
-    }
-    if let Some(former) = &defaults.former {
-        socket.delete_route(&behind(former)).map_err(kernel_error)?;
     }
     Ok(())
 }
 
 pub(super) fn status(it: IpAddr) -> Result<NativeState, Message> {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
-    let defaults = DefaultRoutes::read(&mut socket, it)?;
-    match (defaults.has(it), defaults.former) {
-        (true, _) => Ok(NativeState::Running),
-        (false, None) => Ok(NativeState::Stopped),
-        (false, Some(_)) => Err(msg!(source_lost, address = it)),
+    let defaults = DefaultRoutes::read(&mut socket, it).map_err(kernel_error)?;
+    let runs = match defaults.plan(&mut socket).map_err(kernel_error)? {
+        SourcePlan::Copies(wanted) => {
+            wanted.len() == defaults.copies.len() && wanted.iter().all(|it| defaults.has(it))
+        }
+        // The address shows whether the group is here.
+        SourcePlan::Yield => {
+            defaults.copies.is_empty() && defaults.place().is_some_and(|it| !it.is_the_machines())
+        }
+        SourcePlan::Impossible(_) => false,
+    };
+    let by_earlier_release = defaults.left_behind().is_some();
+    let is_source = defaults.machines.first().is_some_and(|best| best.source() == Some(it));
+    if runs || by_earlier_release && is_source {
+        Ok(NativeState::Running)
+    } else if defaults.copies.is_empty() && !by_earlier_release {
+        Ok(NativeState::Stopped)
+    } else {
+        Err(msg!(source_lost, address = it))
     }
 }

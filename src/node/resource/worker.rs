@@ -63,7 +63,8 @@ pub(super) struct Worker {
     pub(super) ha_dir: Option<PathBuf>,
     pub(super) slots: Arc<WorkerSlots>,
     pub(super) shared: Arc<ResourcesShared>,
-    socket: NetlinkSocket,
+    pub(super) socket: NetlinkSocket,
+    pub(super) sources: Option<super::source_upkeep::SourceUpkeep>,
     /// Processes that read what services go on printing.
     pub(super) readers: Vec<Child>,
     /// Which resources were started by us and not stopped since.
@@ -118,6 +119,7 @@ impl Worker {
             slots,
             shared,
             socket: NetlinkSocket::open()?,
+            sources: None,
             readers: Vec::new(),
             report,
         })
@@ -186,7 +188,7 @@ impl Worker {
     fn serve(&mut self) -> Option<Duration> {
         self.meet_families();
         self.serve_orders();
-        self.watch()
+        [self.keep_sources(), self.watch()].into_iter().flatten().min()
     }
 
     /// Finds the processes of each resource, also those that an earlier engine has started.
@@ -203,7 +205,9 @@ impl Worker {
         let mut fds = vec![Some(self.slots.wake.as_fd())];
         fds.extend(self.readers.iter().map(Child::fd));
         fds.extend(self.watched.iter().flat_map(WatchedResource::fds));
+        fds.push(self.sources.as_ref().map(|upkeep| upkeep.fd()));
         wait_readable(&fds, limit);
+        self.sources.iter_mut().for_each(|upkeep| upkeep.hear());
         self.slots.wake.clear();
         self.readers.retain_mut(|reader| reader.ended().is_none());
     }

@@ -69,6 +69,20 @@ pub struct Interface {
     pub alias: Option<String>,
 }
 
+impl Interface {
+    /// Whether it is of a kind that VPNs use.
+    pub fn is_vpn(&self) -> bool {
+        let kinds = ["tun", "wireguard", "amneziawg", "ovpn", "ovpn-dco", "xfrm", "vti", "vti6"];
+        self.kind.as_deref().is_some_and(|kind| kinds.contains(&kind))
+    }
+
+    /// Whether it may be a VPN's: also any other virtual interface without neighbours, such as PPP
+    /// (L2TP, SSTP) or the dummy of a kill switch.
+    pub fn may_be_vpn(&self) -> bool {
+        self.is_vpn() || self.no_arp && self.kind.is_some()
+    }
+}
+
 /// A setting of an interface for IPv4 (`/proc/sys/net/ipv4/conf`), by the number that the kernel's
 /// `linux/ip.h` gives it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,6 +97,8 @@ pub enum Ipv4Setting {
     ArpIgnore = 19,
     /// When the first address of a network is removed, the others: 0 go with it, 1 stay.
     PromoteSecondaries = 20,
+    /// The way back that [`RpFilter`](Self::RpFilter) looks for: 0 ignores the packet's mark.
+    SrcValidMark = 24,
 }
 
 /// Operational state of an interface (RFC 2863; `IF_OPER_*`).

@@ -8,6 +8,8 @@ mod codec;
 mod filter;
 mod link;
 mod monitor;
+mod neighbour;
+mod nftables;
 mod route;
 mod rule;
 mod table;
@@ -16,6 +18,7 @@ pub use address::{Flags, IfAddress, Lifetime, Scope};
 pub use filter::{Hook, TcFilter};
 pub use link::{Interface, Ipv4Setting, LinkKind, NamespaceRef, OperState};
 pub use monitor::{IfName, NetChange, NetlinkMonitor};
+pub(crate) use nftables::{NftHook, NftRule, NftStep, Nftables};
 pub use route::KernelRoute;
 pub use rule::RoutingRule;
 pub use table::TableRoute;
@@ -24,7 +27,7 @@ use codec::{NetlinkRequest, attributes, message, text, u32_at};
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
 use rustix::net::netlink::SocketAddrNetlink;
-use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
+use rustix::net::{AddressFamily, Protocol, RecvFlags, SendFlags, SocketFlags, SocketType};
 use std::time::Duration;
 use std::{fmt, io};
 
@@ -118,7 +121,12 @@ impl NetlinkSocket {
     /// # Errors
     /// The kernel's, with what was tried.
     pub fn open() -> io::Result<Self> {
-        let fd = open_socket(SocketFlags::CLOEXEC, 0)?;
+        Self::of(None)
+    }
+
+    /// A socket of this netlink family; `None`: `NETLINK_ROUTE`.
+    fn of(protocol: Option<Protocol>) -> io::Result<Self> {
+        let fd = open_socket(protocol, SocketFlags::CLOEXEC, 0)?;
         rustix::net::sockopt::set_socket_timeout(
             &fd,
             rustix::net::sockopt::Timeout::Recv,
@@ -134,8 +142,21 @@ impl NetlinkSocket {
         request: &mut NetlinkRequest,
         mut each: impl FnMut(u16, &[u8]),
     ) -> std::result::Result<bool, KernelError> {
+        let bytes = request.finish(self.next_sequence()).ok_or(Errno::MSGSIZE)?;
+        self.transact(bytes, &mut each)
+    }
+
+    fn next_sequence(&mut self) -> u32 {
         self.sequence = self.sequence.wrapping_add(1);
-        let bytes = request.finish(self.sequence).ok_or(Errno::MSGSIZE)?;
+        self.sequence
+    }
+
+    /// The same for finished messages that have the latest sequence number.
+    fn transact(
+        &mut self,
+        bytes: &[u8],
+        each: &mut dyn FnMut(u16, &[u8]),
+    ) -> std::result::Result<bool, KernelError> {
         let kernel = SocketAddrNetlink::new(0, 0);
         retry(|| rustix::net::sendto(&self.fd, bytes, SendFlags::empty(), &kernel))?;
         let mut whole = true;
@@ -225,9 +246,9 @@ fn retry<T>(mut call: impl FnMut() -> rustix::io::Result<T>) -> rustix::io::Resu
     }
 }
 
-/// A bound `NETLINK_ROUTE` socket that is a member of `groups` (`RTMGRP_*`).
-fn open_socket(flags: SocketFlags, groups: u32) -> io::Result<OwnedFd> {
-    let fd = rustix::net::socket_with(AddressFamily::NETLINK, SocketType::RAW, flags, None)?;
+/// A bound netlink socket that is a member of `groups` (`RTMGRP_*`).
+fn open_socket(protocol: Option<Protocol>, flags: SocketFlags, groups: u32) -> io::Result<OwnedFd> {
+    let fd = rustix::net::socket_with(AddressFamily::NETLINK, SocketType::RAW, flags, protocol)?;
     // The kernel's own words in its refusals, without a copy of our request.
     for option in [libc::NETLINK_EXT_ACK, libc::NETLINK_CAP_ACK] {
         set_option(&fd, option);

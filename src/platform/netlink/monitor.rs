@@ -4,6 +4,9 @@ use super::codec::{NetlinkMessage, attributes, message, u32_at};
 use super::link::{
     IFF_LOWER_UP, IFF_UP, IFINFOMSG, IFLA_IFNAME, NAME_MAX, RTM_DELLINK, RTM_NEWLINK,
 };
+use super::route::{RTM_NEWROUTE, RTMSG};
+use super::rule::{RTM_DELRULE, RTM_NEWRULE};
+use super::table::RTM_DELROUTE;
 use super::{BUFFER, open_socket};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
@@ -15,6 +18,8 @@ use std::{fmt, io};
 const LINKS: u32 = 0x1;
 /// `RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR`.
 const ADDRESSES: u32 = 0x10 | 0x100;
+/// `RTMGRP_IPV4_ROUTE | RTMGRP_IPV4_RULE | RTMGRP_IPV6_ROUTE`, and `RTNLGRP_IPV6_RULE`.
+const ROUTING: u32 = 0x40 | 0x80 | 0x400 | 1 << 18;
 
 /// Something that changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,8 +117,18 @@ impl NetlinkMonitor {
         Self::of(LINKS)
     }
 
+    /// As [`NetlinkMonitor::open`], but of links and of routing: rules, default routes, and the
+    /// local route that comes and goes with an address. Those changes have no details, and are
+    /// reported as [`NetChange::Overrun`]. The renewal of an address is not heard.
+    ///
+    /// # Errors
+    /// The kernel's.
+    pub fn routing() -> io::Result<Self> {
+        Self::of(LINKS | ROUTING)
+    }
+
     fn of(groups: u32) -> io::Result<Self> {
-        let fd = open_socket(SocketFlags::CLOEXEC | SocketFlags::NONBLOCK, groups)?;
+        let fd = open_socket(None, SocketFlags::CLOEXEC | SocketFlags::NONBLOCK, groups)?;
         Ok(NetlinkMonitor { fd, buffer: Box::new([0; BUFFER]), at: 0, end: 0 })
     }
 
@@ -169,6 +184,11 @@ fn parse(message: &NetlinkMessage<'_>) -> Option<NetChange> {
             added: message.kind == RTM_NEWADDR,
             by: message.port,
         }),
+        RTM_NEWRULE | RTM_DELRULE => Some(NetChange::Overrun),
+        RTM_NEWROUTE | RTM_DELROUTE => {
+            let header = payload.first_chunk::<RTMSG>()?;
+            (header[1] == 0 || header[7] == libc::RTN_LOCAL).then_some(NetChange::Overrun)
+        }
         _ => None,
     }
 }

@@ -1,12 +1,13 @@
-//! Rules that say which routing table a packet is looked up in: ip-rule(8), `RTM_*RULE`. IPv4.
+//! Rules that say which routing table a packet is looked up in: ip-rule(8), `RTM_*RULE`.
+use super::address::ip;
 use super::codec::{NetlinkRequest, attributes, text, u32_at};
 use super::table::RTPROT_LATIDO;
 use super::{NLM_F_ACK, NLM_F_CREATE, NetlinkResult, NetlinkSocket};
 use rustix::io::Errno;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-const RTM_NEWRULE: u16 = 32;
-const RTM_DELRULE: u16 = 33;
+pub(super) const RTM_NEWRULE: u16 = 32;
+pub(super) const RTM_DELRULE: u16 = 33;
 const RTM_GETRULE: u16 = 34;
 const FRA_DST: u16 = 1;
 const FRA_SRC: u16 = 2;
@@ -19,6 +20,8 @@ const FRA_FWMASK: u16 = 16;
 const FRA_PROTOCOL: u16 = 21;
 /// `FR_ACT_TO_TBL`: look into a table.
 const TO_TABLE: u8 = 1;
+/// `FIB_RULE_INVERT`
+const INVERT: u8 = 2;
 /// Bytes of `struct fib_rule_hdr`.
 const HEADER: usize = 12;
 /// The interface that a packet of this machine's own comes in by, for a rule.
@@ -33,7 +36,7 @@ pub struct RoutingRule {
     pub from: Option<(Ipv4Addr, u8)>,
     /// They go to this network.
     pub to: Option<(Ipv4Addr, u8)>,
-    /// They have exactly this mark.
+    /// They have this mark, in the bits of `mask`.
     pub mark: Option<u32>,
     /// This machine itself sends them.
     pub own: bool,
@@ -41,6 +44,14 @@ pub struct RoutingRule {
     pub table: u32,
     /// Of what is found there only routes with a longer prefix count.
     pub longer_than: Option<u32>,
+    /// The bits of the mark that are compared.
+    pub mask: u32,
+    /// It is for the packets for which all of this is not so.
+    pub inverted: bool,
+    /// It is a rule for IPv6.
+    pub ipv6: bool,
+    /// They come from this IPv6 network.
+    pub from6: Option<(Ipv6Addr, u8)>,
 }
 
 impl RoutingRule {
@@ -54,14 +65,19 @@ impl RoutingRule {
             own: false,
             table,
             longer_than: None,
+            mask: u32::MAX,
+            inverted: false,
+            ipv6: false,
+            from6: None,
         }
     }
 
     fn request(&self, kind: u16, flags: u16) -> NetlinkRequest {
         let bits = |network: Option<(Ipv4Addr, u8)>| network.map_or(0, |(_, bits)| bits);
         let mut header = [0; HEADER];
-        header[0] = libc::AF_INET as u8;
-        (header[1], header[2]) = (bits(self.to), bits(self.from));
+        header[0] = if self.ipv6 { libc::AF_INET6 } else { libc::AF_INET } as u8;
+        (header[1], header[2]) = (bits(self.to), self.from6.map_or(bits(self.from), |it| it.1));
+        header[8..].copy_from_slice(&u32::from(INVERT * u8::from(self.inverted)).to_ne_bytes());
         // The attribute has room for all tables.
         (header[4], header[7]) = (libc::RT_TABLE_UNSPEC, TO_TABLE);
         let mut request = NetlinkRequest::new(kind, NLM_F_ACK | flags);
@@ -71,12 +87,15 @@ impl RoutingRule {
                 request.attribute(kind, &address.octets());
             }
         }
+        if let Some((address, _)) = self.from6 {
+            request.attribute(FRA_SRC, &address.octets());
+        }
         if self.own {
             request.text(FRA_IIFNAME, LOOPBACK);
         }
         if let Some(mark) = self.mark {
             request.number(FRA_FWMARK, mark);
-            request.number(FRA_FWMASK, u32::MAX);
+            request.number(FRA_FWMASK, self.mask);
         }
         if let Some(bits) = self.longer_than {
             request.number(FRA_SUPPRESS_PREFIXLEN, bits);
@@ -87,43 +106,72 @@ impl RoutingRule {
         request
     }
 
-    /// `None`: it is no rule for a table, or somebody else's. Kernels before 4.17 do not know whose
-    /// one is.
-    fn parse(kind: u16, payload: &[u8]) -> Option<RoutingRule> {
+    /// The rule, and whether it is ours. `None`: it is no rule for a table, or it says something
+    /// that this type cannot hold.
+    fn parse(kind: u16, payload: &[u8]) -> Option<(RoutingRule, bool)> {
         let header = payload.first_chunk::<HEADER>()?;
-        if kind != RTM_NEWRULE || header[0] != libc::AF_INET as u8 || header[7] != TO_TABLE {
+        let ipv6 = header[0] == libc::AF_INET6 as u8;
+        let is_ip = ipv6 || header[0] == libc::AF_INET as u8;
+        if kind != RTM_NEWRULE || !is_ip || header[3] != 0 || header[7] != TO_TABLE {
             return None;
         }
-        let mut rule = RoutingRule::new(0, u32::from(header[4]));
-        let network = |value: &[u8], bits| Some((<[u8; 4]>::try_from(value).ok()?.into(), bits));
+        let inverted = u32_at(header, 8)? & u32::from(INVERT) != 0;
+        let mut rule = RoutingRule { ipv6, inverted, ..RoutingRule::new(0, header[4].into()) };
+        let ours = is_ours(payload);
         for (kind, value) in attributes(payload.get(HEADER..)?) {
-            match kind {
-                FRA_DST => rule.to = network(value, header[1]),
-                FRA_SRC => rule.from = network(value, header[2]),
-                FRA_IIFNAME => rule.own = text(value) == LOOPBACK,
-                FRA_PRIORITY => rule.priority = u32_at(value, 0)?,
-                FRA_FWMARK => rule.mark = u32_at(value, 0).filter(|mark| *mark != 0),
-                FRA_SUPPRESS_PREFIXLEN => {
+            match (kind, ip(value)) {
+                (FRA_DST, Some(IpAddr::V4(to))) => rule.to = Some((to, header[1])),
+                (FRA_SRC, Some(IpAddr::V4(from))) => rule.from = Some((from, header[2])),
+                (FRA_SRC, Some(IpAddr::V6(from))) => rule.from6 = Some((from, header[2])),
+                (FRA_IIFNAME, _) if text(value) == LOOPBACK => rule.own = true,
+                (FRA_PRIORITY, _) => rule.priority = u32_at(value, 0)?,
+                (FRA_FWMARK, _) => rule.mark = u32_at(value, 0).filter(|mark| *mark != 0),
+                (FRA_FWMASK, _) => rule.mask = u32_at(value, 0)?,
+                (FRA_SUPPRESS_PREFIXLEN, _) => {
                     rule.longer_than = u32_at(value, 0).filter(|bits| *bits != u32::MAX);
                 }
-                FRA_TABLE => rule.table = u32_at(value, 0)?,
-                FRA_PROTOCOL if value != [RTPROT_LATIDO] => return None,
+                (FRA_TABLE, _) => rule.table = u32_at(value, 0)?,
+                (FRA_PROTOCOL, _) => {}
+                // What a newer kernel adds to all rules must not hide ours.
+                _ if !ours => return None,
                 _ => {}
             }
         }
-        Some(rule)
+        Some((rule, ours))
     }
 }
 
+fn is_ours(payload: &[u8]) -> bool {
+    let mut all = attributes(payload.get(HEADER..).unwrap_or(&[]));
+    all.any(|(kind, value)| kind == FRA_PROTOCOL && value == [RTPROT_LATIDO])
+}
+
 impl NetlinkSocket {
-    /// The rules that this program has made, in the order in which they count.
+    /// The IPv4 rules that this program has made, in the order in which they count.
     ///
     /// # Errors
     /// The kernel's.
     pub fn own_rules(&mut self) -> NetlinkResult<Vec<RoutingRule>> {
+        Ok(self.rules(true)?.0)
+    }
+
+    /// The rules of one address family: ours, and those of others that [`RoutingRule`] can hold.
+    pub(crate) fn rules(
+        &mut self,
+        ipv4: bool,
+    ) -> NetlinkResult<(Vec<RoutingRule>, Vec<RoutingRule>)> {
         let mut header = [0; HEADER];
-        header[0] = libc::AF_INET as u8;
-        self.dump(RTM_GETRULE, &header, "list the routing rules", RoutingRule::parse)
+        header[0] = if ipv4 { libc::AF_INET } else { libc::AF_INET6 } as u8;
+        let all =
+            match self.dump(RTM_GETRULE, &header, "list the routing rules", RoutingRule::parse) {
+                Err(error) if !ipv4 && error.errno() == Errno::AFNOSUPPORT => Vec::new(),
+                all => all?,
+            };
+        let of = |wanted: bool| {
+            let those = all.iter().filter(|(rule, ours)| rule.ipv6 != ipv4 && *ours == wanted);
+            those.map(|(rule, _)| *rule).collect()
+        };
+        Ok((of(true), of(false)))
     }
 
     /// Adds a rule, behind those of the same priority; even if there is one like it.

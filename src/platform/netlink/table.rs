@@ -10,15 +10,18 @@ use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NetlinkResult, N
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-const RTM_DELROUTE: u16 = 25;
+pub(super) const RTM_DELROUTE: u16 = 25;
 const RTA_PRIORITY: u16 = 6;
 const RTA_METRICS: u16 = 8;
 const RTA_CACHEINFO: u16 = 12;
 const RTA_TABLE: u16 = 15;
+const RTA_VIA: u16 = 18;
 const RTA_EXPIRES: u16 = 23;
 const RTA_NH_ID: u16 = 30;
 /// Who has set a route stands in it: a number that /etc/iproute2/rt_protos gives to nobody.
 pub(super) const RTPROT_LATIDO: u8 = 76;
+/// The same for the copy of a default route that has another source.
+const RTPROT_SOURCE: u8 = 77;
 /// A route that the kernel has made up for one destination.
 const RTM_F_CLONED: u32 = 0x200;
 /// The only flag of a route that may be given back; the others tell how it is.
@@ -75,8 +78,64 @@ impl TableRoute {
         route.header[5] = RTPROT_LATIDO;
         // A lease ends in the table that it was told for.
         [RTA_PRIORITY, RTA_EXPIRES].iter().for_each(|kind| route.set(*kind, None));
+        // A copy says itself where it leads: the nexthop object is somebody else's.
+        if route.index().is_some() || route.get(RTA_MULTIPATH).is_some() {
+            route.set(RTA_NH_ID, None);
+        }
         route.set_table(table);
         route
+    }
+
+    /// A copy in the main table with this source and metric.
+    #[must_use]
+    pub fn source_copy(&self, source: IpAddr, metric: u32) -> TableRoute {
+        let mut route = self.moved(Self::MAIN);
+        route.header[5] = RTPROT_SOURCE;
+        route.set_source(Some(source));
+        route.set_metric(metric);
+        route
+    }
+
+    /// Whether it was made by [`TableRoute::source_copy`].
+    pub fn is_source_copy(&self) -> bool {
+        self.header[5] == RTPROT_SOURCE
+    }
+
+    /// An IPv6 default route of ours on which connections fail at once.
+    pub fn unreachable6() -> TableRoute {
+        let mut route = TableRoute::new(Ipv6Addr::UNSPECIFIED.into(), 0);
+        route.header[7] = libc::RTN_UNREACHABLE;
+        // The kernel puts it on the loopback interface.
+        route.set_index(1);
+        route
+    }
+
+    /// The same, ending after so many seconds. Only IPv6 routes can.
+    #[must_use]
+    pub fn expiring(mut self, seconds: u32) -> TableRoute {
+        self.set(RTA_EXPIRES, Some(seconds.to_ne_bytes().to_vec()));
+        self
+    }
+
+    /// When it ends; `None`: never.
+    pub fn seconds_left(&self) -> Option<u32> {
+        self.number(RTA_EXPIRES)
+    }
+
+    /// Whether it is a default route of the main table.
+    pub fn is_main_default(&self) -> bool {
+        self.header[1] == 0 && self.header[2] == 0 && self.table() == Self::MAIN
+    }
+
+    /// Whether both have the same next hops.
+    pub fn leads_like(&self, other: &TableRoute) -> bool {
+        let same = |kind| self.get(kind) == other.get(kind);
+        [RTA_OIF, RTA_GATEWAY, RTA_VIA, RTA_MULTIPATH].into_iter().all(same)
+    }
+
+    /// Whether they also have the same source and tuning.
+    pub fn is_like(&self, other: &TableRoute) -> bool {
+        self.leads_like(other) && self.source() == other.source() && self.tuning() == other.tuning()
     }
 
     /// The next machine on the way.
@@ -168,7 +227,8 @@ impl TableRoute {
     fn parse(kind: u16, payload: &[u8]) -> Option<TableRoute> {
         let mut header: [u8; RTMSG] = payload.get(..RTMSG)?.try_into().ok()?;
         let flags = u32_at(&header, 8)?;
-        if kind != RTM_NEWROUTE || header[7] != libc::RTN_UNICAST || flags & RTM_F_CLONED != 0 {
+        let is_known = header[7] == libc::RTN_UNICAST || header[5] == RTPROT_LATIDO;
+        if kind != RTM_NEWROUTE || !is_known || flags & RTM_F_CLONED != 0 {
             return None;
         }
         header[8..].copy_from_slice(&(flags & u32::from(RTNH_F_ONLINK)).to_ne_bytes());
@@ -178,13 +238,10 @@ impl TableRoute {
         // The time that is left is told in one attribute and taken in another.
         let left = route.get(RTA_CACHEINFO).and_then(|info| u32_at(info, CACHEINFO_EXPIRES));
         route.set(RTA_CACHEINFO, None);
-        let left = left.map(|left| left / 100).filter(|left| *left > 0 && *left < 1 << 24);
+        // What has ended is listed for a while, with a negative time.
+        let left = left.filter(|left| *left != 0).map(|left| (left as i32 / 100).max(1) as u32);
+        let left = left.filter(|left| *left < 1 << 24);
         route.set(RTA_EXPIRES, left.map(|left| left.to_ne_bytes().to_vec()));
-        // An object of its own says where it leads, and nothing else may.
-        if route.number(RTA_NH_ID).is_some() {
-            let beside = [RTA_OIF, RTA_GATEWAY, RTA_MULTIPATH];
-            beside.iter().for_each(|kind| route.set(*kind, None));
-        }
         if let Some((_, ways)) =
             route.attributes.iter_mut().find(|(kind, _)| *kind == RTA_MULTIPATH)
         {
@@ -196,7 +253,11 @@ impl TableRoute {
     fn request(&self, kind: u16, flags: u16) -> NetlinkRequest {
         let mut request = NetlinkRequest::new(kind, NLM_F_ACK | flags);
         request.put(&self.header);
-        self.attributes.iter().for_each(|(kind, value)| request.attribute(*kind, value));
+        // A nexthop object says where it leads, and nothing else may.
+        let hops = [RTA_OIF, RTA_GATEWAY, RTA_VIA, RTA_MULTIPATH];
+        let has_object = self.get(RTA_NH_ID).is_some();
+        let given = self.attributes.iter().filter(|(kind, _)| !has_object || !hops.contains(kind));
+        given.for_each(|(kind, value)| request.attribute(*kind, value));
         request
     }
 
@@ -255,6 +316,17 @@ impl NetlinkSocket {
     /// The kernel's: `EXIST` if there is one to the same network with the same metric.
     pub fn add_table_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL);
+        self.command(request, || format!("add {}", route.title()))
+    }
+
+    /// Adds an IPv4 route in front of those to the same network with the same metric. IPv6 has no
+    /// such order: there the metric must be free.
+    ///
+    /// # Errors
+    /// The kernel's.
+    pub fn prepend_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
+        let flags = if route.to().0.is_ipv4() { 0 } else { NLM_F_EXCL };
+        let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | flags);
         self.command(request, || format!("add {}", route.title()))
     }
 

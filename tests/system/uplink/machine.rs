@@ -4,7 +4,7 @@ use super::scene::{ASKED, Office};
 use std::time::Instant;
 
 /// Both routers stand in the office's network.
-fn two_routers() -> String {
+pub(super) fn two_routers() -> String {
     let way = |name: &str, number: u8| {
         let gateway = format!("gateway = \"192.168.1.{number}\"");
         format!(

@@ -7,7 +7,8 @@
 //! ```
 use crate::world::{SOON, Scene, machine, port, run};
 use latido_lab::plan::Network;
-use latido_lab::{Exit, LabPlan, Switch};
+use latido_lab::{Exit, LabPlan, Node, Switch};
+use rustix::process::Signal;
 use serde_json::Value;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -39,6 +40,24 @@ every = "200ms"
 timeout = "300ms"
 rise = 2
 fall = 2
+"#;
+/// The router of the first one is that of the machine's default route.
+pub(crate) const TWO_WAYS: &str = r#"[[uplink]]
+name = "fibre"
+interface = "eth0"
+targets = ["198.51.100.53", "198.51.100.80"]
+dns = []
+every = "200ms"
+timeout = "1s"
+hold = "1s"
+[[uplink]]
+name = "lte"
+interface = "eth1"
+gateway = "192.168.8.1"
+targets = ["198.51.100.53", "198.51.100.80"]
+dns = []
+every = "200ms"
+timeout = "1s"
 "#;
 /// The web server of the small Internet.
 const WEB: &str = "198.51.100.80:80";
@@ -156,14 +175,7 @@ impl Office {
         self.scene.wait("the name server", || {
             self.sh("world", ask).starts_with("198.51.100.80").then_some(())
         });
-        let listen = || TcpListener::bind(WEB);
-        let listener = world.inside(listen).expect("it is on").expect("a port");
-        // It ends with the test.
-        std::thread::spawn(move || {
-            for stream in listener.incoming().flatten() {
-                std::thread::spawn(move || serve(stream));
-            }
-        });
+        serve_at(world, WEB);
     }
 
     /// Runs a command on a machine; it must succeed. What it has written.
@@ -187,7 +199,12 @@ impl Office {
 
     /// A connection from a node to the web server.
     pub(crate) fn connect(&self, node: &str) -> std::io::Result<TcpStream> {
-        let to: SocketAddr = WEB.parse().expect("an address");
+        self.connect_from(node, WEB)
+    }
+
+    /// The same to any server.
+    pub(crate) fn connect_from(&self, node: &str, to: &str) -> std::io::Result<TcpStream> {
+        let to: SocketAddr = to.parse().expect("an address");
         let node = self.scene.lab.node(node);
         let limit = Duration::from_secs(1);
         let stream = node.inside(move || TcpStream::connect_timeout(&to, limit));
@@ -220,6 +237,69 @@ impl Office {
     pub(crate) fn leaves_by(&self, node: &str, way: &str) {
         let what = format!("{node}'s packets to leave by {way}");
         self.scene.wait(what, || (self.way(node) == Some(way)).then_some(()));
+    }
+
+    /// Waits until the web server sees a node's connections come from this address.
+    pub(crate) fn is_seen_as(&self, node: &str, address: &str) {
+        self.scene.wait(format!("{node} to be seen as {address}"), || {
+            (said(&mut self.connect(node).ok()?).ok()? == address).then_some(())
+        });
+    }
+
+    /// Makes sure that Latido does not go on setting what is there, woken by its own changes.
+    pub(crate) fn is_at_rest(&self) {
+        self.scene.wait("a second without changes of rules and routes", || {
+            let heard = self.sh("pi", "timeout 1 ip monitor rule route; :");
+            (!heard.contains("proto 7")).then_some(())
+        });
+    }
+
+    /// The processes of a machine whose program has this name.
+    fn running(&self, machine: &str, program: &str) -> Vec<i32> {
+        let mut all = self.scene.node(machine).processes();
+        all.retain(|it| it.command.first().is_some_and(|name| name == program));
+        all.iter().map(|it| it.pid).collect()
+    }
+
+    /// Kills them, and waits for their end.
+    pub(crate) fn end(&self, machine: &str, program: &str) {
+        self.scene.wait(format!("the end of {program}"), || {
+            let all = self.running(machine, program);
+            all.iter().for_each(|pid| _ = self.scene.node(machine).signal(*pid, Signal::KILL));
+            all.is_empty().then_some(())
+        });
+    }
+
+    /// Sends a signal to all processes of `pi`'s daemon.
+    pub(crate) fn signal_all(&self, signal: Signal) {
+        let node = self.scene.node("pi");
+        node.signal_family(node.daemon().expect("it runs").pid, signal);
+    }
+
+    /// `kill -9` of all of them, so that none can clear up or start another.
+    pub(crate) fn kill_all(&self) {
+        self.signal_all(Signal::STOP);
+        self.signal_all(Signal::KILL);
+        self.has_ended();
+    }
+
+    /// The orderly end of `pi`'s daemon.
+    pub(crate) fn stop(&self) {
+        self.scene.signal("pi", Signal::TERM);
+        self.has_ended();
+    }
+
+    fn has_ended(&self) {
+        let node = self.scene.node("pi");
+        self.scene.wait("the daemon's end", || node.daemon().is_none().then_some(()));
+    }
+
+    /// dnsmasq on the inside of a router, without its name server.
+    pub(crate) fn dnsmasq(&self, router: &str, options: &str) {
+        let always = "dnsmasq --no-daemon --conf-file=/dev/null --port=0 --leasefile-ro \
+                      --interface=eth0";
+        let command = always.split_whitespace().chain(options.split_whitespace());
+        self.scene.node(router).spawn("dnsmasq", command).expect("it is on");
     }
 
     pub(crate) fn both_work(&self, node: &str) {
@@ -256,6 +336,17 @@ pub(crate) fn said(stream: &mut TcpStream) -> std::io::Result<String> {
     let mut answer = [0; 64];
     let length = stream.read(&mut answer)?;
     Ok(String::from_utf8_lossy(&answer[..length]).into_owned())
+}
+
+/// A server that tells from where it is asked. It ends with the test.
+pub(crate) fn serve_at(machine: &Node, address: &'static str) {
+    let listener = machine.inside(move || TcpListener::bind(address));
+    let listener = listener.expect("it is on").expect("a port");
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            std::thread::spawn(move || serve(stream));
+        }
+    });
 }
 
 fn serve(mut stream: TcpStream) {

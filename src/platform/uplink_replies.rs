@@ -1,0 +1,116 @@
+//! Replies of forwarded connections, which leave by the uplink that the connection came in on.
+//!
+//! The address of a reply does not show that uplink, so conntrack has to remember it. A table of
+//! nftables marks each forwarded connection that comes in by an uplink, and gives its replies the
+//! same mark; a rule of [`uplink_routes`](super::uplink_routes) routes by it. A packet or a
+//! connection that somebody else has marked keeps that mark.
+use super::netlink::{
+    Ipv4Setting, NetlinkSocket, NftHook, NftRule, NftStep, Nftables, RoutingRule,
+};
+use super::uplink_routes::reply_mark;
+use std::io;
+use std::net::IpAddr;
+
+/// `nft list table inet latido_uplink`
+const TABLE: &str = "latido_uplink";
+/// A rule for this empty table, behind all others, routes nothing. Its mark is the index of an
+/// interface whose `src_valid_mark` we have set: whoever clears up after a crash finds it.
+pub(super) const NOTES: u32 = 7610;
+const NOTES_PRIORITY: u32 = 32768;
+
+/// Where the connections of an uplink come in.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UplinkEntrance {
+    /// The number of the uplink, from 0.
+    pub way: usize,
+    /// The index of its interface.
+    pub index: u32,
+    /// The Ethernet address of its router, if another uplink has the same interface.
+    pub router: Option<[u8; 6]>,
+    /// With a strict `rp_filter`: the networks on this side of the router. What comes from beyond
+    /// them gets the mark, too, so that the filter finds the route back.
+    pub strict: Option<Vec<(IpAddr, u8)>>,
+}
+
+/// The nftables table, as this process has set it.
+#[derive(Default)]
+pub struct ReplyMarks {
+    /// `None`: nothing was set yet, and another process may have left anything.
+    set: Option<Vec<NftRule>>,
+    socket: Option<Nftables>,
+}
+
+impl ReplyMarks {
+    /// Marks the connections of these uplinks and no others. Puts back a table that was removed,
+    /// as each reload of a firewall does with `flush ruleset`.
+    ///
+    /// # Errors
+    /// The kernel's, such as that it has no nftables or no conntrack.
+    pub fn keep(&mut self, routes: &mut NetlinkSocket, all: &[UplinkEntrance]) -> io::Result<()> {
+        let wanted = rules(all);
+        let unchanged = self.set.as_ref() == Some(&wanted);
+        if wanted.is_empty() {
+            if !unchanged {
+                remove(routes)?;
+            }
+        } else {
+            let socket = match &mut self.socket {
+                Some(socket) => socket,
+                none => none.insert(Nftables::open()?),
+            };
+            if !unchanged || socket.count(TABLE)? != wanted.len() {
+                socket.replace(TABLE, &wanted)?;
+            }
+        }
+        self.set = Some(wanted);
+        for entrance in all.iter().filter(|entrance| entrance.strict.is_some()) {
+            if routes.ipv4_setting(entrance.index, Ipv4Setting::SrcValidMark)? == Some(0) {
+                let mark = Some(entrance.index);
+                let note = RoutingRule { mark, ..RoutingRule::new(NOTES_PRIORITY, NOTES) };
+                if !routes.own_rules()?.contains(&note) {
+                    routes.add_rule(&note)?;
+                }
+                routes.set_ipv4(entrance.index, &[(Ipv4Setting::SrcValidMark, 1)])?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn rules(all: &[UplinkEntrance]) -> Vec<NftRule> {
+    use NftStep::*;
+    let (mut rules, mut for_filter) = (Vec::new(), Vec::new());
+    for entrance in all {
+        let (mark, came_by) = (reply_mark(entrance.way), CameBy(entrance.index));
+        let from: Vec<_> = [came_by].into_iter().chain(entrance.router.map(FromMac)).collect();
+        let new = [IsReply(false), HasConnectionMark(0), SetConnectionMark(mark)];
+        rules.push((NftHook::Forward, [&from[..], &new].concat()));
+        let reply = vec![IsReply(true), HasConnectionMark(mark), HasMark(0), SetMark(mark)];
+        rules.push((NftHook::Prerouting, reply));
+        let Some(near) = &entrance.strict else { continue };
+        for (network, bits) in near {
+            let steps = vec![came_by, FromNetwork(*network, *bits), Accept];
+            for_filter.push((NftHook::Prerouting, steps));
+        }
+        for_filter.push((NftHook::Prerouting, [&from[..], &[HasMark(0), SetMark(mark)]].concat()));
+    }
+    rules.extend(for_filter);
+    rules
+}
+
+/// Removes the table, and resets what was set for it.
+pub(super) fn remove(routes: &mut NetlinkSocket) -> super::netlink::NetlinkResult<()> {
+    // A kernel without nftables has no table either.
+    if let Ok(mut socket) = Nftables::open()
+        && socket.count(TABLE).is_ok_and(|rules| rules > 0)
+    {
+        socket.replace(TABLE, &[])?;
+    }
+    for note in routes.own_rules()?.iter().filter(|rule| rule.table == NOTES) {
+        if let Some(link) = routes.link_by_index(note.mark.unwrap_or(0)).ok().flatten() {
+            routes.set_ipv4(link.index, &[(Ipv4Setting::SrcValidMark, 0)])?;
+        }
+        routes.delete_rule(note)?;
+    }
+    Ok(())
+}
