@@ -9,6 +9,8 @@ mount-covered = { $over } is mounted over { $source } on { $there }: `umount { $
 mount-read-only = { $source }, mounted on { $there }, has become read-only: the kernel does that when it finds
     errors on a disk; `dmesg` says which. `fsck = true` has them repaired before the next mount
 mount-unreadable = { $source }, mounted on { $there }, cannot be read: { $error }; `dmesg` may say why
+mount-silent = { $source }, mounted on { $there }, does not answer: check the server and the network, or the
+    disk (`dmesg`). If it is only slow, raise `monitor_timeout`
 mount-no-device = there is no { $name } on this machine; `lsblk -f` lists its disks and their names
 mount-shared = { $disk } is mounted on { $there } already. Latido alone may mount a disk that moves: `umount
     { $there }`, and take it out of /etc/fstab; for a second place use `options = "bind"`

@@ -10,6 +10,8 @@ mount-read-only = { $source }, montado en { $there }, ha pasado a solo lectura: 
     encuentra errores en un disco; `dmesg` dice cuáles. Con `fsck = true` se reparan antes del próximo montaje
 mount-unreadable = { $source }, montado en { $there }, no se puede leer: { $error }; quizá `dmesg` diga por
     qué
+mount-silent = { $source }, montado en { $there }, no responde: revise el servidor y la red, o el disco
+    (`dmesg`). Si solo es lento, aumente `monitor_timeout`
 mount-no-device = no existe { $name } en esta máquina; `lsblk -f` enumera sus discos y sus nombres
 mount-shared = { $disk } ya está montado en { $there }. Solo Latido puede montar un disco que se mueve:
     `umount { $there }`, y quítelo de /etc/fstab; para un segundo lugar use `options = "bind"`

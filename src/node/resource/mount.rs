@@ -4,6 +4,7 @@ pub(super) mod disk;
 mod holders;
 mod options;
 mod removal;
+mod share;
 
 use super::native::{ActionDeadline, MountContext, NativeResult, NativeState};
 use disk::MountSource;
@@ -22,11 +23,17 @@ use std::time::{Duration, Instant};
 const APPEARS: Duration = Duration::from_secs(5);
 /// How long a mount may take to show after `mount` has ended.
 const SHOWS: Duration = Duration::from_secs(2);
+/// Of an action's time so much is kept to say what has gone wrong.
+const RESERVE: Duration = Duration::from_millis(500);
 const LOOK: Duration = Duration::from_millis(50);
 /// File systems that nobody can write to.
 const ONLY_READ: [&str; 4] = ["squashfs", "erofs", "iso9660", "cramfs"];
 /// What a file system answers that has broken down, or whose server has gone.
-const BROKEN: [Errno; 8] = [
+const BROKEN: [Errno; 12] = [
+    Errno::HOSTDOWN,
+    Errno::HOSTUNREACH,
+    Errno::TIMEDOUT,
+    Errno::CONNREFUSED,
     Errno::IO,
     Errno::NOTCONN,
     Errno::CONNABORTED,
@@ -38,12 +45,12 @@ const BROKEN: [Errno; 8] = [
 ];
 
 pub(super) fn start(it: &Mount, setting: &MountContext, limit: ActionDeadline) -> NativeResult {
-    let device = wait_for(&it.device, limit)?;
+    let device = wait_for(it, limit)?;
     let table = MountTable::read()?;
-    let place = MountTarget::new(it, Some(device), &table);
+    let place = MountTarget::new(it, Some(device), setting, &table);
     if place.find(&table).is_some() {
         println!("{} is mounted on {} already", it.device, it.directory.display());
-        return place.check(&table);
+        return place.check(&table, limit);
     }
     let there = place.directory.display();
     if let Some(other) = table.at(&place.directory).find(|one| table.is_bare(one)) {
@@ -62,25 +69,34 @@ pub(super) fn start(it: &Mount, setting: &MountContext, limit: ActionDeadline) -
             }
             mount_disk(disk, it, &place.directory)
         }
+        Some(MountSource::Elsewhere) => {
+            // If the time runs out, this is the last line.
+            println!("waiting for {} to be mounted", it.device);
+            mount_by_program(it, &place.directory)
+        }
         _ => mount_by_program(it, &place.directory),
     }
 }
 
 pub(super) fn stop(it: &Mount, setting: &MountContext, limit: ActionDeadline) -> NativeResult {
     let table = MountTable::read()?;
-    let place = MountTarget::new(it, disk::find(&it.device), &table);
+    let place = MountTarget::new(it, disk::find(it), setting, &table);
     let whole = place.whole(setting, &table);
     removal::Removal::new(place, whole, limit).run()
 }
 
-pub(super) fn status(it: &Mount, setting: &MountContext) -> Result<NativeState, Message> {
+pub(super) fn status(
+    it: &Mount,
+    setting: &MountContext,
+    limit: ActionDeadline,
+) -> Result<NativeState, Message> {
     let table = MountTable::read()?;
     if !setting.ran && table.at(&table.name(&it.directory)).next().is_none() {
         return Ok(NativeState::Stopped);
     }
-    let place = MountTarget::new(it, disk::find(&it.device), &table);
+    let place = MountTarget::new(it, disk::find(it), setting, &table);
     if place.find(&table).is_some() {
-        return place.check(&table).map(|()| NativeState::Running);
+        return place.check(&table, limit).map(|()| NativeState::Running);
     }
     match place.whole(setting, &table) {
         None => Ok(NativeState::Stopped),
@@ -95,11 +111,18 @@ struct MountTarget<'a> {
     directory: PathBuf,
     /// `None`: a disk that is not there.
     device: Option<MountSource>,
+    /// See [`MountContext::ran`].
+    ran: bool,
 }
 
 impl<'a> MountTarget<'a> {
-    fn new(wanted: &'a Mount, device: Option<MountSource>, table: &MountTable) -> MountTarget<'a> {
-        MountTarget { wanted, directory: table.name(&wanted.directory), device }
+    fn new(
+        wanted: &'a Mount,
+        device: Option<MountSource>,
+        setting: &MountContext,
+        table: &MountTable,
+    ) -> MountTarget<'a> {
+        MountTarget { wanted, directory: table.name(&wanted.directory), device, ran: setting.ran }
     }
 
     fn find<'t>(&self, table: &'t MountTable) -> Option<&'t Mounted> {
@@ -125,8 +148,11 @@ impl<'a> MountTarget<'a> {
             Some(MountSource::Directory(path)) => {
                 part_shown_by(path, table) == Some((one.disk, one.root.clone()))
             }
-            // Those show what their program likes.
-            Some(MountSource::Elsewhere) => one.fs.starts_with("fuse"),
+            // Those show what their program likes, and a share its name as the server has resolved
+            // it.
+            Some(MountSource::Elsewhere) => {
+                one.fs.starts_with("fuse") || self.ran && share::is_share(one)
+            }
             // It has gone while it was mounted.
             None => shown.starts_with("/dev") && !shown.exists(),
         }
@@ -164,7 +190,7 @@ impl<'a> MountTarget<'a> {
     }
 
     /// Whether what is mounted there can be used.
-    fn check(&self, table: &MountTable) -> NativeResult {
+    fn check(&self, table: &MountTable, limit: ActionDeadline) -> NativeResult {
         let Some(one) = self.find(table) else { return Ok(()) };
         let (there, source) = (self.directory.display(), &one.source);
         if let Some(over) = table.at(&self.directory).find(|over| over.is_on(one)) {
@@ -176,10 +202,16 @@ impl<'a> MountTarget<'a> {
         if stopped && !expected {
             return Err(msg!(mount_read_only, source, there));
         }
-        let looked = std::fs::read_dir(&self.directory)
-            .and_then(|mut entries| entries.next().transpose().map(drop));
-        match looked {
-            Err(error)
+        let directory = self.directory.clone();
+        let look = move || {
+            // A client answers the second from its cache.
+            rustix::fs::statfs(&directory)?;
+            std::fs::read_dir(&directory)?.next().transpose().map(drop)
+        };
+        let left = limit.left();
+        match within(left - RESERVE.min(left / 4), look) {
+            None => Err(msg!(mount_silent, source, there)),
+            Some(Err(error))
                 if BROKEN.iter().any(|no| error.raw_os_error() == Some(no.raw_os_error())) =>
             {
                 Err(msg!(mount_unreadable, source, there, error))
@@ -187,6 +219,17 @@ impl<'a> MountTarget<'a> {
             _ => Ok(()),
         }
     }
+}
+
+/// Does what may hang on a disk or a server. `None`: it has not ended in time, and goes on until
+/// this process ends.
+fn within<T: Send + 'static>(
+    patience: Duration,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let (done, result) = std::sync::mpsc::channel();
+    std::thread::Builder::new().spawn(move || done.send(work())).ok()?;
+    result.recv_timeout(patience).ok()
 }
 
 /// The device that a mount names as its source.
@@ -213,14 +256,14 @@ fn part_shown_by(path: &Path, table: &MountTable) -> Option<((u32, u32), PathBuf
     Some((below.disk, below.root.join(rest)))
 }
 
-fn wait_for(name: &str, limit: ActionDeadline) -> Result<MountSource, Message> {
+fn wait_for(it: &Mount, limit: ActionDeadline) -> Result<MountSource, Message> {
     let end = Instant::now() + APPEARS.min(limit.left() / 2);
     loop {
-        if let Some(device) = disk::find(name) {
+        if let Some(device) = disk::find(it) {
             return Ok(device);
         }
         if Instant::now() >= end {
-            return Err(msg!(mount_no_device, name));
+            return Err(msg!(mount_no_device, name = it.device));
         }
         std::thread::sleep(LOOK);
     }
@@ -261,10 +304,15 @@ fn mount_disk(disk: &Path, it: &Mount, directory: &Path) -> NativeResult {
     let plain = |fs: &&str| *fs != "auto" && !fs.contains(',') && !has_program(fs);
     let call = found.filter(plain).zip(options::for_the_call(&it.options));
     let Some((fs, (flags, data))) = call else { return mount_by_program(it, directory) };
-    call_mount(disk, directory, fs, flags, &data)
-        .map_err(|errno| refusal(disk, Some(fs), &errno.into()))?;
-    println!("mounted {} on {} as {fs}", disk.display(), directory.display());
-    Ok(())
+    let Err(errno) = call_mount(disk, directory, fs, flags, &data) else {
+        println!("mounted {} on {} as {fs}", disk.display(), directory.display());
+        return Ok(());
+    };
+    // A word that the file system does not know may be one that mount(8) handles itself.
+    if errno == Errno::INVAL && !data.is_empty() && mount_by_program(it, directory).is_ok() {
+        return Ok(());
+    }
+    Err(refusal(disk, Some(fs), &errno.into()))
 }
 
 fn call_mount(

@@ -100,7 +100,7 @@ impl Native {
             ("stop", Native::Source(address)) => done(source::stop(*address)),
             ("status", native) => {
                 let found = match native {
-                    Native::Mount(it, setting) => mount::status(it, setting),
+                    Native::Mount(it, setting) => mount::status(it, setting, limit),
                     Native::Drbd(name) => drbd::status(name, limit),
                     Native::Route(route) => route::status(route),
                     Native::Source(address) => source::status(*address),

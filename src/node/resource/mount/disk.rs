@@ -1,4 +1,5 @@
 //! Lookup of a disk by its name, identification of its contents, and its file system check.
+use latido_config::Mount;
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use std::fs::File;
@@ -39,7 +40,13 @@ pub(in super::super) enum MountSource {
 }
 
 /// `None`: it is the name of a disk, and there is no such disk.
-pub(in super::super) fn find(name: &str) -> Option<MountSource> {
+pub(in super::super) fn find(it: &Mount) -> Option<MountSource> {
+    let name = it.device.as_str();
+    // `//server/share`, unless it is a path with a slash too many.
+    let is_smb = matches!(it.fs.as_deref(), Some("cifs" | "smb3"));
+    if name.starts_with("//") && (is_smb || !Path::new(name).exists()) {
+        return Some(MountSource::Elsewhere);
+    }
     let path = match NAMES.iter().find_map(|(key, list)| Some((name.strip_prefix(key)?, list))) {
         Some((value, list)) => by_name(name, value.trim_matches('"'), list)?,
         None if name.starts_with('/') => PathBuf::from(name),

@@ -1,7 +1,7 @@
 //! Unmounting of a file system, with all that is mounted on it and all that keeps it busy.
 use super::super::native::{ActionDeadline, NativeResult};
-use super::MountTarget;
 use super::holders::{self, MountHolder};
+use super::{MountTarget, RESERVE, share};
 use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::mount_table::{MountTable, Mounted};
@@ -17,8 +17,6 @@ use std::time::{Duration, Instant};
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Between two attempts.
 const PAUSES: Backoff = Backoff::millis(5, 250);
-/// Of the stop's time so much is kept to say what has gone wrong.
-const RESERVE: Duration = Duration::from_millis(500);
 
 /// What is under way.
 pub(super) struct Removal<'a> {
@@ -45,6 +43,7 @@ impl<'a> Removal<'a> {
 
     pub(super) fn run(mut self) -> NativeResult {
         let mut pause = PAUSES.first;
+        let is_silent = self.is_silent_share()?;
         loop {
             let mut table = MountTable::read()?;
             let mut mounts = self.mounts(&table);
@@ -57,7 +56,7 @@ impl<'a> Removal<'a> {
                 (table, space) = (other, Some(pid));
                 mounts = table.with_all_above(is_it);
             }
-            let holders = match unmount_one(&mounts, &table, space) {
+            let holders = match unmount_one(&mounts, &table, space, is_silent) {
                 Ok(()) => continue,
                 Err(Errno::BUSY) => holders::of(&mounts),
                 // It has just gone, or its namespace has.
@@ -75,6 +74,20 @@ impl<'a> Removal<'a> {
             std::thread::sleep(pause);
             pause = PAUSES.after(pause);
         }
+    }
+
+    /// Whether it is a share whose server does not answer. It has until processes are killed.
+    fn is_silent_share(&self) -> Result<bool, Message> {
+        let table = MountTable::read()?;
+        let Some(one) = self.place.find(&table).filter(|one| share::is_share(one)) else {
+            return Ok(false);
+        };
+        let patience = self.kill.saturating_duration_since(Instant::now());
+        let is_silent = !share::answers(&one.directory, patience);
+        if is_silent {
+            println!("{} does not answer: what has not reached it is discarded", one.source);
+        }
+        Ok(is_silent)
     }
 
     /// What is to be unmounted.
@@ -109,14 +122,22 @@ fn list(holders: &[&MountHolder]) -> Message {
 }
 
 /// Unmounts one that nothing stands on, in the namespace of a process or in ours.
-fn unmount_one(mounts: &[&Mounted], table: &MountTable, space: Option<i32>) -> Result<(), Errno> {
+fn unmount_one(
+    mounts: &[&Mounted],
+    table: &MountTable,
+    space: Option<i32>,
+    is_silent: bool,
+) -> Result<(), Errno> {
     let unmount_last = || {
         // A path leads to what was mounted there last: that may be something else.
         let is_there = |one: &&&Mounted| {
             table.is_bare(one) && holders::mount_of(&one.directory).is_none_or(|id| id == one.id)
         };
         let one = mounts.iter().rev().find(is_there).ok_or(Errno::INVAL)?;
-        unmount(&one.directory, UnmountFlags::NOFOLLOW)?;
+        match is_silent && share::is_share(one) {
+            true => share::unmount_by_force(&one.directory)?,
+            false => unmount(&one.directory, UnmountFlags::NOFOLLOW)?,
+        }
         println!("unmounted {}", one.directory.display());
         Ok(())
     };

@@ -71,7 +71,7 @@ fn device(it: &Mount, earlier: &EarlierResources) -> Readiness {
     if !name.contains(['/', '=', ':']) && disk::number(&path).is_some() {
         return Err(msg!(standby_device_path, name, path));
     }
-    match disk::find(name) {
+    match disk::find(it) {
         None if earlier.opaque || earlier.may_bring(Path::new(name)) => Ok(()),
         None => Err(msg!(mount_no_device, name)),
         Some(MountSource::Disk(disk)) => {

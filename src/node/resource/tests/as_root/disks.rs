@@ -103,35 +103,61 @@ impl Drop for Holder {
 fn a_disk_is_mounted_watched_and_unmounted() {
     let disk = Disk::new("disk");
     let it = disk.mount();
-    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Stopped));
+    assert_eq!(mount::status(&it, ALONE, soon()), Ok(NativeState::Stopped));
     mount::start(&it, ALONE, soon()).expect("its type is found, and its directory made");
     fs::write(it.directory.join("file"), "data").expect("written");
-    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Running));
+    assert_eq!(mount::status(&it, ALONE, soon()), Ok(NativeState::Running));
     mount::start(&it, ALONE, soon()).expect("a second start is no error");
     let by_name = Mount { device: "LABEL=latido-disk".into(), ..it.clone() };
-    assert_eq!(mount::status(&by_name, ALONE), Ok(NativeState::Running), "the same disk");
+    assert_eq!(mount::status(&by_name, ALONE, soon()), Ok(NativeState::Running), "the same disk");
 
     let other = Mount { device: "tmpfs".into(), fs: Some("tmpfs".into()), ..it.clone() };
     let why = mount::start(&other, ALONE, soon()).expect_err("another one is there");
     assert!(why.contains(&disk.device) && why.contains("umount"), "{why}");
-    assert_eq!(mount::status(&other, ALONE), Ok(NativeState::Stopped));
+    assert_eq!(mount::status(&other, ALONE, soon()), Ok(NativeState::Stopped));
     mount::stop(&other, ALONE, soon()).expect("it is not there");
-    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Running), "and the other one stays");
+    assert_eq!(
+        mount::status(&it, ALONE, soon()),
+        Ok(NativeState::Running),
+        "and the other one stays"
+    );
     let twice = Mount { directory: disk.dir.join("twice"), ..it.clone() };
     let why = mount::start(&twice, ALONE, soon()).expect_err("it is mounted elsewhere");
     assert!(why.contains("data") && why.contains("bind"), "{why}");
 
     // As the kernel does it with a damaged disk.
     mount_remount(&it.directory, MountFlags::RDONLY, "").expect("read-only");
-    let why = mount::status(&it, ALONE).expect_err("nobody can write to it");
+    let why = mount::status(&it, ALONE, soon()).expect_err("nobody can write to it");
     assert!(why.contains(&disk.device) && why.contains("read-only"), "{why}");
     let meant = Mount { options: "ro".into(), ..it.clone() };
-    assert_eq!(mount::status(&meant, ALONE), Ok(NativeState::Running), "so it is meant to be");
+    assert_eq!(
+        mount::status(&meant, ALONE, soon()),
+        Ok(NativeState::Running),
+        "so it is meant to be"
+    );
 
     mount::stop(&it, ALONE, soon()).expect("unmounted");
-    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Stopped));
+    assert_eq!(mount::status(&it, ALONE, soon()), Ok(NativeState::Stopped));
     assert!(disk.is_free() && !it.directory.join("file").exists());
     mount::stop(&it, ALONE, soon()).expect("a second stop is no error");
+}
+
+#[test]
+fn options_are_those_of_the_program_mount() {
+    let disk = Disk::new("options");
+    for word in ["nouser", "nousers", "norelatime", "nostrictatime", "iversion", "silent"] {
+        let it = Mount { options: format!("nodev,{word},commit=7"), ..disk.mount() };
+        mount::start(&it, ALONE, soon()).unwrap_or_else(|why| panic!("{word}: {why}"));
+        let options = run(&format!("findmnt -no OPTIONS {}", it.directory.display()));
+        assert!(options.contains("nodev") && options.contains("commit=7"), "{word}: {options}");
+        mount::stop(&it, ALONE, soon()).expect("unmounted");
+    }
+    let it = Mount { options: "nonsense".into(), ..disk.mount() };
+    let why = mount::start(&it, ALONE, soon()).expect_err("nobody knows it");
+    assert!(why.contains("options is unknown") && disk.is_free(), "{why}");
+    let it = Mount { device: format!("/{}", disk.device), ..disk.mount() };
+    mount::start(&it, ALONE, soon()).expect("a slash too many makes no share of a disk");
+    assert_eq!(mount::status(&it, ALONE, soon()), Ok(NativeState::Running));
 }
 
 #[test]
@@ -148,7 +174,7 @@ fn a_damaged_disk_is_repaired_before_it_is_mounted_or_refused() {
     run(&format!("debugfs -w -R 'set_super_value state 2' {}", disk.device));
     let why = mount::start(&it, ALONE, soon()).expect_err("fsck needs a person");
     assert!(why.contains(&format!("fsck {}", disk.device)), "{why}");
-    assert_eq!(mount::status(&it, ALONE), Ok(NativeState::Stopped));
+    assert_eq!(mount::status(&it, ALONE, soon()), Ok(NativeState::Stopped));
 }
 
 #[test]
@@ -170,7 +196,7 @@ fn whatever_keeps_a_disk_busy_is_ended() {
     let apart = ["--mount", "--propagation", "private", "sh", "-c", "echo ready; sleep 60"];
     let mut apart = Holder::new("unshare", &apart);
     run(&format!("mount -t tmpfs over {data}"));
-    let why = mount::status(&it, ALONE).expect_err("it is hidden");
+    let why = mount::status(&it, ALONE, soon()).expect_err("it is hidden");
     assert!(why.contains("mounted over"), "{why}");
 
     let begin = Instant::now();
@@ -198,13 +224,13 @@ fn a_directory_is_shown_elsewhere_and_its_disk_stays() {
         options: "bind".into(),
         ..Mount::default()
     };
-    assert_eq!(mount::status(&second, ALONE), Ok(NativeState::Stopped));
+    assert_eq!(mount::status(&second, ALONE, soon()), Ok(NativeState::Stopped));
     mount::start(&second, ALONE, soon()).expect("shown");
-    assert_eq!(mount::status(&second, ALONE), Ok(NativeState::Running));
+    assert_eq!(mount::status(&second, ALONE, soon()), Ok(NativeState::Running));
     assert!(Path::new(&second.directory).join("index").exists());
     mount::stop(&second, ALONE, soon()).expect("unmounted");
-    assert_eq!(mount::status(&second, ALONE), Ok(NativeState::Stopped));
-    assert_eq!(mount::status(&first, ALONE), Ok(NativeState::Running));
+    assert_eq!(mount::status(&second, ALONE, soon()), Ok(NativeState::Stopped));
+    assert_eq!(mount::status(&first, ALONE, soon()), Ok(NativeState::Running));
     mount::stop(&first, ALONE, soon()).expect("unmounted");
 }
 
@@ -244,9 +270,9 @@ fn a_group_mounts_several_subvolumes_of_its_disk() {
     let after = &MountContext { before: vec![first.directory.clone()], ran: true };
     mount::start(&second, after, soon()).expect("the group has the disk");
     mount::stop(&second, after, soon()).expect("unmounted");
-    assert_eq!(mount::status(&second, after), Ok(NativeState::Stopped));
+    assert_eq!(mount::status(&second, after, soon()), Ok(NativeState::Stopped));
     assert_eq!(
-        mount::status(&first, ALONE),
+        mount::status(&first, ALONE, soon()),
         Ok(NativeState::Running),
         "its restart leaves that alone"
     );
@@ -264,11 +290,11 @@ fn a_disk_is_not_stopped_while_a_container_has_it() {
         // By hand, or by a stop that has failed halfway.
         run(&format!("umount {}", it.directory.display()));
         let ran = &MountContext { ran: true, ..MountContext::default() };
-        let why = mount::status(&it, ran).expect_err("the kernel still writes to it");
+        let why = mount::status(&it, ran, soon()).expect_err("the kernel still writes to it");
         assert!(why.contains("still mounted"), "{why}");
         mount::stop(&it, ran, soon()).expect("unmounted");
         assert!(disk.is_free());
-        assert_eq!(mount::status(&it, ran), Ok(NativeState::Stopped));
+        assert_eq!(mount::status(&it, ran, soon()), Ok(NativeState::Stopped));
     }
 }
 
