@@ -30,6 +30,7 @@ mod privileges;
 mod serial;
 mod services;
 mod shipped;
+mod storage;
 mod sync;
 mod uplink;
 mod web;

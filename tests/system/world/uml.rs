@@ -8,6 +8,7 @@
 //! `wireguard-go`), and nftables has only the family `bridge`.
 use latido_testing::{TempDir, repository, wait_for};
 use std::fs::{self, File};
+use std::io::Write;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -101,18 +102,24 @@ impl Kernel {
             .args(["unshare", "--mount", "--pid", "--fork", "--kill-child"])
             .args(["sh", "-c", LAUNCH, "sh"])
             .args(["rootfstype=hostfs", "rootflags=/", "ro", "quiet"])
-            .args(["con=null", "ssl=null", "con0=null,fd:1"])
+            .args(["con=null", "ssl=null", "con0=null,fd:1", "con1=fd:0,null"])
             .arg(format!("uml_dir={}", memory.display()))
             .arg(format!("home={}", self.dir.display()))
             .arg(format!("init={}", repository("tests/system/world/uml-init.sh").display()))
             .args(options)
             .env("TMPDIR", memory)
             .process_group(0)
-            .stdin(Stdio::null())
+            .stdin(Stdio::piped())
             .stdout(console.try_clone().expect("a file"))
             .stderr(console)
             .spawn();
         self.process = Some(process.expect("setpriv, of util-linux"));
+    }
+
+    /// Types a line on its terminal /dev/tty1.
+    pub fn type_line(&self, line: &str) {
+        let mut keys = self.process.as_ref().and_then(|it| it.stdin.as_ref()).expect("it is on");
+        keys.write_all(format!("{line}\n").as_bytes()).expect("it is on");
     }
 
     /// Pulls its plug: nothing more is sent or written.

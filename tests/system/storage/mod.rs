@@ -1,0 +1,9 @@
+//! DRBD, NFS and Samba with the kernel's real drivers and Debian's real servers. Each machine is a
+//! user-mode Linux, so a power cut loses what its kernel had not written.
+pub(crate) mod drbd;
+mod nfs;
+pub(crate) mod pair;
+mod recipe;
+mod samba;
+mod shares;
+mod site;

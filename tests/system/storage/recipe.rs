@@ -1,0 +1,143 @@
+//! A file server that is set up as its page says, and clients that write while it moves.
+use super::drbd::join_new_disks;
+use super::pair::{LONG, Pair};
+use super::site::{Kit, Site, THIRD};
+use latido_testing::{repository, wait_for};
+use std::time::{Duration, Instant};
+
+const WRITER: &str = include_str!("writer.pl");
+/// A look at all resources every ten seconds would keep a user-mode Linux busy.
+const SETTINGS: &str = "[quorum]\nrule = \"assume-dead\"\n[resources]\nmonitor = \"1m\"\n";
+/// In the log, when all of a group has started.
+pub(super) const RUNS: &str = ": running here";
+
+/// So soon after the group's start its clients write again: sooner than any of the defaults would
+/// allow that the pages change.
+const RESUMED: Duration = Duration::from_secs(55);
+
+/// A page of the manual.
+pub(super) struct Page(String);
+
+impl Page {
+    pub(super) fn read(path: &str) -> Page {
+        Page(std::fs::read_to_string(repository(path)).expect("the page"))
+    }
+
+    /// The first fenced block after these words.
+    pub(super) fn block(&self, after: &str) -> &str {
+        let (_, rest) =
+            self.0.split_once(after).unwrap_or_else(|| panic!("no {after} on the page"));
+        let block = rest.split("```").nth(1).and_then(|block| block.split_once('\n'));
+        block.unwrap_or_else(|| panic!("no block after {after}")).1
+    }
+
+    /// The commands of such a block: the first that fails ends them.
+    pub(super) fn commands(&self, after: &str) -> String {
+        format!("set -e\n{}", self.block(after))
+    }
+}
+
+/// Two nodes under systemd that serve the page's group on `alpha`, and a client.
+pub(super) struct Recipe {
+    pub(super) site: Site,
+    /// The files that are being written.
+    writers: Vec<&'static str>,
+}
+
+impl Recipe {
+    /// `paths`: the files whose text is on the page.
+    pub(super) fn follow(page: &Page, paths: &[&str]) -> Recipe {
+        let resource = Page::read("docs/drbd.md").block("`/etc/drbd.d/r0.res`").to_owned();
+        let resource = [
+            ("/dev/sda3", "/dev/ubda"),
+            ("on pi", "on alpha"),
+            ("on debian", "on beta"),
+            ("10.0.0.", "10.9.1."),
+        ]
+        .iter()
+        .fold(resource, |text, (theirs, ours)| text.replace(theirs, ours));
+        let resource = format!("global {{ usage-count no; }}\n{resource}");
+        let mut files = vec![("/etc/drbd.conf", &*resource), ("/writer.pl", WRITER)];
+        files.extend(paths.iter().map(|path| (*path, page.block(&format!("`{path}`:")))));
+        let site = Site::new(&Kit {
+            config: &format!("{SETTINGS}{}", page.block("## The group")),
+            files: &files,
+            script: "modprobe drbd\n",
+            disk: 64 << 20,
+            systemd: true,
+            third: true,
+        });
+        site.both(&page.commands("Nothing of it may start with the machine"));
+        join_new_disks(&site);
+        site.does(0, &page.commands("## Once, on one node"));
+        site.both("up");
+        site.logged(0, 0, RUNS);
+        let checked = site.does(1, "latido check");
+        assert!(checked.contains("0 errors and 0 warnings"), "the standby: {checked}");
+        Recipe { site, writers: Vec::new() }
+    }
+
+    /// Has the client write the file `name` in the directory `/mnt/NAME`.
+    pub(super) fn write(&mut self, name: &'static str, options: &str) {
+        let line =
+            format!("perl /writer.pl /mnt/{name}/{name} {options} >/run/shared/{name} 2>&1 &");
+        self.site.does(THIRD, &line);
+        self.writers.push(name);
+    }
+
+    /// When each line of a file was acknowledged, in seconds.
+    fn acknowledged(&self, name: &str) -> Vec<f64> {
+        let text = self.site.read(THIRD, name);
+        let lines = text.rsplit_once('\n').unwrap_or_default().0.lines();
+        let time = |line: &str| line.split_once(' ').and_then(|(_, time)| time.parse().ok());
+        lines
+            .map(|line| time(line).unwrap_or_else(|| panic!("the client {name}: {line}")))
+            .collect()
+    }
+
+    /// Waits until every writer has got three more lines acknowledged; how many each has then.
+    fn progress(&self) -> Vec<usize> {
+        let counts = || self.writers.iter().map(|name| self.acknowledged(name).len());
+        let before: Vec<usize> = counts().collect();
+        wait_for(LONG, "the clients to write", || {
+            std::thread::sleep(Duration::from_millis(100));
+            let goes_on = counts().zip(&before).all(|(now, before)| now >= before + 3);
+            goes_on.then(|| counts().collect())
+        })
+    }
+
+    /// Makes the group move to a node. No client gets an error, each goes on soon, and the new
+    /// owner's disk has every line that was ever acknowledged.
+    fn moves(&mut self, what: &str, to: usize, act: impl FnOnce(&mut Site)) {
+        let before = self.progress();
+        let from = self.site.log(to).len();
+        act(&mut self.site);
+        self.site.logged(to, from, RUNS);
+        let served = Instant::now();
+        let after = self.progress();
+        let resumed = served.elapsed();
+        println!("{what}: all clients write again {resumed:.1?} after the group's start");
+        for ((name, before), after) in self.writers.iter().zip(before).zip(after) {
+            let there = self.site.does(to, &format!("head -n {after} /srv/data/files/{name}"));
+            let wanted: Vec<String> = (1..=after).map(|number| format!("{number:07}")).collect();
+            assert_eq!(there, wanted.join("\n"), "{name}, after the {what}");
+            let times = &self.acknowledged(name)[before - 1..after];
+            let pause = times.windows(2).map(|two| two[1] - two[0]).fold(0.0, f64::max);
+            println!("{what}: the client {name} has waited for {pause:.1} s");
+        }
+        assert!(resumed < RESUMED, "{what}: {resumed:?}");
+    }
+
+    /// A switchover to `beta`, whose power is then cut. `look` is called with each owner.
+    pub(super) fn switchover_and_power_cut(&mut self, look: impl Fn(&Site, usize)) {
+        self.progress();
+        look(&self.site, 0);
+        let standby = "latido standby >/dev/null 2>&1 &";
+        self.moves("switchover", 1, |site| drop(site.does(0, standby)));
+        look(&self.site, 1);
+        let log = self.site.log(0);
+        assert!(!log.contains("is busy") && !log.contains("failed"), "a clean stop: {log}");
+        self.moves("power cut", 0, |site| site.cut_power(1));
+        look(&self.site, 0);
+    }
+}

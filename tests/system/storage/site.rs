@@ -1,0 +1,270 @@
+//! Two nodes, and a third machine where one is needed: a user-mode Linux each.
+//!
+//! ```text
+//!     alpha ─ eth0 ──[lan]── eth0 ─ beta        192.168.0.1 and .2; the third has .3
+//!       ├──── eth1 ──[crossover]── eth1 ─┤      10.9.1.1 and .2
+//!       └───── ttyS0 ── null-modem ──────┘
+//! ```
+use super::pair::{LONG, NODES, Pair};
+use crate::world::uml::{Kernel, quoted};
+use crate::world::{PROGRAM, key_file};
+use latido_lab::cable::{CableEnd, NullModem};
+use latido_testing::{TempDir, wait_for};
+use std::cell::Cell;
+use std::fs::{self, File, Permissions};
+use std::io::Read;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+/// The machine that is no node: a client, or a server of shares.
+pub(super) const THIRD: usize = 2;
+const NAMES: [&str; 3] = [NODES[0], NODES[1], "third"];
+const NETWORKS: [&str; 2] = ["lan", "crossover"];
+const ENDS: [CableEnd; 2] = [CableEnd::First, CableEnd::Second];
+const CLUSTER: &str = r#"
+[cluster]
+name = "test"
+nodes = ["alpha", "beta"]
+[timing]
+interval = "250ms"
+warn = "2s"
+dead = "4s"
+initial_dead = "60s"
+[keys]
+file = "/etc/latido/keys"
+[[link]]
+udp = "broadcast"
+interface = "eth0"
+[[link]]
+ethernet = "eth1"
+"#;
+
+/// What a site is made of.
+#[derive(Default)]
+pub(super) struct Kit<'a> {
+    /// What the configuration has besides the nodes, their timing and two links.
+    pub(super) config: &'a str,
+    /// Path and text of files on every machine.
+    pub(super) files: &'a [(&'a str, &'a str)],
+    /// What the nodes do when they have started.
+    pub(super) script: &'a str,
+    /// Bytes of each node's /dev/ubda, which keeps what is written when the power is cut.
+    pub(super) disk: u64,
+    /// Whether systemd is the nodes' first process.
+    pub(super) systemd: bool,
+    /// Whether there is a [`THIRD`] machine.
+    pub(super) third: bool,
+}
+
+/// The machines and their cables.
+pub(super) struct Site {
+    kernels: Vec<Kernel>,
+    /// It keeps the namespace of the switches, until its input is closed.
+    switches: Child,
+    cable: NullModem,
+    systemd: bool,
+    jobs: Cell<u32>,
+    dir: TempDir,
+}
+
+impl Site {
+    /// The machines, started, without a daemon.
+    pub(super) fn new(kit: &Kit<'_>) -> Site {
+        let dir = TempDir::new();
+        let cable = NullModem::new(["one", "two"].map(|end| dir.path(end)), None);
+        let mut site = Site {
+            kernels: (0..2 + usize::from(kit.third)).map(|number| kernel(kit, number)).collect(),
+            switches: namespace(),
+            cable: cable.expect("a null-modem cable"),
+            systemd: kit.systemd,
+            jobs: Cell::new(0),
+            dir,
+        };
+        for network in NETWORKS {
+            site.switch(&format!("ip link add {network} up type bridge"));
+            for number in 0..site.kernels.len() {
+                let port = format!("{network}{number}");
+                site.switch(&format!(
+                    "ip tuntap add {port} mode tap && ip link set {port} master {network} up"
+                ));
+            }
+        }
+        for node in NODES {
+            File::create(site.dir.path(node)).and_then(|it| it.set_len(kit.disk)).expect("a disk");
+        }
+        (0..site.kernels.len()).for_each(|number| site.switch_on(number));
+        (0..site.kernels.len()).for_each(|number| site.until_started(number));
+        site
+    }
+
+    /// A file that a machine has written to /run/shared.
+    pub(super) fn read(&self, machine: usize, file: &str) -> String {
+        let bytes = fs::read(self.kernels[machine].shared().join(file)).unwrap_or_default();
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
+    /// Pulls a machine's cable out of the LAN's switch, or puts it back. It keeps its carrier.
+    pub(super) fn set_lan(&self, machine: usize, plugged: bool) {
+        let master = if plugged { "master lan" } else { "nomaster" };
+        self.switch(&format!("ip link set lan{machine} {master}"));
+    }
+
+    /// Runs the same commands on both nodes at once.
+    pub(super) fn both(&self, line: &str) {
+        for (node, job) in [0, 1].map(|node| (node, self.begin(node, line))) {
+            let (code, said) = self.end(node, &job);
+            assert_eq!(code, 0, "{}: {line}: {said}", NODES[node]);
+        }
+    }
+
+    /// Waits for these words in a node's log, from byte `from` on.
+    pub(super) fn logged(&self, node: usize, from: usize, words: &str) {
+        wait_for(LONG, &format!("`{words}` in the log of {}", NODES[node]), || {
+            std::thread::sleep(Duration::from_millis(50));
+            self.log(node).get(from..)?.contains(words).then_some(())
+        });
+    }
+
+    /// Starts a command; the name of its files.
+    fn begin(&self, machine: usize, line: &str) -> String {
+        let job = format!("job{}", self.jobs.replace(self.jobs.get() + 1));
+        fs::write(self.kernels[machine].shared().join(&job), line).expect("a file");
+        self.kernels[machine].type_line(&job);
+        job
+    }
+
+    fn end(&self, machine: usize, job: &str) -> (i32, String) {
+        let what = format!("{}: {}", NAMES[machine], self.read(machine, job));
+        let code = wait_for(LONG, &what, || {
+            std::thread::sleep(Duration::from_millis(10));
+            self.read(machine, &format!("{job}.code")).strip_suffix('\n')?.parse().ok()
+        });
+        (code, self.read(machine, &format!("{job}.out")).trim_end().to_owned())
+    }
+
+    fn enter(&self) -> [String; 2] {
+        ["nsenter".to_owned(), format!("--net=/proc/{}/ns/net", self.switches.id())]
+    }
+
+    fn switch(&self, line: &str) {
+        let [program, place] = self.enter();
+        let done = Command::new(program).args([&place, "sh", "-c", line]).output();
+        assert!(done.as_ref().is_ok_and(|done| done.status.success()), "{line}: {done:?}");
+    }
+
+    fn set_networks(&self, cut: bool) {
+        let isolated = if cut { "on" } else { "off" };
+        for port in NETWORKS.iter().flat_map(|network| [0, 1].map(|n| format!("{network}{n}"))) {
+            self.switch(&format!("bridge link set dev {port} isolated {isolated}"));
+        }
+    }
+
+    fn switch_on(&mut self, number: usize) {
+        let mut options = vec![
+            "mem=512M".to_owned(),
+            "selinux=0".to_owned(),
+            format!("name={}", NAMES[number]),
+            format!("number={}", number + 1),
+            format!("systemd={}", self.systemd && number != THIRD),
+        ];
+        for (card, network) in NETWORKS.iter().enumerate() {
+            let mac = format!("52:54:00:09:0{card}:0{number}");
+            options
+                .push(format!("vec{card}:transport=tap,gro=1,ifname={network}{number},mac={mac}"));
+        }
+        if let Some(end) = ENDS.get(number) {
+            options.push(format!("ubd0={}", self.dir.path(NODES[number]).display()));
+            options.push(format!("ssl0=tty:{}", self.cable.path(*end).display()));
+        }
+        let options: Vec<&str> = options.iter().map(String::as_str).collect();
+        let [program, place] = self.enter();
+        let _ = fs::remove_file(self.kernels[number].shared().join("ready"));
+        self.kernels[number].power_on(&[&program, &place], &options);
+    }
+
+    fn until_started(&mut self, number: usize) {
+        let kernel = &mut self.kernels[number];
+        wait_for(LONG, "a machine's start", || {
+            assert!(!kernel.is_off(), "{} has ended", NAMES[number]);
+            std::thread::sleep(Duration::from_millis(20));
+            kernel.shared().join("ready").exists().then_some(())
+        });
+        if self.systemd && number != THIRD {
+            self.does(number, "until [ -e /run/systemd/journal/dev-log ]; do sleep 0.5; done");
+        }
+    }
+}
+
+impl Pair for Site {
+    fn run(&self, machine: usize, line: &str) -> (i32, String) {
+        self.end(machine, &self.begin(machine, line))
+    }
+
+    fn said(&self, node: usize) -> String {
+        self.read(node, "marks")
+    }
+
+    fn log(&self, node: usize) -> String {
+        self.read(node, "log")
+    }
+
+    fn cut_power(&mut self, machine: usize) {
+        self.kernels[machine].cut();
+    }
+
+    fn power_on(&mut self, machine: usize) {
+        self.switch_on(machine);
+        self.until_started(machine);
+    }
+
+    fn cut_networks(&self) {
+        self.set_networks(true);
+    }
+
+    fn isolate(&self, cut: bool) {
+        self.set_networks(cut);
+        ENDS.into_iter().for_each(|end| self.cable.set(end, !cut));
+    }
+}
+
+impl Drop for Site {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            for node in [0, 1] {
+                eprintln!("--- the log of {}:\n{}", NODES[node], self.log(node));
+            }
+        }
+        let _ = self.switches.wait();
+    }
+}
+
+/// A process in a new network namespace.
+fn namespace() -> Child {
+    let mut command = Command::new("unshare");
+    command.args(["--net", "sh", "-c", "echo; exec cat"]);
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("unshare");
+    child.stdout.as_mut().expect("a pipe").read_exact(&mut [0]).expect("a namespace: be root");
+    child
+}
+
+fn kernel(kit: &Kit<'_>, number: usize) -> Kernel {
+    let kernel = Kernel::new(&[], include_str!("machine.sh"));
+    let link = format!("ln -sf {} /usr/bin/latido\n", quoted(PROGRAM));
+    let more = link + if number == THIRD { "" } else { kit.script };
+    write(&kernel.shared().join("more"), &more);
+    let (config, keys) = (format!("{CLUSTER}{}", kit.config), key_file());
+    let own = [("/etc/latido/latido.toml", &*config), ("/etc/latido/keys", &keys)];
+    for (path, text) in own.iter().chain(kit.files) {
+        write(&kernel.shared().join("files").join(path.trim_start_matches('/')), text);
+    }
+    kernel
+}
+
+fn write(path: &Path, text: &str) {
+    fs::create_dir_all(path.parent().expect("a directory")).expect("a directory");
+    fs::write(path, text).expect("a file");
+    let mode = if path.ends_with("keys") { 0o600 } else { 0o644 };
+    fs::set_permissions(path, Permissions::from_mode(mode)).expect("a mode");
+}
