@@ -134,13 +134,13 @@ fn judge_command(words: &[&OsStr], path: &OsStr, directory: &Path) -> Result<(),
     };
     file.map_or(Ok(()), |file| reject_untrusted(&file))?;
     let name = Path::new(program).file_name().unwrap_or_default().to_string_lossy();
-    let script = arguments.iter().find(|word| !word.as_bytes().starts_with(b"-"));
-    match script.map(|script| directory.join(script)).filter(|script| script.is_file()) {
-        Some(script) if INTERPRETERS.contains(&name.trim_end_matches(is_of_version)) => {
-            reject_untrusted(&script)
-        }
-        _ => Ok(()),
+    // The argument of another program is not looked up: it may be on a share that hangs.
+    if !INTERPRETERS.contains(&name.trim_end_matches(is_of_version)) {
+        return Ok(());
     }
+    let script = arguments.iter().find(|word| !word.as_bytes().starts_with(b"-"));
+    let script = script.map(|script| directory.join(script)).filter(|script| script.is_file());
+    script.map_or(Ok(()), |script| reject_untrusted(&script))
 }
 
 fn is_of_version(letter: char) -> bool {
