@@ -57,7 +57,8 @@ esac
 "#;
 
 const INSTALL: &str = "mount -t tmpfs tmpfs /sys/module && mkdir /sys/module/drbd && \
-    mount -t tmpfs tmpfs /usr/local/bin && install {dir}/drbd/program /usr/local/bin/drbdadm && \
+    mount -t tmpfs -o mode=755 tmpfs /usr/local/bin && \
+    install {dir}/drbd/program /usr/local/bin/drbdadm && \
     ln -s drbdadm /usr/local/bin/drbdsetup && ln -s {program} /usr/local/bin/drbd-peer-outdater";
 
 fn set(scene: &Scene, node: &str, parts: &[(&str, &str)]) {
