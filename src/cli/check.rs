@@ -31,6 +31,7 @@ use latido_config::{
     ConfigSource, Diagnostic, Failback, Link, LinkMismatch, Loaded, Medium, NodeConfig, Rule,
     Severity, about, colours, deaf_links, describe, disagreements, format_duration, load,
 };
+use latido_platform::sort::SharedSort;
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -148,7 +149,7 @@ impl ConfigCheck {
                 loaded.diagnostics.extend(super::mon::look_here(config));
                 self.notes.extend(notes);
                 // Errors come first.
-                loaded.diagnostics.sort_by_key(|found| !found.is_error());
+                loaded.diagnostics.shared_sort_by_key(|found| !found.is_error());
             }
         }
     }
@@ -216,7 +217,7 @@ fn read(source: &ConfigSource) -> Loaded {
         found.severity = Severity::Error;
     }
     // Errors come first.
-    loaded.diagnostics.sort_by_key(|found| !found.is_error());
+    loaded.diagnostics.shared_sort_by_key(|found| !found.is_error());
     loaded
 }
 

@@ -14,6 +14,7 @@ use super::{
     Rule, Timing, fence, references, watchdog,
 };
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
+use latido_platform::sort::SharedSort;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::time::Duration;
@@ -81,7 +82,7 @@ pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig
     check_wires(&raw, report);
     pins::check(&raw, report);
     let mut nodes: Vec<String> = raw.nodes.iter().map(|node| node.value.clone()).collect();
-    nodes.sort();
+    nodes.shared_sort();
     let fencing = fence::make(&raw, &nodes);
     let groups: Vec<GroupConfig> =
         raw.groups.into_iter().map(|group| make_group(group, &nodes)).collect();

@@ -12,6 +12,7 @@ use super::{
     AddressConfig, Failback, Medium, NodeConfig, Resource, ResourceSpec, Rule, StopFailure,
     format_duration,
 };
+use latido_platform::sort::SharedSort;
 
 impl NodeConfig {
     /// Tells this cluster's frames from another's; from the name alone.
@@ -280,8 +281,8 @@ fn other_keys(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
 fn another_order(a: &NodeConfig, b: &NodeConfig) -> bool {
     let differ = |mut ours: Vec<String>, mut theirs: Vec<String>| {
         let differ = ours != theirs;
-        ours.sort();
-        theirs.sort();
+        ours.shared_sort();
+        theirs.shared_sort();
         differ && ours == theirs
     };
     let names = |config: &NodeConfig| config.links.iter().map(|link| link.name.clone()).collect();

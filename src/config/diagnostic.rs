@@ -5,6 +5,7 @@
 //! out.
 use super::{characters, values};
 use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
+use latido_platform::sort::SharedSort;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -285,7 +286,7 @@ impl Diagnostics {
 
     /// Everything that was reported: file by file, errors first, each in the order of the lines.
     pub(super) fn finish(mut self) -> Vec<Diagnostic> {
-        self.items.sort_by_key(|(at, found)| (at.file, !found.is_error(), at.span));
+        self.items.shared_sort_by_key(|(at, found)| (at.file, !found.is_error(), at.span));
         if let Some((_, last)) = self.items.last_mut().filter(|_| self.omitted > 0) {
             let more = self.omitted;
             last.cure += &format!(" ({more} more are not shown until these are corrected)");

@@ -2,6 +2,7 @@
 //! name, and how `latido.toml` writes it.
 use super::write::{TomlEntries, entry, quoted_keys};
 use super::{GroupConfig, ResourceSpec};
+use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -132,7 +133,7 @@ impl Ocf {
     pub(super) fn identity(&self) -> String {
         let mut params: Vec<String> =
             self.params.iter().map(|(name, value)| format!(" {name}={value}")).collect();
-        params.sort();
+        params.shared_sort();
         self.title() + &params.concat()
     }
 

@@ -2,6 +2,7 @@
 use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
 use latido_platform::netlink::{NetChange, NetlinkMonitor};
+use latido_platform::sort::SharedSort;
 use rustix::event::{EventfdFlags, PollFd, PollFlags};
 use std::net::IpAddr;
 use std::os::fd::OwnedFd;
@@ -132,7 +133,7 @@ fn held(holdings: &[Holding], from: Instant, to: Instant) -> HoldingStats {
         moments.extend([Some(holding.from), holding.until].into_iter().flatten());
     }
     moments.retain(|moment| (from..=to).contains(moment));
-    moments.sort();
+    moments.shared_sort();
     let mut held = HoldingStats::default();
     for pair in moments.windows(2) {
         let (start, length) = (pair[0], pair[1] - pair[0]);

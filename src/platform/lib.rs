@@ -44,6 +44,7 @@ pub mod sched;
 pub mod seal;
 pub mod signal;
 pub mod slew;
+pub mod sort;
 pub mod tap;
 pub mod terminal;
 pub mod thread;

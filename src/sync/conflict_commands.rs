@@ -6,6 +6,7 @@ use super::conflict_store::{
 };
 use super::differences::UNDO;
 use super::duplicate::{dress, duplicate, flush_disk};
+use latido_platform::sort::SharedSort;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -48,7 +49,7 @@ fn shelves(state_dir: &Path) -> Vec<PathBuf> {
     let below = |dir: &Path| -> Vec<PathBuf> {
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();
         let mut all: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-        all.sort();
+        all.shared_sort();
         all
     };
     let places = below(state_dir).into_iter().map(|place| place.join(KEPT));
@@ -65,7 +66,7 @@ pub fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(Con
             all.map(|(batch, note)| (shelf.clone(), batch, note)).collect::<Vec<_>>()
         })
         .collect();
-    all.sort_by(|one, other| one.2.at.total_cmp(&other.2.at));
+    all.shared_sort_by(|one, other| one.2.at.total_cmp(&other.2.at));
     for (shelf, batch, note) in all {
         let group = shelf.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let mut files = Vec::new();
@@ -75,7 +76,7 @@ pub fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(Con
                 files.push((was, place.to_owned(), room_of(meta)));
             }
         });
-        files.sort();
+        files.shared_sort();
         for (path, place, bytes) in files {
             let (group, why) = (group.clone(), note.why.clone());
             let (at, reviewed, batch) = (note.at, note.reviewed.is_some(), batch.clone());

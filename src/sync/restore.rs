@@ -15,6 +15,7 @@ use super::subprocess::Halt;
 use latido_api::SyncSettings;
 use latido_api::report::Report;
 use latido_config::FileSync;
+use latido_platform::sort::SharedSort;
 use std::collections::BTreeMap;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path, PathBuf};
@@ -123,7 +124,7 @@ impl RestoreJob<'_> {
         let (mut files, clashes): (Vec<&SavedFile>, _) =
             files.partition(|file| self.has_room(&file.path.0));
         clashes.iter().for_each(|file| say(QueryReply::Step(RestoreStep::Both, file.path.clone())));
-        files.sort_by_key(|file| &file.batch);
+        files.shared_sort_by_key(|file| &file.batch);
         let mut rest = &files[..];
         while let [first, ..] = rest {
             let mut bytes = 0;

@@ -5,6 +5,7 @@ use latido_config::Uplink;
 use latido_messages::{Message, msg};
 use latido_platform::packet::PacketSocket;
 use latido_platform::process::wait_readable;
+use latido_platform::sort::SharedSort;
 use latido_platform::{neighbour, thread};
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::AsFd;
@@ -104,7 +105,7 @@ impl UplinkCheck {
     /// Whoever has answered last comes first.
     fn sorted(&self, machines: &[Ipv4Addr]) -> Vec<Ipv4Addr> {
         let mut sorted = machines.to_vec();
-        sorted.sort_by_key(|machine| Some(*machine) != self.liked);
+        sorted.shared_sort_by_key(|machine| Some(*machine) != self.liked);
         sorted
     }
 

@@ -5,6 +5,7 @@ use super::local_machine::{HostFinding, written};
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{DeviceKind, Medium, NodeConfig, NotifyMethod, Question, ResourceSpec};
 use latido_platform::process::printed_by;
+use latido_platform::sort::SharedSort;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -63,7 +64,7 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     }
     for (word, feature, needs) in features(config) {
         let mut lines: Vec<String> = needs.iter().flat_map(|need| unit.lacks(need)).collect();
-        lines.sort();
+        lines.shared_sort();
         lines.dedup();
         if !lines.is_empty() {
             let message = format!("the hardening of latido.service breaks {feature}");
@@ -202,7 +203,7 @@ fn programs(config: &NodeConfig) -> (bool, Vec<String>) {
             }
         }
     }
-    programs.sort();
+    programs.shared_sort();
     programs.dedup();
     (sends_mail, programs)
 }

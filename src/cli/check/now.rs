@@ -3,6 +3,7 @@ use crate::cli::show;
 use latido_checks::companion::{CheckError, CheckResult, ask};
 use latido_config::{Check, ConfigSource, Loaded, format_duration};
 use latido_messages::msg;
+use latido_platform::sort::SharedSort;
 use latido_platform::thread;
 use latido_platform::user::User;
 use std::fmt::Write as _;
@@ -66,7 +67,7 @@ fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     }
     drop(sender);
     let mut asked: Vec<(usize, TimedCheck)> = answers.into_iter().collect();
-    asked.sort_by_key(|(place, _)| *place);
+    asked.shared_sort_by_key(|(place, _)| *place);
     asked.into_iter().map(|(_, asked)| asked).collect()
 }
 

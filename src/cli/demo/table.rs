@@ -1,6 +1,7 @@
 //! The summary table that the demo prints at the end.
 use super::{DemoArgs, DemoRun};
 use latido_lab::pair::StepResult;
+use latido_platform::sort::SharedSort;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -16,7 +17,7 @@ struct Spread {
 impl Spread {
     /// `None` of nothing.
     fn of(mut values: Vec<f64>) -> Option<Spread> {
-        values.sort_by(f64::total_cmp);
+        values.shared_sort_by(f64::total_cmp);
         let (min, max) = (*values.first()?, *values.last()?);
         let (low, high) = (values.get((values.len() - 1) / 2)?, values.get(values.len() / 2)?);
         Some(Spread { median: (low + high) / 2.0, min, max })

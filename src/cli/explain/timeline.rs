@@ -5,6 +5,7 @@ use latido_core::io::{Event, Input, Output, Status};
 use latido_core::time::{Duration, Instant};
 use latido_core::{Cluster, Settings};
 use latido_node::logging;
+use latido_platform::sort::SharedSort;
 use latido_recorder::{Dump, ReplayStep, Replayed, StepKind, Unreadable};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -40,7 +41,7 @@ impl HeartbeatStats {
     pub(super) fn every(&self) -> Option<Duration> {
         let pauses = self.latest.iter().zip(self.latest.iter().skip(1));
         let mut pauses: Vec<Duration> = pauses.map(|(one, next)| next.since(*one)).collect();
-        pauses.sort();
+        pauses.shared_sort();
         pauses.get(pauses.len() / 2).copied()
     }
 }

@@ -7,6 +7,7 @@ use super::super::check::resource_name;
 use super::super::diagnostic::Diagnostics;
 use super::super::raw::RawResource;
 use super::super::{Mount, Ocf, ResourceSpec};
+use latido_platform::sort::SharedSort;
 use std::path::{Path, PathBuf};
 
 /// The scripts that need not be run, and how each is written.
@@ -155,7 +156,7 @@ fn ocf(name: &str, params: &[(&str, &str)]) -> Ocf {
     let mut params: Vec<(String, String)> =
         params.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     // In the order in which a latido.toml is read.
-    params.sort();
+    params.shared_sort();
     Ocf { provider: "heartbeat".into(), agent: name.into(), params, promotable: false }
 }
 

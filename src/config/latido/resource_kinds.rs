@@ -3,6 +3,7 @@ use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::resource_kinds::{Mount, Ocf, Route, RunSpec};
 use super::super::{ResourceSpec, values};
 use super::table::TomlTable;
+use latido_platform::sort::SharedSort;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use toml::de::DeValue;
@@ -164,7 +165,7 @@ pub(super) fn ocf(
             params.extend(text_of(table, key, report).map(|value| (key.to_owned(), value)));
         }
     }
-    params.sort();
+    params.shared_sort();
     Some(ResourceSpec::Ocf(Ocf {
         provider: provider.to_owned(),
         agent: agent.to_owned(),
@@ -206,7 +207,7 @@ pub(super) fn texts(
         }
         texts.extend(text_of(&inner, name, report).map(|value| (name.to_owned(), value)));
     }
-    texts.sort();
+    texts.shared_sort();
     texts
 }
 
@@ -232,7 +233,7 @@ fn limits(table: &TomlTable, report: &mut Diagnostics) -> Vec<(String, u64)> {
             },
         }
     }
-    limits.sort();
+    limits.shared_sort();
     limits
 }
 

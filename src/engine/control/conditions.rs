@@ -4,6 +4,7 @@ use latido_config::is_condition;
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageSource, MessageTable, msg};
 use latido_platform::clock;
+use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -126,7 +127,7 @@ impl Conditions {
         let table = self.lock();
         let needed = needs.iter().flat_map(|(_, names)| names);
         let mut names: Vec<&String> = table.conditions.keys().chain(needed).collect();
-        names.sort();
+        names.shared_sort();
         names.dedup();
         let report = |name: &String| {
             let told = table.conditions.get(name);

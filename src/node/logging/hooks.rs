@@ -297,13 +297,14 @@ impl HookProcess {
 pub fn call() {
     let _ = rustix::thread::set_name(c"latido-hooks");
     let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
-    let calls = lines.next().and_then(|line| serde_json::from_str::<HookSettings>(&line).ok());
+    let calls =
+        lines.next().and_then(|line| serde_json::from_slice::<HookSettings>(line.as_bytes()).ok());
     let Some(calls) = calls.filter(|calls| !calls.program.is_empty()) else { return };
     // The one before has to come to its end first. Without the file they call at the same time.
     let lock = std::fs::File::create(&calls.lock);
     let _ = lock.as_ref().map(|file| flock(file, FlockOperation::LockExclusive));
     for line in lines {
-        let told: HookEvent = serde_json::from_str(&line).unwrap_or_default();
+        let told: HookEvent = serde_json::from_slice(line.as_bytes()).unwrap_or_default();
         if let Err(why) = call_once(&calls, &told) {
             let program = &calls.program[0];
             // Nobody listens when the engine has ended.

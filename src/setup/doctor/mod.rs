@@ -11,6 +11,7 @@ mod storage;
 
 use super::{Profile, detect, read};
 use latido_config::{Medium, NodeConfig};
+use latido_platform::sort::SharedSort;
 use std::fs;
 use std::path::Path;
 
@@ -115,7 +116,7 @@ impl Diagnosis<'_> {
         let entries = fs::read_dir(self.root.join(path)).into_iter().flatten().flatten();
         let mut names: Vec<String> =
             entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
-        names.sort();
+        names.shared_sort();
         names
     }
 

@@ -7,6 +7,7 @@ use super::super::rsync::{Lane, RsyncError};
 use super::super::subprocess::Halt;
 use super::{ReceiverShared, STACK};
 use latido_messages::msg;
+use latido_platform::sort::SharedSort;
 use latido_platform::thread::lock;
 use rustix::fd::AsFd;
 use std::collections::BTreeSet;
@@ -24,7 +25,7 @@ impl ReceiverShared {
     /// Fetches the big files that news have named.
     pub(super) fn fetch_deferred(&self, applier: &Applier<'_>) {
         let mut entries = applier.deferred.take();
-        entries.sort_by(|one, other| one.path.cmp(&other.path));
+        entries.shared_sort_by(|one, other| one.path.cmp(&other.path));
         entries.dedup_by(|one, other| one.path == other.path);
         let reached = lock(&self.standing).fetches_big();
         let paths: Vec<PathBuf> = entries.iter().map(|entry| entry.path.0.clone()).collect();
