@@ -1,12 +1,12 @@
 //! Shares of file servers, which may be gone when the group stops.
 use super::within;
 use latido_platform::mount_table::Mounted;
-use latido_platform::process::printed_by;
+use latido_platform::process::{ChildExit, spawn};
 use rustix::io::Errno;
 use rustix::mount::{UnmountFlags, unmount};
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The types whose data is on another machine.
 const TYPES: [&str; 6] = ["nfs", "nfs4", "cifs", "smb3", "ceph", "9p"];
@@ -23,7 +23,15 @@ pub(super) fn is_share(one: &Mounted) -> bool {
 pub(super) fn answers(directory: &Path, patience: Duration) -> bool {
     let mut command = Command::new("stat");
     command.args(["-f", "--"]).arg(directory);
-    printed_by(command, patience).is_some_and(|printed| !printed.is_empty())
+    !fails(command, patience)
+}
+
+/// A program that cannot be started says nothing about the server, and is no reason to discard
+/// writes.
+fn fails(command: Command, patience: Duration) -> bool {
+    let Ok((mut child, _output)) = spawn(command) else { return false };
+    let end = child.run_until(Instant::now() + patience, Duration::ZERO, &mut ());
+    end != Some(ChildExit::Exited(0))
 }
 
 /// Fails the requests that wait for the server, and unmounts unless it is busy. After a plain or a
@@ -32,4 +40,16 @@ pub(super) fn unmount_by_force(directory: &Path) -> Result<(), Errno> {
     let path = directory.to_owned();
     let force = move || unmount(&path, UnmountFlags::FORCE | UnmountFlags::NOFOLLOW);
     within(UNMOUNT, force).unwrap_or(Err(Errno::BUSY))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_program_that_has_run_shows_that_a_server_is_gone() {
+        let patience = Duration::from_secs(30);
+        assert!(answers(Path::new("/"), patience) && !answers(Path::new("/no/share"), patience));
+        assert!(!fails(Command::new("/no/stat"), patience));
+    }
 }
