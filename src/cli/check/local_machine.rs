@@ -60,7 +60,7 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
             let pair = format!("{key} = \"{name}\"");
             let word = if text.contains(&pair) { pair } else { name };
             let message = format!("group {}: {}", group.name, obstacle.why);
-            let fix = "install it or correct its name: until then a takeover fails on this node";
+            let fix = "fix that, or correct this entry: until then a takeover fails on this node";
             found.push(HostFinding::warning(&word, message, fix));
         }
     }

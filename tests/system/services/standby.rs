@@ -65,12 +65,13 @@ name = "mail"
 prefer = ["laptop"]
 resources = [
         { ocf = "heartbeat:Dumy" },
-        { ocf = "heartbeat:Raid1", raidconf = "/no/mdadm.conf", raiddev = "/dev/md9" },
+        { ocf = "heartbeat:anything", binfile = "/no/such-server" },
         { run = ["/bin/sleep", "600"], user = "no-such-user" }"#,
         "",
     );
     let disk = scene.node("laptop").dir().join("disk").display().to_string();
-    let missing = [&disk, "resource.d/server", "did you mean heartbeat:Dummy", "no-such-user"];
+    let missing =
+        [&disk, "resource.d/server", "did you mean heartbeat:Dummy", "no-such-user", "such-server"];
     let checked = check(&scene, "laptop");
     let warnings: Vec<&str> = checked.lines().filter(|it| it.starts_with("warning")).collect();
     for word in missing {
@@ -82,5 +83,5 @@ resources = [
     // Alone, it waits for its peer and starts nothing.
     scene.start("laptop");
     problem(&scene, "laptop", &["cannot take over web", missing[0], missing[1]]);
-    problem(&scene, "laptop", &["cannot take over mail", missing[2], missing[3]]);
+    problem(&scene, "laptop", &["cannot take over mail", missing[2], missing[3], missing[4]]);
 }

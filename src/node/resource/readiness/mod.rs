@@ -132,8 +132,12 @@ impl EarlierResources {
     fn may_bring(&self, path: &Path) -> bool {
         let is_below =
             |path: &Path| self.mounts.iter().chain(&self.named).any(|dir| path.starts_with(dir));
-        // By its letters first: a look into a mount whose server is gone would hang.
         is_below(path) || is_below(&resolved(path))
+    }
+
+    /// Whether a program cannot be judged yet. On the owner, one on the group's disk can.
+    fn hides(&self, program: &Path) -> bool {
+        self.may_bring(program) && !program.exists()
     }
 }
 

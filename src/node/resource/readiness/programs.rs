@@ -20,7 +20,7 @@ const NO_COMMAND: &str = "couldn't find command: ";
 
 pub(super) fn run(run: &RunSpec, earlier: &EarlierResources) -> Readiness {
     let program = run.command.first().map_or("", String::as_str);
-    if !earlier.may_bring(Path::new(program)) {
+    if !earlier.hides(Path::new(program)) {
         executable_by(&run.command, run.user.as_deref().or(Some("root")))
             .map_err(|why| msg!(standby_program, program, why))?;
         interpreter(Path::new(program), earlier)?;
@@ -42,7 +42,7 @@ pub(super) fn check(
     earlier: &EarlierResources,
 ) -> Readiness {
     let program = command.first().map_or("", String::as_str);
-    if !earlier.may_bring(Path::new(program)) {
+    if !earlier.hides(Path::new(program)) {
         executable_by(command, user).map_err(|why| msg!(standby_check_program, program, why))?;
         interpreter(Path::new(program), earlier)?;
     }
@@ -55,7 +55,7 @@ pub(super) fn script(
     earlier: &EarlierResources,
     how: Inspection,
 ) -> Readiness {
-    if matches!(kind, ResourceSpec::Script { script, .. } if earlier.may_bring(script)) {
+    if matches!(kind, ResourceSpec::Script { script, .. } if earlier.hides(script)) {
         return Ok(());
     }
     match (ScriptKind::locate(kind), how) {

@@ -71,6 +71,13 @@ fn what_an_earlier_resource_brings_is_not_missing() {
         assert_eq!(found(vec![disk.clone(), run(&program, None)]), [""; 0]);
         assert_eq!(found(vec![script(&tool, &[&data]), run(&program, None)]), [""; 0]);
     }
+    // Where the disk is mounted, its programs are judged like others.
+    std::fs::create_dir(&data).expect("a directory");
+    write_script(&data.join("open"), "#!/bin/sh\n");
+    let open = std::os::unix::fs::PermissionsExt::from_mode(0o777);
+    std::fs::set_permissions(data.join("open"), open).expect("its mode");
+    finds(vec![disk.clone(), run(&data.join("open"), None)], "chmod o-w");
+    finds(vec![disk.clone(), script(&data.join("open"), &[])], "chmod o-w");
     finds(vec![disk, run(&dir.path("database/server"), None)], "No such file");
     for device in ["/dev/no-such-disk", "UUID=00000000-1111-2222-3333-444444444444"] {
         finds(vec![mount(device, &data, "")], device);
