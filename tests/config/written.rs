@@ -248,6 +248,7 @@ every = "1m"
 name = "fibre"
 interface = "eth0"
 gateway = "192.168.1.1"
+gateway6 = "fe80::1"
 address = "192.168.1.100/24"
 group = "ip"
 nodes = ["a"]

@@ -418,8 +418,13 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         let mut renewed = before.iter().find(|route| route.to().1 == 0).expect("there").clone();
         renewed.set_source(Some(ip(own)));
         lab.socket.replace_route(&renewed).expect("changed");
-        let why = source::status(it).expect_err("it has lost its source");
-        assert!(why.contains(moves), "{why}");
+        if it.is_ipv4() {
+            // Our copy has the same metric, and was replaced.
+            let why = source::status(it).expect_err("it has lost its source");
+            assert!(why.contains(moves) && source_to(towards) != it, "{why}");
+        } else {
+            assert_eq!((source::status(it), source_to(towards)), (Ok(NativeState::Running), it));
+        }
         source::start(it).expect("set again");
         assert_eq!((source::status(it), source_to(towards)), (Ok(NativeState::Running), it));
 
@@ -427,7 +432,10 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         assert!(lab.socket.delete_address(&address).expect("removed"));
         let way = lab.socket.route_to(ip(towards), None).expect("asked").expect("a default route");
         assert_eq!((way.gateway, source_to(towards)), (Some(ip(gateway)), ip(own)));
-        assert!(source::status(it).is_err());
+        let routes = lab.socket.routes(it.is_ipv4()).expect("a list");
+        assert!(routes.iter().all(|route| route.source() != Some(it)), "{routes:?}");
+        // The kernel removes an IPv4 copy with its address, and takes only the source from others.
+        assert_eq!(source::status(it).ok(), it.is_ipv4().then_some(NativeState::Stopped));
         source::stop(it).expect("put back");
         let after = lab.socket.routes(it.is_ipv4()).expect("a list");
         assert!(after.contains(&renewed), "{renewed:?} is not in {after:?}");
