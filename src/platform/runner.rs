@@ -112,6 +112,11 @@ impl CapturedOutput {
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&self.bytes).into_owned()
     }
+
+    /// The same as it was printed.
+    pub fn into_bytes(self) -> Vec<u8> {
+        self.bytes
+    }
 }
 
 impl ChildOutput for CapturedOutput {
