@@ -56,9 +56,12 @@ case "$1 $2" in
 esac
 "#;
 
+/// It also covers the real programs, which may come first in `PATH`.
 const INSTALL: &str = "mount -t tmpfs tmpfs /sys/module && mkdir /sys/module/drbd && \
     mount -t tmpfs -o mode=755 tmpfs /usr/local/bin && \
     install {dir}/drbd/program /usr/local/bin/drbdadm && \
+    for real in /usr/sbin/drbdadm /usr/sbin/drbdsetup; do \
+    [ ! -e $real ] || mount --bind /usr/local/bin/drbdadm $real || exit; done && \
     ln -s drbdadm /usr/local/bin/drbdsetup && ln -s {program} /usr/local/bin/drbd-peer-outdater";
 
 fn set(scene: &Scene, node: &str, parts: &[(&str, &str)]) {

@@ -63,6 +63,10 @@ fn a_node_without_its_peer_asks_dns_and_updates_unless_that_agrees() {
     }
     assert_eq!(provider.got().len(), 1, "the record is right: {:?}", provider.got());
 
+    // The power cut may have taken the first update from the history.
+    let sent = || events(&scene, "pi").iter().filter(|event| event.ends_with(" now")).count();
+    let sent_before = sent();
+
     // As the other node would, on the far side of a partition.
     let update = format!(
         "server {OUTSIDE}\nzone example.org\nupdate delete office.example.org A\n\
@@ -76,10 +80,7 @@ fn a_node_without_its_peer_asks_dns_and_updates_unless_that_agrees() {
 
     // Notes from the disk that nothing can confirm count for nothing.
     drop(named);
-    scene.wait("the update to be noted", || {
-        let events = events(&scene, "pi");
-        (events.iter().filter(|event| event.ends_with(" now")).count() == 2).then_some(())
-    });
+    scene.wait("the update to be noted", || (sent() == sent_before + 1).then_some(()));
     scene.cut_power("pi");
     boot(&scene, "pi");
     updates(3);

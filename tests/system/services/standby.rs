@@ -64,8 +64,8 @@ fn a_missing_disk_agent_user_and_program_are_each_named() {
 name = "mail"
 prefer = ["laptop"]
 resources = [
-        { ocf = "heartbeat:Dumy" },
         { ocf = "heartbeat:anything", binfile = "/no/such-server" },
+        { ocf = "heartbeat:Dumy" },
         { run = ["/bin/sleep", "600"], user = "no-such-user" }"#,
         "",
     );
