@@ -256,10 +256,13 @@ fn spawn_with(
     rights.set(CapabilitySet::NET_RAW, launch.raw_sockets);
     rights.set(CapabilitySet::NET_ADMIN, launch.routes);
     let limits = launch.limits.to_vec();
+    let mark = launch.family.and_then(Family::limit);
     let begin = move || {
         end_with_parent()?;
         leave_parent()?;
         door.iter().for_each(|door| process_tree::join(door));
+        // Refused: it is found by its environment.
+        let _ = mark.map(set_limit);
         limits.iter().try_for_each(|limit| set_limit(*limit))?;
         let Some(user) = &user else { return Ok(()) };
         // Last: it may take away what the rest needs. It ends the death signal, too (prctl(2)).

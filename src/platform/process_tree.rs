@@ -3,7 +3,8 @@
 //!
 //! Each resource has a control group (cgroup v2) of its own, which no process leaves by itself. It
 //! lies below that of this program, so that the service manager still knows whose it is. Where
-//! there is no cgroup v2 a variable in the environment, which children inherit, tells them apart.
+//! cgroup v2 is missing or read-only, two marks that children inherit tell them apart: a variable
+//! in the environment, and the value of an unused resource limit.
 use super::mount_table::MountTable;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
@@ -17,6 +18,10 @@ use std::sync::OnceLock;
 
 /// The variable that a resource's processes inherit.
 pub const MARK: &str = "LATIDO_FAMILY";
+/// The limit that Linux has not enforced since 2.4.25 (getrlimit(2)), and its line in
+/// `/proc/PID/limits`. That file is public; another user's environment needs capabilities.
+#[allow(clippy::unnecessary_cast, reason = "musl has another type")]
+const UNUSED_LIMIT: (u32, &str) = (libc::RLIMIT_LOCKS as u32, "Max file locks");
 /// Most processes whose end is watched: those that nobody of the family has started.
 const HEADS_MAX: usize = 16;
 /// Rounds of signals where the kernel cannot kill a whole group: each finds what was forked
@@ -57,6 +62,12 @@ impl Family {
     pub(super) fn door(&self) -> Option<CString> {
         let place = self.place.as_ref().filter(|_| self.mark.is_some())?;
         CString::new(place.join("cgroup.procs").into_os_string().into_vec()).ok()
+    }
+
+    /// The resource limit that a new process sets, so that it belongs to the family.
+    pub(super) fn limit(&self) -> Option<(u32, u64)> {
+        let mark = self.mark.as_ref().filter(|_| self.place.is_none())?;
+        Some((UNUSED_LIMIT.0, limit_of(mark)))
     }
 
     /// This process is the first of them, until it has been reaped (0).
@@ -245,18 +256,30 @@ fn collect(place: &Path, found: &mut Vec<i32>) {
     }
 }
 
-/// The first process and those with this mark in their environment, and all that descend from them.
+/// A mark as a large limit that fits into 32 bits.
+fn limit_of(mark: &str) -> u64 {
+    const CRC: crc::Crc<u32> = crc::Crc::<u32>::new(&crc::CRC_32_ISCSI);
+    u64::from(CRC.checksum(mark.as_bytes()) >> 2 | 1 << 30)
+}
+
+/// The first process and those that have this mark, and all that descend from them.
 fn marked(mark: &str, first: i32) -> Vec<i32> {
     let wanted = format!("{MARK}={mark}").into_bytes();
     let Ok(entries) = std::fs::read_dir("/proc") else { return Vec::new() };
     let all: Vec<i32> =
         entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok()).collect();
+    let limit = limit_of(mark).to_string();
+    let has_limit = |pid: &i32| {
+        let limits = std::fs::read_to_string(format!("/proc/{pid}/limits")).unwrap_or_default();
+        let values = limits.lines().find_map(|line| line.strip_prefix(UNUSED_LIMIT.1));
+        values.is_some_and(|values| values.split_whitespace().next() == Some(&limit))
+    };
     let has = |pid: &i32| {
         let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
         environment.split(|byte| *byte == 0).any(|entry| entry == wanted)
     };
     let mut family: BTreeSet<i32> =
-        all.iter().copied().filter(|pid| *pid == first || has(pid)).collect();
+        all.iter().copied().filter(|pid| *pid == first || has_limit(pid) || has(pid)).collect();
     // Some daemons empty their environment.
     loop {
         let child = |pid: &&i32| {
@@ -285,10 +308,11 @@ mod tests {
     use latido_testing::wait_until;
     use std::process::Command;
 
-    /// A shell that starts daemons which hide from it, and ends.
+    /// A shell that starts daemons which hide from it and empty their environment, and ends.
     fn scatter(family: &Family) {
         let mut command = Command::new("/bin/sh");
-        command.args(["-c", "setsid sh -c 'trap \"\" TERM; sleep 60 & sleep 61' & sleep 0.05"]);
+        let daemons = "env -i setsid sh -c 'trap \"\" TERM; sleep 60 & sleep 61' & sleep 0.05";
+        command.args(["-c", daemons]);
         let launch = Launch { family: Some(family), ..Launch::default() };
         let (mut child, _pipe) = spawn_as(command, &launch).expect("a shell");
         wait_until("the shell ends", || child.ended().is_some());

@@ -125,6 +125,25 @@ fn mail_ping_checks_watches_and_uplinks_work_with_the_packages_users() {
 }
 
 #[test]
+fn a_program_of_another_user_is_adopted_by_a_new_engine_and_stopped() {
+    let [pi, _laptop] = pair();
+    let run = "{ run = [\"/bin/sleep\", \"2d\"], user = \"daemon\" }";
+    harden(&pi, &format!("[[group]]\nname = \"data\"\nprefer = [\"pi\"]\nresources = [{run}]\n"));
+    pi.does("systemctl start latido");
+    let copies = || pi.run("pgrep -u daemon -x sleep").text;
+    let serves = || pi.run("latido status").text.contains("serving");
+    pi.until("serving", || serves() && !copies().is_empty());
+    let first = copies();
+    let engine = "pgrep -P $(systemctl show -p MainPID --value latido) -x latido";
+    let old = pi.does(engine);
+    pi.does(&format!("kill -KILL {}", old.trim()));
+    pi.until("a new engine serves", || pi.run(engine).text != old && serves());
+    assert_eq!(copies(), first);
+    pi.does("latido stop --group data");
+    pi.until("stopped", || copies().is_empty());
+}
+
+#[test]
 fn files_are_copied_with_the_lines_that_check_names_also_after_the_machines_sshd_has_stopped() {
     let [pi, laptop] = pair();
     for node in [&pi, &laptop] {
