@@ -2,7 +2,9 @@
 
 use super::events::{kernel_error, log_warning};
 use latido_messages::{Message, msg};
-use latido_platform::netlink::{Flags, IfAddress, Interface, Ipv4Setting, Lifetime, NetlinkSocket};
+use latido_platform::netlink::{
+    Flags, IfAddress, Interface, Ipv4Setting, Lifetime, NetlinkResult, NetlinkSocket, TableRoute,
+};
 use latido_platform::virtual_mac;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -24,6 +26,19 @@ pub(super) struct AddressPlan {
 }
 
 impl AddressPlan {
+    /// Adds the address, or renews its lifetime.
+    ///
+    /// IPv6 has one route for all addresses of a network. The kernel would give the machine's own
+    /// route our lifetime of a second, or replace it if it has another metric. That route may come
+    /// and go with router advertisements, so it is looked for each time.
+    pub(super) fn put(&self, socket: &mut NetlinkSocket) -> NetlinkResult<()> {
+        let mut address = self.address.clone();
+        if address.address.is_ipv6() && has_lasting_route(socket, &address) {
+            address.flags.0 |= Flags::NOPREFIXROUTE.0;
+        }
+        socket.replace_address(&address)
+    }
+
     /// The interface that has the address, on `lan`: that itself, or the one with the virtual MAC,
     /// which is made if it is not there (then true). `former`: the one that had it before.
     pub(super) fn carrier_on(
@@ -40,6 +55,18 @@ impl AddressPlan {
             }
         }
     }
+}
+
+/// Whether the interface has a route to the network of an IPv6 address that outlasts the address.
+/// In doubt it has: the next renewal can still make one.
+fn has_lasting_route(socket: &mut NetlinkSocket, address: &IfAddress) -> bool {
+    let network = TableRoute::new(address.address, address.prefix).to();
+    let lasts = |route: &TableRoute| {
+        (route.to(), route.index(), route.gateway()) == (network, Some(address.index), None)
+            && route.table() == TableRoute::MAIN
+            && route.seconds_left().is_none_or(|left| left > address.lifetime.valid)
+    };
+    socket.routes(false).map_or(true, |routes| routes.iter().any(lasts))
 }
 
 /// Lifetime of an address in the kernel; it is renewed four times a second. One second is the

@@ -346,7 +346,7 @@ impl AddressKeeper {
             held.refresh_at = now + REFRESH;
             if held.missing.is_none()
                 && !held.moved
-                && let Err(error) = self.socket.replace_address(&held.plan.address)
+                && let Err(error) = held.plan.put(&mut self.socket)
                 && held.complain(now)
             {
                 log_error(group, &kernel_error(error));
@@ -394,7 +394,7 @@ impl AddressKeeper {
                 self.socket.set_up(index, true).map_err(kernel_error)?;
                 held.off = false;
             }
-            let error = match self.socket.replace_address(&held.plan.address) {
+            let error = match held.plan.put(&mut self.socket) {
                 Ok(()) => return Ok(()),
                 Err(error) => error,
             };
@@ -404,7 +404,7 @@ impl AddressKeeper {
             }
         }
         self.follow(held)?;
-        self.socket.replace_address(&held.plan.address).map_err(kernel_error)
+        held.plan.put(&mut self.socket).map_err(kernel_error)
     }
 
     /// Finds the interface of an address anew; it returns gated or not at all.

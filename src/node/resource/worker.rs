@@ -283,7 +283,7 @@ impl Worker {
         let adopted = there.iter().any(|place| same(&place));
         {
             let mut held = lock(&self.shared.groups[self.id.index()]);
-            self.socket.replace_address(&plan.address).map_err(kernel_error)?;
+            plan.put(&mut self.socket).map_err(kernel_error)?;
             let mac = plan.link.mac.filter(|_| !plan.link.no_arp && !plan.link.loopback);
             let mut announced = false;
             if let (Some(mac), Some(packets)) = (mac, &self.shared.packets) {
@@ -483,7 +483,7 @@ impl Worker {
                 Ok(plan) => {
                     let mut held = lock(&self.shared.groups[self.id.index()]);
                     if !held.iter().any(|held| held.plan.address.address == wanted.address) {
-                        match self.socket.replace_address(&plan.address) {
+                        match plan.put(&mut self.socket) {
                             Ok(()) => held.push(HeldAddress::new(plan, false)),
                             Err(error) => log_warning(label, &kernel_error(error)),
                         }

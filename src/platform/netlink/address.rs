@@ -69,6 +69,8 @@ impl Flags {
     pub const TENTATIVE: Flags = Flags(0x40);
     /// It has no lifetime.
     pub const PERMANENT: Flags = Flags(0x80);
+    /// The kernel makes no route to its network, and changes none.
+    pub const NOPREFIXROUTE: Flags = Flags(0x200);
 
     /// Whether all of `other`'s are set.
     pub fn contains(self, other: Flags) -> bool {

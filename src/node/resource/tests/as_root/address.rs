@@ -36,6 +36,41 @@ fn heard_arp(socket: &packet::PacketSocket, wanted: &str) -> Vec<ArpOperation> {
 }
 
 #[test]
+fn the_machines_ipv6_route_keeps_its_lifetime_whenever_it_comes() {
+    let mut lab = Lab::new();
+    let left = |lab: &mut Lab, network: &str| {
+        let mut routes = lab.socket.routes(false).expect("a list").into_iter();
+        routes.find(|route| route.to() == (ip(network), 64)).map(|route| route.seconds_left())
+    };
+    // As after a router advertisement.
+    let advertise = |lab: &mut Lab, own: &str| {
+        let mut own = netlink::IfAddress::new(lab.veth, ip(own), 64);
+        own.flags = netlink::Flags::NODAD;
+        own.lifetime = netlink::Lifetime { preferred: 3000, valid: 3000 };
+        lab.socket.replace_address(&own).expect("set");
+    };
+    advertise(&mut lab, "fd00:8::1");
+    let on_cable = |text| {
+        let (prefix, interface) = (Some(64), Some("veth0".to_owned()));
+        let wanted = AddressConfig { prefix, interface, ..AddressConfig::new(ip(text)) };
+        resource(text, ResourceSpec::Address(wanted), Duration::from_secs(5))
+    };
+    lab.run(["fd00:7::20", "fd00:8::20", "fd00:9::20"].map(on_cable).to_vec());
+    assert_eq!(lab.start(), Outcome::Running);
+    assert_eq!(left(&mut lab, "fd00:9::"), Some(Some(1)), "without one, the address brings it");
+    wait_until("the route is left to the machine", || {
+        advertise(&mut lab, "fd00:9::1");
+        let flags = lab.find("fd00:9::20").map(|ours| ours.flags);
+        flags.is_some_and(|flags| flags.contains(netlink::Flags::NOPREFIXROUTE))
+    });
+    assert_eq!(lab.stop(), Outcome::Stopped);
+    assert_eq!(left(&mut lab, "fd00:7::"), Some(None));
+    for network in ["fd00:8::", "fd00:9::"] {
+        assert!(left(&mut lab, network).flatten() > Some(2000), "{network}");
+    }
+}
+
+#[test]
 fn an_address_is_added_announced_renewed_and_removed() {
     let mut lab = Lab::new();
     let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
