@@ -73,6 +73,8 @@ struct DdnsEntry {
     /// What the provider has confirmed, and when.
     addresses: Vec<IpAddr>,
     at: f64,
+    /// The number of that update, the same on all nodes; 0: unknown.
+    update: u64,
     /// Since then it may have other addresses: an answer was lost, or somebody thinks so.
     doubted: Option<f64>,
     /// When it was asked for something lately.
@@ -111,6 +113,8 @@ pub(in super::super) struct SentUpdate {
     addresses: Vec<IpAddr>,
     /// So many seconds ago.
     ago: f64,
+    /// As in [`DdnsEntry`]. Ages grow on the way, so they cannot tell whether it is the same one.
+    update: u64,
     /// They are only what a disk remembered, and so is their age.
     unconfirmed: bool,
     /// They are in doubt since so many seconds.
@@ -222,6 +226,7 @@ impl DdnsLedger {
             Ok(()) => {
                 entry.asked.push(now);
                 (entry.addresses, entry.at) = (addresses.to_vec(), now);
+                entry.update = (now * 1e3) as u64;
                 entry.doubted = None;
                 (entry.confirmed, entry.by_peer) = (true, false);
                 entry.repeats = entry.repeats.saturating_add(1);
@@ -289,6 +294,7 @@ impl DdnsLedger {
             id: name.id.clone(),
             addresses: entry.addresses.clone(),
             ago: now - entry.at,
+            update: entry.update,
             unconfirmed: !entry.confirmed,
             doubted: entry.doubted.map(|at| now - at),
             refused: refused.map(|(seal, at)| (seal.clone(), now - at)),
@@ -305,8 +311,9 @@ impl DdnsLedger {
         let is_newer = |at: f64, known: f64| at > known + 2.0;
         let mut changed = false;
         let at = said - told.ago;
-        if !told.addresses.is_empty() && is_newer(at, entry.at) {
-            (entry.addresses, entry.at) = (told.addresses.clone(), at);
+        let is_known = told.update != 0 && told.update == entry.update;
+        if !told.addresses.is_empty() && !is_known && is_newer(at, entry.at) {
+            (entry.addresses, entry.at, entry.update) = (told.addresses.clone(), at, told.update);
             (entry.confirmed, entry.by_peer) = (false, !told.unconfirmed);
             // The provider counts what all nodes ask for.
             entry.asked.retain(|asked| (0.0..HOUR).contains(&(at - asked)));
@@ -439,6 +446,18 @@ mod tests {
         laptop.forgive(3000.0);
         pi.hear(&name, &told(&laptop, 3001.0), 3001.0);
         assert!(pi.is_due(&name, &line(1), 3002.0));
+    }
+
+    #[test]
+    fn an_update_counts_once_however_late_the_nodes_hear_each_other() {
+        let (mut pi, mut laptop, name) = (DdnsLedger::default(), DdnsLedger::default(), name("x"));
+        let told = |book: &DdnsLedger, now| [book.told(&name, now).expect("known")];
+        pi.fared(&name, &line(1), Ok(()), 1000.0);
+        for now in (1001..1100).step_by(10).map(f64::from) {
+            laptop.hear(&name, &told(&pi, now), now + 4.0);
+            assert!(!pi.hear(&name, &told(&laptop, now + 5.0), now + 9.0));
+        }
+        assert!(pi.is_due(&name, &line(2), 1100.0) && laptop.is_due(&name, &line(2), 1100.0));
     }
 
     /// The ledger as a new process reads it.
