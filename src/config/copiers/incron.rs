@@ -177,7 +177,9 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
             true => String::new(),
             false => format!("/{}", path.file_name().unwrap_or_default().to_string_lossy()),
         };
-        if let RsyncTarget::Machine(there) = to {
+        if let RsyncTarget::Machine(there) = to
+            && !path.is_file()
+        {
             say_moved(&path, &format!("{}{above}", there.trim_end_matches('/')), at, report);
         }
         let within = |pattern: &String| {

@@ -140,24 +140,31 @@ fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
             kept.push(source);
         }
     }
-    let mut all: Option<FileSync> = None;
-    for CopiedDir { path, mut exclude, at, .. } in kept {
-        exclude.retain(|pattern| !pattern.is_empty() && !pattern.contains('\0'));
-        let Some(sync) = &mut all else {
-            all = Some(FileSync { exclude, bwlimit, ..FileSync::of(path) });
-            continue;
-        };
-        if sync.exclude != exclude {
-            let message = "this directory leaves out something else than the one before it";
-            let cure = "the directories of a group leave out the same: look at `exclude`";
-            report.warning(at, message, cure);
+    let exclude = united_excludes(&kept, report);
+    let paths: Vec<PathBuf> = kept.into_iter().map(|dir| dir.path).collect();
+    let first = paths.first().cloned().map(FileSync::of);
+    first.map(|first| FileSync { paths, exclude, bwlimit, ..first }).into_iter().collect()
+}
+
+/// The patterns of all directories. Names those that a directory did not have.
+fn united_excludes(dirs: &[CopiedDir], report: &mut Diagnostics) -> Vec<String> {
+    let mut all: Vec<String> = Vec::new();
+    for pattern in dirs.iter().flat_map(|dir| &dir.exclude) {
+        if !pattern.is_empty() && !pattern.contains('\0') && !all.contains(pattern) {
+            all.push(pattern.clone());
         }
-        sync.exclude.extend(
-            exclude.into_iter().filter(|one| !sync.exclude.contains(one)).collect::<Vec<_>>(),
-        );
-        sync.paths.push(path);
     }
-    all.into_iter().collect()
+    for dir in dirs {
+        let new = all.iter().filter(|pattern| !dir.exclude.contains(pattern));
+        let new: Vec<String> = new.map(|pattern| format!("`{pattern}`")).collect();
+        if !new.is_empty() {
+            let (new, path) = (new.join(", "), dir.path.display());
+            let message = format!("{new} will no longer be copied in {path}");
+            let cure = "`exclude` applies to all `paths`: remove or narrow what must be copied";
+            report.warning(dir.at, message, cure);
+        }
+    }
+    all
 }
 
 /// Says that a directory goes along with one above it, if that changes what is left out of it.
@@ -232,7 +239,7 @@ mod tests {
             tables,
             "\n[[sync]]\npaths = [\"/var/www\", \"/srv/my files\"]\nexclude = [\"*.tmp\"]\n"
         );
-        let other = "4: this directory leaves out something else";
+        let other = "4: `*.tmp` will no longer be copied in /srv/my files";
         let idle = ["2: not carried over: `-v`, `-z`", "3: not carried over: `-z`"];
         let last = ["4: only this directory", "4: what was deleted here has stayed", other];
         says(&said, &[&idle[..], &last].concat());
@@ -259,7 +266,7 @@ mod tests {
                 "1: /var/www went to /var/www/www on the other machine",
                 "1: not carried over: `-v`, `-z`",
                 "1: this directory gets the `bwlimit` of another one, 100",
-                "2: this copies within this machine",
+                "2: the target is on this machine",
                 "3: only /usr/local/bin/tell.sh itself knows",
                 "5: there is no event IN_MODFIY; did you mean `IN_MODIFY`?",
                 "5: this directory gets the `bwlimit`",
@@ -339,7 +346,7 @@ mod tests {
             "\n[[sync]]\npaths = [\"/srv/www\", \"/srv/db\", \"/home\"]\n\
              exclude = [\"*.tmp\", \".git\", \"cache/\"]\n"
         );
-        let other = ["12: this directory leaves out", "13: this directory leaves out"];
+        let other = ["12: `*.tmp`, `.git`, `cache/` will no longer be copied in /srv/db", "13: `*"];
         let idle = ["2: not carried over: `logfile`, `statusFile`", "9: not carried over: `delay`"];
         says(&said, &[idle, other].concat());
     }
@@ -364,7 +371,7 @@ mod tests {
                 "11: this `sync` has no source",
                 "2: this is a program",
                 "3: what `target` is here only the program knows",
-                "5: this copies within this machine",
+                "5: the target is on this machine",
                 "6: which directory this is only the program knows",
                 "8: `bash` is a program of this file's own",
                 "9: /srv/d went to /srv/e",

@@ -33,15 +33,16 @@ const TRANSPORT: &str = "verbose quiet info debug stderr no-motd whole-file bloc
     address port sockopts blocking-io outbuf stats 8-bit-output human-readable progress \
     itemize-changes out-format log-file log-file-format password-file ipv4 ipv6";
 /// Options without a counterpart, and what Latido does instead.
-const CURES: [(&str, &str); 8] = [
+const CURES: [(&str, &str); 9] = [
     (
         "copy-links copy-unsafe-links safe-links munge-links copy-dirlinks keep-dirlinks",
         "Latido copies symbolic links as links: add the directories that they lead to to `paths`",
     ),
+    ("update", "the owner's files count, also where those of a standby are newer"),
     ("exclude-from", "write the patterns of that file into `exclude`"),
     (
         "include include-from filter files-from cvs-exclude max-size min-size one-file-system \
-         existing ignore-non-existing ignore-existing update prune-empty-dirs dirs",
+         existing ignore-non-existing ignore-existing prune-empty-dirs dirs",
         "Latido copies everything but what `exclude` names",
     ),
     (
@@ -219,7 +220,7 @@ pub(super) fn say_elsewhere(target: &RsyncTarget<'_>, at: At, report: &mut Diagn
     match target {
         RsyncTarget::Here => {
             let cure = "leave that to the program that does it: Latido copies to the other nodes";
-            report.warning(at, "this copies within this machine", cure);
+            report.warning(at, "the target is on this machine", cure);
         }
         RsyncTarget::Module(module) => {
             let message = format!("only the other machine's rsyncd.conf says where {module} is");
