@@ -24,6 +24,11 @@ const UNMAPPED: u32 = 65534;
 /// Programs whose first argument is a script, without the version at the end of their names.
 const INTERPRETERS: [&str; 9] =
     ["sh", "ash", "bash", "dash", "perl", "php", "python", "ruby", "node"];
+/// Their options that take a value which is no program, by the last letter: `-eo pipefail`.
+const TAKE_A_VALUE: &[u8] = b"oOWXdI";
+/// Programs that run another command as the same user.
+const WRAPPERS: [&str; 10] =
+    ["env", "nice", "ionice", "nohup", "setsid", "timeout", "chrt", "taskset", "stdbuf", "flock"];
 /// The program that runs, whatever has become of its file.
 const THIS_PROGRAM: &str = "/proc/self/exe";
 /// Where a program is looked for without a `PATH`.
@@ -46,13 +51,27 @@ pub fn reject_untrusted(path: &Path) -> Result<(), Message> {
 }
 
 /// [`reject_untrusted`] for a command line: its program, which may be a name in `PATH`, and the
-/// script that it gives to an interpreter such as `sh` or `python3`.
+/// script that it gives to an interpreter such as `sh`, also behind a wrapper such as `env`.
 ///
 /// # Errors
 /// As [`reject_untrusted`].
 pub fn reject_untrusted_command(words: &[impl AsRef<OsStr>]) -> Result<(), Message> {
+    reject_untrusted_command_in(words, Path::new("/"))
+}
+
+/// The same for a command that starts in this directory.
+///
+/// # Errors
+/// As [`reject_untrusted`].
+pub fn reject_untrusted_command_in(words: &[impl AsRef<OsStr>], dir: &Path) -> Result<(), Message> {
     let words: Vec<&OsStr> = words.iter().map(AsRef::as_ref).collect();
-    judge_command(&words, &own_path(), Path::new("/"))
+    judge_command(&words, &own_path(), dir)
+}
+
+/// Whether a program's first argument is a script.
+pub fn is_interpreter(program: &Path) -> bool {
+    let name = program.file_name().unwrap_or_default().to_string_lossy();
+    INTERPRETERS.contains(&name.trim_end_matches(|it: char| it.is_ascii_digit() || it == '.'))
 }
 
 /// The directories of this process's `PATH` that [`admit`] leaves out, each with the reason.
@@ -125,26 +144,38 @@ fn judge_command(words: &[&OsStr], path: &OsStr, directory: &Path) -> Result<(),
     if *program == THIS_PROGRAM {
         return Ok(());
     }
-    let file = match program.as_bytes().contains(&b'/') {
+    let find = |program: &OsStr| match program.as_bytes().contains(&b'/') {
         true => Some(directory.join(program)),
         // A directory that is left out matters only if the program is nowhere else.
         false => (trusted_dirs(path).into_iter().chain(std::env::split_paths(path)))
             .map(|dir| dir.join(program))
             .find(|file| user_program::is_executable(file)),
     };
-    file.map_or(Ok(()), |file| reject_untrusted(&file))?;
-    let name = Path::new(program).file_name().unwrap_or_default().to_string_lossy();
-    // The argument of another program is not looked up: it may be on a share that hangs.
-    if !INTERPRETERS.contains(&name.trim_end_matches(is_of_version)) {
-        return Ok(());
+    find(program).map_or(Ok(()), |file| reject_untrusted(&file))?;
+    let program = Path::new(program);
+    if WRAPPERS.iter().any(|name| program.ends_with(name)) {
+        let runs = |word: &&OsStr| find(word).is_some_and(|it| user_program::is_executable(&it));
+        let first = arguments.iter().position(runs).unwrap_or(arguments.len());
+        return judge_command(&arguments[first..], path, directory);
     }
-    let script = arguments.iter().find(|word| !word.as_bytes().starts_with(b"-"));
-    let script = script.map(|script| directory.join(script)).filter(|script| script.is_file());
+    // The argument of another program is not looked up: it may be on a share that hangs.
+    let script = is_interpreter(program).then(|| script_among(arguments, directory)).flatten();
     script.map_or(Ok(()), |script| reject_untrusted(&script))
 }
 
-fn is_of_version(letter: char) -> bool {
-    letter.is_ascii_digit() || letter == '.'
+/// The file that an interpreter with these arguments runs.
+fn script_among(arguments: &[&OsStr], directory: &Path) -> Option<PathBuf> {
+    let mut may_be_value = false;
+    for word in arguments {
+        if let [b'-', .., last] = word.as_bytes() {
+            may_be_value = TAKE_A_VALUE.contains(last);
+        } else if directory.join(word).is_file() {
+            return Some(directory.join(word));
+        } else if !std::mem::take(&mut may_be_value) {
+            break;
+        }
+    }
+    None
 }
 
 /// The program that a file's `#!` line names.
@@ -298,11 +329,25 @@ mod tests {
 
         #[test]
         fn the_script_of_an_interpreter_is_checked_too() {
-            let dir = tree("echo true >script; chmod 666 script");
+            let dir = tree("echo true >script; chmod 777 script");
             let script = dir.join("script").display().to_string();
             assert!(reject_untrusted_command(&["/bin/sh", "-e", &script]).is_err());
             assert!(reject_untrusted_command(&["/usr/bin/python3.11", &script]).is_err());
-            assert_eq!(reject_untrusted_command(&["cat", &script]), Ok(()));
+            let judge = |line: &str| {
+                let words: Vec<&str> = line.split(' ').collect();
+                reject_untrusted_command_in(&words, &dir)
+            };
+            for line in [
+                "python3 -W ignore script",
+                "bash -eo pipefail script",
+                "/usr/bin/env X=1 ./script",
+                "nice -n 5 timeout 9 sh script",
+            ] {
+                assert!(judge(line).is_err(), "{line}");
+            }
+            for line in ["cat script", "nice cat script", "python3 -m app script", "env X=1"] {
+                assert_eq!(judge(line), Ok(()), "{line}");
+            }
         }
 
         #[test]

@@ -11,6 +11,9 @@ standby-program = el programa { $program } { $why }
 standby-check-program = la comprobación { $program } { $why }
 standby-no-interpreter = { $program } necesita el intérprete { $interpreter }, que no está instalado
 standby-no-directory = falta el directorio { $directory } de { $program }
+standby-no-file = { $program } necesita { $path }, que no existe
+standby-closed-directory = no se puede iniciar: su usuario no puede entrar en { $directory }; muévalo a
+    /usr/local/bin
 standby-no-command = la orden `{ $command }` no está instalada
 standby-no-unit = systemd no tiene la unidad { $unit }
 standby-unit-masked = la unidad { $unit } está enmascarada: instale su paquete, o `systemctl unmask { $unit }`

@@ -5,7 +5,7 @@ use latido_config::ResourceSpec;
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::permissions::{
-    reject_untrusted, reject_untrusted_command, reject_world_writable,
+    reject_untrusted, reject_untrusted_command_in, reject_world_writable,
 };
 use latido_platform::process::{ChildExit, printed_by};
 use latido_platform::user_program;
@@ -293,11 +293,15 @@ pub(super) fn executable(path: &Path) -> Result<(), Message> {
 }
 
 /// The same for a command line that runs as this user; `None`: as the user for programs.
-pub(super) fn executable_by(command: &[String], user: Option<&str>) -> Result<(), Message> {
+pub(super) fn executable_by(
+    command: &[String],
+    user: Option<&str>,
+    directory: &Path,
+) -> Result<(), Message> {
     let path = Path::new(command.first().map_or("", String::as_str));
     can_run(path)?;
     match user.and_then(latido_platform::user::User::local).is_some_and(|user| user.uid == 0) {
-        true => reject_untrusted_command(command),
+        true => reject_untrusted_command_in(command, directory),
         false => reject_world_writable(path),
     }
 }

@@ -4,6 +4,7 @@
 //! group's disk or a volume that an agent activates, cannot be looked for and is not reported.
 mod programs;
 mod storage;
+mod unit;
 
 use latido_config::{GroupConfig, Question, Resource, ResourceSpec};
 use latido_messages::{Message, msg};

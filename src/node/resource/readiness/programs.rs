@@ -1,16 +1,17 @@
-//! Readiness of programs, scripts, systemd units and OCF agents.
+//! Readiness of programs, scripts and OCF agents.
 use super::super::ocf::{self, Agent};
-use super::super::script::{LOOK_UP, ScriptKind, executable_by};
+use super::super::script::{ScriptKind, executable_by};
 use super::{EarlierResources, Inspection, Readiness};
 use latido_config::{ResourceSpec, RunSpec};
 use latido_messages::msg;
-use latido_platform::process::{ChildExit, printed_by, spawn};
+use latido_platform::permissions::is_interpreter;
+use latido_platform::process::{ChildExit, spawn};
 use latido_platform::runner::CapturedOutput;
 use latido_platform::user::User;
 use latido_platform::user_program;
 use std::io::Read;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// An agent has so long for `validate-all`.
@@ -21,9 +22,12 @@ const NO_COMMAND: &str = "couldn't find command: ";
 pub(super) fn run(run: &RunSpec, earlier: &EarlierResources) -> Readiness {
     let program = run.command.first().map_or("", String::as_str);
     if !earlier.hides(Path::new(program)) {
-        executable_by(&run.command, run.user.as_deref().or(Some("root")))
+        let user = run.user.as_deref().or(Some("root"));
+        executable_by(&run.command, user, run.directory.as_deref().unwrap_or(Path::new("/")))
+            .and_then(|()| reachable(Path::new(program), user))
             .map_err(|why| msg!(standby_program, program, why))?;
         interpreter(Path::new(program), earlier)?;
+        script_argument(&run.command, earlier)?;
     }
     if run.user.is_some() || run.group.is_some() {
         let user = User::lookup(run.user.as_deref().unwrap_or("root"), run.group.as_deref());
@@ -43,8 +47,11 @@ pub(super) fn check(
 ) -> Readiness {
     let program = command.first().map_or("", String::as_str);
     if !earlier.hides(Path::new(program)) {
-        executable_by(command, user).map_err(|why| msg!(standby_check_program, program, why))?;
+        executable_by(command, user, Path::new("/"))
+            .and_then(|()| reachable(Path::new(program), user))
+            .map_err(|why| msg!(standby_check_program, program, why))?;
         interpreter(Path::new(program), earlier)?;
+        script_argument(command, earlier)?;
     }
     let user = user.map(|user| User::lookup(user, None)).transpose();
     user.map(drop).map_err(|text| msg!(labelled, label = program, text))
@@ -61,14 +68,47 @@ pub(super) fn script(
     match (ScriptKind::locate(kind), how) {
         (Err(why), Inspection::Files) => Err(why),
         (Ok(ScriptKind::Script { path, .. }), Inspection::Files) => interpreter(&path, earlier),
-        (Ok(ScriptKind::Unit(name)), Inspection::Programs) => unit(&name, earlier),
+        (Ok(ScriptKind::Unit(name)), Inspection::Programs) => super::unit::unit(&name, earlier),
         (Ok(ScriptKind::Agent(agent)), Inspection::Programs) => validate(&agent, earlier),
         _ => Ok(()),
     }
 }
 
+/// No directory above a program is closed to its user; `None`: the user for programs.
+fn reachable(program: &Path, user: Option<&str>) -> Readiness {
+    let uid = user.and_then(User::local).map(|user| user.uid);
+    let is_other = |owner| uid.map_or(user.is_none() && owner == 0, |uid| uid != 0 && uid != owner);
+    // The group's bits are also the mask of an access control list.
+    let is_closed = |dir: &&Path| {
+        dir.metadata().is_ok_and(|meta| meta.mode() & 0o011 == 0 && is_other(meta.uid()))
+    };
+    let closed = program.ancestors().find(is_closed);
+    closed.map_or(Ok(()), |directory| Err(msg!(standby_closed_directory, directory)))
+}
+
+/// The script in a command such as `sh /opt/start.sh`.
+fn script_argument(command: &[String], earlier: &EarlierResources) -> Readiness {
+    match command {
+        [program, script, ..] if is_interpreter(Path::new(program)) => {
+            file(script, program, earlier)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A file or directory that a program or unit needs, if this is a full path.
+pub(super) fn file(path: &str, needed_by: &str, earlier: &EarlierResources) -> Readiness {
+    let path = Path::new(path);
+    // What is in /run is made when something starts.
+    let is_due = path.is_absolute() && !path.starts_with("/run") && !earlier.may_bring(path);
+    match is_due && path.try_exists().is_ok_and(|exists| !exists) {
+        true => Err(msg!(standby_no_file, program = needed_by, path)),
+        false => Ok(()),
+    }
+}
+
 /// The program behind a script's `#!`, also behind `env`.
-fn interpreter(program: &Path, earlier: &EarlierResources) -> Readiness {
+pub(super) fn interpreter(program: &Path, earlier: &EarlierResources) -> Readiness {
     let mut head = Vec::new();
     let _ = std::fs::File::open(program).and_then(|file| file.take(256).read_to_end(&mut head));
     let head = String::from_utf8_lossy(&head);
@@ -91,47 +131,6 @@ fn interpreter(program: &Path, earlier: &EarlierResources) -> Readiness {
         )),
         None => Ok(()),
     }
-}
-
-fn unit(name: &str, earlier: &EarlierResources) -> Readiness {
-    const PROPERTIES: &str = "--property=Id,LoadState,ExecStart,User,DynamicUser,RootDirectory,\
-                              RootImage";
-    let mut command = Command::new("systemctl");
-    command.args(["show", PROPERTIES, "--", name]);
-    // A service manager that does not answer says nothing about the unit.
-    judge_unit(name, &printed_by(command, LOOK_UP).unwrap_or_default(), earlier)
-}
-
-pub(super) fn judge_unit(name: &str, shown: &str, earlier: &EarlierResources) -> Readiness {
-    let value = |key: &str| {
-        let mut values = shown.lines().filter_map(|line| line.strip_prefix(key)?.strip_prefix('='));
-        values.find(|value| !value.is_empty())
-    };
-    let unit = value("Id").unwrap_or(name);
-    match value("LoadState") {
-        Some("not-found") => return Err(msg!(standby_no_unit, unit)),
-        Some("masked") => return Err(msg!(standby_unit_masked, unit)),
-        Some("bad-setting" | "error") => return Err(msg!(standby_unit_broken, unit)),
-        _ => {}
-    }
-    if value("RootDirectory").or(value("RootImage")).is_some() {
-        return Ok(());
-    }
-    let start = value("ExecStart").filter(|line| !line.contains("ignore_errors=yes"));
-    let program = start.and_then(|line| line.strip_prefix("{ path=")?.split(" ; ").next());
-    // systemd looks for a name without a path itself.
-    if let Some(program) = program.map(Path::new).filter(|path| path.is_absolute())
-        && !earlier.may_bring(program)
-    {
-        let error = program.metadata().err();
-        let why = error.map(|error| msg!(script_cannot_run, error));
-        why.map_or(Ok(()), |why| Err(msg!(standby_unit_program, program, unit, why)))?;
-        interpreter(program, earlier)?;
-    }
-    let is_named = |user: &&str| user.parse::<u32>().is_err();
-    let user = value("User").filter(is_named).filter(|_| value("DynamicUser") != Some("yes"));
-    let user = user.map(|user| User::lookup(user, None)).transpose();
-    user.map(drop).map_err(|text| msg!(labelled, label = unit, text))
 }
 
 /// Asks the agent. Its "not installed" may mean a file on the group's disk, so behind another

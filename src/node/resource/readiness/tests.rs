@@ -56,6 +56,12 @@ fn a_missing_program_interpreter_or_user_is_an_obstacle() {
     write_script(&program, "#! /usr/bin/env sh\n");
     assert_eq!(found(vec![run(&program, Some("root"))]), [""; 0]);
     finds(vec![run(&program, Some("no-such-user"))], "no-such-user");
+    let closed = std::os::unix::fs::PermissionsExt::from_mode(0o700);
+    std::fs::set_permissions(&dir, closed).expect("its mode");
+    finds(vec![run(&program, Some("daemon"))], "cannot enter");
+    let ResourceSpec::Run(mut shell) = run(Path::new("/bin/sh"), None) else { panic!("a run") };
+    shell.command.push("/no/start.sh".into());
+    finds(vec![ResourceSpec::Run(shell)], "/no/start.sh");
 }
 
 #[test]
@@ -87,17 +93,24 @@ fn what_an_earlier_resource_brings_is_not_missing() {
 
 #[test]
 fn a_unit_is_judged_by_what_systemd_shows() {
-    let judge = |shown: &str| programs::judge_unit("web", shown, &EarlierResources::default());
+    let judge = |shown: &str| unit::judge_unit("web", shown, &EarlierResources::default());
     let start = |path: &str| format!("ExecStart={{ path={path} ; argv[]=x ; ignore_errors=no }}\n");
     let well = format!("Id=web.service\nLoadState=loaded\n{}User=\n", start("/bin/sh"));
     let dynamic = "User=no-such-user\nDynamicUser=yes\n";
-    for shown in ["", &well, dynamic, &format!("{}RootImage=/web.raw\n", start("/no/web"))] {
+    let optional = "EnvironmentFiles=/no/env (ignore_errors=yes)\nWorkingDirectory=!/no/dir\n";
+    let made = "WorkingDirectory=/var/lib/no-web\nStateDirectory=no-web\n";
+    let image = format!("{}RootImage=/web.raw\n", start("/no/web"));
+    for shown in ["", &well, dynamic, optional, made, &image] {
         assert_eq!(judge(shown), Ok(()), "{shown}");
     }
     for (shown, words) in [
         ("Id=web.service\nLoadState=not-found\n", "no unit web.service"),
         ("LoadState=masked\n", "unmask"),
         (&start("/no/web"), "/no/web"),
+        (&start("/no/setup").replace("Start", "StartPre"), "/no/setup"),
+        ("EnvironmentFiles=/no/env (ignore_errors=no)\n", "/no/env"),
+        ("WorkingDirectory=/no/dir\n", "/no/dir"),
+        ("Group=no-such-group\n", "no-such-group"),
         ("User=no-such-user\nDynamicUser=no\n", "no-such-user"),
     ] {
         assert!(judge(shown).is_err_and(|why| why.contains(words)), "{shown}");
