@@ -41,7 +41,7 @@ address-interface-back = put back: its interface { $name }{ $virtual_mac ->
 address-mac-switched-on = its virtual MAC on { $name } was switched off; switched on again
 address-taken = was taken away from { $name }{ $times ->
         [one] {""}
-       *[other] {" "}for the { $times }th time since the last such line
+       *[other] {" "}{ $times } times since the last such line
     }, { $by }; put back
 address-by-kernel = by the kernel (the interface was switched off, the network's first address was removed, it
     was not renewed in time), or by an unknown process

@@ -35,7 +35,7 @@ mount-no-effect = { $device } cannot be mounted on { $directory }: `mount` ended
 mount-program-failed = { $device } cannot be mounted on { $directory }: `mount` ended { $code ->
         [none] by a signal
        *[other] with exit code { $code }
-    }; it says why in the line above
+    }: { $text }
 mount-no-program = { $device } cannot be mounted: the program `mount`: { $error }
 mount-no-fsck = { $disk } cannot be checked: fsck: { $error }; install it, or leave out `fsck = true`
 mount-damaged = { $disk } is damaged, and fsck does not repair that without questions: run `fsck { $disk }`

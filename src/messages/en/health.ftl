@@ -41,7 +41,7 @@ health-stop-failed = it failed to stop{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
-health-no-quorum = its owner lost the quorum
+health-no-quorum = its owner's lease ended: it lost the quorum, or stalled
 health-condition = a condition that it needs is bad
 health-two-owners = two nodes had it
 health-better-files = another node has newer files

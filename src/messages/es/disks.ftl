@@ -37,7 +37,7 @@ mount-no-effect = { $device } no se puede montar en { $directory }: `mount` term
 mount-program-failed = { $device } no se puede montar en { $directory }: `mount` terminó { $code ->
         [none] por una señal
        *[other] con el código de salida { $code }
-    }; dice por qué en la línea anterior del registro
+    }: { $text }
 mount-no-program = { $device } no se puede montar: el programa `mount`: { $error }
 mount-no-fsck = { $disk } no se puede comprobar: fsck: { $error }; instálelo, o quite `fsck = true`
 mount-damaged = { $disk } está dañado, y fsck no lo repara sin hacer preguntas: ejecute `fsck { $disk }`

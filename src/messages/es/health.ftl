@@ -41,7 +41,7 @@ health-stop-failed = no pudo detenerse{ $node ->
         [none] {""}
        *[other] {" "}en { $node }
     }
-health-no-quorum = su dueño perdió el quórum
+health-no-quorum = terminó la concesión de su dueño: perdió el quórum o se detuvo
 health-condition = una condición que necesita está mal
 health-two-owners = dos nodos lo tenían
 health-better-files = otro nodo tiene archivos más recientes

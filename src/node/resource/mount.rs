@@ -371,18 +371,32 @@ fn mount_by_program(it: &Mount, directory: &Path) -> NativeResult {
     if !it.options.is_empty() {
         command.args(["-o", &options::in_foreground(&it.options)]);
     }
-    // Its words go to the log, as ours do. It may leave a process behind, which is not waited for.
     command.arg("--").arg(&it.device).arg(directory);
-    let status = latido_platform::permissions::admit(&mut command).and_then(|()| command.status());
-    match status.map(|status| status.code()) {
-        Ok(Some(0)) if !is_mounted_soon(directory)? => {
+    match exit_and_errors(command) {
+        Ok((Some(0), _)) if !is_mounted_soon(directory)? => {
             Err(msg!(mount_no_effect, device = it.device, directory))
         }
-        Ok(Some(0)) => {
+        Ok((Some(0), _)) => {
             println!("mounted {} on {}", it.device, directory.display());
             Ok(())
         }
-        Ok(code) => Err(msg!(mount_program_failed, device = it.device, directory, code)),
+        Ok((code, errors)) => {
+            let text = errors.lines().next().unwrap_or("-").trim();
+            Err(msg!(mount_program_failed, device = it.device, directory, code, text))
+        }
         Err(error) => Err(msg!(mount_no_program, device = it.device, error)),
     }
+}
+
+/// Runs a program; its errors go to the log, too. A process that it leaves is not waited for.
+fn exit_and_errors(mut command: Command) -> io::Result<(Option<i32>, String)> {
+    latido_platform::permissions::admit(&mut command)?;
+    let (mut reader, writer) = io::pipe()?;
+    rustix::fs::fcntl_setfl(&reader, rustix::fs::OFlags::NONBLOCK)?;
+    let code = command.stderr(writer).status()?.code();
+    let mut errors = Vec::new();
+    let _ = io::Read::read_to_end(&mut reader, &mut errors);
+    let errors = String::from_utf8_lossy(&errors).into_owned();
+    errors.lines().for_each(|line| eprintln!("{line}"));
+    Ok((code, errors))
 }
