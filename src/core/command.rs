@@ -96,7 +96,8 @@ impl Cluster {
             if group.phase == Phase::Blocked {
                 return Err(Refusal::Blocked(id));
             }
-            let nobody = || self.successor_if(id, false, true).is_none();
+            let best = || self.successor_if(id, false, true);
+            let nobody = || best().is_none_or(|(rank, _)| self.may_lack_data(id, rank));
             if group.claim.is_some() && nobody() && !self.successor_starts(id) {
                 return Err(Refusal::NobodyToTake(id));
             }

@@ -17,7 +17,7 @@ use super::time::{Duration, Instant};
 /// The score of a node on which a resource of the group fails again and again.
 pub(super) const SCORE_FAILING: u8 = 1;
 /// The score of a node where a condition is bad that the group needs.
-const SCORE_UNSUITED: u8 = 2;
+pub(super) const SCORE_UNSUITED: u8 = 2;
 
 /// What was told of a group on this node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

@@ -158,6 +158,11 @@ impl Cluster {
         &self.disks
     }
 
+    /// Whether `group` works with a replicated disk.
+    pub(super) fn has_disk(&self, group: GroupId) -> bool {
+        self.disks.iter().any(|disk| disk.groups.contains(group))
+    }
+
     /// Whether the disk is known: then something may have changed.
     pub(super) fn take_disk_step(&mut self, step: Step) -> bool {
         let (Step::Disk(name, _) | Step::Ask(name, ..) | Step::Answer(name, ..)) = step;

@@ -1,6 +1,7 @@
 //! Placement of groups on nodes: preference, ability, standby, failback. Pure questions about the
 //! tables.
 use super::cluster::Cluster;
+use super::fitness::SCORE_UNSUITED;
 use super::group::part;
 use super::id::{GroupId, NodeId, NodeSet};
 use super::io::{Phase, StopReason};
@@ -182,7 +183,14 @@ impl Cluster {
         let (rank, node) = self.successor(group, false)?;
         let asked = !rank.unasked || state.hand_back && rank.place < self.own_place(group);
         let why = if connected { StopReason::Connected } else { StopReason::HandOver };
-        (asked || reason).then_some((why, node))
+        (asked || reason && !self.may_lack_data(group, rank)).then_some((why, node))
+    }
+
+    /// Whether a node of this rank may be unable to start `group`, which runs well here: a bad
+    /// condition is all that shows of a replicated disk that is still being copied.
+    pub(super) fn may_lack_data(&self, group: GroupId, rank: Rank) -> bool {
+        let is_unsuited = rank.lacks == u8::MAX - SCORE_UNSUITED;
+        is_unsuited && self.has_disk(group) && self.poor_score(group).is_none()
     }
 
     /// The place of `node` among those that may own `group`; the smallest is preferred.

@@ -9,7 +9,7 @@ refusal-stopping = this node is shutting down
 refusal-stopping-fix = start it again, or ask the other node
 refusal-no-taker = no other node can take { $group }
 refusal-no-taker-fix = see `latido status`: another node must be alive (not late), not in standby, and able
-    to run it
+    to run it; with DRBD, its conditions must be good, too
 refusal-not-able = this node cannot run { $name }
 refusal-not-able-fix = see `latido status`: after a failed start fix it and `latido failback --group
     { $name }`; without carrier look at the cable; not in `prefer`: add it

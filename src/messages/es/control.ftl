@@ -9,7 +9,7 @@ refusal-stopping = este nodo está terminando
 refusal-stopping-fix = arránquelo de nuevo, o pregunte al otro nodo
 refusal-no-taker = ningún otro nodo puede tomar { $group }
 refusal-no-taker-fix = vea `latido status`: otro nodo tiene que estar vivo (sin retraso), no en reserva, y
-    poder ejecutarlo
+    poder ejecutarlo; con DRBD, además, sus condiciones tienen que estar bien
 refusal-not-able = este nodo no puede ejecutar { $name }
 refusal-not-able-fix = vea `latido status`: tras un arranque fallido, arréglelo y `latido failback --group
     { $name }`; sin portadora, mire el cable; si no está en `prefer`, añádalo

@@ -124,6 +124,31 @@ fn candidate(scene: &Scene, is: bool) {
 }
 
 #[test]
+fn a_node_in_standby_keeps_the_group_until_the_peer_has_all_data() {
+    let scene = pair(SERIAL);
+    let (code, said) = scene.latido("pi", &["standby"]);
+    assert_eq!(code, 0, "{said}");
+    scene.settled("data", "laptop");
+    let (code, said) = scene.latido("laptop", &["stop"]);
+    assert_eq!(code, 0, "{said}");
+    scene.settled("data", "pi");
+    let term = || group_of(&scene.status("pi"), "data").cloned();
+    let before = term().expect("the group")["term"].clone();
+
+    set(&scene, "laptop", &[("disk", "Inconsistent")]);
+    scene.start("laptop");
+    scene.wait_status("laptop", "ready", |status| (status["ready"] == true).then_some(()));
+    candidate(&scene, true);
+    scene.wait("standby to be refused", || {
+        let (code, said) = scene.latido("pi", &["standby"]);
+        (code == 1 && said.contains("no other node can take data")).then_some(())
+    });
+    assert_eq!(term().expect("the group")["term"], before);
+    set(&scene, "laptop", &CONNECTED);
+    scene.settled("data", "laptop");
+}
+
+#[test]
 fn the_peer_is_outdated_over_a_serial_line_and_gets_no_group_until_it_is_connected() {
     let scene = pair(SERIAL);
     // The owner notices it first.
@@ -146,8 +171,9 @@ fn the_peer_is_outdated_over_a_serial_line_and_gets_no_group_until_it_is_connect
         set(&scene, node, &CONNECTED);
     }
     candidate(&scene, true);
-    let (code, said) = scene.latido("pi", &["standby"]);
-    assert_eq!(code, 0, "{said}");
+    scene.wait("laptop's data to count as good", || {
+        (scene.latido("pi", &["standby"]).0 == 0).then_some(())
+    });
     scene.settled("data", "laptop");
 
     // Somebody promotes the other node by hand; here by the name of Heartbeat's handler.
