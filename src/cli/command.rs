@@ -167,8 +167,8 @@ fn nothing_runs(path: &Path, runtime: &Path) -> String {
     match remove_left_ways(runtime) {
         false if stale => format!("{none}; removed its routes from addresses that have gone"),
         true => format!(
-            "{none}; the rules of its ways out were left, and are removed: this machine's own \
-             routes decide again"
+            "{none}; the rules of its ways out were left, and are removed: the main routing \
+             table decides again"
         ),
         false => format!("nothing to do: {none}"),
     }

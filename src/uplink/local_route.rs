@@ -160,7 +160,7 @@ impl NetSnapshot {
         })
     }
 
-    /// The machine's own default route by an interface, and by this router if one is given.
+    /// The machine's or a group's default route by an interface, and by this router if one is given.
     pub(super) fn own_default(
         &self,
         index: u32,
@@ -169,7 +169,8 @@ impl NetSnapshot {
     ) -> Option<TableRoute> {
         let own = self.routes.iter().filter(|route| {
             let is_default = route.to().1 == 0 && route.to().0.is_ipv4() == ipv4;
-            is_default && !route.is_ours() && !route.is_source_copy()
+            let is_uplinks = route.is_ours() && route.table() != TableRoute::MAIN;
+            is_default && !is_uplinks && !route.is_source_copy()
         });
         let own = own.filter(|route| route.index() == Some(index));
         let own = own.filter(|route| router.is_none() || route.gateway() == router);

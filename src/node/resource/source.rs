@@ -6,7 +6,9 @@
 use super::events::kernel_error;
 use super::native::{NativeResult, NativeState};
 use latido_messages::{Message, msg};
-use latido_platform::netlink::{IfAddress, NetlinkResult, NetlinkSocket, TableRoute};
+use latido_platform::netlink::{
+    IfAddress, Lifetime, NetlinkResult, NetlinkSocket, Scope, TableRoute,
+};
 use rustix::io::Errno;
 use std::net::IpAddr;
 
@@ -73,11 +75,20 @@ impl DefaultRoutes {
         if out.is_some_and(|out| out.is_vpn()) {
             return Ok(SourcePlan::Yield);
         }
-        // An interface that has lost its lease: the router of another one would drop the packets.
-        let has_own = self.addresses.iter().any(|own| {
+        let mut own: Vec<&IfAddress> = self.addresses.iter().collect();
+        own.retain(|own| {
             own.index == lan && own.is_the_machines() && own.address.is_ipv4() == address.is_ipv4()
         });
-        Ok(if has_own || link.no_arp { self.copies_of(best) } else { no_route })
+        let has_own = !own.is_empty();
+        own.retain(|own| own.scope == Scope::Global);
+        // Only a static network can be routed to this machine. One from DHCP or advertisements has
+        // lost its own router, and the router of another interface would drop its packets.
+        let is_static = !own.is_empty() && own.iter().all(|own| own.lifetime == Lifetime::FOREVER);
+        Ok(match () {
+            () if is_static || link.no_arp => self.copies_of(best),
+            () if has_own => SourcePlan::Yield,
+            () => no_route,
+        })
     }
 
     fn copies_of(&self, original: &TableRoute) -> SourcePlan {

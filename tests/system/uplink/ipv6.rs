@@ -69,6 +69,24 @@ impl Office {
 }
 
 #[test]
+fn a_groups_default_route_and_source_count_before_an_advertised_route() {
+    let resources = "{ address = \"2001:db8:1::100/64\", interface = \"eth0\" }, \
+                     { route = \"default via 2001:db8:1::1 dev eth0 metric 100\" }, \
+                     { source = \"2001:db8:1::100\" }";
+    let office = Office::new(&(super::source::group(resources) + TWO_WAYS)).with_ipv6();
+    office.scene.start("pi");
+    office.both_work("pi");
+    office.scene.wait("the uplink to have the group's router", || {
+        let routes = office.sh("pi", "ip -6 route show table all | grep 'table 7600'; :");
+        routes.contains("via 2001:db8:1::1 ").then_some(())
+    });
+    office.scene.wait("the group's source", || {
+        let own = office.connect6().ok()?.local_addr().ok()?;
+        (own.ip().to_string() == "2001:db8:1::100").then_some(())
+    });
+}
+
+#[test]
 fn ipv6_changes_the_uplink_and_is_refused_while_the_one_in_use_has_none() {
     let office = Office::new(TWO_WAYS).with_ipv6();
     office.scene.start("pi");

@@ -129,6 +129,21 @@ fn the_source_follows_what_others_do_to_the_default_route() {
 }
 
 #[test]
+fn the_source_is_not_used_on_another_interface_when_its_own_has_lost_its_router() {
+    let office = Office::new(&group(SOURCE));
+    let leased = "ip address change 192.168.1.10/24 dev eth0 valid_lft 3000 preferred_lft 3000; \
+                  ip route del default; ip route add default via 192.168.1.1 metric 100; \
+                  ip route add default via 192.168.8.1 metric 200";
+    office.sh("pi", leased);
+    office.scene.start("pi");
+    office.speaks_from(ADDRESS);
+    office.sh("pi", "ip route del default via 192.168.1.1 metric 100");
+    office.speaks_from("192.168.8.10");
+    office.sh("pi", "ip route add default via 192.168.1.1 metric 100");
+    office.speaks_from(ADDRESS);
+}
+
+#[test]
 fn what_an_earlier_release_has_left_is_put_back() {
     let office = Office::new(&group(SOURCE));
     let before = office.routing("pi");
