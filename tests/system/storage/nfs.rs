@@ -36,4 +36,9 @@ fn clients_of_every_version_keep_their_files_locks_and_writes() {
             });
         }
     });
+    let mountd = || recipe.site.run(0, "sleep 0.5; systemctl show -p MainPID --value nfs-mountd").1;
+    let killed = mountd();
+    assert_ne!(killed, "0");
+    recipe.site.does(0, &format!("kill -KILL {killed}"));
+    wait_for(LONG, "a new rpc.mountd", || (![&*killed, "0"].contains(&&*mountd())).then_some(()));
 }
