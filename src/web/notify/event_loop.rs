@@ -111,11 +111,14 @@ async fn retry_recipients(
             _ => return,
         }
         tokio::time::sleep(Duration::from_secs(pause)).await;
-        match way.tell(message).await {
-            Ok(()) => return desk.notices.fared(desk, &way, Ok(())).await,
-            Err(HttpError::Later(_)) => {}
-            outcome => lacking = deferred(&outcome),
-        }
+        let outcome = match way.tell(message).await {
+            Err(HttpError::Later(_)) => continue,
+            // The first recipients have it: the channel has not failed.
+            Err(HttpError::Refused(why)) => Err(HttpError::Partly(why, Vec::new())),
+            outcome => outcome,
+        };
+        lacking = deferred(&outcome);
+        desk.notices.fared(desk, &way, outcome).await;
     }
 }
 

@@ -30,6 +30,8 @@ fn a_refused_recipient_silences_nobody_and_one_that_is_put_off_gets_it_later() {
     write(&scene, "access", "gone@example.org 550 5.1.1 no such mailbox\n");
     wait::until(SOON * 3, "the mail that was put off", || alarms("full").pop()).expect("it comes");
     assert_eq!((alarms("ana").len(), alarms("gone").len()), (1, 0));
-    let problems = scene.status("laptop")["problems"].to_string();
+    let problems = scene.wait_status("laptop", "full is no problem any more", |status| {
+        Some(status["problems"].to_string()).filter(|all| !all.contains("(452)"))
+    });
     assert!(problems.contains("gone@example.org: permanent error (550)"), "{problems}");
 }
