@@ -3,14 +3,19 @@ use super::super::script::LOOK_UP;
 use super::programs::{file, interpreter};
 use super::{EarlierResources, Readiness};
 use latido_messages::msg;
+use latido_platform::permissions::is_interpreter;
 use latido_platform::process::printed_by;
 use latido_platform::user::User;
 use std::path::Path;
 use std::process::Command;
 
-const PROPERTIES: &str = "Id,LoadState,Requires,ExecStartPre,ExecStart,User,Group,DynamicUser,\
-                          RootDirectory,RootImage,EnvironmentFiles,WorkingDirectory,StateDirectory,\
-                          CacheDirectory,LogsDirectory";
+const PROPERTIES: &str = "Id,LoadState,Requires,ExecStartPre,ExecStart,ExecStartPost,User,Group,\
+                          SupplementaryGroups,DynamicUser,RootDirectory,RootImage,BindPaths,\
+                          BindReadOnlyPaths,ExecSearchPath,EnvironmentFiles,WorkingDirectory,\
+                          StateDirectory,CacheDirectory,LogsDirectory";
+/// Where systemd looks for a program that has no path (systemd.service(5)).
+const SEARCHED: [&str; 6] =
+    ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 pub(super) fn unit(name: &str, earlier: &EarlierResources) -> Readiness {
     let shown = show(PROPERTIES, &[name]);
@@ -46,28 +51,51 @@ pub(super) fn judge_unit(name: &str, shown: &str, earlier: &EarlierResources) ->
         Some("bad-setting" | "error") => return Err(msg!(standby_unit_broken, unit)),
         _ => {}
     }
-    if value("RootDirectory").or(value("RootImage")).is_some() {
+    // Such a unit sees other files than we do.
+    if ["RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths"].map(value) != [None; 4] {
         return Ok(());
     }
-    let starts = [value("ExecStartPre"), value("ExecStart")].into_iter().flatten();
-    let starts = starts.filter(|line| !line.contains("ignore_errors=yes"));
-    let programs = starts.filter_map(|line| line.strip_prefix("{ path=")?.split(" ; ").next());
-    // systemd looks for a name without a path itself.
-    for program in programs.map(Path::new).filter(|it| it.is_absolute() && !earlier.may_bring(it)) {
-        let why = program.metadata().err().map(|error| msg!(script_cannot_run, error));
-        why.map_or(Ok(()), |why| Err(msg!(standby_unit_program, program, unit, why)))?;
-        interpreter(program, earlier)?;
+    let starts = ["ExecStartPre", "ExecStart", "ExecStartPost"].into_iter().filter_map(value);
+    for line in starts.filter(|line| !line.contains("ignore_errors=yes")) {
+        command(unit, line, value("ExecSearchPath").is_some(), earlier)?;
     }
     let files = values(shown, "EnvironmentFiles").filter(|line| !line.contains(['*', '?', '[']));
     let files = files.filter_map(|line| line.strip_suffix(" (ignore_errors=no)"));
     let makes_one = ["StateDirectory", "CacheDirectory", "LogsDirectory"].map(value) != [None; 3];
     let directory = value("WorkingDirectory").filter(|_| !makes_one);
     files.chain(directory).try_for_each(|path| file(path, unit, earlier))?;
-    let named = |key| value(key).filter(|name| name.parse::<u32>().is_err());
-    let (user, group) = (named("User"), named("Group"));
-    if value("DynamicUser") == Some("yes") || user.or(group).is_none() {
+    if value("DynamicUser") == Some("yes") {
         return Ok(());
     }
-    let found = User::lookup(user.unwrap_or("root"), group);
-    found.map(drop).map_err(|text| msg!(labelled, label = unit, text))
+    let is_name = |word: &&str| word.parse::<u32>().is_err();
+    let groups = value("SupplementaryGroups").into_iter().flat_map(str::split_whitespace);
+    let groups = groups.chain(value("Group")).filter(is_name).map(|group| ("root", Some(group)));
+    let mut accounts =
+        value("User").filter(is_name).map(|user| (user, None)).into_iter().chain(groups);
+    let found = accounts.try_for_each(|(user, group)| User::lookup(user, group).map(drop));
+    found.map_err(|text| msg!(labelled, label = unit, text))
+}
+
+/// One command, shown as `{ path=/bin/sh ; argv[]=/bin/sh /opt/start ; … }`.
+fn command(unit: &str, line: &str, has_own_path: bool, earlier: &EarlierResources) -> Readiness {
+    let field = |key: &str| line.split_once(key)?.1.split(" ; ").next();
+    let Some(program) = field("{ path=").map(Path::new) else { return Ok(()) };
+    if program.is_relative() {
+        let is_there =
+            has_own_path || SEARCHED.iter().any(|it| Path::new(it).join(program).exists());
+        return if is_there { Ok(()) } else { Err(msg!(standby_no_command, command = program)) };
+    }
+    if earlier.may_bring(program) {
+        return Ok(());
+    }
+    let why = program.metadata().err().map(|error| msg!(script_cannot_run, error));
+    why.map_or(Ok(()), |why| Err(msg!(standby_unit_program, program, unit, why)))?;
+    interpreter(program, earlier)?;
+    // Quotes are not shown: only a single argument without a blank or a variable is certain.
+    match field("argv[]=").map(|words| words.split(' ').collect::<Vec<_>>()).as_deref() {
+        Some([_, script]) if is_interpreter(program) && !script.contains('$') => {
+            file(script, unit, earlier)
+        }
+        _ => Ok(()),
+    }
 }
