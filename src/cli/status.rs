@@ -51,8 +51,8 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
                 && let Some((pid, _)) = latido_node::run_dir::supervisor(&args.place.runtime_dir)
             {
                 super::complain(format_args!(
-                    "the supervisor runs (process {pid}), but its engine does not stay up: see \
-                     the log; `latido stop` ends both"
+                    "the supervisor runs (process {pid}), but its engine is still starting or does \
+                     not stay up: see the log; `latido stop` ends both"
                 ));
                 return ExitCode::from(super::UNKNOWN);
             }

@@ -89,11 +89,15 @@ fn is_taken(address: SocketAddr) -> bool {
     let ours = processes.filter(|process| read(&process.join("comm")) == "latido-desk\n");
     let mut held = Vec::new();
     for process in ours {
-        match fs::read_dir(process.join("fd")) {
-            Ok(open) => held.extend(open.flatten().flat_map(|fd| fs::read_link(fd.path()))),
-            // Only root may look; most likely the port is its own.
-            Err(error) if error.kind() == ErrorKind::PermissionDenied => return false,
-            Err(_) => {}
+        let open = fs::read_dir(process.join("fd"));
+        let files = open.map(|open| open.flatten().map(|fd| fs::read_link(fd.path())).collect());
+        for file in files.unwrap_or_else(|error| vec![Err(error)]) {
+            match file {
+                Ok(file) => held.push(file),
+                // That needs CAP_SYS_PTRACE; most likely the port is its own.
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => return false,
+                Err(_) => {}
+            }
         }
     }
     sockets.iter().any(|socket| !held.contains(socket))

@@ -122,6 +122,9 @@ fn mail_ping_checks_watches_and_uplinks_work_with_the_packages_users() {
     }
     let status = pi.run("latido status").text;
     assert!(!status.contains("read-only"), "{status}");
+    // A reload runs `latido check` with the unit's capabilities.
+    let said = pi.does("setpriv --bounding-set -sys_ptrace latido check");
+    assert!(!said.contains("another program listens"), "{said}");
 }
 
 #[test]
