@@ -56,6 +56,9 @@ notify-acknowledge = Se repite cada { $every } hasta que se confirme: sudo latid
 notify-sent-by = Clúster { $cluster }, avisa { $node }.
 notify-test-title = una prueba de { $node }
 notify-test-text = Esto es `latido notify test`. No ha pasado nada.
+notify-delayed-title = con { $by } de retraso: { $text }
+notify-delayed-text = El servidor de correo no lo aceptó al principio. Puede que ya haya pasado: vea `latido
+    status`.
 notify-works = funciona
 notify-works-again = { $channel }: los avisos vuelven a entregarse
 notify-failing = no se pueden entregar los avisos: { $why }

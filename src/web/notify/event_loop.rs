@@ -105,13 +105,15 @@ async fn retry_recipients(
     mut lacking: Vec<String>,
     message: &Notification,
 ) {
+    let begun = Instant::now();
     for pause in RECIPIENT_PAUSES {
         match &mut way.notify.way {
             NotifyMethod::Mail(mail) if !lacking.is_empty() => mail.to.clone_from(&lacking),
             _ => return,
         }
         tokio::time::sleep(Duration::from_secs(pause)).await;
-        let outcome = match way.tell(message).await {
+        let late = super::message::delayed(message, &way, begun.elapsed().as_secs_f64());
+        let outcome = match way.tell(&late).await {
             Err(HttpError::Later(_)) => continue,
             // The first recipients have it: the channel has not failed.
             Err(HttpError::Refused(why)) => Err(HttpError::Partly(why, Vec::new())),

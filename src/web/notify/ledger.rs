@@ -267,7 +267,10 @@ impl IncidentLog {
                 true => apart(one) < TOGETHER || both_last || is_during,
                 false => apart(one) < APART,
             };
-            one.subject == subject && one.outage.is_some() == of_outage && is_near
+            // A moment has all its points, and is not what happened shortly before or after it.
+            let is_moment = one.ended == Some(one.began) && one.outage.is_none();
+            let is_it = !is_moment || one.points.iter().any(|it| known.points.contains(&it.key));
+            one.subject == subject && one.outage.is_some() == of_outage && is_near && is_it
         };
         let all = self.incidents.iter_mut().filter(same);
         let Some(incident) = all.min_by(|a, b| apart(a).total_cmp(&apart(b))) else { return false };

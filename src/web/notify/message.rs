@@ -125,6 +125,14 @@ pub(super) fn write(
     }
 }
 
+/// A message that arrives late: newer ones may have overtaken it.
+pub(super) fn delayed(message: &Notification, way: &NotifyChannel, by: f64) -> Notification {
+    let language = Language::of(&way.notify.language).unwrap_or_default();
+    let title = msg!(notify_delayed_title, by = seconds(by), text = message.title).render(language);
+    let text = format!("{}\n\n{}", msg!(notify_delayed_text).render(language), message.text);
+    Notification { title, text, ..message.clone() }
+}
+
 /// Both nodes give the same news the same name: where both tell them after all, a mail server may
 /// see it.
 fn identity(parts: &[IncidentUpdate], way: &NotifyChannel, scene: &ServingSnapshot) -> String {

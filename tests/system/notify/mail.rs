@@ -28,7 +28,8 @@ fn a_refused_recipient_silences_nobody_and_one_that_is_put_off_gets_it_later() {
     let mail = scene.wait("ana's mail", || alarms("ana").pop());
     assert!(mail.contains("Received: from [10.77.0.2] "), "its greeting: {mail}");
     write(&scene, "access", "gone@example.org 550 5.1.1 no such mailbox\n");
-    wait::until(SOON * 3, "the mail that was put off", || alarms("full").pop()).expect("it comes");
+    let late = wait::until(SOON * 3, "the mail that was put off", || alarms("full").pop());
+    assert!(late.expect("it comes").contains("] delayed by ") && !mail.contains("delayed by"));
     assert_eq!((alarms("ana").len(), alarms("gone").len()), (1, 0));
     let problems = scene.wait_status("laptop", "full is no problem any more", |status| {
         Some(status["problems"].to_string()).filter(|all| !all.contains("(452)"))

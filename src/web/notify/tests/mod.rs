@@ -487,6 +487,22 @@ fn a_second_death_is_told_as_soon_as_the_first() {
 }
 
 #[test]
+fn the_starts_of_a_node_do_not_count_as_notified_deaths() {
+    let mut pair = Pair::new(&notify());
+    pair.groups[0].owner = Some("pi".into());
+    let peer = || Some("laptop".to_owned());
+    for deaths in 1..=4 {
+        pair.note(1, Record::new("started", "notice", "started"));
+        pair.pass(12.0);
+        pair.desks[1].on = false;
+        pair.note(0, Record { peer: peer(), ..Record::new("node-dead", "error", "silent") });
+        pair.pass(12.0);
+        assert_eq!(pair.titles().len(), 2 * deaths - 1, "{:?}", pair.titles());
+        pair.back();
+    }
+}
+
+#[test]
 fn a_node_that_comes_and_goes_is_told_ever_more_seldom_and_costs_no_memory() {
     let mut pair = Pair::new(&notify());
     pair.groups[0].owner = Some("pi".into());
