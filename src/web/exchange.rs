@@ -169,7 +169,7 @@ pub(super) async fn run(desk: Arc<WebState>) {
 
 async fn ask(desk: Arc<WebState>, node: String) {
     let ring = Ring::new(kept(&desk, &node), KEPT);
-    let mut known = ring.read();
+    let mut known = latest_history(ring.read());
     history::settle_times(&mut known);
     desk.with_other(&node, |other| other.records = known);
     let (writes, waiting) = mpsc::channel(16);
@@ -179,6 +179,12 @@ async fn ask(desk: Arc<WebState>, node: String) {
         desk.with_other(&node, |other| other.trouble = why);
         sleep(AGAIN).await;
     }
+}
+
+/// The numbers of a reinstalled node begin again. What it noted before would pass for news.
+fn latest_history(mut records: Vec<Record>) -> Vec<Record> {
+    let again = records.windows(2).rposition(|two| two[1].number < two[0].number);
+    records.split_off(again.map_or(0, |before| before + 1))
 }
 
 /// Where another node's records are kept: `latido events` reads them there.
@@ -383,6 +389,17 @@ pub(super) async fn order(desk: &WebState, node: &str, order: ControlRequest) ->
 mod tests {
     use super::*;
     use latido_platform::seal::{self, open};
+
+    #[test]
+    fn what_a_node_noted_before_it_was_reinstalled_is_not_read_again() {
+        let latest = |numbers: &[u64]| {
+            let record = |number: &u64| Record { number: *number, ..Record::default() };
+            let records = latest_history(numbers.iter().map(record).collect());
+            Vec::from_iter(records.iter().map(|record| record.number))
+        };
+        assert_eq!(latest(&[700, 701, 1, 2, 3]), [1, 2, 3]);
+        assert_eq!((latest(&[1, 2, 9]), latest(&[])), (vec![1, 2, 9], vec![]));
+    }
 
     #[test]
     fn a_ticket_permits_one_order() {
