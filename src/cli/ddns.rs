@@ -1,6 +1,6 @@
 //! `latido ddns`: dynamic DNS names, and whether their providers were updated.
 use super::command::{CommandError, conclude_as};
-use super::notify::note;
+use super::notify::{note, staleness};
 use latido_api::Client;
 use latido_api::history::Record;
 use latido_config::format_duration;
@@ -82,23 +82,7 @@ fn list(place: &Path) -> Result<String, CommandError> {
         1 => "1 name".to_owned(),
         count => format!("{count} names"),
     };
-    let state = Client::connect(place)?.desk()?.place;
-    let stale = cannot_be_written(&state).then(|| {
-        let state = state.display();
-        format!("\n{state} is full or read-only: this list may be out of date; updates go on")
-    });
-    Ok(format!(
-        "{count}{}{}",
-        names.iter().map(line).collect::<String>(),
-        stale.unwrap_or_default()
-    ))
-}
-
-/// The list is read from a file in this directory.
-fn cannot_be_written(dir: &Path) -> bool {
-    rustix::fs::statvfs(dir).is_ok_and(|fs| {
-        fs.f_bavail == 0 || fs.f_flag.contains(rustix::fs::StatVfsMountFlags::RDONLY)
-    })
+    Ok(format!("{count}{}{}", names.iter().map(line).collect::<String>(), staleness(place)?))
 }
 
 fn again(place: &Path) -> Result<String, CommandError> {

@@ -82,9 +82,23 @@ fn list(place: &Path) -> Result<String, CommandError> {
         let by = one.by.as_ref().map(|by| format!(", {by} takes care of it")).unwrap_or_default();
         format!("\n  {}  {} (since {}{by})", one.subject, one.text, one.since)
     };
-    Ok(match open.is_empty() {
+    let list = match open.is_empty() {
         true => "nothing needs anybody".to_owned(),
         false => format!("{} to look at{}", open.len(), open.iter().map(line).collect::<String>()),
+    };
+    Ok(list + &staleness(place)?)
+}
+
+/// A line of warning if the web companion cannot save its files, from which the lists are read.
+pub(super) fn staleness(place: &Path) -> Result<String, CommandError> {
+    let dir = Client::connect(place)?.desk()?.place;
+    let is_stuck = rustix::fs::statvfs(&dir).is_ok_and(|fs| {
+        fs.f_bavail == 0 || fs.f_flag.contains(rustix::fs::StatVfsMountFlags::RDONLY)
+    });
+    let dir = dir.display();
+    Ok(match is_stuck {
+        true => format!("\n{dir} is full or read-only, so this may be out of date: make room"),
+        false => String::new(),
     })
 }
 
@@ -97,7 +111,7 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, CommandError> {
         let all = if all.is_empty() { "nothing".to_owned() } else { all.join(", ") };
         let why =
             format!("`{subject}` names nothing that needs somebody, or several things: {all}");
-        return Err(CommandError::Failed(why));
+        return Err(CommandError::Failed(why + &staleness(place)?));
     };
     let subject = found.subject.as_str();
     // Whoever has logged in, also if he has become root since.

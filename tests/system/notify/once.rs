@@ -119,6 +119,8 @@ fn a_full_state_directory_is_notified_and_so_is_its_end() {
     assert_eq!(told(1), ["state-dir is bad on laptop"]);
     let text = &web.got()[0].body;
     assert!(text.contains("No space left on device") && text.contains("free space"), "{text}");
+    let (_, list) = scene.latido("laptop", &["notify", "list"]);
+    assert!(list.contains("may be out of date"), "{list}");
     shell("rm $0/filler");
     assert_eq!(told(2)[1..], ["state-dir is good again on laptop"]);
 }
