@@ -160,7 +160,7 @@ impl NetSnapshot {
         })
     }
 
-    /// The machine's or a group's default route by an interface, and by this router if one is given.
+    /// The default route of the machine or a group by an interface, and by this router if given.
     pub(super) fn own_default(
         &self,
         index: u32,
