@@ -183,7 +183,7 @@ impl Cluster {
         let (rank, node) = self.successor(group, false)?;
         let asked = !rank.unasked || state.hand_back && rank.place < self.own_place(group);
         let why = if connected { StopReason::Connected } else { StopReason::HandOver };
-        (asked || reason && !self.may_lack_data(group, rank)).then_some((why, node))
+        ((asked || reason) && !self.may_lack_data(group, rank)).then_some((why, node))
     }
 
     /// Whether a node of this rank may be unable to start `group`, which runs well here: a bad

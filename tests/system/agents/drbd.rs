@@ -149,6 +149,19 @@ fn a_node_in_standby_keeps_the_group_until_the_peer_has_all_data() {
 }
 
 #[test]
+fn a_takeover_by_hand_waits_until_the_node_has_all_data() {
+    let scene = pair(SERIAL);
+    set(&scene, "laptop", &[("disk", "Inconsistent")]);
+    scene.logged("laptop", 0, &["DRBD resource r0: its data here is being copied"]);
+    let term = || group_of(&scene.status("pi"), "data").map(|group| group["term"].clone());
+    let before = term().expect("the group");
+    let (code, said) = scene.latido("laptop", &["takeover"]);
+    assert_eq!((code, term()), (1, Some(before)), "{said}");
+    set(&scene, "laptop", &CONNECTED);
+    scene.settled("data", "laptop");
+}
+
+#[test]
 fn the_peer_is_outdated_over_a_serial_line_and_gets_no_group_until_it_is_connected() {
     let scene = pair(SERIAL);
     // The owner notices it first.
