@@ -167,7 +167,7 @@ fn nothing_runs(path: &Path, runtime: &Path) -> String {
     match remove_left_ways(runtime) {
         false if stale => format!("{none}; removed its routes from addresses that have gone"),
         true => format!(
-            "{none}; the rules of its ways out were left, and are removed: the main routing \
+            "{none}; removed the routing rules of its uplinks: the main routing \
              table decides again"
         ),
         false => format!("nothing to do: {none}"),

@@ -329,7 +329,7 @@ mod tests {
 
         #[test]
         fn the_script_of_an_interpreter_is_checked_too() {
-            let dir = tree("echo true >script; chmod 777 script");
+            let dir = tree("echo true >script; chmod 666 script; install -m 777 script program");
             let script = dir.join("script").display().to_string();
             assert!(reject_untrusted_command(&["/bin/sh", "-e", &script]).is_err());
             assert!(reject_untrusted_command(&["/usr/bin/python3.11", &script]).is_err());
@@ -340,12 +340,12 @@ mod tests {
             for line in [
                 "python3 -W ignore script",
                 "bash -eo pipefail script",
-                "/usr/bin/env X=1 ./script",
+                "/usr/bin/env X=1 ./program",
                 "nice -n 5 timeout 9 sh script",
             ] {
                 assert!(judge(line).is_err(), "{line}");
             }
-            for line in ["cat script", "nice cat script", "python3 -m app script", "env X=1"] {
+            for line in ["cat script", "nice cat ./program", "python3 -m app script", "env X=1"] {
                 assert_eq!(judge(line), Ok(()), "{line}");
             }
         }

@@ -346,7 +346,10 @@ mod tests {
             "\n[[sync]]\npaths = [\"/srv/www\", \"/srv/db\", \"/home\"]\n\
              exclude = [\"*.tmp\", \".git\", \"cache/\"]\n"
         );
-        let other = ["12: `*.tmp`, `.git`, `cache/` will no longer be copied in /srv/db", "13: `*"];
+        let other = [
+            "12: `*.tmp`, `.git`, `cache/` will no longer be copied in /srv/db",
+            "13: `*.tmp`, `.git`, `cache/` will no longer be copied in /home",
+        ];
         let idle = ["2: not carried over: `logfile`, `statusFile`", "9: not carried over: `delay`"];
         says(&said, &[idle, other].concat());
     }

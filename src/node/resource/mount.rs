@@ -400,3 +400,16 @@ fn exit_and_errors(mut command: Command) -> io::Result<(Option<i32>, String)> {
     errors.lines().for_each(|line| eprintln!("{line}"));
     Ok((code, errors))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_of_the_program_mount_is_reported_in_its_own_words() {
+        let (directory, device) = (PathBuf::from("/no/directory"), "/no/source".to_owned());
+        let it = Mount { directory, device, fs: None, options: "bind".into(), fsck: false };
+        let why = mount_by_program(&it, &it.directory).expect_err("nothing is there");
+        assert!(why.contains(": mount: /no/directory: "), "{why}");
+    }
+}

@@ -85,8 +85,9 @@ impl Worker {
             }
         };
         let program = run.command.first().map_or("", String::as_str);
+        let directory = run.directory.as_deref().unwrap_or(std::path::Path::new("/"));
         match user.as_ref().is_none_or(|user| user.uid == 0) {
-            true => permissions::reject_untrusted_command(&run.command)?,
+            true => permissions::reject_untrusted_command_in(&run.command, directory)?,
             false => permissions::reject_world_writable(std::path::Path::new(program))?,
         }
         let mut command = user_program::command(program);

@@ -53,7 +53,7 @@ pub(super) fn mount(it: &Mount, earlier: &EarlierResources, how: Inspection) -> 
         return Err(msg!(standby_no_helper, fs, package));
     }
     if it.fsck {
-        command("fsck")?;
+        installed("fsck")?;
     }
     let mut options = it.options.split(',').filter_map(|option| option.split_once('='));
     let file = options.find(|(key, _)| ["credentials", "cred"].contains(key));
@@ -116,7 +116,7 @@ fn is_installed(command: &str) -> bool {
     user_program::find(command.as_ref(), &SYSTEM_DIRS).is_some()
 }
 
-fn command(command: &str) -> Readiness {
+pub(super) fn installed(command: &str) -> Readiness {
     if is_installed(command) { Ok(()) } else { Err(msg!(standby_no_command, command)) }
 }
 

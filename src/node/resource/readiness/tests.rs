@@ -100,7 +100,8 @@ fn a_unit_is_judged_by_what_systemd_shows() {
     let optional = "EnvironmentFiles=/no/env (ignore_errors=yes)\nWorkingDirectory=!/no/dir\n";
     let made = "WorkingDirectory=/var/lib/no-web\nStateDirectory=no-web\n";
     let image = format!("{}RootImage=/web.raw\n", start("/no/web"));
-    for shown in ["", &well, dynamic, optional, made, &image, &start("sh")] {
+    let bound = format!("{}BindReadOnlyPaths=/opt/web:/no\n", start("/no/web"));
+    for shown in ["", &bound, &well, dynamic, optional, made, &image, &start("sh")] {
         assert_eq!(judge(shown), Ok(()), "{shown}");
     }
     for (shown, words) in [
@@ -113,6 +114,7 @@ fn a_unit_is_judged_by_what_systemd_shows() {
         ("SupplementaryGroups=root no-such-group\n", "no-such-group"),
         (&start("no-such-program"), "no-such-program"),
         (&start("/bin/sh").replace("=x", "=sh /no/script"), "/no/script"),
+        ("BindPaths=/a:/b\nUser=no-such-user\n", "no-such-user"),
         ("Group=no-such-group\n", "no-such-group"),
         ("User=no-such-user\nDynamicUser=no\n", "no-such-user"),
     ] {

@@ -1,6 +1,7 @@
 //! Readiness of systemd units, by what `systemctl show` prints.
 use super::super::script::LOOK_UP;
 use super::programs::{file, interpreter};
+use super::storage::installed;
 use super::{EarlierResources, Readiness};
 use latido_messages::msg;
 use latido_platform::permissions::is_interpreter;
@@ -13,9 +14,6 @@ const PROPERTIES: &str = "Id,LoadState,Requires,ExecStartPre,ExecStart,ExecStart
                           SupplementaryGroups,DynamicUser,RootDirectory,RootImage,BindPaths,\
                           BindReadOnlyPaths,ExecSearchPath,EnvironmentFiles,WorkingDirectory,\
                           StateDirectory,CacheDirectory,LogsDirectory";
-/// Where systemd looks for a program that has no path (systemd.service(5)).
-const SEARCHED: [&str; 6] =
-    ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 pub(super) fn unit(name: &str, earlier: &EarlierResources) -> Readiness {
     let shown = show(PROPERTIES, &[name]);
@@ -51,19 +49,13 @@ pub(super) fn judge_unit(name: &str, shown: &str, earlier: &EarlierResources) ->
         Some("bad-setting" | "error") => return Err(msg!(standby_unit_broken, unit)),
         _ => {}
     }
-    // Such a unit sees other files than we do.
-    if ["RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths"].map(value) != [None; 4] {
+    // Such a unit has its own files and users.
+    if value("RootDirectory").or(value("RootImage")).is_some() {
         return Ok(());
     }
-    let starts = ["ExecStartPre", "ExecStart", "ExecStartPost"].into_iter().filter_map(value);
-    for line in starts.filter(|line| !line.contains("ignore_errors=yes")) {
-        command(unit, line, value("ExecSearchPath").is_some(), earlier)?;
+    if value("BindPaths").or(value("BindReadOnlyPaths")).is_none() {
+        paths(unit, shown, earlier)?;
     }
-    let files = values(shown, "EnvironmentFiles").filter(|line| !line.contains(['*', '?', '[']));
-    let files = files.filter_map(|line| line.strip_suffix(" (ignore_errors=no)"));
-    let makes_one = ["StateDirectory", "CacheDirectory", "LogsDirectory"].map(value) != [None; 3];
-    let directory = value("WorkingDirectory").filter(|_| !makes_one);
-    files.chain(directory).try_for_each(|path| file(path, unit, earlier))?;
     if value("DynamicUser") == Some("yes") {
         return Ok(());
     }
@@ -76,14 +68,26 @@ pub(super) fn judge_unit(name: &str, shown: &str, earlier: &EarlierResources) ->
     found.map_err(|text| msg!(labelled, label = unit, text))
 }
 
+/// The programs, files and directory that a unit names.
+fn paths(unit: &str, shown: &str, earlier: &EarlierResources) -> Readiness {
+    let value = |key| values(shown, key).next();
+    let starts = ["ExecStartPre", "ExecStart", "ExecStartPost"].into_iter().filter_map(value);
+    for line in starts.filter(|line| !line.contains("ignore_errors=yes")) {
+        command(unit, line, value("ExecSearchPath").is_some(), earlier)?;
+    }
+    let files = values(shown, "EnvironmentFiles").filter(|line| !line.contains(['*', '?', '[']));
+    let files = files.filter_map(|line| line.strip_suffix(" (ignore_errors=no)"));
+    let makes_one = ["StateDirectory", "CacheDirectory", "LogsDirectory"].map(value) != [None; 3];
+    let directory = value("WorkingDirectory").filter(|_| !makes_one);
+    files.chain(directory).try_for_each(|path| file(path, unit, earlier))
+}
+
 /// One command, shown as `{ path=/bin/sh ; argv[]=/bin/sh /opt/start ; … }`.
 fn command(unit: &str, line: &str, has_own_path: bool, earlier: &EarlierResources) -> Readiness {
     let field = |key: &str| line.split_once(key)?.1.split(" ; ").next();
     let Some(program) = field("{ path=").map(Path::new) else { return Ok(()) };
     if program.is_relative() {
-        let is_there =
-            has_own_path || SEARCHED.iter().any(|it| Path::new(it).join(program).exists());
-        return if is_there { Ok(()) } else { Err(msg!(standby_no_command, command = program)) };
+        return if has_own_path { Ok(()) } else { installed(&program.to_string_lossy()) };
     }
     if earlier.may_bring(program) {
         return Ok(());
