@@ -14,53 +14,54 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Between two looks at the status.
+/// Interval between status polls.
 const LOOK: Duration = Duration::from_millis(10);
-/// If nothing has moved for so long, nothing will: a node decides within milliseconds.
+/// A command without progress for this long is stuck: a node decides within milliseconds.
 const STUCK: Duration = Duration::from_secs(3);
 
 const STANDBY: &str = "\
-Without --group this node hands everything over and takes nothing while another node can, until
-`latido failback`. With --group only these groups move; they stay with the new owner until
+Without --group, all groups move off this node. Until `latido failback`, it takes a group only if
+no other node can. With --group, only the named groups move; they stay on their new owner until
 `latido failback --group NAME`.
 
-With [[sync]], the files are copied first while the group still runs. If they cannot be, it stays.
+With [[sync]], files are copied first, while the group is still running. If that fails, the group
+does not move.
 
-Example:  latido standby --group ftp    ->  standby: ftp handed over to debian in 0.21 s
+Example:  latido standby --group ftp    ->  standby: ftp moved to debian in 0.21 s
 
-Exit codes: 0 handed over, 1 refused (nobody able to take it: nothing has changed) or failed (the
-others could not start it: it is back here, and this node stays in standby), 3 no daemon runs here";
+Exit codes: 0 moved, 1 refused (no node can take the group; nothing changed) or failed (no other
+node could start it; it is back here, and this node stays in standby), 3 no daemon is running";
 const TAKEOVER: &str = "\
-The owner stops the groups and releases them, then they start here; they stay until `latido
-failback`. Without --group: all groups.
+The owner stops and releases the groups, then this node starts them. They stay here until
+`latido failback`. Without --group, all groups move.
 
-Exit codes: 0 they run here, 1 refused or failed, 3 no daemon runs here";
+Exit codes: 0 the groups are running here, 1 refused or failed, 3 no daemon is running";
 const FAILBACK: &str = "\
-Ends this node's standby, forgets failed starts here, and returns groups to the first node of
-their list that is able. Without --group: all groups.
+Takes this node out of standby, clears its failed starts, and returns each group to the first
+eligible node in its list. Without --group, this applies to all groups.
 
-Exit codes: 0 they run there, 1 refused or failed, 3 no daemon runs here";
+Exit codes: 0 the groups are running there, 1 refused or failed, 3 no daemon is running";
 const STOP: &str = "\
-Without --group the daemon on this node ends: groups go to another node where one is able;
-everything else is stopped; no address and no process stays behind. The same happens on SIGTERM.
+Without --group, stops the daemon on this node. Groups move to another node if one can take them,
+and are stopped otherwise. No address or process is left behind. SIGTERM does the same.
 
-With --group these groups are stopped wherever they run, and stay stopped on all nodes, through
-crashes and reboots too, until `latido start --group NAME` on any node. The daemons go on. A node
-that is away hears of it when it is back.
+With --group, stops the named groups wherever they run. They stay stopped on all nodes, even after
+crashes and reboots, until you run `latido start --group NAME` on any node. The daemons keep
+running. An unreachable node is updated when it returns.
 
 Example:  latido stop --group ftp    ->  stop: ftp is stopped in 0.13 s
 
-Exit codes: 0 ended, or nothing ran; 1 refused or failed, or a group could not be stopped;
-3 with --group: no daemon runs here";
+Exit codes: 0 stopped, or nothing was running; 1 refused or failed, or a group could not be stopped;
+3 no daemon is running (with --group only)";
 const START: &str = "\
-Ends `latido stop --group`, on whichever node that was said. The daemon is started by `latido run`.
+Undoes `latido stop --group`, whichever node it was run on. To start the daemon, use `latido run`.
 
-Exit codes: 0 they run, 1 refused or failed, 3 no daemon runs here";
+Exit codes: 0 the groups are running, 1 refused or failed, 3 no daemon is running";
 
-/// Where, and how long to wait.
+/// The daemon to connect to, and the timeout.
 #[derive(clap::Args, Clone, Debug)]
 struct WaitArgs {
-    /// Wait at most so long for the outcome [default: 60, and as long as files are copied]
+    /// Maximum time to wait for the result [default: 60, extended while files are being copied]
     #[arg(long, value_name = "SECONDS")]
     wait: Option<u32>,
     #[command(flatten)]
@@ -77,10 +78,10 @@ impl WaitArgs {
     }
 }
 
-/// Which groups.
+/// The groups to act on.
 #[derive(clap::Args, Clone, Debug)]
 struct GroupArgs {
-    /// Only this group; may be given several times.
+    /// Act on this group only; can be repeated.
     #[arg(long = "group", value_name = "NAME")]
     names: Vec<String>,
 }
@@ -92,7 +93,7 @@ macro_rules! moving {
         pub(super) struct $name {
             #[command(flatten)]
             groups: GroupArgs,
-            /// Move the groups even if their newest files cannot be copied first.
+            /// Move the groups even if their latest files cannot be copied first.
             #[arg(long)]
             force: bool,
             #[command(flatten)]
@@ -122,7 +123,7 @@ pub(super) struct StopArgs {
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = START)]
 pub(super) struct StartArgs {
-    /// Which group; may be given several times.
+    /// Group to start; can be repeated.
     #[arg(long = "group", value_name = "NAME", required = true)]
     names: Vec<String>,
     #[command(flatten)]
@@ -145,7 +146,7 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
         switchover::report_uncopied(&args.patience.place.runtime_dir, groups);
         return conclude(Order::StopGroup, outcome);
     }
-    // Its runtime directory may go with the daemon.
+    // The runtime directory may be removed when the daemon exits.
     let gate = Tag::of_directory(&args.patience.place.runtime_dir);
     let outcome = match end_daemon(&args.patience) {
         Err(CommandError::Client(ClientError::NotRunning(path))) => {
@@ -160,34 +161,34 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
     conclude(Order::Stop, outcome)
 }
 
-/// Who was killed has left its ways out behind.
+/// Removes the routes and uplink rules that a killed daemon left behind.
 fn nothing_runs(path: &Path, runtime: &Path) -> String {
-    let none = format!("no daemon answers at {}", path.display());
+    let none = format!("no daemon is running at {}", path.display());
     let stale = latido_node::resource::remove_stale_routes();
     match remove_left_ways(runtime) {
-        false if stale => format!("{none}; removed its routes from addresses that have gone"),
+        false if stale => format!("{none}; removed its routes with stale source addresses"),
         true => format!(
-            "{none}; removed the routing rules of its uplinks: the main routing \
-             table decides again"
+            "{none}; removed the routing rules of its uplinks: the main routing table applies \
+             again"
         ),
         false => format!("nothing to do: {none}"),
     }
 }
 
-/// The same, and where the node's gate still stands: it silences the addresses of its groups.
+/// Appends a warning if the node's lease gate is still attached and blocks its groups' addresses.
 fn with_gate(text: String, places: &[String]) -> String {
     if places.is_empty() {
         return text;
     }
     format!(
-        "{text}; but its lease gate is still on {}, and silences the addresses of its groups on \
+        "{text}; but its lease gate is still on {}, and blocks the addresses of its groups on \
          this machine. {}",
         places.join(", "),
         gate::CURE
     )
 }
 
-/// Why a command did not come to its end.
+/// The reason a command did not complete.
 #[derive(Debug)]
 pub(super) enum CommandError {
     Client(ClientError),
@@ -213,7 +214,7 @@ pub(super) fn conclude(order: Order, outcome: Result<String, CommandError>) -> E
     conclude_as(order.word(), outcome)
 }
 
-/// The same for what is called otherwise on the command line.
+/// Like [`conclude`], for a command whose name differs from that of its order.
 pub(super) fn conclude_as(word: &str, outcome: Result<String, CommandError>) -> ExitCode {
     let (text, code) = match outcome {
         Ok(text) => {
@@ -233,7 +234,7 @@ pub(super) fn conclude_as(word: &str, outcome: Result<String, CommandError>) -> 
     ExitCode::from(code)
 }
 
-/// Gives an order about groups and waits for its outcome, for so many seconds at most.
+/// Sends an order for groups and waits up to `wait` seconds for the result.
 pub(super) fn carry_out(
     order: Order,
     groups: &[String],
@@ -292,7 +293,7 @@ fn move_groups(
                     }
                 }
             },
-            // The engine may have been started again: it is back within milliseconds.
+            // The engine may have restarted, which takes milliseconds.
             Err(_) => {
                 if let Ok(again) = Client::connect(&patience.place.runtime_dir) {
                     client = again;
@@ -300,13 +301,13 @@ fn move_groups(
             }
         }
         if Instant::now() >= deadline {
-            let mut state = last.unwrap_or_else(|| "the daemon does not answer".into());
+            let mut state = last.unwrap_or_else(|| "the daemon is not responding".into());
             if copying {
                 switchover::call_off(&mut client, order, &before, names);
-                state += "; files were still being copied, so the switchover is called off";
+                state += "; files were still being copied, so the switchover was cancelled";
             }
             return Err(CommandError::Failed(format!(
-                "not done after {} s: {state}; see `latido status`",
+                "timed out after {} s: {state}; see `latido status`",
                 patience.seconds()
             )));
         }
@@ -318,7 +319,7 @@ pub(super) fn timed(text: &str, started: Instant) -> String {
     format!("{text} in {:.2} s", started.elapsed().as_secs_f64())
 }
 
-/// What has become of a command so far.
+/// The progress of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum CommandState {
     Pending(String),
@@ -326,10 +327,10 @@ enum CommandState {
     Failed(String),
 }
 
-/// One command on its way.
+/// A command in progress.
 struct PendingCommand {
     order: Order,
-    /// The groups to look at, the term of each before, and whether it has left this node meanwhile.
+    /// For each affected group: its name, its initial term, and whether it has left this node.
     groups: Vec<(String, u32, bool)>,
 }
 
@@ -337,10 +338,10 @@ impl PendingCommand {
     fn new(order: Order, before: Report, names: &[String]) -> PendingCommand {
         let mine = |group: &GroupReport| group.owner.as_deref() == Some(before.node.as_str());
         let concerned = |group: &&GroupReport| {
-            // What somebody has stopped on purpose is no part of `all`.
+            // `all` excludes groups that the administrator stopped.
             let all = names.is_empty() && !group.stopped_by_hand;
             let named = all || names.contains(&group.name);
-            // What others own is not ours to hand over.
+            // Standby moves only the groups that this node owns.
             named && (order != Order::Standby || mine(group))
         };
         let groups = before
@@ -354,27 +355,27 @@ impl PendingCommand {
 
     fn look(&mut self, now: &Report) -> CommandState {
         if self.groups.is_empty() {
-            return CommandState::Done("this node owned nothing to hand over; accepted".into());
+            return CommandState::Done("nothing to move from this node; accepted".into());
         }
         let (mut done, mut pending) = (Vec::new(), Vec::new());
         for (name, term, left) in &mut self.groups {
             let Some(group) = now.groups.iter().find(|group| group.name == *name) else {
-                return CommandState::Failed(format!("{name} is not configured any more"));
+                return CommandState::Failed(format!("{name} is no longer configured"));
             };
-            // The group has left this node and come back between two looks.
+            // The group may have left this node and returned between two polls.
             let moved = group.term.count != *term;
             *left |= moved;
             let verdict = match self.order {
                 Order::StopGroup => stopped(group, now),
                 _ if group.stopped_by_hand => {
-                    CommandState::Failed(format!("{name} was stopped by hand meanwhile"))
+                    CommandState::Failed(format!("{name} was stopped manually in the meantime"))
                 }
                 Order::StartGroup => started(group, now),
                 Order::Standby => handed_over(group, now, left),
                 Order::Failback if !moved => {
                     between_others(group, now).unwrap_or_else(|| arrived(self.order, group, now))
                 }
-                // It was here, and went back where it came from.
+                // It failed here and returned to its previous owner.
                 Order::Failback if group.failed_here => CommandState::Failed(failed_here(name)),
                 _ => arrived(self.order, group, now),
             };
@@ -397,14 +398,14 @@ impl PendingCommand {
         self.groups.iter().map(|group| group.0.as_str()).collect()
     }
 
-    /// Why nothing will move any more; `None`: something is still under way.
+    /// The reason the command is stuck, or `None` if it can still make progress.
     fn stuck(&self, now: &Report) -> Option<String> {
         let busy = |state: &StateWord<Phase>| state.known().is_some_and(is_under_way);
         let groups = || {
             let ours = |group: &&GroupReport| self.groups.iter().any(|it| it.0 == group.name);
             now.groups.iter().filter(ours)
         };
-        // A silent node may be dead soon, and its groups free.
+        // A late node may soon be declared dead, which frees its groups.
         let late = now.nodes.iter().any(|node| node.state == NodeState::Late);
         let moves = |group: &GroupReport| busy(&group.state) || busy(&group.local);
         if late || groups().any(|group| moves(group) || switchover::is_copying(group)) {
@@ -417,13 +418,13 @@ impl PendingCommand {
                 None => group_problem(group, now),
                 owner if owner == me && matches!(self.order, Order::Standby | Order::Failback) => {
                     Some(format!(
-                        "{name} still runs here: no other node takes it now, see `latido status`. \
-                         It goes as soon as one can"
+                        "{name} is still running here and will move as soon as another node can \
+                         take it; see `latido status`"
                     ))
                 }
                 Some(owner) if Some(owner) != me && self.order == Order::Takeover => Some(format!(
-                    "{name} still runs on {owner}, which does not hand it over: `latido status` \
-                     there may say why. It is asked for two minutes"
+                    "{name} has not been released by {owner}; `latido status` there may show \
+                     why. The request stays active for two minutes"
                 )),
                 Some(_) => None,
             }
@@ -431,12 +432,12 @@ impl PendingCommand {
     }
 }
 
-/// On its way up or down, or not looked at yet.
+/// Starting, stopping, or not yet probed.
 pub(super) fn is_under_way(phase: Phase) -> bool {
     matches!(phase, Phase::Unknown | Phase::Starting | Phase::Stopping)
 }
 
-/// Stopped everywhere, as far as it is known.
+/// Done once the group is stopped on all nodes, as far as this node knows.
 fn stopped(group: &GroupReport, now: &Report) -> CommandState {
     let name = &group.name;
     if group.state == Phase::Blocked || group.local == Phase::Blocked {
@@ -457,13 +458,13 @@ fn stopped(group: &GroupReport, now: &Report) -> CommandState {
     CommandState::Done(match away.is_empty() {
         true => format!("{name} is stopped"),
         false => format!(
-            "{name} is stopped here ({}, not heard now, learns it when it is back)",
+            "{name} is stopped here ({}: unreachable, will be updated on return)",
             away.join(" and ")
         ),
     })
 }
 
-/// Runs again, wherever it belongs.
+/// Done once the group is running on any node.
 fn started(group: &GroupReport, now: &Report) -> CommandState {
     let name = &group.name;
     match group.owner.as_deref() {
@@ -485,33 +486,33 @@ fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> CommandSta
     }
     if group.may_still_run_on.contains(&now.node) {
         let owner = group.owner.as_deref().filter(|owner| *owner != now.node);
-        // It moves all the same; a moment later the new owner is known.
+        // The group moves anyway; wait until the new owner is known.
         return match owner.filter(|_| group.state == Phase::Running) {
             None => CommandState::Pending(state(group)),
             Some(owner) => CommandState::Failed(format!(
-                "{name} runs on {owner} now, but a resource could not be stopped here and may run \
-                 twice: stop it here by hand (the daemon's log names it), then: latido failback \
-                 --group {name}"
+                "{name} runs on {owner} now, but a resource failed to stop here and may be \
+                 running twice. Stop it manually (see the daemon's log), then run `latido \
+                 failback --group {name}`"
             )),
         };
     }
-    // It ran here before the command, so it was away meanwhile and has come back.
+    // It was running here before the command, so it must have left and returned.
     if group.failed_here && group.owner.is_none() {
         return CommandState::Failed(format!(
-            "{name} runs nowhere: the other node did not keep it, and then it failed to start \
-             here; both logs name the resource. Mend it, then: latido failback --group {name}"
+            "{name} is not running on any node: the peer released it, then it failed to start \
+             here. Fix the resource named in both logs, then run `latido failback --group {name}`"
         ));
     }
     match group.owner.as_deref() {
         Some(owner) if owner != now.node => {
             *left = true;
             if group.state == Phase::Running && group.local == Phase::Stopped {
-                return CommandState::Done(format!("{name} handed over to {owner}"));
+                return CommandState::Done(format!("{name} moved to {owner}"));
             }
         }
         Some(_) if *left && group.state == Phase::Running => {
             return CommandState::Failed(format!(
-                "{name} came back to {}: the other node did not keep it; see its log",
+                "{name} came back to {}: the other node released it; see that node's log",
                 now.node
             ));
         }
@@ -521,20 +522,21 @@ fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> CommandSta
     CommandState::Pending(state(group))
 }
 
-/// Where a group goes back to.
+/// The target of a group's failback.
 fn home<'a>(group: &'a GroupReport, now: &'a Report) -> &'a String {
     let able = group.prefer.iter().find(|node| group.candidates.contains(node));
     able.or(group.prefer.first()).unwrap_or(&now.node)
 }
 
-/// A group that neither runs here nor belongs here cannot be moved from here: this node only
-/// forgets its own failure.
+/// A node that is neither the owner nor the failback target cannot move the group: it only clears
+/// its own failure.
 fn between_others(group: &GroupReport, now: &Report) -> Option<CommandState> {
     let (name, owner, home) = (&group.name, group.owner.as_ref()?, home(group, now));
     let third = *owner != now.node && *home != now.node && owner != home;
     third.then(|| {
         CommandState::Done(format!(
-            "{name} may run here again; it runs on {owner}. To move it to {home}, ask there"
+            "{name} may run here again; it runs on {owner}. To move it to {home}, run this \
+             command there"
         ))
     })
 }
@@ -556,28 +558,27 @@ fn arrived(order: Order, group: &GroupReport, now: &Report) -> CommandState {
 
 fn failed_here(name: &str) -> String {
     format!(
-        "{name} failed to start here: the daemon's log names the resource; mend it, then: latido \
-         failback --group {name}"
+        "{name} failed to start here. Fix the resource named in the daemon's log, then run \
+         `latido failback --group {name}`"
     )
 }
 
 fn blocked(name: &str, node: &str) -> String {
     format!(
-        "{name} is blocked on {node}: a resource could not be stopped; stop it there by hand, then \
-         there: latido failback --group {name}"
+        "{name} is blocked on {node}: a resource failed to stop. On that node, stop it manually, \
+         then run `latido failback --group {name}`"
     )
 }
 
 pub(super) fn state(group: &GroupReport) -> String {
-    let owner = group.owner.as_deref().unwrap_or("nobody");
+    let owner = group.owner.as_deref().unwrap_or("none");
     format!("{} is {} (owner: {owner})", group.name, group.state)
 }
 
 fn end_daemon(patience: &WaitArgs) -> Result<String, CommandError> {
     let mut client = Client::connect(&patience.place.runtime_dir)?;
     let before = client.status()?;
-    // The processes are opened while they certainly run: the kernel gives a number to a new process
-    // when the old one has ended.
+    // Open the pidfds while the processes are still running: the kernel reuses PIDs.
     let pids = [Some(before.pid), before.supervisor];
     let processes: Vec<OwnedFd> = pids.into_iter().flatten().filter_map(watch).collect();
     client.order(Order::Stop, &[])?;
@@ -598,7 +599,7 @@ fn end_daemon(patience: &WaitArgs) -> Result<String, CommandError> {
                 let runs = |group: &&GroupReport| group.local != Phase::Stopped;
                 let busy = last.groups.iter().filter(runs).map(state);
                 return Err(CommandError::Failed(format!(
-                    "not ended after {} s: {}; it goes on by itself, see its log",
+                    "timed out after {} s: {}; the shutdown continues, see the log",
                     patience.seconds(),
                     busy.collect::<Vec<_>>().join(", ")
                 )));
@@ -616,33 +617,33 @@ fn outcome_of_end(
     started: Instant,
 ) -> Result<String, CommandError> {
     if not_stopped.is_empty() {
-        return Ok(timed(&format!("{node} has ended"), started));
+        return Ok(timed(&format!("{node} has stopped"), started));
     }
     Err(CommandError::Failed(format!(
-        "{node} has ended, but {}; stop it by hand, its log names the resource",
+        "{node} has stopped, but {}; manually stop the resource named in the log",
         not_stopped.join(", ")
     )))
 }
 
-/// Ends a supervisor whose engine does not stay up.
+/// Stops a supervisor whose engine keeps exiting.
 fn end_supervisor(pid: u32, process: &OwnedFd, wait: u32) -> Result<String, CommandError> {
     let started = Instant::now();
     match pidfd_send_signal(process, Signal::TERM) {
-        // It has ended meanwhile.
+        // It may have exited already.
         Ok(()) | Err(rustix::io::Errno::SRCH) => {}
         Err(error) => {
-            let why = format!("cannot end the supervisor, process {pid}: {error}; ask as root");
+            let why = format!("cannot stop the supervisor, process {pid}: {error}; run as root");
             return Err(CommandError::Failed(why));
         }
     }
     while !ended(process) {
         if started.elapsed() >= Duration::from_secs(wait.into()) {
-            let why = format!("the supervisor, process {pid}, has not ended after {wait} s");
+            let why = format!("the supervisor, process {pid}, has not exited after {wait} s");
             return Err(CommandError::Failed(format!("{why}; see its log")));
         }
     }
-    let text = "the supervisor has ended; its engine had not stayed up, so look (and in the log) \
-                whether services still run here; ended";
+    let text = "the engine kept exiting, so check for services still running here, and see the log; the \
+         supervisor has stopped";
     Ok(timed(text, started))
 }
 
@@ -697,7 +698,7 @@ mod tests {
             assert!(matches!(look, CommandState::Pending(_)), "{owner} {state}: {look:?}");
         }
         let look = course.look(&report(&[("ftp", "debian", "running", "stopped")]));
-        assert_eq!(look, done("ftp handed over to debian"));
+        assert_eq!(look, done("ftp moved to debian"));
     }
 
     #[test]
@@ -708,12 +709,12 @@ mod tests {
         let mut again = before();
         again.groups[0].term.count += 2;
         let look = PendingCommand::new(Order::Standby, before(), &[]).look(&again);
-        assert!(matches!(look, CommandState::Failed(_)), "between two looks: {look:?}");
+        assert!(matches!(look, CommandState::Failed(_)), "between two polls: {look:?}");
         let mut nowhere = report(&[("ftp", "", "stopped", "stopped")]);
         nowhere.groups[0].failed_here = true;
         let look = PendingCommand::new(Order::Standby, before(), &[]).look(&nowhere);
         assert!(
-            matches!(look, CommandState::Failed(ref text) if text.contains("nowhere")),
+            matches!(look, CommandState::Failed(ref text) if text.contains("on any node")),
             "{look:?}"
         );
         course.look(&report(&[("ftp", "debian", "starting", "stopped")]));
@@ -725,7 +726,7 @@ mod tests {
         let mut course = PendingCommand::new(Order::Standby, before(), &[]);
         let look = course.look(&report(&[("ftp", "pi", "blocked", "blocked")]));
         assert!(
-            matches!(look, CommandState::Failed(ref text) if text.contains("by hand")),
+            matches!(look, CommandState::Failed(ref text) if text.contains("manually")),
             "{look:?}"
         );
     }
@@ -743,12 +744,12 @@ mod tests {
 
         let mut course = PendingCommand::new(Order::Failback, here, &[]);
         assert_eq!(course.look(&before()), done("ftp runs on debian"));
-        // The first of the list is away: the next one is the target.
+        // The first node in the list is down, so the next one is the target.
         let mut alone = report(&[("ftp", "pi", "running", "running")]);
         alone.groups[0].candidates = vec!["pi".into()];
         assert_eq!(course.look(&alone), done("ftp runs on pi"));
 
-        // It came here, did not start, and went back.
+        // It moved here, failed to start, and moved back.
         let mut course = PendingCommand::new(Order::Failback, before(), &[]);
         let mut again = failed;
         again.groups[0].term.count += 2;
@@ -765,7 +766,7 @@ mod tests {
             matches!(look, CommandState::Done(ref text) if text.contains("to debian")),
             "{look:?}"
         );
-        // Ours until now, it may stop over anywhere.
+        // A group that this node owned may pass through any other node.
         let ours = report(&[("ftp", "pi", "running", "running")]);
         before.groups[0].term.count += 1;
         let look = PendingCommand::new(Order::Failback, ours, &[]).look(&before);
@@ -789,15 +790,15 @@ mod tests {
             Err(CommandError::Failed(text)) => text,
             other => panic!("{other:?}"),
         };
-        assert!(text.contains("group ftp") && text.contains("by hand"), "{text}");
+        assert!(text.contains("group ftp") && text.contains("manually"), "{text}");
     }
 
     #[test]
     fn a_gate_that_stays_is_told() {
-        let text = with_gate("pi has ended in 0.10 s".into(), &[]);
-        assert_eq!(text, "pi has ended in 0.10 s");
+        let text = with_gate("pi has stopped in 0.10 s".into(), &[]);
+        assert_eq!(text, "pi has stopped in 0.10 s");
         let text = with_gate(text, &["eth0".into(), "eth1".into()]);
-        assert!(text.contains("its lease gate is still on eth0, eth1, and silences"), "{text}");
+        assert!(text.contains("its lease gate is still on eth0, eth1, and blocks"), "{text}");
         assert!(text.contains("start Latido"), "{text}");
     }
 

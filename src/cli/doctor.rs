@@ -8,26 +8,26 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const HELP: &str = "\
-Looks, and changes nothing: serial lines free of consoles, watchdog, clock, realtime scheduling,
-power, sleep, network, card. With a configuration it looks at what that one uses. --root DIR looks
-at a mounted card or another system's files.
+Checks for consoles on serial ports, and checks the watchdog, clock, realtime scheduling, power,
+sleep settings, network and SD card. Changes nothing. If there is a configuration, it checks what
+that uses. Use --root DIR to inspect a mounted card or another system's files.
 
-Exit codes: 0 nothing that stops it from working, 1 a fault was found, 2 usage";
+Exit codes: 0 no faults, 1 a fault was found, 2 usage error";
 
-/// Look at this machine: what would keep a node from doing its duty, and the cure.
+/// Check this machine for problems that would affect a node, and suggest fixes.
 #[derive(clap::Args, Debug)]
 #[command(after_help = HELP)]
 pub(super) struct DoctorArgs {
-    /// The kind of machine [default: as it says itself]
+    /// Board type [default: detected]
     #[arg(long, value_name = "NAME")]
     board: Option<String>,
-    /// Configuration file; without it, Heartbeat's files in /etc/ha.d
+    /// Configuration file; if the default is missing, Heartbeat's files in /etc/ha.d are used
     #[arg(long, value_name = "FILE", default_value = LATIDO_TOML)]
     config: PathBuf,
-    /// Where the machine's file system begins
+    /// Root directory of the system to check
     #[arg(long, value_name = "DIR", default_value = "/")]
     root: PathBuf,
-    /// Machine-readable
+    /// Print JSON
     #[arg(long)]
     json: bool,
 }
@@ -45,12 +45,12 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
         None => detect(&args.root).1,
     };
     if !args.root.join("etc").is_dir() {
-        complain(format_args!("{} is no system: it has no etc", args.root.display()));
+        complain(format_args!("{} is not a root file system: etc is missing", args.root.display()));
         return ExitCode::from(super::USAGE);
     }
     let file = at(&args.root, &args.config);
     if !file.exists() && args.config != Path::new(LATIDO_TOML) {
-        complain(format_args!("{} is not there", file.display()));
+        complain(format_args!("{} does not exist", file.display()));
         return ExitCode::from(super::USAGE);
     }
     let heartbeat = at(&args.root, Path::new(HA_DIR));
@@ -58,7 +58,7 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     let source =
         if file.exists() { ConfigSource::Latido(file) } else { ConfigSource::Heartbeat(heartbeat) };
     let Loaded { config, diagnostics } = match &source {
-        // What it names stands on that card, not here.
+        // Its paths refer to the mounted card, not to this machine.
         ConfigSource::Latido(file) if args.root != Path::new("/") => {
             let keys = at(&args.root, Path::new(KEYS_FILE));
             load_for_another(file, Some(&keys).filter(|keys| keys.exists()).map(|keys| &**keys))
@@ -76,8 +76,9 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
         findings.push(Finding {
             topic: "config",
             level: FindingLevel::Fault,
-            what: error.map_or_else(|| "it has errors".to_owned(), ToString::to_string),
-            cure: "latido check shows all of it; what it asks of this machine was not looked at"
+            what: error
+                .map_or_else(|| "the configuration has errors".to_owned(), ToString::to_string),
+            cure: "run `latido check` for details; checks that need the configuration were skipped"
                 .to_owned(),
         });
     }
@@ -94,7 +95,7 @@ fn at(root: &Path, file: &Path) -> PathBuf {
     }
 }
 
-/// The gravest first.
+/// Formats the findings, most severe first.
 fn text(findings: &[Finding]) -> String {
     let mut sorted: Vec<&Finding> = findings.iter().collect();
     sorted.shared_sort_by_key(|finding| std::cmp::Reverse(finding.level));

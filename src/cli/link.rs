@@ -1,4 +1,4 @@
-//! `latido link test`: what is wrong with a cable, in words.
+//! `latido link test`: diagnosis of a heartbeat link.
 use crate::linktest::{self, LinkTestPlan, LinkVerdict};
 use clap::Subcommand;
 use latido_api::report::Report;
@@ -10,16 +10,16 @@ use std::time::Duration;
 
 const AFTER: &str = "\
 Examples:
-  latido link test /dev/ttyUSB0                   a link of the configuration, by its name
+  latido link test /dev/ttyUSB0                   a configured link, by name
   latido link test serial /dev/ttyUSB0 --baud 9600
   latido link test udp eth0 [--port 694] [--peer ADDRESS]
   latido link test ethernet eth1 [--vlan N]
 
-The other end is Latido's daemon with the same key, another `latido link test`, or, on a serial
-port, a plug that joins TX and RX. If the daemon here uses the link, it is asked instead, and
-nothing is sent. docs/link-test.md explains every verdict.
+The other end must be a Latido daemon with the same key, another `latido link test`, or a serial
+loopback plug (TX wired to RX). If the local daemon is using the link, it is queried instead and
+nothing is sent. docs/link-test.md explains every result.
 
-Exit codes: 0 it works, 1 it does not: what was found and where to look, 2 usage";
+Exit codes: 0 the link works, 1 it does not (the output says what to check), 2 usage error";
 
 /// Test a link: wiring, speed, firewall, key.
 #[derive(clap::Args, Debug)]
@@ -33,39 +33,39 @@ enum LinkCommand {
     Test(LinkTestArgs),
 }
 
-/// Send and receive on one link, and say what is wrong with it.
+/// Send and receive on one link, and diagnose any problem.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER)]
 struct LinkTestArgs {
-    /// A link's name; or `serial`, `udp` or `ethernet`, and the device or interface.
+    /// Link name; or `serial`, `udp` or `ethernet`, followed by the device or interface.
     #[arg(required = true, num_args = 1.., value_name = "LINK")]
     link: Vec<String>,
-    /// Speed of a serial line [default: the configuration's, or 115200].
+    /// Baud rate of a serial link [default: as configured, or 115200].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(50..=4_000_000))]
     baud: Option<u32>,
     /// UDP port [default: 694].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     port: Option<u16>,
-    /// UDP to this address instead of everybody. Repeatable.
+    /// Send UDP to this address instead of broadcasting; can be repeated.
     #[arg(long, value_name = "ADDRESS")]
     peer: Vec<String>,
-    /// Ethernet with this VLAN's tag.
+    /// VLAN ID to tag Ethernet frames with.
     #[arg(long, value_name = "N")]
     vlan: Option<u16>,
-    /// Longest time to wait for an answer.
+    /// Maximum time to wait for a reply.
     #[arg(long, value_name = "N", default_value_t = 5,
           value_parser = clap::value_parser!(u32).range(1..=3600))]
     seconds: u32,
-    /// For programs: one line of JSON.
+    /// Print one line of JSON.
     #[arg(long)]
     json: bool,
-    /// Configuration file, which names the key [default: the usual one, if it is there].
+    /// Configuration file, used to find the key [default: the standard file, if it exists].
     #[arg(long, value_name = "FILE", conflicts_with = "ha_dir")]
     config: Option<PathBuf>,
     /// Directory with Heartbeat's ha.cf, haresources and authkeys.
     #[arg(long, value_name = "DIR")]
     ha_dir: Option<PathBuf>,
-    /// This node's name in the configuration [default: as `uname -n`].
+    /// This node's name in the configuration [default: `uname -n`].
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
     #[command(flatten)]
@@ -90,11 +90,11 @@ pub(super) fn run(args: &LinkArgs) -> ExitCode {
     }
 }
 
-/// Why there is no verdict, in words.
+/// The reason the test gave no result.
 enum LinkTestError {
-    /// What was asked for makes no sense.
+    /// The arguments are invalid.
     Usage(String),
-    /// It does, and could not be done.
+    /// The test could not be run.
     Failed(String),
 }
 
@@ -104,11 +104,11 @@ impl From<String> for LinkTestError {
     }
 }
 
-/// What is asked for.
+/// The link to test.
 enum LinkSelection {
-    /// A link of the configuration.
+    /// A configured link.
     Named(String),
-    /// One that is described.
+    /// A link described on the command line.
     Kind { device: String, serial: bool, link: Box<Link> },
 }
 
@@ -145,24 +145,25 @@ impl LinkSelection {
                 kind(interface, false, format!("[[link]]\nethernet = {}\n{vlan}", text(interface)))?
             }
             [word] if matches!(word.as_str(), "serial" | "udp" | "ethernet") => {
-                return Err(format!("`{word}` which? Name the device or interface after it"));
+                return Err(format!("`{word}` must be followed by a device or interface"));
             }
             words => LinkSelection::Named(words.join(" ")),
         })
     }
 
-    /// Whether a link of this name is meant.
+    /// Whether the selection matches the link with this name.
     fn means(&self, name: &str) -> bool {
         match self {
             LinkSelection::Named(wanted) => wanted == name,
             LinkSelection::Kind { device, serial: true, .. } => same_device(device, name),
-            // On another port of the interface the daemon would hear our frames as a namesake's.
+            // Even on another port of the interface, the daemon would mistake our frames for those
+            // of a node with a duplicate name.
             LinkSelection::Kind { device, .. } => name.split(' ').next() == Some(device),
         }
     }
 }
 
-/// Refuses an option that the kind of link has no use for.
+/// Rejects options that do not apply to the link type.
 fn misfit(args: &LinkTestArgs) -> Result<(), String> {
     let kind = args.link.first().filter(|_| args.link.len() == 2).map(String::as_str);
     let given = [
@@ -172,16 +173,16 @@ fn misfit(args: &LinkTestArgs) -> Result<(), String> {
         ("--vlan", args.vlan.is_some(), "ethernet"),
     ];
     for (option, given, fits) in given {
-        // Another speed may be tried on a serial line of the configuration.
+        // A configured serial link may be tested at another baud rate.
         let named = !matches!(kind, Some("serial" | "udp" | "ethernet"));
         if given && kind != Some(fits) && !(named && option == "--baud") {
-            return Err(format!("{option} goes with `{fits}` and a device or interface only"));
+            return Err(format!("{option} requires `{fits}` and a device or interface"));
         }
     }
     Ok(())
 }
 
-/// Whether two paths lead to one device: names below /dev/serial are links.
+/// Whether two paths refer to the same device: entries in /dev/serial are symlinks.
 fn same_device(one: &str, two: &str) -> bool {
     let real = |path: &str| std::fs::canonicalize(path).unwrap_or_else(|_| path.into());
     one == two || real(one) == real(two)
@@ -202,8 +203,8 @@ fn test(args: &LinkTestArgs) -> Result<LinkVerdict, LinkTestError> {
             Some((config, _)) => named(config, name, args.baud).map_err(LinkTestError::Usage)?,
             None => {
                 return Err(LinkTestError::Usage(format!(
-                    "{name}: a link's name needs a configuration: name it with --config FILE or \
-                     --ha-dir DIR, or say `serial DEV`, `udp INTERFACE` or `ethernet INTERFACE`"
+                    "{name}: a link name requires a configuration: pass --config FILE or \
+                     --ha-dir DIR, or use `serial DEV`, `udp INTERFACE` or `ethernet INTERFACE`"
                 )));
             }
         },
@@ -220,7 +221,7 @@ fn daemon(args: &LinkTestArgs) -> Result<Option<Report>, String> {
     }
 }
 
-/// The configuration and this node's place in it, if there is one or one is named.
+/// The given or default configuration, if any, and this node's index in it.
 fn configuration(
     args: &LinkTestArgs,
     running: Option<&Report>,
@@ -240,7 +241,7 @@ fn configuration(
         let errors = loaded.diagnostics.iter();
         let mut errors = errors.filter(|found| found.severity == latido_config::Severity::Error);
         let why = errors.next().map_or_else(String::new, ToString::to_string);
-        return Err(format!("the configuration has errors: latido check: {why}"));
+        return Err(format!("the configuration has errors (run `latido check`): {why}"));
     };
     let node = args.node.as_deref().or(running.map(|report| report.node.as_str()));
     let me = config.local_node(node)?;
@@ -251,13 +252,13 @@ fn named(config: &NodeConfig, name: &str, baud: Option<u32>) -> Result<Link, Str
     let found = config.links.iter().find(|link| link.name == name).cloned();
     let Some(link) = found else {
         let names: Vec<&str> = config.links.iter().map(|link| link.name.as_str()).collect();
-        return Err(format!("there is no link {name}: the links are: {}", names.join(", ")));
+        return Err(format!("unknown link {name}; the links are: {}", names.join(", ")));
     };
     match (&link.medium, baud) {
         (latido_config::Medium::Serial { device, .. }, Some(baud)) => {
             link_of(&linktest::serial(&device.display().to_string(), baud))
         }
-        (_, Some(_)) => Err(format!("{name} is no serial line: --baud means nothing there")),
+        (_, Some(_)) => Err(format!("{name} is not a serial link: --baud does not apply")),
         _ => Ok(link),
     }
 }

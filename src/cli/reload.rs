@@ -1,5 +1,4 @@
-//! `latido reload`: has the file read again, and reports what has become of the groups that run
-//! here.
+//! `latido reload`: reloads the configuration and reports the effect on this node's groups.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude, is_under_way, state, timed};
 use latido_api::report::{GroupReport, Report};
@@ -11,28 +10,28 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Between two looks at the status.
+/// Interval between status polls.
 const LOOK: Duration = Duration::from_millis(10);
-/// How long a new engine may take after a reload.
+/// Timeout for the new engine to respond after a reload.
 const ENGINE_BACK: Duration = Duration::from_secs(10);
-/// By then a new group is claimed, if it can be: some heartbeats, and its start has begun.
+/// Time allowed for claiming a new group and beginning its start: a few heartbeats.
 const CLAIMED: Duration = Duration::from_secs(5);
-/// How long other commands wait that have the file read again.
+/// Timeout in seconds, also for other commands that trigger a reload.
 pub(super) const WAIT: u32 = 60;
 
 const AFTER: &str = "\
-What is in both files goes on. What is only in the old one is stopped where it runs; what is new is
-started. One node after the other, in any order. Without it an edited file is read when the whole
-service starts, and never before. A bad file changes nothing and is told. SIGHUP does the same.
+Unchanged resources keep running, removed ones are stopped, and new ones are started. Reload the
+nodes one at a time, in any order. Without a reload, edits take effect only when the whole service
+restarts. An invalid file is reported and changes nothing. SIGHUP also triggers a reload.
 
-Example:  latido reload    ->  reload: in force in 0.21 s; stopped: old/192.168.0.21/24
+Example:  latido reload    ->  reload: applied in 0.21 s; stopped: old/192.168.0.21/24
 
-Exit codes: 0 in force, 1 not changed, or something new does not start, 3 no daemon runs here";
+Exit codes: 0 applied, 1 not applied or a new resource failed to start, 3 no daemon is running";
 
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct ReloadArgs {
-    /// Wait at most so long for what is stopped and started.
+    /// Maximum time to wait for resources to stop and start.
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT)]
     wait: u32,
     #[command(flatten)]
@@ -43,15 +42,15 @@ pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
     let done = read_again(&args.place.runtime_dir, false, args.wait);
     let checked = |note| match super::mon::mistake(&args.place.runtime_dir) {
         Some(mistake) => {
-            Err(CommandError::Failed(format!("latido.toml is in force, but {mistake}")))
+            Err(CommandError::Failed(format!("latido.toml was applied, but {mistake}")))
         }
         None => Ok(note),
     };
     conclude(Order::Reload, done.and_then(checked))
 }
 
-/// What has changed is in force once a new engine answers, and done once it has started what is
-/// new.
+/// Reloads the configuration. It is applied once a new engine responds, and complete once that
+/// engine has started the new resources.
 pub(super) fn read_again(
     runtime_dir: &Path,
     sure: bool,
@@ -66,14 +65,14 @@ pub(super) fn read_again(
             if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) =>
         {
             return Err(CommandError::Failed(format!(
-                "not in force after {} s: a group that changes is still being started or stopped; \
-                 it goes on by itself, see `latido status`",
+                "not applied after {} s: a changed group is still starting or stopping; the \
+                 reload continues, see `latido status`",
                 started.elapsed().as_secs()
             )));
         }
         other => other?,
     };
-    let note = answer.note.unwrap_or_else(|| "in force".into());
+    let note = answer.note.unwrap_or_else(|| "applied".into());
     if !answer.restarts {
         return Ok(note);
     }
@@ -85,26 +84,27 @@ pub(super) fn read_again(
             match outcome(&before, &report) {
                 Some(Ok(())) if is_claiming(&before, &report) && read.elapsed() < CLAIMED => {}
                 Some(Ok(())) => break,
-                Some(Err(why)) => return Err(CommandError::Failed(format!("in force, but {why}"))),
+                Some(Err(why)) => return Err(CommandError::Failed(format!("applied, but {why}"))),
                 None => course = Some(busy(&report)),
             }
         }
         match &course {
             None if read.elapsed() >= ENGINE_BACK => {
                 let seconds = ENGINE_BACK.as_secs();
-                let why = format!("the new engine does not answer after {seconds} s; see its log");
+                let why =
+                    format!("the new engine has not responded after {seconds} s; see its log");
                 return Err(CommandError::Failed(why));
             }
             Some(busy) if started.elapsed() >= patience => {
                 return Err(CommandError::Failed(format!(
-                    "in force, but not done after {wait} s: {busy}; see `latido status`"
+                    "applied, but not complete after {wait} s: {busy}; see `latido status`"
                 )));
             }
             _ => std::thread::sleep(LOOK),
         }
     }
     let stopped = answer.messages.get(&note).is(ids::reload_stopped).then(|| format!("; {note}"));
-    Ok(timed("in force", started) + &stopped.unwrap_or_default())
+    Ok(timed("applied", started) + &stopped.unwrap_or_default())
 }
 
 fn is_busy(group: &GroupReport) -> bool {
@@ -113,35 +113,34 @@ fn is_busy(group: &GroupReport) -> bool {
 
 fn busy(now: &Report) -> String {
     let told = |group: &GroupReport| match group.local.known() {
-        Some(Phase::Unknown) => format!("{} is still being looked at", group.name),
-        Some(Phase::Stopped) => format!("{} is on its way to another node", group.name),
+        Some(Phase::Unknown) => format!("{} is still being probed", group.name),
+        Some(Phase::Stopped) => format!("{} is moving to another node", group.name),
         _ => state(group),
     };
     let busy = now.groups.iter().filter(|group| is_busy(group) || is_moving(group));
     busy.map(told).collect::<Vec<_>>().join(", ")
 }
 
-/// Nothing has failed, and another node is about to have it, as the new file or somebody says.
+/// Whether the group is about to move, because of the new file or a command, not a failure.
 fn is_moving(group: &GroupReport) -> bool {
     let fine = group.local == Phase::Stopped && !group.failed_here && !group.stopped_by_hand;
     fine && group.owner.is_none() && !group.candidates.is_empty()
 }
 
-/// Whether a new group is about to be started here: the node has found that nothing of it runs, and
-/// claims it now.
+/// Whether a new group is about to start here: the node found it stopped and is claiming it.
 fn is_claiming(before: &Report, now: &Report) -> bool {
     let is_new = |group: &&GroupReport| before.groups.iter().all(|known| known.name != group.name);
     let free = |group: &GroupReport| group.waits_for.is_none() && group.held_back.is_none();
     now.groups.iter().filter(is_new).any(|group| is_moving(group) && free(group))
 }
 
-/// It runs here no longer, as was intended.
+/// Whether the group has left this node intentionally.
 fn has_left(group: &GroupReport) -> bool {
     let meant = group.stopped_by_hand || group.owner.is_some() && !group.failed_here;
     group.local == Phase::Stopped && meant
 }
 
-/// What has become of the groups that ran here; `None`: that is not decided yet.
+/// The result for the groups that were running here, or `None` while it is pending.
 fn outcome(before: &Report, now: &Report) -> Option<Result<(), String>> {
     if now.groups.iter().any(is_busy) {
         return None;
@@ -154,8 +153,8 @@ fn outcome(before: &Report, now: &Report) -> Option<Result<(), String>> {
     if let Some(group) = now.groups.iter().filter(is_new).find(|group| group.failed_here) {
         let name = &group.name;
         return Some(Err(format!(
-            "the new group {name} could not be started here: the daemon's log names the resource. \
-             Mend it, then: latido failback --group {name}"
+            "the new group {name} could not be started here. Fix the resource named in the \
+             daemon's log, then run `latido failback --group {name}`"
         )));
     }
     let gone = || now.groups.iter().filter(ran).filter(|group| group.local != Phase::Running);
@@ -167,16 +166,16 @@ fn outcome(before: &Report, now: &Report) -> Option<Result<(), String>> {
         let name = &group.name;
         let now_where = match group.owner.as_deref() {
             Some(owner) => format!("it runs on {owner} now"),
-            None => "it runs nowhere".to_owned(),
+            None => "it is not running on any node".to_owned(),
         };
         let why = match (group.failed_here, group.local.known()) {
             (_, Some(Phase::Blocked)) => "could not be stopped here",
-            (true, _) => "could not be started here as the new file has it",
-            (false, _) => "does not run here any more",
+            (true, _) => "could not be started here with the new configuration",
+            (false, _) => "is no longer running here",
         };
         Err(format!(
-            "{name} {why}: the daemon's log names the resource; {now_where}. Mend it, then: latido \
-             failback --group {name}"
+            "{name} {why}; {now_where}. Fix the resource named in the daemon's log, then run \
+             `latido failback --group {name}`"
         ))
     }))
 }
@@ -206,8 +205,8 @@ mod tests {
         assert_eq!(outcome(&report("stopped", None), &report("stopped", None)), Some(Ok(())));
         let mut other = report("stopped", Some("debian"));
         other.groups[0].failed_here = false;
-        assert_eq!(outcome(&before, &other), Some(Ok(())), "it went where the file has it");
-        // A new one: nobody has claimed it yet, then it fails.
+        assert_eq!(outcome(&before, &other), Some(Ok(())), "it moved as configured");
+        // A new group: first unclaimed, then failed.
         let mut new = report("stopped", None);
         (new.groups[0].failed_here, new.groups[0].candidates) = (false, vec!["pi".into()]);
         assert!(is_claiming(&Report::default(), &new));

@@ -1,4 +1,4 @@
-//! `latido status`: one screen that answers "is all well, and if not, what do I do?"
+//! `latido status`: the state of the cluster on one screen, with problems and their fixes.
 mod fence;
 mod screen;
 
@@ -10,27 +10,27 @@ use std::io::IsTerminal;
 use std::process::ExitCode;
 
 const AFTER: &str = "\
-Problems stand first, each with what to do. Nothing is coloured when all is well; NO_COLOR is
-respected. --json prints one line of JSON; its `schema` number changes only when fields change
-their meaning. The screen is in Spanish if the locale is (LANG=es_ES.UTF-8); JSON never is.
+Problems are listed first, each with its fix. Only problems are coloured; NO_COLOR is respected.
+--json prints one line of JSON; its `schema` number changes only when the meaning of a field does.
+With a Spanish locale (LANG=es_ES.UTF-8) the output is in Spanish. JSON is never translated.
 
-Exit codes: 0 the daemon runs (even if there are problems), 3 it does not, 4 it cannot be asked";
+Exit codes: 0 the daemon is running (even with problems), 3 not running, 4 it cannot be queried";
 
 /// Arguments of `latido status`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct StatusArgs {
-    /// For programs: one line of JSON.
+    /// Print one line of JSON.
     #[arg(long)]
     json: bool,
-    /// Show it again each second, until Ctrl-C.
+    /// Refresh every second, until Ctrl-C.
     #[arg(long, short, conflicts_with = "json")]
     watch: bool,
     #[command(flatten)]
     place: DaemonArgs,
 }
 
-/// Between two looks.
+/// Refresh interval of `--watch`.
 const WATCH: std::time::Duration = std::time::Duration::from_secs(1);
 
 pub(super) fn run(args: &StatusArgs) -> ExitCode {
@@ -51,8 +51,8 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
                 && let Some((pid, _)) = latido_node::run_dir::supervisor(&args.place.runtime_dir)
             {
                 super::complain(format_args!(
-                    "the supervisor runs (process {pid}), but its engine is still starting or does \
-                     not stay up: see the log; `latido stop` ends both"
+                    "the supervisor is running (process {pid}), but its engine is still starting \
+                     or keeps exiting: see the log; `latido stop` stops both"
                 ));
                 return ExitCode::from(super::UNKNOWN);
             }
@@ -67,17 +67,17 @@ pub(super) fn run(args: &StatusArgs) -> ExitCode {
     }
 }
 
-/// The same screen again and again, until somebody ends it.
+/// Redraws the status until interrupted.
 fn watch(args: &StatusArgs) -> ExitCode {
     loop {
         let connected = Client::connect(&args.place.runtime_dir);
         let report = connected.and_then(|mut client| client.status());
         let text = match report {
             Ok(report) => screen(&report, colour(), Language::of_locale()),
-            // It may come back: this screen is looked at when something is wrong.
+            // Keep polling: this screen is used during failures, and the daemon may return.
             Err(error) => format!("{error}\n"),
         };
-        // From the top of the screen, each line to its end, and nothing of before below it.
+        // Draw from the top, clearing the rest of each line and everything below the text.
         let clean = std::io::stdout().is_terminal();
         let text =
             if clean { format!("\x1b[H{}\x1b[J", text.replace('\n', "\x1b[K\n")) } else { text };
@@ -93,7 +93,7 @@ fn colour() -> bool {
         && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
 
-/// The words of a text. A short command in backticks is one word, so that it can be copied.
+/// Splits text into words. A short command in backticks is one word, so that it can be copied.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     const COMMAND: usize = 60;
     let mut rest = text;
@@ -108,7 +108,7 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Words broken at 80 columns; a longer word stands whole.
+/// Wraps text at 80 columns, without breaking longer words.
 pub(super) fn wrapped(head: &str, indent: &str, text: &str) -> String {
     let mut out = String::from(head);
     let mut column = head.chars().count();
