@@ -9,7 +9,7 @@ use toml::de::DeValue;
 const EVERY_MIN: Duration = Duration::from_secs(1);
 const EVERY_MAX: Duration = Duration::from_secs(86_400);
 
-/// What is written of it.
+/// The announcement keys as written in the file.
 #[derive(Clone, Default)]
 pub(super) struct RawAnnouncing {
     every: Option<Duration>,
@@ -27,7 +27,7 @@ impl RawAnnouncing {
         }
     }
 
-    /// What is not written here holds as written there.
+    /// Takes unset keys from `other`.
     pub(super) fn or(self, other: &RawAnnouncing) -> RawAnnouncing {
         let other = other.clone();
         RawAnnouncing {
@@ -37,14 +37,14 @@ impl RawAnnouncing {
         }
     }
 
-    /// Reports what an address cannot have.
+    /// Reports keys that do not apply to the address's family.
     pub(super) fn check_family(&self, address: IpAddr, report: &mut Diagnostics) {
         if address.is_ipv4() {
             return;
         }
-        let cure = "remove it: neighbours take up an unsolicited advertisement (RFC 4861, 7.2.6)";
+        let cure = "remove it: neighbours accept unsolicited advertisements (RFC 4861, 7.2.6)";
         let refuse = |at: At, key: &str, report: &mut Diagnostics| {
-            report.error(at, format!("`{key}` means nothing for an IPv6 address"), cure);
+            report.error(at, format!("`{key}` does not apply to an IPv6 address"), cure);
         };
         if let Some(check) = self.check.as_ref().filter(|check| check.value) {
             refuse(check.at, "announce_check", report);
@@ -81,16 +81,20 @@ fn read_every(table: &TomlTable, report: &mut Diagnostics) -> Option<Duration> {
 fn read_neighbours(table: &TomlTable, report: &mut Diagnostics) -> Option<Located<Vec<Ipv4Addr>>> {
     let texts = table.strings("neighbours", report)?;
     if let Some(extra) = texts.get(NEIGHBOURS_MAX) {
-        let message = format!("{} neighbours: at most {NEIGHBOURS_MAX}", texts.len());
-        report.error(extra.at, message, "name those that matter; the gateway is asked anyway");
+        let message = format!("{} neighbours: the limit is {NEIGHBOURS_MAX}", texts.len());
+        report.error(extra.at, message, "list the important ones; the gateway is always checked");
     }
     let mut neighbours = Vec::new();
     for text in &texts {
         match text.value.parse::<Ipv4Addr>() {
             Ok(address) => neighbours.push(address),
             Err(_) => {
-                let cure = "such as \"192.168.0.1\": neighbours are named by IPv4 addresses";
-                report.error(text.at, format!("`{}` is no IPv4 address", text.value), cure);
+                let cure = "list neighbours by IPv4 address, such as \"192.168.0.1\"";
+                report.error(
+                    text.at,
+                    format!("`{}` is not a valid IPv4 address", text.value),
+                    cure,
+                );
             }
         }
     }

@@ -1,4 +1,4 @@
-//! `check = { http = "http://192.168.0.20/" }`: of a resource, one or a list of them.
+//! A resource's `check = { http = "http://192.168.0.20/" }`: one check or a list.
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::monitor::EACH_HOST;
 use super::super::{Check, Protocol, Question, values};
@@ -6,7 +6,7 @@ use super::table::TomlTable;
 use std::time::Duration;
 use toml::de::DeValue;
 
-/// The questions that are no service's greeting, and the keys that only they have.
+/// The check types other than service banners, each with its specific keys.
 const KINDS: [(&str, &[&str]); 5] = [
     ("http", &["status", "contains", "verify"]),
     ("https", &["status", "contains", "verify"]),
@@ -22,8 +22,8 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Vec<Check> {
     let tables = match value.value {
         DeValue::Table(_) => table.table("check", "a check", report).into_iter().collect(),
         DeValue::String(text) => {
-            let message = format!("`{text}` does not say how it is asked");
-            let cure = "such as `check = { http = \"http://192.168.0.20/\" }`";
+            let message = format!("`{text}` has no check type");
+            let cure = "for example `check = { http = \"http://192.168.0.20/\" }`";
             report.error(table.at("check"), message, cure);
             Vec::new()
         }
@@ -40,25 +40,25 @@ pub(super) fn of_watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Ch
 fn read_one(table: &TomlTable, of_watch: bool, report: &mut Diagnostics) -> Option<Check> {
     let services = Protocol::ALL.map(Protocol::word);
     let kinds: Vec<&str> = KINDS.iter().map(|(key, _)| *key).chain(services).collect();
-    // Those of http and https are the same.
+    // http and https have the same keys.
     let own = KINDS.iter().skip(1).flat_map(|(_, keys)| *keys);
     let known: Vec<&str> = kinds.iter().chain(own).chain(&TIMES).copied().collect();
     table.only(&known, report);
     let found: Vec<&str> = kinds.into_iter().filter(|key| table.has(key)).collect();
     let [kind] = found[..] else {
         let message = match found.len() {
-            0 => "this check asks nothing".to_owned(),
-            _ => format!("a check asks one question, not {} at once", found.join(" and ")),
+            0 => "this check has no type".to_owned(),
+            _ => format!("a check can have only one type, found {}", found.join(" and ")),
         };
         let cure =
-            "such as `{ http = \"http://192.168.0.20/\" }` or `{ tcp = \"192.168.0.20:80\" }`";
+            "for example `{ http = \"http://192.168.0.20/\" }` or `{ tcp = \"192.168.0.20:80\" }`";
         report.error(table.at, message, cure);
         return None;
     };
     let keys = KINDS.iter().find(|(key, _)| *key == kind).map_or(&[][..], |(_, keys)| *keys);
     for (_, others) in KINDS {
         for key in others.iter().filter(|key| table.has(key) && !keys.contains(key)) {
-            let message = format!("`{key}` means nothing for a check by {kind}");
+            let message = format!("`{key}` does not apply to {kind} checks");
             report.error(table.at(key), message, "remove it");
         }
     }
@@ -108,7 +108,7 @@ fn question(
             let (host, port) = place(&table.string("dns", report)?, Some(53), of_watch, report)?;
             let Some(name) = text("name", report) else {
                 let cure = "add `name = \"www.example.org\"`";
-                report.error(table.at, "this name server is asked for no name", cure);
+                report.error(table.at, "`name` is required for a dns check", cure);
                 return None;
             };
             Question::Dns { host, port, name, answer: text("answer", report) }
@@ -116,8 +116,8 @@ fn question(
         "exec" => {
             let command = table.strings("exec", report)?;
             if !command.first().is_some_and(|program| program.value.starts_with('/')) {
-                let cure = "name a program by its full path: `exec = [\"/usr/lib/nagios/…\"]`";
-                report.error(table.at("exec"), "this is no program", cure);
+                let cure = "for example `exec = [\"/usr/lib/nagios/…\"]`";
+                report.error(table.at("exec"), "`exec` needs the absolute path of a program", cure);
             }
             let command = command.into_iter().map(|word| word.value).collect();
             Question::Exec { command, user: text("user", report) }
@@ -131,18 +131,18 @@ fn question(
     })
 }
 
-/// `https = "192.168.0.20"` is an address, too.
+/// Adds the scheme if it is missing, as in `https = "192.168.0.20"`.
 fn full_url(url: &Located<String>, kind: &str, report: &mut Diagnostics) -> String {
     let text = url.value.trim();
     if text.is_empty() || text.contains(|c: char| c.is_whitespace() || c.is_control()) {
-        let cure = "such as \"http://192.168.0.20/\"";
-        report.error(url.at, format!("`{}` is no address of a page", url.value), cure);
+        let cure = "for example \"http://192.168.0.20/\"";
+        report.error(url.at, format!("`{}` is not a valid URL", url.value), cure);
     }
     match text.split_once("://") {
         Some(("http" | "https", _)) => text.to_owned(),
         Some((other, _)) => {
-            let message = format!("`{other}` is not asked for pages");
-            report.error(url.at, message, "http:// or https://");
+            let message = format!("unsupported URL scheme `{other}`");
+            report.error(url.at, message, "use http:// or https://");
             text.to_owned()
         }
         None => format!("{kind}://{text}"),
@@ -158,8 +158,8 @@ fn place(
 ) -> Option<(String, u16)> {
     let text = written.value.trim();
     if let Some((_, rest)) = text.split_once("://") {
-        let cure = format!("the machine alone: \"{}\"", rest.trim_end_matches('/'));
-        report.error(written.at, format!("`{text}` is no machine"), cure);
+        let cure = format!("write only the host: \"{}\"", rest.trim_end_matches('/'));
+        report.error(written.at, format!("`{text}` is not a valid host"), cure);
         return None;
     }
     let (host, port) = match text.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
@@ -172,20 +172,20 @@ fn place(
     if let Err(cure) = values::peer(host)
         && !(of_watch && host == EACH_HOST)
     {
-        report.error(written.at, format!("`{host}` is no machine"), cure);
+        report.error(written.at, format!("`{host}` is not a valid host"), cure);
         return None;
     }
     let port = match port.map(|port| (port, port.parse().ok().filter(|port| *port > 0))) {
         Some((port, None)) => {
-            report.error(written.at, format!("`{port}` is no port"), "from 1 to 65535");
+            report.error(written.at, format!("`{port}` is not a valid port"), "from 1 to 65535");
             return None;
         }
         Some((_, port)) => port,
         None => usual,
     };
     let Some(port) = port else {
-        let message = format!("`{text}` names no port");
-        report.error(written.at, message, format!("write it behind the address: \"{host}:80\""));
+        let message = format!("`{text}` has no port");
+        report.error(written.at, message, format!("add it after the address: \"{host}:80\""));
         return None;
     };
     Some((host.to_owned(), port))

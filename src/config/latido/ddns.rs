@@ -9,10 +9,10 @@ use super::web::{enclosed, group_names, path, word};
 use super::webhook::warn_of_unsent_parts;
 use std::time::Duration;
 
-/// More names than these are a mistake.
+/// Sanity limit on the number of host names.
 const NAMES_MAX: usize = 32;
 
-/// Reads all of them.
+/// Reads every `[[ddns]]`.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<Ddns> {
     let tables = document.tables("ddns", "[[ddns]]", report);
     let all: Vec<Ddns> =
@@ -20,7 +20,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<Ddns> 
     let names: usize = all.iter().map(|one| one.names.len()).sum();
     if names > NAMES_MAX {
         let at = document.at("ddns");
-        report.error(at, format!("more than {NAMES_MAX} names"), "let some be aliases (CNAME)");
+        report.error(at, format!("more than {NAMES_MAX} names"), "use aliases (CNAME) for some");
     }
     all
 }
@@ -31,7 +31,7 @@ fn read_one(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -
     let Some(written) = word(table, "provider", &words, report) else {
         if !table.has("provider") {
             let cure = format!("add `provider = \"noip\"`: one of {}", words.join(", "));
-            report.error(table.at, "nothing says who answers for these names", cure);
+            report.error(table.at, "`provider` is missing", cure);
         }
         return None;
     };
@@ -43,7 +43,7 @@ fn read_one(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -
     let family = word(table, "family", &DdnsFamily::ALL.map(|(word, _)| word), report);
     let algorithm = word(table, "algorithm", &TsigAlgorithm::ALL.map(|(word, _)| word), report);
     if provider != DdnsProvider::NameServer && table.has("algorithm") {
-        let message = format!("`algorithm` means nothing for {written}");
+        let message = format!("`algorithm` does not apply to {written}");
         report.error(table.at("algorithm"), message, "remove it");
     }
     let every = table.duration("every", report);
@@ -72,16 +72,16 @@ fn read_one(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -
 }
 
 fn names(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
-    let sample = "such as `names = [\"office.example.org\"]`";
+    let sample = "for example `names = [\"office.example.org\"]`";
     let written = table.strings("names", report).unwrap_or_default();
     if written.is_empty() && (!table.has("names") || table.strings("names", report).is_some()) {
-        report.error(table.at, "no name is kept right: `names` is missing", sample);
+        report.error(table.at, "no host name to update: `names` is missing", sample);
     }
     let mut names: Vec<String> = Vec::new();
     for Located { value, at } in written {
         let name = value.trim_end_matches('.').to_ascii_lowercase();
         if !is_name(&name) {
-            report.error(at, format!("`{value}` is no full name"), sample);
+            report.error(at, format!("`{value}` is not a fully qualified domain name"), sample);
         } else if !names.contains(&name) {
             names.push(name);
         }
@@ -89,7 +89,7 @@ fn names(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
     names
 }
 
-/// Whether a name server could have it: RFC 1035, and the underscores of some.
+/// Whether it is a valid DNS name: RFC 1035, plus underscores.
 fn is_name(name: &str) -> bool {
     let part = |part: &str| {
         let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
@@ -105,16 +105,16 @@ fn server(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) -
         let usual = provider.usual_server();
         if usual.is_empty() && !table.has("server") {
             let cure = match is_web {
-                true => "add `server = \"https://…/nic/update\"`: the provider's pages name it",
-                false => "add `server = \"ns1.example.org\"`: the zone's first name server",
+                true => "add `server = \"https://…/nic/update\"`: see the provider's documentation",
+                false => "add `server = \"ns1.example.org\"`: the zone's primary name server",
             };
-            report.error(table.at, "nothing says where that is told", cure);
+            report.error(table.at, "`server` is missing", cure);
         }
         return (!usual.is_empty()).then(|| usual.to_owned());
     };
     let odd = |c: char| c.is_control() || c.is_whitespace();
     let parts = UrlParts::of(&written.value);
-    // Cloudflare's is the beginning of many URLs.
+    // For Cloudflare, `server` is a base URL.
     let takes_query = is_web && provider != DdnsProvider::Cloudflare;
     let right = match is_web {
         true => is_web_address(&written.value),
@@ -123,8 +123,8 @@ fn server(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) -
         && (takes_query || parts.query.is_none());
     if !right || !is_web && written.value.contains('/') {
         let cure = match is_web {
-            true => "such as \"https://dyn.example.org/nic/update\", without names and passwords",
-            false => "such as \"ns1.example.org\" or \"10.0.0.1:53\"",
+            true => "for example \"https://dyn.example.org/nic/update\", without credentials",
+            false => "for example \"ns1.example.org\" or \"10.0.0.1:53\"",
         };
         report.error(written.at, format!("`{}` is not a valid server", written.value), cure);
     } else if is_web {
@@ -135,8 +135,8 @@ fn server(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) -
         report.warning(written.at, message, "remove it");
     }
     if is_web && written.value.starts_with("http://") {
-        let message = "the password goes over the line in the clear";
-        report.warning(written.at, message, "write https:// if the server has it");
+        let message = "the password is sent unencrypted";
+        report.warning(written.at, message, "use https:// if the server supports it");
     }
     Some(written.value)
 }
@@ -152,43 +152,41 @@ fn login(table: &TomlTable, provider: DdnsProvider, report: &mut Diagnostics) ->
         (table.string("user", report), path(table, "password_file", report));
     let word = provider.word();
     if !provider.has_users() && table.has("user") {
-        let cure = "remove it: the token in `password_file` says who you are";
-        report.error(table.at("user"), format!("`user` means nothing for {word}"), cure);
+        let cure = "remove it: the token in `password_file` identifies you";
+        report.error(table.at("user"), format!("`user` does not apply to {word}"), cure);
     }
     if provider.has_users() && !table.has("user") {
         let cure = match provider {
-            DdnsProvider::NameServer => {
-                "add `user`: the name of the key, as the name server has it"
-            }
-            DdnsProvider::DeSec => "add `user`: the domain as deSEC has it",
-            _ => "add `user`: the name by which you log in there",
+            DdnsProvider::NameServer => "add `user`: the key's name on the name server",
+            DdnsProvider::DeSec => "add `user`: your domain at deSEC",
+            _ => "add `user`: your login name at the provider",
         };
-        report.error(table.at, format!("{word} wants to know who tells it"), cure);
+        report.error(table.at, format!("`user` is required for {word}"), cure);
         return None;
     }
     if !table.has("password_file") {
         let cure = "add `password_file = \"/etc/latido/ddns\"`: a file that only root can read";
-        report.error(table.at, format!("{word} wants a password, a token or a key"), cure);
+        report.error(table.at, format!("{word} requires a password, token or key"), cure);
     }
     let user = user.map(|user| user.value).unwrap_or_default();
     Some(Login { user, password_file: password_file?, password: String::new() })
 }
 
-/// The group whose owner tells it: the first one, if none is written.
+/// The group whose owner sends the updates; by default the first group.
 fn group(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> Option<String> {
     let names = group_names(document);
     let Some(written) = table.string("group", report) else {
         let first = names.first().filter(|_| !table.has("group")).cloned();
         if names.is_empty() {
-            let cure = "add a [[group]]: its owner tells the address";
-            report.error(table.at, "these names belong to no group", cure);
+            let cure = "add a [[group]]: its owner updates the DNS records";
+            report.error(table.at, "[[ddns]] requires a group", cure);
         }
         return first;
     };
     if !names.contains(&written.value) {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let cure = did_you_mean(&written.value, &names, "name a [[group]]");
-        report.error(written.at, format!("there is no group \"{}\"", written.value), cure);
+        let cure = did_you_mean(&written.value, &names, "use the name of a [[group]]");
+        report.error(written.at, format!("unknown group \"{}\"", written.value), cure);
     }
     Some(written.value)
 }
@@ -198,8 +196,8 @@ fn ask(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
         return Ddns::ASK.map(str::to_owned).to_vec();
     };
     for page in written.iter().filter(|page| !is_web_address(&page.value)) {
-        let message = format!("`{}` is no web address", page.value);
-        report.error(page.at, message, "it begins with https:// or http://");
+        let message = format!("`{}` is not a valid URL", page.value);
+        report.error(page.at, message, "start it with https:// or http://");
     }
     written.iter().for_each(|page| warn_of_unsent_parts(page, report));
     written.into_iter().map(|page| page.value).collect()

@@ -12,18 +12,17 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use toml::de::DeValue;
 
-/// Longest time limit of a try, and longest bound of a self-fence.
+/// Upper limit for the timeout of an attempt, and for the duration of a self-fence.
 const TIMEOUT_MAX: Duration = Duration::from_secs(3600);
 /// Longest time between two self-tests.
 const TEST_MAX: Duration = Duration::from_secs(7 * 86_400);
-/// Options of one device, and bytes of all of them together.
+/// Limits on the number and total size of a device's options.
 const OPTIONS_MAX: usize = 64;
 const OPTION_BYTES_MAX: usize = 3500;
 
 const KINDS: [&str; 5] = ["command", "agent", "stonith", "gpio", "witness"];
-const HOW: &str = "start it with `command = [\"/path\"]`, `agent = \"fence_ipmilan\"`, \
-                   `stonith = \"external/ipmi\"`, `gpio = \"gpiochip0:17\"` or \
-                   `witness = \"pico\"`";
+const HOW: &str = "add `command = [\"/path\"]`, `agent = \"fence_ipmilan\"`, `stonith = \"external/ipmi\"`, \
+     `gpio = \"gpiochip0:17\"` or `witness = \"pico\"`";
 
 /// Reads all devices.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawDevice> {
@@ -36,7 +35,7 @@ fn read_device(table: &TomlTable, report: &mut Diagnostics) -> Option<RawDevice>
     let nodes = read_nodes(table, report);
     let kinds: Vec<&str> = KINDS.into_iter().filter(|key| table.has(key)).collect();
     if !table.has("gpio") {
-        refuse(table, &["pulse", "sense", "settle"], "a device that is no relay", report);
+        refuse(table, &["pulse", "sense", "settle"], "a device without `gpio`", report);
     }
     let kind = match kinds[..] {
         ["command"] => read_command_device(table, report),
@@ -45,12 +44,17 @@ fn read_device(table: &TomlTable, report: &mut Diagnostics) -> Option<RawDevice>
         ["gpio"] => read_relay(table, report),
         ["witness"] => read_witness(table, report),
         [] => {
-            report.error(table.at, "this device has no kind", HOW);
+            report.error(table.at, "this fence device has no type", HOW);
             None
         }
         _ => {
-            let message = format!("a device is one thing, not {} at once", kinds.join(" and "));
-            report.error(table.at, message, "make one [[fence]] of each: they are tried in order");
+            let message =
+                format!("a fence device can have only one type, found {}", kinds.join(" and "));
+            report.error(
+                table.at,
+                message,
+                "write one [[fence]] for each: they are tried in order",
+            );
             None
         }
     };
@@ -64,12 +68,12 @@ fn read_device(table: &TomlTable, report: &mut Diagnostics) -> Option<RawDevice>
         _ => false,
     };
     if one {
-        // Off and on in one.
+        // These devices power off and on in a single action.
         method = Method::Reset;
     }
     let on = table.boolean("on", report);
     if on.is_some() && method == Method::Reset && !table.has("witness") {
-        let message = "`on` means nothing with method = \"reset\": it is one action";
+        let message = "`on` does not apply to method = \"reset\", which is a single action";
         report.error(table.at("on"), message, "remove it");
     }
     let on = on.unwrap_or(true);
@@ -83,7 +87,7 @@ fn read_nodes(table: &TomlTable, report: &mut Diagnostics) -> Vec<Located<String
     let cure = "add `node = \"b\"`, or `nodes = [\"a\", \"b\"]`";
     let nodes: Vec<_> = match (table.has("node"), table.has("nodes")) {
         (true, true) => {
-            report.error(table.at("nodes"), "either `node` or `nodes`", "join the two");
+            report.error(table.at("nodes"), "both `node` and `nodes` are set", "merge them");
             Vec::new()
         }
         (true, false) => table.string("node", report).into_iter().map(lower).collect(),
@@ -93,7 +97,7 @@ fn read_nodes(table: &TomlTable, report: &mut Diagnostics) -> Vec<Located<String
         }
     };
     if nodes.is_empty() && !table.has("node") {
-        report.error(table.at, "nothing says whose power this device switches", cure);
+        report.error(table.at, "this fence device has no target node", cure);
     }
     nodes
 }
@@ -104,8 +108,8 @@ fn read_method(table: &TomlTable, report: &mut Diagnostics) -> Method {
         "off" => Method::Off,
         "reset" => Method::Reset,
         other => {
-            let cure = "\"off\" (off, confirmed, then on) or \"reset\" (for devices that know \
-                        nothing else)";
+            let cure = "\"off\" (power off, confirm, power on) or \"reset\" (for devices that can only \
+                 reset)";
             let cure = did_you_mean(other, &["off", "reset"], cure);
             report.error(text.at, format!("method cannot be \"{other}\""), cure);
             Method::Off
@@ -128,15 +132,15 @@ fn limit(
     limit.value
 }
 
-/// Reports the keys that mean nothing for this kind of device.
+/// Reports the keys that do not apply to this type of device.
 fn refuse(table: &TomlTable, keys: &[&'static str], kind: &str, report: &mut Diagnostics) {
     for key in keys.iter().filter(|key| table.has(key)) {
-        report.error(table.at(key), format!("`{key}` means nothing for {kind}"), "remove it");
+        report.error(table.at(key), format!("`{key}` does not apply to {kind}"), "remove it");
     }
 }
 
 fn read_command_device(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind> {
-    refuse(table, &["options", "params", "params_file"], "a command: write arguments", report);
+    refuse(table, &["options", "params", "params_file"], "a command: use arguments", report);
     read_command(table, report).map(DeviceKind::Command)
 }
 
@@ -149,14 +153,18 @@ fn read_relay(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind>
     let settle = settle.unwrap_or(fence::SETTLE);
     if let Some(pulse) = pulse.filter(|pulse| *pulse < settle) {
         let show = super::super::format_duration;
-        let message = format!("a pulse of {} ends before the power is gone", show(pulse));
-        report.error(table.at("pulse"), message, format!("at least `settle`, {}", show(settle)));
+        let message = format!("a pulse of {} ends before the node loses power", show(pulse));
+        report.error(
+            table.at("pulse"),
+            message,
+            format!("use at least `settle` ({})", show(settle)),
+        );
     }
     Some(DeviceKind::Gpio(Relay { pin, pulse, sense, settle }))
 }
 
 fn read_witness(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind> {
-    let kind = "a witness's relay: it gives the power back by itself";
+    let kind = "a witness's relay: it restores power automatically";
     refuse(table, &["options", "params", "params_file", "method", "on"], kind, report);
     Some(DeviceKind::Witness(table.string("witness", report)?.value.to_ascii_lowercase()))
 }
@@ -164,32 +172,40 @@ fn read_witness(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKin
 fn read_command(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<String>> {
     let words = table.strings("command", report)?;
     let Some(program) = words.first() else {
-        report.error(table.at("command"), "an empty command", "name a program with its full path");
+        report.error(
+            table.at("command"),
+            "`command` is empty",
+            "give the absolute path of a program",
+        );
         return None;
     };
     if !program.value.starts_with('/') {
-        let message = format!("`{}` is not a full path", program.value);
+        let message = format!("`{}` is not an absolute path", program.value);
         report.error(program.at, message, "start it with `/`");
     }
     Some(words.into_iter().map(|word| word.value).collect())
 }
 
 fn read_agent(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind> {
-    refuse(table, &["params", "params_file"], "an agent: write `options`", report);
+    refuse(table, &["params", "params_file"], "an agent: use `options`", report);
     let agent = table.string("agent", report)?;
     let bare = !agent.value.contains('/');
     let odd = |c: char| c.is_whitespace() || c.is_control();
     if agent.value.contains(odd) || agent.value.is_empty() || agent.value.ends_with('/') {
-        let message = format!("`{}` is no agent", agent.value);
-        report.error(agent.at, message, "such as \"fence_ipmilan\"; `ls /usr/sbin/fence_*`");
+        let message = format!("`{}` is not a valid fence agent", agent.value);
+        report.error(
+            agent.at,
+            message,
+            "for example \"fence_ipmilan\"; see `ls /usr/sbin/fence_*`",
+        );
     } else if !bare && !agent.value.starts_with('/') {
-        let message = format!("`{}` is not a full path", agent.value);
-        report.error(agent.at, message, "start it with `/`, or write the bare name");
+        let message = format!("`{}` is not an absolute path", agent.value);
+        report.error(agent.at, message, "start it with `/`, or write only the name");
     }
     let options = read_options(table, report);
     for reserved in ["action", "option"] {
         if options.0.iter().any(|(name, _)| name == reserved) {
-            let message = format!("`{reserved}` among the options: Latido says what is to be done");
+            let message = format!("option `{reserved}` is reserved: Latido sets the action");
             report.error(table.at("options"), message, "remove it");
         }
     }
@@ -200,8 +216,8 @@ fn read_stonith(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKin
     let plugin = table.string("stonith", report)?;
     let odd = |c: char| c.is_whitespace() || c.is_control();
     if plugin.value.is_empty() || plugin.value.starts_with('-') || plugin.value.contains(odd) {
-        let message = format!("`{}` is no stonith plug-in", plugin.value);
-        report.error(plugin.at, message, "such as \"external/ipmi\"; `stonith -L` lists them");
+        let message = format!("`{}` is not a valid stonith plug-in", plugin.value);
+        report.error(plugin.at, message, "for example \"external/ipmi\"; `stonith -L` lists them");
     }
     let given: Vec<&str> =
         ["options", "params", "params_file"].into_iter().filter(|key| table.has(key)).collect();
@@ -211,22 +227,22 @@ fn read_stonith(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKin
             report.hide(line.at);
             if line.value.contains(char::is_control) || line.value.len() > OPTION_BYTES_MAX {
                 let cure = format!("at most {OPTION_BYTES_MAX} bytes, without control characters");
-                report.error(line.at, "`params` is one line of values", cure);
+                report.error(line.at, "`params` must be one line of values", cure);
             }
             Parameters::Line(line.value)
         }
         ["params_file"] => {
             let path = table.string("params_file", report)?;
             if !path.value.starts_with('/') {
-                let message = format!("`{}` is not a full path", path.value);
+                let message = format!("`{}` is not an absolute path", path.value);
                 report.error(path.at, message, "start it with `/`");
             }
             Parameters::File(PathBuf::from(path.value))
         }
         [] | ["options"] => Parameters::Options(read_options(table, report)),
         _ => {
-            let message = format!("either {}", given.join(" or "));
-            report.error(table.at(given[1]), message, "write `options`: names and values");
+            let message = format!("set only one of {}", given.join(" or "));
+            report.error(table.at(given[1]), message, "use `options`, with names and values");
             return None;
         }
     };
@@ -247,8 +263,8 @@ fn read_options(table: &TomlTable, report: &mut Diagnostics) -> DeviceOptions {
         }
         let plain = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
         if name.is_empty() || !name.chars().all(plain) {
-            let message = format!("`{name}` is no name of an option");
-            report.error(at, message, "letters, digits, `_` and `-`");
+            let message = format!("`{name}` is not a valid option name");
+            report.error(at, message, "use letters, digits, `_` and `-`");
         }
         let text = match value.get_ref() {
             DeValue::String(text) => text.to_string(),
@@ -256,7 +272,7 @@ fn read_options(table: &TomlTable, report: &mut Diagnostics) -> DeviceOptions {
             DeValue::Integer(number) => number.to_string(),
             DeValue::Float(number) => number.as_str().to_owned(),
             _ => {
-                report.error(at, format!("`{name}` has to be a text or a number"), "");
+                report.error(at, format!("`{name}` must be a string or a number"), "");
                 continue;
             }
         };
@@ -291,8 +307,10 @@ pub(super) fn check_private(path: &Path, devices: &[RawDevice], at: At, report: 
     });
     let mode = path.metadata().map_or(0, |metadata| metadata.permissions().mode() & 0o7777);
     if holds && mode & 0o066 != 0 {
-        let message =
-            format!("{} (mode {mode:04o}), and a device's password is in it", files::NOT_PRIVATE);
+        let message = format!(
+            "{} (mode {mode:04o}), and it contains a fence device's password",
+            files::NOT_PRIVATE
+        );
         report.warning(at, message, format!("chmod 600 {}", path.display()));
     }
 }
@@ -303,7 +321,7 @@ pub(super) fn read_own(document: &TomlTable, report: &mut Diagnostics) -> Option
     table.only(keys_of("[self_fence]"), report);
     if !table.has("command") {
         let cure = "add `command = [\"/sbin/reboot\", \"-f\", \"-n\"]`";
-        report.error(table.at, "nothing says how this machine ends itself", cure);
+        report.error(table.at, "`command` is missing in [self_fence]", cure);
     }
     let takes = limit(&table, "takes", TIMEOUT_MAX, fence::TAKES, report);
     let command = read_command(&table, report)?;

@@ -10,9 +10,9 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Longest time limit of a start or stop.
+/// Longest start or stop timeout.
 const TIMEOUT_MAX: Duration = Duration::from_secs(86_400);
-/// What a resource may be: the key that says so, what it is called, and the keys that only it has.
+/// The resource types: the key that selects each, its name in messages, and its specific keys.
 const KINDS: [(&str, &str, &[&str]); 9] = [
     (
         "address",
@@ -34,10 +34,10 @@ const KINDS: [(&str, &str, &[&str]); 9] = [
     ("drbd", "a DRBD resource", &[]),
     ("route", "a route", &[]),
     ("source", "a source address", &[]),
-    // Whatever else stands there is a parameter of the agent.
+    // Any other key is a parameter of the agent.
     ("ocf", "an OCF agent", &[]),
 ];
-/// What every resource may have besides the keys of its monitoring.
+/// Keys common to all resources, apart from the monitoring keys.
 const COMMON: [&str; 4] = ["start_timeout", "stop_timeout", "check", "replaces"];
 
 /// The keys that every resource may have.
@@ -48,7 +48,7 @@ fn common() -> Vec<&'static str> {
 /// Reads all groups.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGroup> {
     let nodes = document.table("cluster", "[cluster]", &mut Diagnostics::default());
-    // What is wrong with it was said.
+    // Errors in `[cluster]` have already been reported.
     let cluster = nodes.and_then(|table| table.string("name", &mut Diagnostics::default()));
     let cluster = cluster.map(|name| name.value).unwrap_or_default();
     let nodes = nodes.and_then(|table| table.strings("nodes", &mut Diagnostics::default()));
@@ -65,17 +65,13 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGro
                 || name.value.len() > 255
                 || name.value.contains(char::is_control))
         {
-            report.error(
-                name.at,
-                "this cannot be the name of a group",
-                "1 to 255 bytes of printable text",
-            );
+            report.error(name.at, "invalid group name", "use 1 to 255 bytes of printable text");
         }
         // Without `prefer`, the order of the nodes is the preference.
         let prefer = table.strings("prefer", report).or_else(|| nodes.clone()).unwrap_or_default();
         if table.has("prefer") && prefer.is_empty() {
-            let cure = "name the nodes, best first, or leave `prefer` out: the order of `nodes` \
-                        then counts";
+            let cure =
+                "list the nodes, preferred first, or omit `prefer` to use the order of `nodes`";
             report.error(table.at("prefer"), "no node may own this group", cure);
         }
         let lower = |node: Located<String>| Located::new(node.value.to_ascii_lowercase(), node.at);
@@ -100,15 +96,15 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGro
     groups
 }
 
-/// `"99.9%"`: the part of the time in which the group is to be served.
+/// The group's availability objective, such as `"99.9%"`, as a fraction.
 fn objective(table: &TomlTable, report: &mut Diagnostics) -> Option<f64> {
     let written = table.string("objective", report)?;
     let percent = written.value.trim().trim_end_matches('%').trim().replace(',', ".");
     match percent.parse::<f64>() {
         Ok(percent) if (1.0..100.0).contains(&percent) => Some((percent * 1e7).round() / 1e9),
         _ => {
-            let message = format!("`{}` is no objective", written.value);
-            report.error(written.at, message, "such as \"99.9%\": below 100, which nobody reaches");
+            let message = format!("`{}` is not a valid objective", written.value);
+            report.error(written.at, message, "use a percentage below 100, such as \"99.9%\"");
             None
         }
     }
@@ -132,7 +128,7 @@ fn read_failback(table: &TomlTable, report: &mut Diagnostics) -> Failback {
     }
 }
 
-/// What holds for all resources of a group.
+/// Defaults for all resources of a group.
 struct GroupDefaults<'a> {
     cluster: &'a str,
     group: &'a str,
@@ -166,15 +162,16 @@ fn read_resource(
         [("source", ..)] => resource_kinds::source(table, report),
         [("ocf", ..)] => resource_kinds::ocf(table, &common, report),
         [] => {
-            let cure = "start it with `address = \"192.168.0.20/24\"`, `service = \"vsftpd\"` or \
-                        `script = \"/path\"`";
-            report.error(table.at, "this resource has no kind", cure);
+            let cure = "add `address = \"192.168.0.20/24\"`, `service = \"vsftpd\"` or `script = \
+                 \"/path\"`";
+            report.error(table.at, "this resource has no type", cure);
             None
         }
         _ => {
             let keys: Vec<&str> = found.iter().map(|(key, ..)| *key).collect();
-            let message = format!("a resource is one thing, not {} at once", keys.join(" and "));
-            report.error(table.at, message, "make one `{ … }` of each");
+            let message =
+                format!("a resource can have only one type, found {}", keys.join(" and "));
+            report.error(table.at, message, "write one `{ … }` for each");
             None
         }
     };
@@ -198,11 +195,11 @@ fn read_resource(
     })
 }
 
-/// Reports the keys that mean nothing for a kind of resource that has only `keys`.
+/// Reports the keys that do not apply to a resource type that accepts only `keys`.
 fn refuse(table: &TomlTable, keys: &[&str], kind: &str, report: &mut Diagnostics) {
     let others = KINDS.iter().flat_map(|(_, _, keys)| *keys);
     for key in others.filter(|key| table.has(key) && !keys.contains(key)) {
-        let message = format!("`{key}` means nothing for {kind}");
+        let message = format!("`{key}` does not apply to {kind}");
         report.error(table.at(key), message, "remove it");
     }
 }
@@ -213,7 +210,7 @@ fn read_address(
     report: &mut Diagnostics,
 ) -> Option<ResourceSpec> {
     let text = table.string("address", report)?;
-    // Blanks at its ends and around its `/` mean nothing.
+    // Spaces at either end and around the `/` are ignored.
     let (address, bits) = match text.value.split_once('/') {
         Some((address, bits)) => (address.trim(), Some(bits.trim())),
         None => (text.value.trim(), None),
@@ -223,13 +220,13 @@ fn read_address(
             Some(meant) => format!("did you mean \"{meant}\"?"),
             None => "write it as \"192.168.0.20/24\" or \"2001:db8::20/64\"".to_string(),
         };
-        report.error(text.at, format!("`{}` is no address", text.value), cure);
+        report.error(text.at, format!("`{}` is not a valid address", text.value), cure);
         return None;
     };
     let prefix = match bits.map(|bits| values::prefix(bits, address)).transpose() {
         Ok(prefix) => prefix,
         Err(cure) => {
-            let message = format!("`/{}` is no prefix length", bits.unwrap_or_default());
+            let message = format!("`/{}` is not a valid prefix length", bits.unwrap_or_default());
             report.error(text.at, message, cure);
             None
         }
@@ -239,14 +236,14 @@ fn read_address(
         && let Err(cure) = values::interface(&name.value)
     {
         let cure = if name.value.contains(':') {
-            format!("{cure}; an address has its alias as `label = \"{}\"`", name.value)
+            format!("{cure}; for an alias, use `label = \"{}\"`", name.value)
         } else {
             cure
         };
-        report.error(name.at, format!("`{}` is no interface", name.value), cure);
+        report.error(name.at, format!("`{}` is not a valid interface", name.value), cure);
     } else if let Some(name) = interface.as_ref().filter(|name| name.value.contains([',', ';'])) {
-        let message = format!("`{}` is no interface", name.value);
-        report.stops_group(name.at, message, "name one interface, such as \"eth0\"");
+        let message = format!("`{}` is not a valid interface", name.value);
+        report.stops_group(name.at, message, "specify one interface, such as \"eth0\"");
     }
     let label = table.string("label", report).map(|label| label.value);
     let broadcast = table.string("broadcast", report).and_then(|text| {
@@ -254,8 +251,8 @@ fn read_address(
         if parsed.is_none() {
             report.error(
                 text.at,
-                format!("`{}` is no address", text.value),
-                "such as \"192.168.0.255\"",
+                format!("`{}` is not a valid address", text.value),
+                "for example \"192.168.0.255\"",
             );
         }
         parsed
@@ -265,7 +262,7 @@ fn read_address(
     announced.check_family(address, report);
     let mut announcing = announced.or(&usual.announced).announcing();
     if address.is_ipv6() {
-        // Those of the group are asked about its IPv4 addresses.
+        // The group's `neighbours` apply only to its IPv4 addresses.
         announcing.neighbours.clear();
     }
     let virtual_mac = table
@@ -290,12 +287,12 @@ fn read_service(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceS
     let odd = |c: char| c == '/' || c.is_whitespace() || c.is_control();
     if name.is_empty() || name.len() > 255 || name.starts_with('-') || name.contains(odd) {
         let cure = match service_meant(&text.value) {
-            Some(meant) => format!("write its name alone: \"{meant}\""),
-            None => "the name of a systemd unit or of a script in /etc/init.d; for a path use \
-                     `script`"
+            Some(meant) => format!("write only the name: \"{meant}\""),
+            None => "use the name of a systemd unit or of a script in /etc/init.d; for a path use \
+                 `script`"
                 .to_string(),
         };
-        report.error(text.at, format!("`{}` is no service", text.value), cure);
+        report.error(text.at, format!("`{}` is not a valid service name", text.value), cure);
     } else if name.parse::<IpAddr>().is_ok() || values::looks_numeric(&name) {
         let message = format!("`{name}` is an address, not a service");
         report.stops_group(text.at, message, format!("write `{{ address = \"{name}\" }}`"));
@@ -303,7 +300,7 @@ fn read_service(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceS
     Some(ResourceSpec::Service { name, script_dirs: read_dirs(table, report) })
 }
 
-/// The service of a command that starts it.
+/// Extracts the service name from a command such as `systemctl start vsftpd`.
 fn service_meant(text: &str) -> Option<&str> {
     const COMMAND: [&str; 9] =
         ["sudo", "systemctl", "service", "start", "stop", "restart", "status", "enable", "--now"];
@@ -318,8 +315,8 @@ fn read_script(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSp
     let script_dirs = read_dirs(table, report);
     let bare = !text.value.is_empty() && !text.value.contains('/') && !script_dirs.is_empty();
     if !bare && !text.value.starts_with('/') {
-        let cure = "start it with `/`, or say with `script_dirs` where to look for it";
-        report.error(text.at, format!("`{}` is not a full path", text.value), cure);
+        let cure = "start it with `/`, or set the search path with `script_dirs`";
+        report.error(text.at, format!("`{}` is not an absolute path", text.value), cure);
     }
     let args = table.strings("args", report).unwrap_or_default();
     let args = args.into_iter().map(|arg| arg.value).collect();
@@ -329,7 +326,11 @@ fn read_script(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSp
 fn read_dirs(table: &TomlTable, report: &mut Diagnostics) -> Vec<PathBuf> {
     let dirs = table.strings("script_dirs", report).unwrap_or_default();
     for dir in dirs.iter().filter(|dir| !dir.value.starts_with('/')) {
-        report.error(dir.at, format!("`{}` is not a full path", dir.value), "start it with `/`");
+        report.error(
+            dir.at,
+            format!("`{}` is not an absolute path", dir.value),
+            "start it with `/`",
+        );
     }
     dirs.into_iter().map(|dir| PathBuf::from(dir.value)).collect()
 }

@@ -20,7 +20,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Hea
     health.throttled = table.boolean("throttled", report).unwrap_or(health.throttled);
     if let Some(paths) = table.strings("writable", report) {
         for path in paths.iter().filter(|path| !path.value.starts_with('/')) {
-            let message = format!("`{}` is not a full path", path.value);
+            let message = format!("`{}` is not an absolute path", path.value);
             report.error(path.at, message, "start it with `/`");
         }
         health.writable = paths.into_iter().map(|path| path.value).collect();
@@ -35,7 +35,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Hea
     Some(health)
 }
 
-/// A number, or false for none at all.
+/// A limit, or `false` to disable it.
 fn number<'a>(
     table: &TomlTable<'a>,
     key: &'a str,

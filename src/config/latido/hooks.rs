@@ -16,8 +16,8 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Hoo
         _ => table.strings("program", report).unwrap_or_default(),
     };
     if !program.first().is_some_and(|program| program.value.starts_with('/')) {
-        let cure = "name it by its full path: `program = \"/etc/latido/hook\"`";
-        report.error(table.at("program"), "no program is called", cure);
+        let cure = "for example `program = \"/etc/latido/hook\"`";
+        report.error(table.at("program"), "the absolute path of a program is required", cure);
         return None;
     }
     let mut timeout = Hooks::TIMEOUT;
@@ -31,7 +31,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Hoo
     for event in events.iter().filter(|event| !EVENTS.contains(&event.value.as_str())) {
         let others = format!("one of {}", EVENTS.join(", "));
         let cure = did_you_mean(&event.value, &EVENTS, &others);
-        report.error(event.at, format!("there is no event \"{}\"", event.value), cure);
+        report.error(event.at, format!("unknown event \"{}\"", event.value), cure);
     }
     Some(Hooks {
         program: program.into_iter().map(|word| word.value).collect(),

@@ -11,17 +11,17 @@ use std::path::PathBuf;
 
 /// Heartbeat's port, registered with IANA as `ha-cluster`.
 pub const PORT: u16 = 694;
-/// Local Experimental EtherType 1 (IEEE Std 802, 9.2.4): for everybody's own use.
+/// Local Experimental EtherType 1 (IEEE Std 802, 9.2.4), reserved for private use.
 pub const ETHERTYPE: u16 = 0x88B5;
 const SERIAL_ONLY: [&str; 6] = ["baud", "flow", "mode", "direction", "slot", "modem_lines"];
 const KINDS: [&str; 3] = ["broadcast", "multicast", "unicast"];
 
-/// Everything that stands under `[[link]]`.
+/// The contents of all `[[link]]` tables.
 #[derive(Default)]
 pub(super) struct Links {
-    /// Links that carry frames, each with its place.
+    /// Links that carry frames, each with its source location.
     pub(super) media: Vec<Located<Medium>>,
-    /// The places of those that are a cable from machine to machine.
+    /// The source locations of the links that are direct cables.
     pub(super) direct: Vec<At>,
     /// Heartbeat wires: pairs of pins.
     pub(super) wires: Vec<Located<Wire>>,
@@ -45,15 +45,15 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Links {
             (Some(_), Some(second)) => {
                 report.error(
                     table.at(second),
-                    "a link is either `udp`, `ethernet` or `serial`",
-                    "make two links of it",
+                    "set only one of `udp`, `ethernet` and `serial`",
+                    "split it into two links",
                 );
                 None
             }
             (None, _) => {
                 let cure = "add `udp = \"broadcast\"` (or \"multicast\", \"unicast\"), \
                             `ethernet = \"eth1\"` or `serial = \"/dev/ttyUSB0\"`";
-                report.error(table.at, "this link has no kind", cure);
+                report.error(table.at, "this link has no type", cure);
                 None
             }
         };
@@ -65,7 +65,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Links {
     links
 }
 
-/// A heartbeat wire: no medium, for it carries no frames.
+/// Reads a heartbeat wire. It is not a `Medium`, because it carries no frames.
 fn read_wire(table: &TomlTable, report: &mut Diagnostics) -> Option<Located<Wire>> {
     let others = ["udp", "ethernet", "serial", "interface", "port", "group", "ttl", "peers"];
     refuse(table, &others, "gpio", report);
@@ -73,19 +73,19 @@ fn read_wire(table: &TomlTable, report: &mut Diagnostics) -> Option<Located<Wire
     refuse(table, &SERIAL_ONLY, "gpio", report);
     if !table.has("watch") {
         let cure = "add `watch = \"…\"`, the pin that is wired to the other node's `gpio` pin";
-        report.error(table.at, "a heartbeat wire is a pair of pins", cure);
+        report.error(table.at, "a heartbeat wire needs two pins", cure);
     }
     let drive = panel::pin(table, "gpio", report)?;
     let watch = panel::pin(table, "watch", report)?;
     Some(Located::new(Wire { drive, watch }, table.at))
 }
 
-/// Reports the keys that mean nothing for this kind of link.
+/// Reports the keys that do not apply to this type of link.
 fn refuse(table: &TomlTable, keys: &[&'static str], kind: &str, report: &mut Diagnostics) {
     for key in keys.iter().filter(|key| table.has(key)) {
         report.error(
             table.at(key),
-            format!("`{key}` means nothing for a {kind} link"),
+            format!("`{key}` does not apply to a {kind} link"),
             "remove it",
         );
     }
@@ -95,16 +95,16 @@ fn read_serial(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> {
     const OTHERS: [&str; 7] = ["interface", "port", "group", "ttl", "peers", "vlan", "ethertype"];
     refuse(table, &OTHERS, "serial", report);
     if table.has("direct") {
-        let message = "`direct` means nothing for a serial link: its modem lines tell at once \
-                       that the other end is gone";
+        let message = "`direct` does not apply to a serial link: its modem lines detect a lost peer \
+             immediately";
         report.error(table.at("direct"), message, "remove it");
     }
     let device = table.string("serial", report)?;
     if !device.value.starts_with('/') {
-        let message = format!("`{}` is not a full path", device.value);
-        report.error(device.at, message, "name the device, such as \"/dev/ttyUSB0\"");
+        let message = format!("`{}` is not an absolute path", device.value);
+        report.error(device.at, message, "use a device path, such as \"/dev/ttyUSB0\"");
     }
-    // A value that is wrong is reported; the link is kept, so that more can be found out.
+    // An invalid value is reported, but the link is kept so that validation can continue.
     let baud = table.integer("baud", 50..=4_000_000, report).unwrap_or(115_200);
     let line = serial::read(table, report);
     Some(Medium::Serial { device: PathBuf::from(device.value), baud, line })
@@ -117,17 +117,17 @@ fn read_udp(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> {
     if !KINDS.contains(&kind.value.as_str()) {
         let all = "\"broadcast\", \"multicast\" or \"unicast\"";
         let cure = did_you_mean(&kind.value, &KINDS, all);
-        report.error(kind.at, format!("there is no udp link of kind \"{}\"", kind.value), cure);
+        report.error(kind.at, format!("unknown udp link type \"{}\"", kind.value), cure);
         return None;
     }
     if !table.has("interface") {
         let cure =
-            "add `interface = \"eth0\"`: a link is one path, so it is bound to one interface";
-        report.error(table.at, "this link names no interface", cure);
+            "add `interface = \"eth0\"`: each link is one network path, bound to one interface";
+        report.error(table.at, "this link has no interface", cure);
     }
     let interface = table.string("interface", report)?;
     if let Err(cure) = values::interface(&interface.value) {
-        report.error(interface.at, format!("`{}` is no interface", interface.value), cure);
+        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), cure);
     }
     let interface = interface.value;
     let port = table.integer("port", 1..=65_535, report);
@@ -157,22 +157,22 @@ fn read_ethernet(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> 
     refuse(table, &SERIAL_ONLY, "raw Ethernet", report);
     let interface = table.string("ethernet", report)?;
     if let Err(cure) = values::interface(&interface.value) {
-        report.error(interface.at, format!("`{}` is no interface", interface.value), cure);
+        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), cure);
     }
     let vlan = table.integer("vlan", 1..=4094, report);
     let vlan = vlan.and_then(|vlan| u16::try_from(vlan).ok());
     let ethertype = table.integer("ethertype", 0x0600..=0xFFFF, report);
     let ethertype = ethertype.and_then(|number| u16::try_from(number).ok()).unwrap_or(ETHERTYPE);
     if let Some(owner) = owner_of(ethertype) {
-        let message = format!("EtherType {ethertype:#06x} is that of {owner}");
-        let cure = "leave it out (0x88b5), or write 0x88b6: both are for everybody's own use";
+        let message = format!("EtherType {ethertype:#06x} is reserved for {owner}");
+        let cure = "use the default (0x88b5) or 0x88b6: both are for private use";
         report.error(table.at("ethertype"), message, cure);
     }
     let peers = read_macs(table, report);
     Some(Medium::Ethernet { interface: interface.value, vlan, peers, ethertype })
 }
 
-/// What would lose frames, or break, if ours came along under its EtherType.
+/// The protocol that would lose frames or break if Latido used this EtherType.
 fn owner_of(ethertype: u16) -> Option<&'static str> {
     Some(match ethertype {
         0x0800 => "IPv4",
@@ -189,44 +189,48 @@ fn owner_of(ethertype: u16) -> Option<&'static str> {
     })
 }
 
-/// No peers: everybody.
+/// Reads `peers`; an empty result means broadcast.
 fn read_macs(table: &TomlTable, report: &mut Diagnostics) -> Vec<Mac> {
     let mut macs = Vec::new();
     let written = table.strings("peers", report);
     if written.as_ref().is_some_and(Vec::is_empty) {
-        let cure = "remove `peers` for broadcast, or name the Ethernet addresses of all nodes";
-        report.error(table.at("peers"), "no peers", cure);
+        let cure = "remove `peers` for broadcast, or list the MAC addresses of all nodes";
+        report.error(table.at("peers"), "`peers` is empty", cure);
     }
     for peer in written.unwrap_or_default() {
         match peer.value.parse::<Mac>() {
             Ok(mac) if macs.contains(&mac) => {
-                report.error(peer.at, format!("{mac} is there twice"), "name it once");
+                report.error(peer.at, format!("{mac} appears twice"), "list it once");
             }
             Ok(mac) => macs.push(mac),
             Err(cure) => {
-                let message = format!("`{}` is no Ethernet address of a machine", peer.value);
+                let message = format!("`{}` is not a valid unicast MAC address", peer.value);
                 report.error(peer.at, message, cure);
             }
         }
     }
     if macs.len() > 2 * latido_core::limits::VOTERS_MAX {
-        report.error(table.at("peers"), "more peers than a cluster has nodes", "remove some");
+        report.error(table.at("peers"), "too many peers for one cluster", "remove some");
     }
     macs
 }
 
 fn read_group(table: &TomlTable, report: &mut Diagnostics) -> Option<IpAddr> {
-    const CURE: &str = "such as \"239.255.6.94\" (224.0.0.0/4) or \"ff02::6:94\" (ff00::/8)";
+    const CURE: &str = "for example \"239.255.6.94\" (224.0.0.0/4) or \"ff02::6:94\" (ff00::/8)";
     let Some(text) = table.string("group", report) else {
         if !table.has("group") {
-            report.error(table.at, "a multicast link needs its `group`", CURE);
+            report.error(table.at, "a multicast link requires `group`", CURE);
         }
         return None;
     };
     match text.value.parse::<IpAddr>() {
         Ok(group) if group.is_multicast() => Some(group),
         _ => {
-            report.error(text.at, format!("`{}` is no multicast address", text.value), CURE);
+            report.error(
+                text.at,
+                format!("`{}` is not a valid multicast address", text.value),
+                CURE,
+            );
             None
         }
     }
@@ -237,20 +241,20 @@ fn read_peers(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
     if peers.is_empty() {
         let cure = "add `peers = [\"192.168.0.21\", \"192.168.0.22\"]`: addresses of all nodes; \
                     a node skips its own";
-        report.error(table.at("peers"), "a unicast link needs its peers", cure);
+        report.error(table.at("peers"), "a unicast link requires `peers`", cure);
     }
     let mut names: Vec<String> = Vec::new();
     for peer in peers {
         if let Err(cure) = values::peer(&peer.value) {
-            report.error(peer.at, format!("`{}` is no peer", peer.value), cure);
+            report.error(peer.at, format!("`{}` is not a valid peer", peer.value), cure);
         }
         if names.contains(&peer.value) {
-            report.error(peer.at, format!("{} is there twice", peer.value), "name it once");
+            report.error(peer.at, format!("{} appears twice", peer.value), "list it once");
         }
         names.push(peer.value);
     }
     if names.len() > 2 * latido_core::limits::VOTERS_MAX {
-        report.error(table.at("peers"), "more peers than a cluster has nodes", "remove some");
+        report.error(table.at("peers"), "too many peers for one cluster", "remove some");
     }
     names
 }

@@ -1,4 +1,4 @@
-//! `latido.toml` → `Raw`. Every key is known or an error.
+//! The reader that turns `latido.toml` into `Raw`. Unknown keys are errors.
 mod announcing;
 mod checks;
 mod ddns;
@@ -36,12 +36,12 @@ pub(super) use sync::own_place;
 use table::{TOP, TomlTable, keys_of};
 use toml::de::{DeTable, DeValue};
 
-/// Longest cluster name, in bytes; long enough for the one made of eight node names.
+/// Longest cluster name, in bytes; enough for a name derived from eight node names.
 const CLUSTER_MAX: usize = 640;
 
-/// Reads `latido.toml`; `None` if nothing could be made of it, which is then reported.
+/// Reads `latido.toml`; reports an error and returns `None` if it cannot be read or parsed.
 pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> Option<Raw> {
-    let cure = "write one as docs/configuration.md shows, or name it with --config";
+    let cure = "create it (see docs/configuration.md), or pass its path with --config";
     let (file, text) = files::text(report, path, Syntax::Toml, cure)?;
     let document = syntax::parse(&text, file, report)?;
     let document = TomlTable::document(document.get_ref(), file);
@@ -92,10 +92,10 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
     })
 }
 
-/// The one link that a text of `[[link]]` describes.
+/// Parses the text of a single `[[link]]`.
 ///
 /// # Errors
-/// What is wrong with it, and the cure.
+/// The first error and its fix.
 pub fn link_of(text: &str) -> Result<super::Link, String> {
     let mut report = Diagnostics::default();
     let file = report.file(Path::new("this link"), text);
@@ -109,7 +109,7 @@ pub fn link_of(text: &str) -> Result<super::Link, String> {
         return Err(format!("{}; {}", error.message, error.cure));
     }
     let named = super::check::name_links(links.media.iter().map(|link| &link.value));
-    let first = named.into_iter().next().ok_or_else(|| "no link is described".to_owned())?;
+    let first = named.into_iter().next().ok_or_else(|| "no link is defined".to_owned())?;
     Ok(super::Link { direct: !links.direct.is_empty(), ..first })
 }
 
@@ -136,17 +136,17 @@ fn read_cluster(document: &TomlTable, report: &mut Diagnostics) -> (String, Vec<
             || name.value.len() > CLUSTER_MAX
             || name.value.contains(char::is_control))
     {
-        let message = "this cannot be the name of a cluster";
-        report.error(name.at, message, format!("1 to {CLUSTER_MAX} bytes of printable text"));
+        let message = "invalid cluster name";
+        report.error(name.at, message, format!("use 1 to {CLUSTER_MAX} bytes of printable text"));
     }
     let mut nodes: Vec<Located<String>> = Vec::new();
     for mut node in table.strings("nodes", report).unwrap_or_default() {
         node.value.make_ascii_lowercase();
         if let Err(cure) = values::node_name(&node.value) {
-            report.error(node.at, format!("`{}` is no node name", node.value), cure);
+            report.error(node.at, format!("`{}` is not a valid node name", node.value), cure);
         }
         if nodes.iter().any(|other| other.value == node.value) {
-            report.error(node.at, format!("node {} is there twice", node.value), "name it once");
+            report.error(node.at, format!("node {} appears twice", node.value), "list it once");
         } else {
             nodes.push(node);
         }
@@ -159,13 +159,13 @@ fn read_witnesses(document: &TomlTable, report: &mut Diagnostics) -> Vec<Located
     for table in document.tables("witness", "[[witness]]", report) {
         table.only(keys_of("[[witness]]"), report);
         if !table.has("name") {
-            let cure = "add `name = \"…\"`, as `latido witness --name` has it";
+            let cure = "add `name = \"…\"`, matching `latido witness --name`";
             report.error(table.at, "this witness has no name", cure);
         }
         let Some(mut name) = table.string("name", report) else { continue };
         name.value.make_ascii_lowercase();
         if let Err(cure) = values::node_name(&name.value) {
-            report.error(name.at, format!("`{}` is no name of a witness", name.value), cure);
+            report.error(name.at, format!("`{}` is not a valid witness name", name.value), cure);
         }
         witnesses.push(name);
     }
@@ -192,9 +192,9 @@ fn read_timing(document: &TomlTable, report: &mut Diagnostics) -> RawTiming {
     RawTiming { readable, interval, warn, dead, initial_dead, failback_delay }
 }
 
-const MEANING: &str = "\"assume-dead\" for two nodes: a silent peer counts as dead, so with every \
-                       path cut both nodes will own every group; \"fencing\" for two nodes that \
-                       can switch each other off; or \"majority\" for three to eight";
+const MEANING: &str = "\"assume-dead\" for two nodes: a silent peer is assumed dead, so if all links fail both \
+     nodes run every group (split brain); \"fencing\" for two nodes that can power each other \
+     off; or \"majority\" for three to eight";
 
 fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFailure, RawFencing) {
     let mut fencing = RawFencing::none(document.at);
@@ -204,9 +204,9 @@ fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFai
     fencing.own = fence::read_own(document, report);
     let Some(table) = document.table("quorum", "[quorum]", report) else {
         if !document.has("quorum") {
-            let cure = "add `[quorum]` and `rule = \"assume-dead\"`: a silent peer counts as dead, \
-                        so with every path cut both nodes will own every group";
-            report.error(document.at, "nothing says who may own a group", cure);
+            let cure = "add `[quorum]` and `rule = \"assume-dead\"`: a silent peer is assumed dead, so \
+                 if all links fail both nodes run every group (split brain)";
+            report.error(document.at, "[quorum] is missing", cure);
         }
         return (Rule::AssumeDead, StopFailure::Release, fencing);
     };
@@ -214,13 +214,13 @@ fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFai
     let rule = read_rule(&table, report);
     fencing.delay = table.duration("fence_delay", report);
     (fencing.rule_at, fencing.stop_failure_at) = (table.at("rule"), table.at("stop_failure"));
-    // A reset that could not be read has been reported.
+    // Invalid tables count too: their errors are reported separately.
     let own = document.has("self_fence") || document.has("watchdog");
     (rule, read_stop_failure(&table, rule, own, report), fencing)
 }
 
 fn read_takeover_max(document: &TomlTable, report: &mut Diagnostics) -> Option<Located<Duration>> {
-    // That it is missing, or no table, was said.
+    // A missing or mistyped `[quorum]` has already been reported.
     let is_table = matches!(document.value("quorum")?.value, DeValue::Table(_));
     let table = is_table.then(|| document.table("quorum", "[quorum]", report))??;
     table.duration("takeover_max", report)
@@ -234,7 +234,7 @@ fn read_rule(table: &TomlTable, report: &mut Diagnostics) -> Rule {
             "fencing" => return Rule::Fencing,
             other => {
                 let cure = did_you_mean(other, &["assume-dead", "majority", "fencing"], MEANING);
-                report.error(rule.at, format!("there is no rule \"{other}\""), cure);
+                report.error(rule.at, format!("unknown rule \"{other}\""), cure);
             }
         },
         None if !table.has("rule") => report.error(table.at, "`rule` is missing", MEANING),
@@ -243,8 +243,7 @@ fn read_rule(table: &TomlTable, report: &mut Diagnostics) -> Rule {
     Rule::AssumeDead
 }
 
-/// Reads `stop_failure`; if it is not written, it follows from the rule. `own`: this machine can
-/// reset itself.
+/// Reads `stop_failure`, whose default depends on the rule. `own`: this machine can reset itself.
 fn read_stop_failure(
     table: &TomlTable,
     rule: Rule,
@@ -255,8 +254,9 @@ fn read_stop_failure(
         None => default_stop_failure(rule, own),
         Some(text) => match text.value.as_str() {
             "release" if rule != Rule::AssumeDead => {
-                let cure = "leave it out: nobody takes over before it is certain that it is safe";
-                let message = "with stop_failure = \"release\" what cannot be stopped runs twice";
+                let cure = "remove it: by default a takeover waits until it is known to be safe";
+                let message = "with stop_failure = \"release\", a resource that fails to stop runs on two \
+                     nodes";
                 report.warning(text.at, message, cure);
                 StopFailure::Release
             }
@@ -266,9 +266,9 @@ fn read_stop_failure(
             "fence" => StopFailure::Fence,
             other => {
                 let message = format!("stop_failure cannot be \"{other}\"");
-                let cure = "\"release\" (the other node takes over; the service matters more) or \
-                            \"block\" (nobody takes over until somebody has looked), \"reset\" \
-                            (this machine resets itself) or \"fence\" (the other node fences it)";
+                let cure = "\"release\" (the other node takes over; favours availability), \"block\" \
+                     (no takeover until an administrator intervenes), \"reset\" (this machine \
+                     resets itself) or \"fence\" (the other node fences it)";
                 let all = ["release", "block", "reset", "fence"];
                 report.error(text.at, message, did_you_mean(other, &all, cure));
                 StopFailure::Release
@@ -283,8 +283,7 @@ fn read_keys(
     ring: KeyRing<'_>,
     report: &mut Diagnostics,
 ) -> Option<ClusterKeys> {
-    const CURE: &str = "make a key with `latido keygen`, and add `[keys]` with \
-                        `file = \"/etc/latido/keys\"`";
+    const CURE: &str = "run `latido keygen`, and add `[keys]` with `file = \"/etc/latido/keys\"`";
     let Some(table) = document.table("keys", "[keys]", report) else {
         if !document.has("keys") {
             report.error(document.at, "[keys] is missing", CURE);
@@ -294,11 +293,11 @@ fn read_keys(
     table.only(keys_of("[keys]"), report);
     if table.boolean("authenticated", report) == Some(false) {
         if table.has("file") {
-            let cure = "remove `authenticated = false` to use the keys, or else `file`";
-            report.error(table.at("file"), "keys that would not be used", cure);
+            let cure = "remove `authenticated = false` to use the keys, or remove `file`";
+            report.error(table.at("file"), "the key file would be ignored", cure);
         }
         let message =
-            "unauthenticated: anybody who can send to these links can take the cluster over";
+            "unauthenticated: anyone who can send on these links can take control of the cluster";
         report.warning(table.at("authenticated"), message, CURE);
         return Some(keys::unauthenticated());
     }
@@ -309,7 +308,7 @@ fn read_keys(
         return None;
     };
     match ring {
-        // A relative path starts at the configuration, wherever the daemon was started.
+        // The path is relative to the configuration file, not to the working directory.
         KeyRing::Named => {
             keys::read(report, &path.parent().unwrap_or(Path::new("")).join(&file.value))
         }
@@ -324,7 +323,7 @@ fn read_log(document: &TomlTable, report: &mut Diagnostics) -> Log {
     let mut file = |key: &'static str| {
         let path = table.string(key, report)?;
         if !path.value.starts_with('/') {
-            let message = format!("`{}` is not a full path", path.value);
+            let message = format!("`{}` is not an absolute path", path.value);
             report.error(path.at, message, "start it with `/`");
         }
         values::directory_of_log(&path.value, path.at, report);
@@ -335,7 +334,7 @@ fn read_log(document: &TomlTable, report: &mut Diagnostics) -> Log {
         if !values::FACILITIES.contains(&name.value.as_str()) {
             let others = format!("one of {}", values::FACILITIES.join(", "));
             let cure = did_you_mean(&name.value, &values::FACILITIES, &others);
-            report.error(name.at, format!("there is no syslog facility {}", name.value), cure);
+            report.error(name.at, format!("unknown syslog facility {}", name.value), cure);
         }
         name.value
     });
@@ -343,7 +342,7 @@ fn read_log(document: &TomlTable, report: &mut Diagnostics) -> Log {
     let heartbeat = match table.string("format", report) {
         Some(format) if format.value == "heartbeat" => true,
         Some(format) if format.value != "latido" => {
-            let message = format!("there is no log format \"{}\"", format.value);
+            let message = format!("unknown log format \"{}\"", format.value);
             report.error(format.at, message, "\"latido\" or \"heartbeat\"");
             false
         }
@@ -352,7 +351,7 @@ fn read_log(document: &TomlTable, report: &mut Diagnostics) -> Log {
     Log { file, debug_file, syslog, debug: u8::try_from(debug).unwrap_or(u8::MAX), heartbeat }
 }
 
-/// Default 1, the lowest real-time priority: it suffices to come before all ordinary processes.
+/// The default is 1, the lowest real-time priority, which still outranks all ordinary processes.
 fn read_realtime(document: &TomlTable, report: &mut Diagnostics) -> Option<u8> {
     let Some(value) = document.value("realtime") else { return Some(1) };
     match value.value {

@@ -1,4 +1,4 @@
-//! `[monitor]` and `[[watch]]`: monitored services, by mon's keywords.
+//! `[monitor]` and `[[watch]]`: monitored services, configured with mon's keywords.
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::monitor::keywords::{
     self, GLOBAL, INHERITED, Keywords, OWN_GLOBAL, OWN_SERVICE, PERIOD, SERVICE, TAG, ValueKind,
@@ -11,10 +11,10 @@ use std::path::Path;
 use toml::de::{DeTable, DeValue};
 
 const OF_SERVICE: [Keywords; 3] = [SERVICE, INHERITED, OWN_SERVICE];
-/// What a service has that is no keyword of mon's kind.
+/// The keys of a service that are not mon-style keywords.
 const SERVICE_PARTS: [&str; 5] = ["name", "check", "environment", "notify", "period"];
 
-/// Reads all of it.
+/// Reads all of this module's tables.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> MonPlan {
     let mut plan = MonPlan::default();
     if let Some(table) = document.table("monitor", "[monitor]", report) {
@@ -26,17 +26,17 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> MonPlan {
     for table in document.tables("watch", "[[watch]]", report) {
         let Some(watch) = watch(&table, report) else { continue };
         match plan.watch(&watch.name) {
-            Some(_) => report.error(table.at("name"), "this watch is there twice", "rename one"),
+            Some(_) => report.error(table.at("name"), "duplicate watch name", "rename one"),
             None => plan.watches.push(watch),
         }
     }
     plan
 }
 
-/// The plan that [`MonPlan::tables`] has written.
+/// Parses a plan written by [`MonPlan::tables`].
 ///
 /// # Errors
-/// The first thing that is wrong with the text.
+/// The first error in the text.
 pub fn plan_of(text: &str) -> Result<MonPlan, String> {
     let mut report = Diagnostics::default();
     let file = report.file(Path::new("the watches"), text);
@@ -51,8 +51,8 @@ fn watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Watch> {
     let hosts = table.has("hosts").then(|| texts(table, "hosts", report));
     for host in hosts.iter().flatten() {
         if host.value.is_empty() || host.value.contains(char::is_whitespace) {
-            let cure = "write each by itself: [\"www\", \"192.168.0.7\"]";
-            report.error(host.at, format!("`{}` is no host", host.value), cure);
+            let cure = "use one string per host: [\"www\", \"192.168.0.7\"]";
+            report.error(host.at, format!("`{}` is not a valid host", host.value), cure);
         }
     }
     let hosts = hosts.map(|hosts| hosts.into_iter().map(|host| host.value).collect());
@@ -67,14 +67,14 @@ fn watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Watch> {
     for table in table.tables("service", "[[watch.service]]", report) {
         let Some(service) = service(&table, &shared, &[], report) else { continue };
         match watch.services.iter().any(|known| known.name == service.name) {
-            true => report.error(table.at("name"), "this service is there twice", "rename one"),
+            true => report.error(table.at("name"), "duplicate service name", "rename one"),
             false => watch.services.push(service),
         }
     }
     Some(watch)
 }
 
-/// `shared`: what its watch says for all its services. `others`: keys that are not the service's.
+/// `shared`: the settings inherited from the watch. `others`: further keys allowed in the table.
 fn service(
     table: &TomlTable,
     shared: &MonSettings,
@@ -86,13 +86,13 @@ fn service(
     service.settings.inherit(shared);
     service.check = checks::of_watch(table, report);
     if table.has("check") && table.has("monitor") {
-        let cure = "keep one of `check` and `monitor`, or make two services";
-        report.error(table.at("monitor"), "a service is asked in one way", cure);
+        let cure = "remove one, or define two services";
+        report.error(table.at("monitor"), "both `check` and `monitor` are set", cure);
     }
     for Located { value, at } in texts(table, "environment", report) {
         match value.split_once('=').filter(|(name, _)| is_variable(name)) {
             Some(_) => service.environment.push(value),
-            None => report.error(at, "this is no variable", "write \"NAME=value\""),
+            None => report.error(at, "invalid environment variable", "write \"NAME=value\""),
         }
     }
     for table in table.tables("period", "[[watch.service.period]]", report) {
@@ -103,7 +103,7 @@ fn service(
         service.periods.last_mut()?.settings = settings;
     }
     if table.boolean("notify", report).unwrap_or(service.periods.is_empty()) {
-        // Told when it fails, when other hosts do, each day, and when it is over.
+        // Notify on failure, when the set of failed hosts changes, daily, and on recovery.
         let fall = service.check.as_ref().map_or(1, |check| check.fall).to_string();
         let told = [("alert", "notify.alert"), ("upalert", "notify.alert"), ("alertevery", "1d")];
         service.add_period(("notify", ""), table.at("notify"), report);
@@ -117,16 +117,16 @@ fn service(
 
 fn name(table: &TomlTable, report: &mut Diagnostics) -> Option<String> {
     if !table.has("name") {
-        report.error(table.at, "this has no name", "add `name = \"…\"`");
+        report.error(table.at, "`name` is missing", "add `name = \"…\"`");
     }
     let name = table.string("name", report)?;
     if !is_tag(&name.value) {
-        report.error(name.at, format!("`{}` cannot be its name", name.value), TAG);
+        report.error(name.at, format!("`{}` is not a valid name", name.value), TAG);
     }
     Some(name.value)
 }
 
-/// Tables with a name and a list of texts.
+/// Reads tables that have a name and a list of strings.
 fn lists(
     tables: &[TomlTable],
     key: &'static str,
@@ -140,7 +140,7 @@ fn lists(
     tables.iter().filter_map(one).collect()
 }
 
-/// One text, or a list of them.
+/// A string, or a list of strings.
 fn texts(table: &TomlTable, key: &'static str, report: &mut Diagnostics) -> Vec<Located<String>> {
     match table.value(key).map(|value| value.value) {
         Some(DeValue::String(_)) => table.string(key, report).into_iter().collect(),
@@ -148,7 +148,7 @@ fn texts(table: &TomlTable, key: &'static str, report: &mut Diagnostics) -> Vec<
     }
 }
 
-/// The keywords of a table, which may have `others` besides.
+/// Reads the keywords of a table; the keys in `others` are also allowed.
 fn settings(
     table: &TomlTable,
     known: &[Keywords],
@@ -169,8 +169,8 @@ fn settings(
             (ValueKind::Alerts, _) => values,
             (_, "mondir" | "alertdir") => vec![values.join(":")],
             (ValueKind::Command, _) if values.len() > 1 => {
-                let cure = "write it as mon does: \"tcp.monitor -p 631\"";
-                report.error(table.at(key), format!("`{key}` is one text"), cure);
+                let cure = "use mon's syntax: \"tcp.monitor -p 631\"";
+                report.error(table.at(key), format!("`{key}` must be a single string"), cure);
                 Vec::new()
             }
             _ => vec![values.join(" ")],

@@ -1,5 +1,4 @@
-//! The keys that say how a resource is watched: of the resource itself, and the usual ones under
-//! `[resources]`.
+//! The monitoring keys of a resource, and their defaults under `[resources]`.
 use super::super::diagnostic::Diagnostics;
 use super::super::suggest::did_you_mean;
 use super::super::{Monitoring, OnFailure, Stray};
@@ -7,7 +6,7 @@ use super::table::{TomlTable, keys_of};
 use std::time::Duration;
 use toml::de::DeValue;
 
-/// All of these keys.
+/// All monitoring keys.
 pub(super) const KEYS: [&str; 8] = [
     "monitor",
     "monitor_timeout",
@@ -19,11 +18,11 @@ pub(super) const KEYS: [&str; 8] = [
     "kill_timeout",
 ];
 
-/// Longest and shortest time between two questions.
+/// Longest and shortest monitoring interval.
 const DAY: Duration = Duration::from_secs(86_400);
 const SHORTEST: Duration = Duration::from_millis(100);
 
-/// What holds for every resource that says nothing else.
+/// The defaults for all resources.
 pub(super) fn usual(document: &TomlTable, report: &mut Diagnostics) -> Monitoring {
     let Some(table) = document.table("resources", "[resources]", report) else {
         return Monitoring::default();
@@ -32,7 +31,7 @@ pub(super) fn usual(document: &TomlTable, report: &mut Diagnostics) -> Monitorin
     read(&table, &Monitoring::default(), report)
 }
 
-/// The keys of `table`; what it does not have is as in `usual`.
+/// Reads the keys of `table`; missing ones are taken from `usual`.
 pub(super) fn read(table: &TomlTable, usual: &Monitoring, report: &mut Diagnostics) -> Monitoring {
     let mut monitoring = usual.clone();
     if let Some(value) = table.value("monitor") {
@@ -70,7 +69,7 @@ pub(super) fn read(table: &TomlTable, usual: &Monitoring, report: &mut Diagnosti
             "report" => monitoring.stray = Stray::Report,
             "stop" => monitoring.stray = Stray::Stop,
             other => {
-                let cure = "\"report\" (`latido status` names it) or \"stop\" (it is stopped)";
+                let cure = "\"report\" (show it in `latido status`) or \"stop\" (stop it)";
                 let cure = did_you_mean(other, &["report", "stop"], cure);
                 report.error(word.at, format!("stray cannot be \"{other}\""), cure);
             }

@@ -1,4 +1,4 @@
-//! `[panel]`, and how a pin is written.
+//! `[panel]` and the syntax of GPIO pins.
 use super::super::Panel;
 use super::super::diagnostic::Diagnostics;
 use super::table::{TomlTable, keys_of};
@@ -16,7 +16,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Panel {
     }
 }
 
-/// Reads a pin; whether it is there, the machine says.
+/// Reads a pin, without checking that it exists on this machine.
 pub(super) fn pin<'a>(
     table: &TomlTable<'a>,
     key: &'a str,
@@ -29,9 +29,9 @@ pub(super) fn pin<'a>(
         part.is_empty() || part.contains(|c: char| c.is_whitespace() || c.is_control())
     };
     if odd(chip) || odd(line) {
-        let cure = "\"gpiochip0:17\", the name of a line, or on a Raspberry Pi \"17\"; with `!` in \
-                    front if it is active low";
-        report.error(text.at, format!("`{}` is no pin", text.value), cure);
+        let cure = "use \"gpiochip0:17\", a line name, or \"17\" on a Raspberry Pi; prefix `!` for \
+             active low";
+        report.error(text.at, format!("`{}` is not a valid GPIO pin", text.value), cure);
         return None;
     }
     Some(text.value)

@@ -26,8 +26,10 @@ fn read_settle(table: &TomlTable, report: &mut Diagnostics) -> Settle {
         None => Settle::Usual,
         Some((DeValue::Boolean(false), _)) => Settle::Never,
         Some((DeValue::Boolean(true), value)) => {
-            value
-                .wrong::<()>("a time such as \"5s\", or false: groups stay where they are", report);
+            value.wrong::<()>(
+                "a duration such as \"5s\", or false to leave groups where they are",
+                report,
+            );
             Settle::Usual
         }
         Some(_) => table.duration("settle", report).map_or(Settle::Usual, Settle::After),
@@ -36,7 +38,7 @@ fn read_settle(table: &TomlTable, report: &mut Diagnostics) -> Settle {
 
 /// Whether addresses are probed before they are taken over.
 pub(super) fn read_probe(document: &TomlTable, rule: Rule, report: &mut Diagnostics) -> bool {
-    // What is wrong with the table itself has been reported with its rule.
+    // Errors in the table itself were reported when `rule` was read.
     let table = document.table("quorum", "[quorum]", &mut Diagnostics::default());
     let written =
         table.and_then(|table| Some((table.boolean("probe", report)?, table.at("probe"))));
@@ -44,7 +46,8 @@ pub(super) fn read_probe(document: &TomlTable, rule: Rule, report: &mut Diagnost
         Some((true, at)) if rule != Rule::AssumeDead => {
             let name = rule_name(rule);
             let message = format!(
-                "`probe` means nothing with the rule {name}: silence alone causes no takeover"
+                "`probe` does not apply to the rule {name}: lost heartbeats alone cause no \
+                 takeover"
             );
             report.error(at, message, "remove it");
             false

@@ -1,4 +1,4 @@
-//! The reader for the kinds of resources that are neither address, service nor script.
+//! The reader for resource types other than address, service and script.
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::resource_kinds::{Mount, Ocf, Route, RunSpec};
 use super::super::{ResourceSpec, values};
@@ -8,19 +8,19 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use toml::de::DeValue;
 
-/// Limits of a process, as systemd and `ulimit` know them.
+/// Process resource limits, named as in systemd and `ulimit`.
 const LIMITS: [&str; 8] = ["nofile", "nproc", "core", "memlock", "as", "stack", "fsize", "cpu"];
 
 /// `{ run = ["/usr/sbin/vsftpd", "/etc/vsftpd.conf"] }`.
 pub(super) fn run(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let command = table.strings("run", report)?;
     let Some(program) = command.first() else {
-        let cure = "name the program and its arguments: `run = [\"/usr/sbin/vsftpd\"]`";
-        report.error(table.at("run"), "there is nothing to run", cure);
+        let cure = "list the program and its arguments: `run = [\"/usr/sbin/vsftpd\"]`";
+        report.error(table.at("run"), "`run` is empty", cure);
         return None;
     };
     if !program.value.starts_with('/') {
-        let message = format!("`{}` is not a full path", program.value);
+        let message = format!("`{}` is not an absolute path", program.value);
         report.error(program.at, message, "start it with `/`");
     }
     let text = |key, report: &mut Diagnostics| table.string(key, report).map(|it| it.value);
@@ -39,11 +39,11 @@ pub(super) fn run(table: &TomlTable, report: &mut Diagnostics) -> Option<Resourc
 pub(super) fn mount(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {
     let directory = table.string("mount", report).map(|path| full_path(path, report))?;
     if directory == std::path::Path::new("/") {
-        let cure = "a directory of its own, such as \"/srv/data\"";
-        report.error(table.at("mount"), "nothing is mounted over the whole machine", cure);
+        let cure = "use a dedicated directory, such as \"/srv/data\"";
+        report.error(table.at("mount"), "cannot mount over the root directory", cure);
     }
     if !table.has("device") {
-        let cure = "add `device = \"/dev/…\"`: what is mounted there";
+        let cure = "add `device = \"/dev/…\"`: the device to mount";
         report.error(table.at("mount"), "this mount has no device", cure);
     }
     let text = |key, report: &mut Diagnostics| table.string(key, report).map(|it| it.value);
@@ -61,8 +61,8 @@ pub(super) fn drbd(table: &TomlTable, report: &mut Diagnostics) -> Option<Resour
     let name = table.string("drbd", report)?;
     let odd = |c: char| c.is_whitespace() || c.is_control() || c == '/';
     if name.value.is_empty() || name.value.starts_with('-') || name.value.contains(odd) {
-        let message = format!("`{}` is no DRBD resource", name.value);
-        report.error(name.at, message, "its name as `drbdadm status` shows it, such as \"r0\"");
+        let message = format!("`{}` is not a valid DRBD resource", name.value);
+        report.error(name.at, message, "use the name shown by `drbdadm status`, such as \"r0\"");
     }
     Some(ResourceSpec::Drbd(name.value))
 }
@@ -73,8 +73,12 @@ pub(super) fn source(table: &TomlTable, report: &mut Diagnostics) -> Option<Reso
     match text.value.trim().parse() {
         Ok(address) => Some(ResourceSpec::Source(address)),
         Err(_) => {
-            let message = format!("`{}` is no address", text.value);
-            report.error(text.at, message, "an address of this group, such as \"192.168.0.20\"");
+            let message = format!("`{}` is not a valid address", text.value);
+            report.error(
+                text.at,
+                message,
+                "use an address of this group, such as \"192.168.0.20\"",
+            );
             None
         }
     }
@@ -92,24 +96,25 @@ pub(super) fn route(table: &TomlTable, report: &mut Diagnostics) -> Option<Resou
     }
 }
 
-/// As `ip route add` takes it. The error is what is wrong, and the cure.
+/// Parses the syntax of `ip route add`. The error is a message and a fix.
 pub(in super::super) fn parse_route(text: &str) -> Result<Route, (String, String)> {
     const CURE: &str =
-        "such as \"default via 192.168.1.1 dev eth0\" or \"10.8.0.0/24 via 10.0.0.2\"";
+        "for example \"default via 192.168.1.1 dev eth0\" or \"10.8.0.0/24 via 10.0.0.2\"";
     let wrong = |message: String| (message, CURE.to_owned());
     let mut words = text.split_whitespace();
     let to = match words.next() {
-        None => return Err(wrong("this route leads nowhere".into())),
+        None => return Err(wrong("this route has no destination".into())),
         Some("default") => None,
         Some(network) => {
             let (address, bits) = network.split_once('/').unwrap_or((network, ""));
-            let address: IpAddr =
-                address.parse().map_err(|_| wrong(format!("`{network}` is no network")))?;
+            let address: IpAddr = address
+                .parse()
+                .map_err(|_| wrong(format!("`{network}` is not a valid network")))?;
             let whole = if address.is_ipv4() { 32 } else { 128 };
             let bits = match bits {
                 "" => whole,
                 bits => values::prefix(bits, address)
-                    .map_err(|cure| (format!("`/{bits}` is no prefix length"), cure))?,
+                    .map_err(|cure| (format!("`/{bits}` is not a valid prefix length"), cure))?,
             };
             Some((address, bits))
         }
@@ -117,10 +122,12 @@ pub(in super::super) fn parse_route(text: &str) -> Result<Route, (String, String
     let mut route = Route { to, via: None, dev: None, metric: None, src: None, table: None };
     while let Some(word) = words.next() {
         let Some(value) = words.next() else {
-            return Err(wrong(format!("nothing stands after `{word}`")));
+            return Err(wrong(format!("`{word}` needs a value")));
         };
-        let address = || value.parse().map_err(|_| wrong(format!("`{value}` is no address")));
-        let number = || value.parse().map_err(|_| wrong(format!("`{value}` is no number")));
+        let address =
+            || value.parse().map_err(|_| wrong(format!("`{value}` is not a valid address")));
+        let number =
+            || value.parse().map_err(|_| wrong(format!("`{value}` is not a valid number")));
         match word {
             "via" => route.via = Some(address()?),
             "src" => route.src = Some(address()?),
@@ -128,20 +135,20 @@ pub(in super::super) fn parse_route(text: &str) -> Result<Route, (String, String
             "table" => route.table = Some(number()?),
             "dev" => {
                 values::interface(value)
-                    .map_err(|cure| (format!("`{value}` is no interface"), cure))?;
+                    .map_err(|cure| (format!("`{value}` is not a valid interface"), cure))?;
                 route.dev = Some(value.to_owned());
             }
-            other => return Err(wrong(format!("`{other}` is not understood in a route"))),
+            other => return Err(wrong(format!("unknown route option `{other}`"))),
         }
     }
     if route.via.is_none() && route.dev.is_none() {
-        return Err(wrong("this route has neither a next machine nor an interface".into()));
+        return Err(wrong("this route has neither a gateway nor an interface".into()));
     }
     Ok(route)
 }
 
-/// `{ ocf = "heartbeat:Filesystem", device = "…", directory = "…" }`: whatever is no key of every
-/// resource (`common`) is a parameter of the agent.
+/// `{ ocf = "heartbeat:Filesystem", device = "…", directory = "…" }`: any key that is not in
+/// `common` is a parameter of the agent.
 pub(super) fn ocf(
     table: &TomlTable,
     common: &[&str],
@@ -152,9 +159,9 @@ pub(super) fn ocf(
     let (provider, agent) = name.split_once(':').unwrap_or(("heartbeat", name));
     let odd = |c: char| c == '/' || c == ':' || c.is_whitespace() || c.is_control();
     if [provider, agent].iter().any(|part| part.is_empty() || part.contains(odd)) {
-        let message = format!("`{}` is no OCF agent", title.value);
-        let cure = "its provider and its name, such as \"heartbeat:Filesystem\"; `ls \
-                    /usr/lib/ocf/resource.d/*` lists them";
+        let message = format!("`{}` is not a valid OCF agent", title.value);
+        let cure = "use provider:name, such as \"heartbeat:Filesystem\"; `ls /usr/lib/ocf/resource.d/*` \
+             lists them";
         report.error(title.at, message, cure);
         return None;
     }
@@ -174,10 +181,10 @@ pub(super) fn ocf(
     }))
 }
 
-/// A text, number or truth value as a text.
+/// A string, number or boolean, converted to a string.
 fn text_of(table: &TomlTable, key: &str, report: &mut Diagnostics) -> Option<String> {
     let value = table.value(key)?;
-    plain(value.value).or_else(|| value.wrong("a text, a number, true or false", report))
+    plain(value.value).or_else(|| value.wrong("a string, a number, true or false", report))
 }
 
 fn plain(value: &DeValue) -> Option<String> {
@@ -190,7 +197,7 @@ fn plain(value: &DeValue) -> Option<String> {
     }
 }
 
-/// An inline table of texts.
+/// An inline table of strings.
 pub(super) fn texts(
     table: &TomlTable,
     key: &'static str,
@@ -203,7 +210,11 @@ pub(super) fn texts(
     for name in inner.table.keys() {
         let name: &str = name.get_ref();
         if name.is_empty() || name.contains(['=', '\0']) {
-            report.error(inner.at(name), format!("`{name}` is no name"), "letters, digits and `_`");
+            report.error(
+                inner.at(name),
+                format!("`{name}` is not a valid name"),
+                "use letters, digits and `_`",
+            );
         }
         texts.extend(text_of(&inner, name, report).map(|value| (name.to_owned(), value)));
     }
@@ -217,8 +228,8 @@ fn limits(table: &TomlTable, report: &mut Diagnostics) -> Vec<(String, u64)> {
     for name in inner.table.keys() {
         let name: &str = name.get_ref();
         if !LIMITS.contains(&name) {
-            let message = format!("there is no limit `{name}`");
-            report.error(inner.at(name), message, format!("known here: {}", LIMITS.join(", ")));
+            let message = format!("unknown limit `{name}`");
+            report.error(inner.at(name), message, format!("valid keys: {}", LIMITS.join(", ")));
             continue;
         }
         let Some(text) = text_of(&inner, name, report) else { continue };
@@ -227,8 +238,8 @@ fn limits(table: &TomlTable, report: &mut Diagnostics) -> Vec<(String, u64)> {
             text => match text.replace('_', "").parse() {
                 Ok(limit) => limits.push((name.to_owned(), limit)),
                 Err(_) => {
-                    let cure = "a number, or \"unlimited\"";
-                    report.error(inner.at(name), format!("`{text}` is no limit"), cure);
+                    let cure = "use a number or \"unlimited\"";
+                    report.error(inner.at(name), format!("`{text}` is not a valid limit"), cure);
                 }
             },
         }
@@ -244,6 +255,6 @@ fn full_path(path: Located<String>, report: &mut Diagnostics) -> PathBuf {
 
 fn check_path(path: &str, at: At, report: &mut Diagnostics) {
     if !path.starts_with('/') {
-        report.error(at, format!("`{path}` is not a full path"), "start it with `/`");
+        report.error(at, format!("`{path}` is not an absolute path"), "start it with `/`");
     }
 }

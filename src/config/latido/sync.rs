@@ -8,7 +8,7 @@ use super::web::word;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
-/// What the kernel, the system or Latido itself has on each machine for itself.
+/// Machine-specific directories of the kernel, the system and Latido.
 const OWN: [&str; 9] = [
     "/proc",
     "/sys",
@@ -24,13 +24,14 @@ const DAY: Duration = Duration::from_secs(86_400);
 /// A node that returns learns within this time that another one has newer files.
 const NOTICED: Duration = Duration::from_secs(1);
 
-/// The place that each machine has for itself with which this one overlaps.
+/// The machine-specific directory that `path` overlaps, if any.
 pub(in super::super) fn own_place(path: &Path) -> Option<&'static str> {
     let overlaps = |own: &&str| path.starts_with(own) || Path::new(own).starts_with(path);
     OWN.into_iter().find(overlaps)
 }
 
-/// Reads all of them. Each of their groups needs the condition that tells how its files are.
+/// Reads every `[[sync]]`, and adds the condition for the state of its files to its group's
+/// `needs`.
 pub(super) fn read(
     document: &TomlTable,
     groups: &mut [RawGroup],
@@ -42,13 +43,13 @@ pub(super) fn read(
         table.only(keys_of("[[sync]]"), report);
         let Some(group) = group_of(&table, groups, "[[sync]]", report) else { continue };
         if all.iter().any(|other| other.group == groups[group].name.value) {
-            let message = format!("{} has two [[sync]]", groups[group].name.value);
-            report.error(table.at, message, "write all its directories into one `paths`");
+            let message = format!("{} has two [[sync]] tables", groups[group].name.value);
+            report.error(table.at, message, "list all its directories in one `paths`");
         }
         if groups[group].failback == Failback::Auto && failback_delay.value < NOTICED {
             let name = &groups[group].name.value;
             let message = format!(
-                "{name} may return to a node before that has noticed that its files are old"
+                "{name} may fail back before the node notices that its files are out of date"
             );
             report.warning(failback_delay.at, message, "write `failback_delay = \"5s\"`");
         }
@@ -96,8 +97,8 @@ pub(super) fn read(
     all
 }
 
-/// What a group mounts is only there on its owner: on the other nodes the copies would lie on the
-/// disk below the mount point, and be hidden at a takeover.
+/// A group's file systems are mounted only on its owner. On the other nodes the copies would be
+/// written underneath the mount point, and be hidden after a takeover.
 fn check_mounts(paths: &[PathBuf], groups: &[RawGroup], report: &mut Diagnostics) {
     for resource in groups.iter().flat_map(|group| &group.resources) {
         let ResourceSpec::Mount(mount) = &resource.kind else { continue };
@@ -120,7 +121,7 @@ fn show(span: Duration) -> String {
     super::super::format_duration(span)
 }
 
-/// The place of the group that a table names; the only one, if it names none.
+/// The index of the group that a table refers to. `group` is optional if there is only one.
 pub(super) fn group_of(
     table: &TomlTable,
     groups: &[RawGroup],
@@ -134,7 +135,7 @@ pub(super) fn group_of(
         }
         if !table.has("group") {
             let cure = format!("add `group = \"…\"`: one of {}", names.join(", "));
-            report.error(table.at, format!("this {title} names no group"), cure);
+            report.error(table.at, format!("`group` is missing for this {title}"), cure);
         }
         return None;
     };
@@ -142,34 +143,35 @@ pub(super) fn group_of(
     if found.is_none() {
         let others = format!("one of {}", names.join(", "));
         let cure = did_you_mean(&written.value, &names, &others);
-        report.error(written.at, format!("there is no group \"{}\"", written.value), cure);
+        report.error(written.at, format!("unknown group \"{}\"", written.value), cure);
     }
     found
 }
 
 fn read_paths(table: &TomlTable, taken: &[PathBuf], report: &mut Diagnostics) -> Vec<PathBuf> {
-    const SAMPLE: &str = "such as `paths = [\"/var/www\"]`";
+    const SAMPLE: &str = "for example `paths = [\"/var/www\"]`";
     let written = table.strings("paths", report).unwrap_or_default();
     if written.is_empty() && (!table.has("paths") || table.strings("paths", report).is_some()) {
-        report.error(table.at, "nothing is carried: `paths` is missing", SAMPLE);
+        report.error(table.at, "nothing to replicate: `paths` is missing", SAMPLE);
     }
     let mut paths: Vec<PathBuf> = Vec::new();
     for Located { value, at } in written {
         let plain = value.starts_with('/')
             && !Path::new(&value).components().any(|part| part == Component::ParentDir);
         if !plain {
-            report.error(at, format!("`{value}` is no full path"), SAMPLE);
+            report.error(at, format!("`{value}` is not an absolute path"), SAMPLE);
             continue;
         }
-        // Without a slash at its end, or two in a row.
+        // Removes trailing and repeated slashes.
         let path: PathBuf = Path::new(&value).components().collect();
         let overlaps = |other: &Path| path.starts_with(other) || other.starts_with(&path);
         if let Some(own) = own_place(&path) {
-            let message = format!("`{value}` cannot be the same on all nodes: {own} is each one's");
-            report.error(at, message, "name the directories that your services write to");
+            let message = format!("cannot replicate `{value}`: {own} is specific to each node");
+            report.error(at, message, "list the directories that your services write to");
         } else if let Some(other) = taken.iter().chain(&paths).find(|other| overlaps(other)) {
-            let message = format!("`{value}` is carried already, with {}", other.display());
-            report.error(at, message, "name each directory once, and none below another one");
+            let message =
+                format!("`{value}` overlaps {}, which is already replicated", other.display());
+            report.error(at, message, "list each directory once, and do not nest them");
         } else {
             paths.push(path);
         }

@@ -3,8 +3,8 @@ use super::super::diagnostic::{At, Diagnostics};
 use toml::Spanned;
 use toml::de::DeTable;
 
-/// Parses a text that is registered as `file`; `None` if it is no TOML, which is then reported:
-/// each line once, with the line as it was meant.
+/// Parses the text registered as `file`. Returns `None` for invalid TOML, and reports at most one
+/// error per line, with a suggested correction.
 pub(super) fn parse<'a>(
     text: &'a str,
     file: usize,
@@ -13,7 +13,7 @@ pub(super) fn parse<'a>(
     let errors = report.errors();
     let (document, faults) = DeTable::parse_recoverable(text);
     let mut lines = Vec::new();
-    // Where a table is there twice, so are its keys.
+    // The keys of a duplicate table are duplicates too; report only the table.
     let mut table_twice = false;
     for fault in &faults {
         let Some(span) = fault.span() else {
@@ -47,40 +47,39 @@ pub(super) fn parse<'a>(
     (faults.is_empty() && report.errors() == errors).then_some(document)
 }
 
-const NOT: &str = "this is not TOML: ";
-const SEE: &str = "docs/configuration.md shows how it is written";
+const NOT: &str = "invalid TOML: ";
+const SEE: &str = "see docs/configuration.md for the syntax";
 
-/// What is wrong with a list, and whether all that follows is only said because of it. `start`: of
-/// the line in which the parser noticed it, `at`: where in it.
+/// Diagnoses an error in a list: the message, the fix, and whether all later errors result from it.
+/// `start` is the offset of the line where the parser noticed it, `at` the offset of the error.
 fn list(text: &str, start: usize, at: usize, fault: &str) -> Option<(String, String, bool)> {
     let line = text[start..].lines().next().unwrap_or("").trim_start();
-    // A new line that does not belong into a list.
+    // Detects a new line that cannot be part of a list.
     let first = text[start..at].trim().is_empty();
     let say = |message: &str, cure: &str, last| Some((message.into(), cure.into(), last));
     let key = line.split_once('=').is_some_and(|(key, _)| !key.contains(['"', '{', ',', '[']));
     let apart = fault.starts_with("missing comma between array");
     if fault.starts_with("unclosed array,") || apart && first && (key || line.starts_with('[')) {
-        return say("a list that begins above does not end", "write `]` where it ends", true);
+        return say("a list opened above is not closed", "close it with `]`", true);
     }
     if apart {
         let cure = match text[at..].chars().next() {
             Some(';') => "write `,` instead of `;`",
-            _ => "write `,` after the one before it",
+            _ => "add `,` after the previous item",
         };
-        return say("commas separate the things in a list", cure, false);
+        return say("list items must be separated by commas", cure, false);
     }
     if fault.starts_with("missing assignment between key-value") {
-        return say("a `=` is missing between key and value", "write `=` there, and no `:`", false);
+        return say("`=` is missing between key and value", "use `=`, not `:`", false);
     }
     if fault.starts_with("missing key for inline table") {
-        let cure =
-            "a list begins with `[` and ends with `]`; `{` and `}` hold keys with their values";
-        return say("there is no key here", cure, true);
+        let cure = "use `[` and `]` for a list; `{` and `}` enclose key-value pairs";
+        return say("expected a key", cure, true);
     }
     None
 }
 
-/// What is wrong with a line, and the line as it was meant.
+/// Diagnoses a line: the message and a suggested correction.
 fn meant(line: &str, fault: &str) -> Option<(String, String)> {
     let say = |message: &str, cure: String| Some((message.to_owned(), cure));
     let line = line.trim();
@@ -89,7 +88,7 @@ fn meant(line: &str, fault: &str) -> Option<(String, String)> {
         return say("a comment starts with `#`", format!("write `# {comment}`"));
     }
     if line.starts_with("```") {
-        return say("this line is from a web page", "remove it".to_owned());
+        return say("this line is markup from a web page", "remove it".to_owned());
     }
     if fault == "duplicate key" {
         return duplicate(line);
@@ -101,7 +100,7 @@ fn meant(line: &str, fault: &str) -> Option<(String, String)> {
         let (open, close) = ("[".repeat(brackets), "]".repeat(brackets));
         let cure = format!("write `{open}{name}{close}`");
         return (line != cure.trim_matches(['`']))
-            .then(|| ("a table's name stands in brackets".into(), cure));
+            .then(|| ("a table name must be in brackets".into(), cure));
     }
     let Some((key, value)) = line.split_once('=') else {
         let end = line.find(|c: char| !c.is_ascii_alphanumeric() && c != '_')?;
@@ -109,7 +108,7 @@ fn meant(line: &str, fault: &str) -> Option<(String, String)> {
         let known = !key.is_empty() && !value.is_empty() && !key.starts_with(char::is_numeric);
         return known.then(|| {
             (
-                "a `=` is missing between key and value".into(),
+                "`=` is missing between key and value".into(),
                 format!("write `{key} = {}`", quoted(value)),
             )
         });
@@ -117,10 +116,10 @@ fn meant(line: &str, fault: &str) -> Option<(String, String)> {
     let (key, value) = (key.trim(), value.trim());
     let whole = quoted(value);
     if value.is_empty() {
-        return say("this key has no value", format!("give `{key}` one, or remove the line"));
+        return say("this key has no value", format!("give `{key}` a value, or remove the line"));
     }
     if whole != value && !key.contains([' ', '"', '{']) {
-        return say("a text stands in quotes", format!("write `{key} = {whole}`"));
+        return say("a string must be in quotes", format!("write `{key} = {whole}`"));
     }
     None
 }
@@ -139,7 +138,7 @@ fn code(line: &str) -> &str {
     line
 }
 
-/// A value with the quotes that it lacks; as it is if it lacks none, or is no simple one.
+/// Adds missing quotes to a simple value; returns any other value unchanged.
 fn quoted(value: &str) -> String {
     if let Some(list) = value.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'))
         && !list.contains(['{', '['])
@@ -162,21 +161,21 @@ fn quoted(value: &str) -> String {
     format!("\"{bare}\"")
 }
 
-/// Two of what there is one of, or `[link]` for each of several links.
+/// Diagnoses a duplicate key or table, including `[link]` written for `[[link]]`.
 fn duplicate(line: &str) -> Option<(String, String)> {
     let line = code(line);
     if let Some(rest) = line.strip_prefix('[') {
         let name = rest.trim_matches(['[', ']', ' ']);
         let cure = if ["link", "group", "witness", "fence"].contains(&name) {
-            format!("there may be several: write `[[{name}]]`, with two brackets, for each")
+            format!("to define several, write `[[{name}]]` with double brackets for each")
         } else {
             format!("put all its keys under one `[{name}]`")
         };
-        return Some((format!("`[{name}]` is there twice"), cure));
+        return Some((format!("`[{name}]` appears twice"), cure));
     }
     let key = line.split_once('=')?.0.trim();
-    let cure = "remove one of the two lines; or a `[[…]]` is missing above this one";
-    Some((format!("`{key}` is there twice"), cure.to_owned()))
+    let cure = "remove one of the two lines, or add a missing `[[…]]` above this one";
+    Some((format!("`{key}` appears twice"), cure.to_owned()))
 }
 
 #[cfg(test)]
@@ -205,21 +204,21 @@ mod tests {
             ("probe = True", "quotes", "`probe = true`"),
             ("name: shop", "`=` is missing", "`name = \"shop\"`"),
             ("interface \"eth0\"", "`=` is missing", "`interface = \"eth0\"`"),
-            ("name =", "no value", "give `name` one"),
+            ("name =", "no value", "give `name` a value"),
             ("// a note", "comment", "`# a note`"),
             ("```toml", "web page", "remove"),
             ("; a note", "comment", "`# a note`"),
             ("[[link]\na = 1", "brackets", "`[[link]]`"),
             ("[link\na = 1", "brackets", "`[link]`"),
-            ("[link]\na = 1\n[link]\na = 2", "`[link]` is there twice", "`[[link]]`"),
-            ("[log]\n[log]", "`[log]` is there twice", "under one `[log]`"),
-            ("a = 1\na = 2", "`a` is there twice", "remove one"),
-            ("a = [1,", "does not end", "`]`"),
-            ("a = [\"b\"\nc = 1\n[d]\ne = 1", "does not end", "`]`"),
+            ("[link]\na = 1\n[link]\na = 2", "`[link]` appears twice", "`[[link]]`"),
+            ("[log]\n[log]", "`[log]` appears twice", "under one `[log]`"),
+            ("a = 1\na = 2", "`a` appears twice", "remove one"),
+            ("a = [1,", "is not closed", "`]`"),
+            ("a = [\"b\"\nc = 1\n[d]\ne = 1", "is not closed", "`]`"),
             ("a = [\"b\"; \"c\"]", "commas", "instead of `;`"),
-            ("a = [\n{ b = 1 }\n{ b = 2 }\n]", "commas", "after the one before"),
-            ("a = { b: 1 }", "`=` is missing", "no `:`"),
-            ("a = {\n{ b = 1 },\n}", "no key here", "`[`"),
+            ("a = [\n{ b = 1 }\n{ b = 2 }\n]", "commas", "after the previous item"),
+            ("a = { b: 1 }", "`=` is missing", "not `:`"),
+            ("a = {\n{ b = 1 },\n}", "expected a key", "`[`"),
         ] {
             check(line, message, cure);
         }

@@ -1,4 +1,4 @@
-//! Typed access to the tables of a TOML document, with places; every miss is reported.
+//! Typed access to the tables of a TOML document, with source locations and error reporting.
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::suggest::suggest;
 use super::super::values;
@@ -182,7 +182,7 @@ const KEYS: [(&str, &[&str]); 23] = [
     ("[log]", &["file", "debug_file", "syslog", "debug", "format"]),
 ];
 
-/// Keys that stand before the first table.
+/// Top-level keys.
 pub(super) const TOP: [&str; 27] = [
     "realtime",
     "monitor",
@@ -222,7 +222,7 @@ pub(super) fn keys_of(table: &str) -> &'static [&'static str] {
 #[derive(Clone, Copy)]
 pub(super) struct TomlTable<'a> {
     pub(super) table: &'a DeTable<'a>,
-    /// How people call it: `[timing]`.
+    /// The name used in messages, such as `[timing]`.
     pub(super) name: &'static str,
     pub(super) at: At,
     file: usize,
@@ -259,9 +259,9 @@ impl<'a> TomlTable<'a> {
                 (None, None) if TOP.contains(&word) => {
                     format!("`{word}` belongs at the top of the file, before the first [table]")
                 }
-                (None, None) => format!("known here: {}", known.join(", ")),
+                (None, None) => format!("valid keys: {}", known.join(", ")),
             };
-            let message = format!("{} has no key `{word}`", self.name);
+            let message = format!("unknown key `{word}` in {}", self.name);
             report.error(at_of(self.file, key), message, cure);
         }
     }
@@ -272,7 +272,7 @@ impl<'a> TomlTable<'a> {
         Some(TomlValue { value: value.get_ref(), at: at_of(self.file, value), key })
     }
 
-    /// The place of a value, or else of the table.
+    /// The location of a value, or of the table if the key is absent.
     pub(super) fn at(&self, key: &str) -> At {
         self.table.get(key).map_or(self.at, |value| at_of(self.file, value))
     }
@@ -285,11 +285,11 @@ impl<'a> TomlTable<'a> {
         let value = self.value(key)?;
         match value.value {
             DeValue::String(text) if text.contains('\0') => {
-                report.error(value.at, format!("`{key}` contains a zero byte"), "remove it");
+                report.error(value.at, format!("`{key}` contains a NUL byte"), "remove it");
                 None
             }
             DeValue::String(text) => Some(Located::new(text.to_string(), value.at)),
-            _ => value.wrong("a text in quotes", report),
+            _ => value.wrong("a quoted string", report),
         }
     }
 
@@ -303,12 +303,12 @@ impl<'a> TomlTable<'a> {
             DeValue::String(text) => text.to_string(),
             DeValue::Integer(number) => number.to_string(),
             DeValue::Float(number) => number.as_str().to_string(),
-            _ => return value.wrong("a time such as \"100ms\"", report),
+            _ => return value.wrong("a duration such as \"100ms\"", report),
         };
         match values::duration(&text, false) {
             Ok(span) => Some(Located::new(span, value.at)),
             Err(cure) => {
-                report.error(value.at, format!("`{key} = {text}` is not a time"), cure);
+                report.error(value.at, format!("`{key} = {text}` is not a valid duration"), cure);
                 None
             }
         }
@@ -341,7 +341,7 @@ impl<'a> TomlTable<'a> {
         }
     }
 
-    /// An array of texts.
+    /// An array of strings.
     pub(super) fn strings(
         &self,
         key: &'a str,
@@ -349,7 +349,7 @@ impl<'a> TomlTable<'a> {
     ) -> Option<Vec<Located<String>>> {
         let value = self.value(key)?;
         let DeValue::Array(items) = value.value else {
-            return value.wrong("a list of texts: [\"…\", \"…\"]", report);
+            return value.wrong("a list of strings: [\"…\", \"…\"]", report);
         };
         let mut texts = Vec::new();
         for item in items.iter() {
@@ -359,20 +359,21 @@ impl<'a> TomlTable<'a> {
                     texts.push(Located::new(text.to_string(), at));
                 }
                 other => {
-                    TomlValue { value: other, at, key }.wrong::<()>("a list of texts", report);
+                    TomlValue { value: other, at, key }.wrong::<()>("a list of strings", report);
                 }
             }
         }
         Some(texts)
     }
 
-    /// An array of texts and of arrays of texts: `["a", ["b", "c"]]`; a text is a list of one.
+    /// An array of strings and string arrays: `["a", ["b", "c"]]`. A string counts as a list of
+    /// one.
     pub(super) fn lists(
         &self,
         key: &'a str,
         report: &mut Diagnostics,
     ) -> Option<Vec<Vec<Located<String>>>> {
-        const WANTED: &str = "a list of texts and lists: [\"…\", [\"…\", \"…\"]]";
+        const WANTED: &str = "a list of strings and lists: [\"…\", [\"…\", \"…\"]]";
         let value = self.value(key)?;
         let DeValue::Array(items) = value.value else { return value.wrong(WANTED, report) };
         let mut lists = Vec::new();
@@ -383,7 +384,7 @@ impl<'a> TomlTable<'a> {
                     let texts = inner.iter().filter_map(|item| self.text(key, item, report));
                     lists.push(texts.collect());
                 }
-                DeValue::Array(_) => report.error(at, "an empty list", "remove it"),
+                DeValue::Array(_) => report.error(at, "this list is empty", "remove it"),
                 DeValue::String(_) => {
                     lists.extend(self.text(key, item, report).map(|text| vec![text]));
                 }
@@ -406,7 +407,7 @@ impl<'a> TomlTable<'a> {
             DeValue::String(text) if !text.contains('\0') => {
                 Some(Located::new(text.to_string(), at))
             }
-            other => TomlValue { value: other, at, key }.wrong("a text", report),
+            other => TomlValue { value: other, at, key }.wrong("a string", report),
         }
     }
 
@@ -433,7 +434,7 @@ impl<'a> TomlTable<'a> {
     ) -> Vec<TomlTable<'a>> {
         let Some(value) = self.value(key) else { return Vec::new() };
         let wanted = if name.starts_with('[') {
-            format!("a list of tables: write {name} with two brackets on each side")
+            format!("a list of tables: write {name} with double brackets")
         } else {
             "a list of tables: [{ address = \"…\" }, { service = \"…\" }]".to_string()
         };
@@ -461,14 +462,14 @@ impl TomlValue<'_> {
     /// Reports a value of the wrong type.
     pub(super) fn wrong<T>(&self, wanted: &str, report: &mut Diagnostics) -> Option<T> {
         let message = format!("`{}` is {}", self.key, type_name(self.value));
-        report.error(self.at, message, format!("it has to be {wanted}"));
+        report.error(self.at, message, format!("it must be {wanted}"));
         None
     }
 }
 
 fn type_name(value: &DeValue) -> &'static str {
     match value {
-        DeValue::String(_) => "a text",
+        DeValue::String(_) => "a string",
         DeValue::Integer(_) | DeValue::Float(_) => "a number",
         DeValue::Boolean(_) => "true or false",
         DeValue::Datetime(_) => "a date",

@@ -8,10 +8,10 @@ use super::table::{TomlTable, keys_of};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
-/// More ways out than these are a mistake.
+/// Sanity limit on the number of uplinks.
 const UPLINKS_MAX: usize = 8;
 
-/// Reads all of them. An address that belongs to one becomes a resource of its group.
+/// Reads every `[[uplink]]`. An uplink's `address` becomes a resource of its group.
 pub(super) fn read(
     document: &TomlTable,
     nodes: &[Located<String>],
@@ -25,17 +25,17 @@ pub(super) fn read(
         let known: Vec<&str> = nodes.iter().map(|node| node.value.as_str()).collect();
         for node in uplink.nodes.iter().filter(|node| !known.contains(&node.as_str())) {
             let cure = did_you_mean(node, &known, &format!("the nodes are {}", known.join(", ")));
-            report.error(table.at("nodes"), format!("there is no node {node}"), cure);
+            report.error(table.at("nodes"), format!("unknown node {node}"), cure);
         }
         let twice = |other: &Uplink| uplink.address.is_some() && other.address == uplink.address;
         if let Some(other) = all.iter().find(|other| twice(other)) {
             let message = format!("{} and {} have the same address", other.name, uplink.name);
-            let cure = "each router finds the group at an address of its own network";
+            let cure = "give each uplink an address in its own router's network";
             report.error(table.at("address"), message, cure);
         }
         if all.iter().any(|other| other.name == uplink.name) {
-            let message = format!("there are two ways out called {}", uplink.name);
-            report.error(table.at, message, "give each a name of its own");
+            let message = format!("duplicate uplink name {}", uplink.name);
+            report.error(table.at, message, "give each a unique name");
         }
         let beside = |other: &&Uplink| other.interface == uplink.interface && meet(other, &uplink);
         if let Some(other) = all.iter().find(beside)
@@ -44,15 +44,14 @@ pub(super) fn read(
                 || uplink.gateway.is_none())
         {
             let message = format!(
-                "{} and {} lead by the same router of {}",
+                "{} and {} use the same router on {}",
                 other.name, uplink.name, uplink.interface
             );
-            let cure = "if one of them leads by another interface, correct that; else write the \
-                        `gateway` of each";
+            let cure = "correct `interface` if it is wrong; otherwise set `gateway` for each";
             report.error(table.at, message, cure);
         }
         if all.len() == UPLINKS_MAX {
-            let message = format!("more than {UPLINKS_MAX} ways out");
+            let message = format!("more than {UPLINKS_MAX} uplinks");
             report.error(table.at, message, "remove some");
         }
         all.push(uplink);
@@ -60,7 +59,7 @@ pub(super) fn read(
     all
 }
 
-/// Whether a node has both.
+/// Whether any node has both uplinks.
 fn meet(one: &Uplink, other: &Uplink) -> bool {
     let all = one.nodes.is_empty() || other.nodes.is_empty();
     all || one.nodes.iter().any(|node| other.nodes.contains(node))
@@ -73,17 +72,17 @@ fn read_one(
 ) -> Option<Uplink> {
     for (key, sample) in [("name", "name = \"fibre\""), ("interface", "interface = \"eth0\"")] {
         if !table.has(key) {
-            report.error(table.at, format!("this way out has no {key}"), format!("add `{sample}`"));
+            report.error(table.at, format!("this uplink has no {key}"), format!("add `{sample}`"));
         }
     }
     let (name, interface) = (table.string("name", report), table.string("interface", report));
     let (name, interface) = (name?, interface?);
     let odd = |c: char| c.is_whitespace() || c.is_control();
     if name.value.is_empty() || name.value.len() > 64 || name.value.contains(odd) {
-        report.error(name.at, "this cannot be the name of a way out", "1 to 64 bytes, no blanks");
+        report.error(name.at, "invalid uplink name", "use 1 to 64 bytes, no spaces");
     }
     if let Err(cure) = values::interface(&interface.value) {
-        report.error(interface.at, format!("`{}` is no interface", interface.value), cure);
+        report.error(interface.at, format!("`{}` is not a valid interface", interface.value), cure);
     }
     let mut uplink = Uplink::new(name.value, interface.value);
     uplink.gateway = table.string("gateway", report).and_then(|text| ipv4(&text, ROUTER, report));
@@ -94,31 +93,31 @@ fn read_one(
         if let Some(written) = table.strings(key, report) {
             *place = written.iter().filter_map(|text| ipv4(text, BEYOND, report)).collect();
             if let Some(own) = place.iter().find(|address| address.is_loopback()) {
-                let message = format!("{own} is this machine, and no way out leads there");
-                report.error(
-                    table.at(key),
-                    message,
-                    "name machines out there, such as \"1.1.1.1\"",
-                );
+                let message = format!("{own} is a loopback address and cannot test an uplink");
+                report.error(table.at(key), message, "use Internet hosts, such as \"1.1.1.1\"");
             }
         }
     }
-    // The router may be asked for names, as long as `targets` show whether its line lives.
+    // The router may be listed in `dns`, as long as `targets` test the connection beyond it.
     let (key, beyond) = match uplink.targets.is_empty() {
         true => ("dns", &uplink.dns),
         false => ("targets", &uplink.targets),
     };
     if uplink.gateway.is_some_and(|gateway| beyond.contains(&gateway)) {
-        let message = "the router itself answers although its line is dead";
-        report.error(table.at(key), message, "name machines beyond it, such as \"1.1.1.1\"");
+        let message = "the router responds even when its uplink is down";
+        report.error(table.at(key), message, "use hosts beyond it, such as \"1.1.1.1\"");
     }
     if uplink.targets.is_empty() && uplink.dns.is_empty() {
-        let message = format!("nobody beyond the router of {} is asked", uplink.name);
+        let message = format!("uplink {} has no hosts to check", uplink.name);
         report.error(table.at, message, "remove `targets = []` or `dns = []`");
     }
     if uplink.targets.len() == 1 {
-        let message = "one machine beyond the router is not enough: if it is down, so is this way";
-        report.warning(table.at("targets"), message, "name two or more, of different companies");
+        let message = "only one target: if it is down, the uplink is considered down";
+        report.warning(
+            table.at("targets"),
+            message,
+            "list two or more, run by different companies",
+        );
     }
     if let Some(name) = table.string("dns_name", report) {
         uplink.dns_name = name.value;
@@ -127,7 +126,7 @@ fn read_one(
     read_times(table, &mut uplink, report);
     uplink.policy = table.boolean("policy", report).unwrap_or(true);
     if let Some(address) = table.string("address", report) {
-        let group = group_of(table, groups, "way out's address", report)?;
+        let group = group_of(table, groups, "uplink's address", report)?;
         uplink.address = read_address(&address, report);
         uplink.group = Some(groups[group].name.value.clone());
         if let Some(address) = uplink.address {
@@ -135,7 +134,7 @@ fn read_one(
         }
     } else if table.has("group") {
         let cure = "add `address = \"192.168.1.10/24\"`, or remove `group`";
-        report.error(table.at("group"), "a group without an address on this way", cure);
+        report.error(table.at("group"), "this uplink has `group` but no `address`", cure);
     }
     Some(uplink)
 }
@@ -161,14 +160,15 @@ fn read_times(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) 
     }
 }
 
-/// What an address that could not be read may have been meant for.
-const ROUTER: &str = "such as \"192.168.1.1\"; the router for IPv6 is `gateway6`";
-const BEYOND: &str = "such as \"1.1.1.1\": no name, as names need the way out that is asked";
+/// Hints for an invalid address, depending on its purpose.
+const ROUTER: &str = "for example \"192.168.1.1\"; use `gateway6` for an IPv6 router";
+const BEYOND: &str =
+    "for example \"1.1.1.1\"; resolving a name would depend on the uplink being checked";
 
 fn ipv4(text: &Located<String>, cure: &str, report: &mut Diagnostics) -> Option<Ipv4Addr> {
     let address = text.value.trim().parse().ok();
     if address.is_none() {
-        let message = format!("`{}` is no IPv4 address", text.value);
+        let message = format!("`{}` is not a valid IPv4 address", text.value);
         report.error(text.at, message, cure);
     }
     address
@@ -178,8 +178,8 @@ fn ipv6_router(text: &Located<String>, report: &mut Diagnostics) -> Option<Ipv6A
     let is_host = |it: &Ipv6Addr| !(it.is_unspecified() || it.is_loopback() || it.is_multicast());
     let address = text.value.trim().parse().ok().filter(is_host);
     if address.is_none() {
-        let message = format!("`{}` is no IPv6 address of a router", text.value);
-        report.error(text.at, message, "such as \"fe80::1\", without the interface");
+        let message = format!("`{}` is not a valid IPv6 router address", text.value);
+        report.error(text.at, message, "for example \"fe80::1\", without the interface");
     }
     address
 }
@@ -190,13 +190,13 @@ fn read_address(text: &Located<String>, report: &mut Diagnostics) -> Option<(Ipv
     match values::prefix(bits, address.into()) {
         Ok(bits) => Some((address, bits)),
         Err(cure) => {
-            report.error(text.at, format!("`{}` is no address", text.value), cure);
+            report.error(text.at, format!("`{}` is not a valid address", text.value), cure);
             None
         }
     }
 }
 
-/// Whoever owns the group has the address, and belongs where a way out is.
+/// Adds the address to the group, and makes the group need a working uplink.
 fn join(group: &mut RawGroup, (address, bits): (Ipv4Addr, u8), interface: &str, table: &TomlTable) {
     if !group.needs.iter().any(|known| known.value == UPLINK_CONDITION) {
         group.needs.push(Located::new(UPLINK_CONDITION.to_owned(), table.at));
@@ -229,14 +229,14 @@ fn join(group: &mut RawGroup, (address, bits): (Ipv4Addr, u8), interface: &str, 
 fn read_page(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) {
     uplink.http = table.string("http", report).map(|page| {
         if !page.value.starts_with("http://") {
-            let cure = "such as \"http://detectportal.firefox.com/success.txt\"";
-            report.error(page.at, format!("`{}` is not asked", page.value), cure);
+            let cure = "for example \"http://detectportal.firefox.com/success.txt\"";
+            report.error(page.at, format!("`{}` is not an http:// URL", page.value), cure);
         }
         page.value
     });
     uplink.http_contains = table.string("http_contains", report).map(|part| part.value);
     if uplink.http.is_none() && uplink.http_contains.is_some() {
-        let cure = "add `http = \"http://…\"`: the page in which this stands";
-        report.error(table.at("http_contains"), "there is no page that it could stand in", cure);
+        let cure = "add `http = \"http://…\"`: the page with this text";
+        report.error(table.at("http_contains"), "`http_contains` requires `http`", cure);
     }
 }

@@ -11,8 +11,8 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Raw
     let mut watchdog = WatchdogConfig::default();
     if let Some(device) = table.string("device", report) {
         if !device.value.starts_with('/') {
-            let message = format!("`{}` is not a full path", device.value);
-            report.error(device.at, message, "such as \"/dev/watchdog0\"");
+            let message = format!("`{}` is not an absolute path", device.value);
+            report.error(device.at, message, "for example \"/dev/watchdog0\"");
         }
         watchdog.device = device.value.into();
     }
@@ -26,17 +26,17 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<Raw
         if table.has(key) && !allowed {
             let (message, cure) = match key {
                 "enable" => (
-                    "`enable` belongs to a chip on a pin".to_owned(),
-                    "name the chip's pin as `gpio`, or remove it",
+                    "`enable` requires a GPIO watchdog".to_owned(),
+                    "set `gpio` to the chip's pin, or remove `enable`",
                 ),
-                _ => (format!("`{key}` means nothing for a chip on a pin"), "remove it"),
+                _ => (format!("`{key}` does not apply to a GPIO watchdog"), "remove it"),
             };
             report.error(table.at(key), message, cure);
         }
     }
     if watchdog.gpio.is_some() && !table.has("timeout") {
-        let message = "nothing says how soon this chip resets the machine, and it cannot be asked";
-        let cure = "add `timeout`: the longest time that the chip's data sheet gives";
+        let message = "`timeout` is required: it cannot be read from a GPIO watchdog";
+        let cure = "add `timeout`: the maximum in the chip's data sheet";
         report.error(table.at, message, cure);
     }
     if let Some(timeout) = table.duration("timeout", report) {

@@ -12,10 +12,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 use toml::de::DeValue;
 
-/// What people can be told of.
+/// The events that can trigger a notification.
 const EVENTS: [&str; 9] =
     ["node", "takeover", "switchover", "group", "resource", "link", "fence", "condition", "watch"];
-/// The keys that say how people are told; each belongs to one way.
+/// The notification methods, each with its specific keys.
 const WAYS: [(&str, &[&str]); 5] = [
     ("mail", &["from", "server", "security", "user", "password_file", "ca"]),
     ("webhook", &["template", "headers", "secret_file", "ca"]),
@@ -25,7 +25,7 @@ const WAYS: [(&str, &[&str]); 5] = [
 ];
 const HOUR: Duration = Duration::from_secs(3600);
 
-/// Reads all of it.
+/// Reads all of this module's tables.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> WebConfig {
     let page = page(document, report);
     let metrics = document.table("metrics", "[metrics]", report).map(|table| {
@@ -45,8 +45,8 @@ fn page(document: &TomlTable, report: &mut Diagnostics) -> Option<Page> {
         (Some(certificate), Some(key)) => Some(Tls::Given { certificate, key }),
         (None, None) => (table.boolean("tls", report) == Some(true)).then_some(Tls::Own),
         _ => {
-            let cure = "name both: `certificate = \"/etc/ssl/page.pem\"` and `key = …`";
-            report.error(table.at, "a certificate needs its key, and a key its certificate", cure);
+            let cure = "set both: `certificate = \"/etc/ssl/page.pem\"` and `key = …`";
+            report.error(table.at, "`certificate` and `key` must be set together", cure);
             None
         }
     };
@@ -77,8 +77,8 @@ fn listen(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<SocketAddr>
             Some(address) => addresses.push(address),
             None => report.error(
                 at,
-                format!("`{value}` is no address to listen on"),
-                "\"0.0.0.0:7694\" for everybody, \"127.0.0.1:7694\" for this machine alone",
+                format!("`{value}` is not a valid listen address"),
+                "\"0.0.0.0:7694\" for all interfaces, \"127.0.0.1:7694\" for this machine only",
             ),
         }
     }
@@ -92,12 +92,16 @@ pub(super) fn path<'a>(
 ) -> Option<PathBuf> {
     let path = table.string(key, report)?;
     if !path.value.starts_with('/') {
-        report.error(path.at, format!("`{}` is not a full path", path.value), "start it with `/`");
+        report.error(
+            path.at,
+            format!("`{}` is not an absolute path", path.value),
+            "start it with `/`",
+        );
     }
     Some(path.value.into())
 }
 
-/// A file that the daemon reads for the desk.
+/// A file that the daemon reads on behalf of the web companion.
 pub(super) fn enclosed<'a>(
     table: &TomlTable<'a>,
     key: &'a str,
@@ -111,13 +115,13 @@ fn notify(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> 
     let found: Vec<&(&str, &[&str])> = WAYS.iter().filter(|(key, _)| table.has(key)).collect();
     let [(key, own)] = found[..] else {
         let all = WAYS.map(|(key, _)| format!("`{key} = …`")).join(", ");
-        let cure = format!("write one of {all}; a second way is a second [[notify]]");
-        report.error(table.at, "a [[notify]] is one way to tell people", cure);
+        let cure = format!("write one of {all}; use one [[notify]] per method");
+        report.error(table.at, "[[notify]] needs exactly one notification method", cure);
         return None;
     };
     let others = WAYS.iter().flat_map(|(_, keys)| *keys);
     for other in others.filter(|other| table.has(other) && !own.contains(other)) {
-        report.error(table.at(other), format!("`{other}` means nothing for {key}"), "remove it");
+        report.error(table.at(other), format!("`{other}` does not apply to {key}"), "remove it");
     }
     let way = match *key {
         "mail" => NotifyMethod::Mail(mail(table, report)?),
@@ -143,7 +147,7 @@ fn notify(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> 
     for event in events.iter().flatten().filter(|one| !EVENTS.contains(&one.value.as_str())) {
         let others = format!("one of {}", EVENTS.join(", "));
         let cure = did_you_mean(&event.value, &EVENTS, &others);
-        report.error(event.at, format!("nobody can be told of \"{}\"", event.value), cure);
+        report.error(event.at, format!("unknown event \"{}\"", event.value), cure);
     }
     let groups = groups(table, document, report);
     Some(Notify {
@@ -167,22 +171,22 @@ fn groups(
     let names = group_names(document);
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     for group in wanted.iter().filter(|group| !names.contains(&group.value.as_str())) {
-        let cure = did_you_mean(&group.value, &names, "name a [[group]]");
-        report.warning(group.at, format!("there is no group \"{}\"", group.value), cure);
+        let cure = did_you_mean(&group.value, &names, "use the name of a [[group]]");
+        report.warning(group.at, format!("unknown group \"{}\"", group.value), cure);
     }
     Some(wanted)
 }
 
 /// The names of all groups.
 pub(super) fn group_names(document: &TomlTable) -> Vec<String> {
-    // What is wrong with the groups themselves is said elsewhere.
+    // Errors in the groups themselves are reported elsewhere.
     let mut elsewhere = Diagnostics::default();
     let groups = document.tables("group", "[[group]]", &mut elsewhere);
     let names = groups.iter().filter_map(|group| group.string("name", &mut elsewhere));
     names.map(|name| name.value).collect()
 }
 
-/// One of these words.
+/// Reads a value that must be one of `words`.
 pub(super) fn word<'a>(
     table: &TomlTable<'a>,
     key: &'a str,
@@ -210,8 +214,8 @@ fn quiet(table: &TomlTable, report: &mut Diagnostics) -> Option<(u16, u16)> {
     let hours =
         written.value.split_once('-').and_then(|(from, to)| Some((clock(from)?, clock(to)?)));
     if hours.is_none() {
-        let message = format!("`{}` are no hours", written.value);
-        report.error(written.at, message, "such as \"22:00-07:00\"");
+        let message = format!("`{}` is not a valid time range", written.value);
+        report.error(written.at, message, "for example \"22:00-07:00\"");
     }
     hours
 }
@@ -224,8 +228,8 @@ fn login(table: &TomlTable, report: &mut Diagnostics) -> Option<Login> {
         }
         (None, None) => None,
         _ => {
-            let cure = "write both `user` and `password_file`: a file that only root can read";
-            report.error(table.at, "a name needs a password, and a password a name", cure);
+            let cure = "set both; only root should be able to read the password file";
+            report.error(table.at, "`user` and `password_file` must be set together", cure);
             None
         }
     }
@@ -238,21 +242,21 @@ fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
     };
     let from = table.string("from", report);
     for address in to.iter().chain(&from).filter(|address| !is_address(&address.value)) {
-        let message = format!("`{}` is no mail address", address.value);
-        report.error(address.at, message, "such as \"admin@example.org\"");
+        let message = format!("`{}` is not a valid mail address", address.value);
+        report.error(address.at, message, "for example \"admin@example.org\"");
     }
     if to.is_empty() {
-        report.error(table.at("mail"), "nobody gets this mail", "name an address");
+        report.error(table.at("mail"), "`mail` has no recipients", "add an address");
     }
     let server = table.string("server", report);
     let own = server.is_none();
     for key in ["security", "user", "ca"].into_iter().filter(|key| own && table.has(key)) {
-        let cure = "add `server = \"smtp.example.org\"`, or remove it: this machine's own \
-                    `sendmail` needs none";
-        report.error(table.at(key), format!("`{key}` belongs to a mail server"), cure);
+        let cure = "add `server = \"smtp.example.org\"`, or remove this key: the local `sendmail` does \
+             not need it";
+        report.error(table.at(key), format!("`{key}` requires a mail server"), cure);
     }
     server.iter().for_each(|server| warn_unless_host(&server.value, "server", table, report));
-    // There TLS begins at once (RFC 8314, 3.3).
+    // Port 465 uses implicit TLS (RFC 8314, 3.3).
     let is_tls_port = server.as_ref().is_some_and(|server| server.value.ends_with(":465"));
     let security = match word(table, "security", &["starttls", "tls", "none"], report) {
         Some("tls") => Security::Tls,
@@ -261,7 +265,7 @@ fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
         _ => Security::StartTls,
     };
     if is_tls_port && security != Security::Tls {
-        let message = "a mail server on port 465 expects TLS from the first byte";
+        let message = "a mail server on port 465 expects implicit TLS";
         report.warning(table.at("security"), message, "remove `security`, or use port 587");
     }
     Some(Mail {
@@ -278,12 +282,12 @@ fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
 fn warn_unless_host(text: &str, key: &'static str, table: &TomlTable, report: &mut Diagnostics) {
     if text.contains(['@', '/', '?', '#']) {
         let message = format!("`{key}` contains more than a host and a port: it cannot be reached");
-        let fix = "remove the rest; a login belongs into `user` and `password_file`";
+        let fix = "remove the rest; credentials go in `user` and `password_file`";
         report.warning(table.at(key), message, fix);
     }
 }
 
-/// Whether a mail server would try it.
+/// Whether it is a plausible mail address.
 fn is_address(text: &str) -> bool {
     let odd = |c: char| c.is_control() || c.is_whitespace() || "<>,;\"".contains(c);
     let parts = text.split_once('@');
@@ -296,11 +300,11 @@ fn mqtt(table: &TomlTable, report: &mut Diagnostics) -> Option<Mqtt> {
         Some(("mqtts", rest)) => (true, rest),
         Some(("mqtt", rest)) => (false, rest),
         Some(_) => {
-            let message = format!("`{}` is no broker", written.value);
+            let message = format!("`{}` is not a valid MQTT broker", written.value);
             report.error(
                 written.at,
                 message,
-                "such as \"mqtt://broker.lan\", or mqtts:// with TLS",
+                "for example \"mqtt://broker.lan\", or mqtts:// with TLS",
             );
             return None;
         }
@@ -310,15 +314,15 @@ fn mqtt(table: &TomlTable, report: &mut Diagnostics) -> Option<Mqtt> {
     warn_unless_host(rest, "mqtt", table, report);
     if !tls && (table.has("ca") || rest.ends_with(":8883")) {
         let message = "this connection is not encrypted, although `ca` or port 8883 is for TLS";
-        report.warning(written.at, message, "begin it with mqtts://");
+        report.warning(written.at, message, "start it with mqtts://");
     }
     let has_port = rest.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
     let port = if has_port { "" } else { [":1883", ":8883"][usize::from(tls)] };
     let mut topic = |key: &'static str, usual: &str| {
         let Some(written) = table.string(key, report) else { return usual.to_owned() };
         if written.value.contains(['+', '#', '\0']) {
-            let message = format!("`{}` is no topic to publish to", written.value);
-            report.error(written.at, message, "leave out `+` and `#`: they stand for many topics");
+            let message = format!("`{}` is not a valid topic to publish to", written.value);
+            report.error(written.at, message, "remove the wildcards `+` and `#`");
         }
         written.value
     };
@@ -336,8 +340,8 @@ fn mqtt(table: &TomlTable, report: &mut Diagnostics) -> Option<Mqtt> {
 fn command(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<String>> {
     let words = table.strings("exec", report)?;
     if !words.first().is_some_and(|program| program.value.starts_with('/')) {
-        let cure = "name it by its full path: `exec = [\"/usr/local/bin/tell\"]`";
-        report.error(table.at("exec"), "no program is called", cure);
+        let cure = "for example `exec = [\"/usr/local/bin/notify\"]`";
+        report.error(table.at("exec"), "the absolute path of a program is required", cure);
     }
     Some(words.into_iter().map(|word| word.value).collect())
 }

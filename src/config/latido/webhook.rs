@@ -7,9 +7,9 @@ use super::resource_kinds;
 use super::table::TomlTable;
 use super::web::enclosed;
 
-/// Ready-made texts for web servers.
+/// The built-in templates.
 const TEMPLATES: [&str; 6] = ["ntfy", "gotify", "slack", "discord", "telegram", "json"];
-/// What a text of one's own can have in braces.
+/// The placeholders available in a custom template.
 const PLACEHOLDERS: [&str; 7] = ["title", "text", "level", "cluster", "node", "subject", "secret"];
 
 /// The URL of `webhook` or `ping`.
@@ -22,15 +22,15 @@ pub(super) fn url(
     let rest = url.value.strip_prefix("https://").or_else(|| url.value.strip_prefix("http://"));
     let odd = |c: char| c.is_control() || c == ' ';
     if rest.is_none_or(|rest| rest.is_empty() || rest.contains(odd)) {
-        let message = format!("`{}` is no web address", url.value);
-        report.error(url.at, message, "it begins with https:// or http://");
+        let message = format!("`{}` is not a valid URL", url.value);
+        report.error(url.at, message, "start it with https:// or http://");
     } else {
         warn_of_unsent_parts(&url, report);
     }
     Some(url.value)
 }
 
-/// What no request can contain, whatever the URL is for.
+/// Warns about parts of a URL that cannot be sent in any request.
 pub(super) fn warn_of_unsent_parts(url: &Located<String>, report: &mut Diagnostics) {
     let parts = UrlParts::of(&url.value);
     if parts.host_and_port().is_none() && !parts.server.contains('{') {
@@ -42,7 +42,7 @@ pub(super) fn warn_of_unsent_parts(url: &Located<String>, report: &mut Diagnosti
     }
 }
 
-/// What the servers that everybody uses want to have.
+/// The default template, chosen by host name for well-known services.
 fn usual_template(url: &str) -> &'static str {
     let parts = UrlParts::of(url);
     match parts.host_and_port().filter(|_| parts.scheme == "https").unwrap_or_default().0 {
@@ -61,10 +61,10 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Option<Webhoo
         && !TEMPLATES.contains(&template.value.as_str())
         && !template.value.contains('{')
     {
-        let own = "or a text of your own with {title}, {text}, {level}, {cluster}, {node}";
+        let own = "or a custom template with {title}, {text}, {level}, {cluster}, {node}";
         let others = format!("one of {}, {own}", TEMPLATES.join(", "));
         let cure = did_you_mean(&template.value, &TEMPLATES, &others);
-        report.error(template.at, format!("there is no template \"{}\"", template.value), cure);
+        report.error(template.at, format!("unknown template \"{}\"", template.value), cure);
     }
     let template = template.map_or_else(|| usual_template(&url).to_owned(), |it| it.value);
     let headers = resource_kinds::texts(table, "headers", report);
@@ -82,14 +82,15 @@ fn check_placeholders(hook: &Webhook, table: &TomlTable, report: &mut Diagnostic
         [("webhook", &hook.url), ("template", &hook.template)].into_iter().chain(headers)
     {
         for word in placeholders(text).filter(|word| !PLACEHOLDERS.contains(word)) {
-            let others = format!("it is sent as it stands; known are {}", PLACEHOLDERS.join(", "));
+            let others =
+                format!("it is sent literally; valid placeholders: {}", PLACEHOLDERS.join(", "));
             let cure = did_you_mean(word, &PLACEHOLDERS, &others);
-            report.warning(table.at(key), format!("nothing is called `{{{word}}}`"), cure);
+            report.warning(table.at(key), format!("unknown placeholder `{{{word}}}`"), cure);
         }
     }
 }
 
-/// The words in braces; what JSON has there begins with a quotation mark or a blank.
+/// The words in braces. JSON objects do not match: they start with a quote or a space.
 fn placeholders(template: &str) -> impl Iterator<Item = &str> {
     let words = template.split('{').skip(1).filter_map(|part| Some(part.split_once('}')?.0));
     words.filter(|word| !word.is_empty() && word.chars().all(|c| c.is_ascii_lowercase()))
@@ -100,10 +101,10 @@ fn check_credentials(hook: &Webhook, table: &TomlTable, report: &mut Diagnostics
     let is_used = hook.places_secret() || hook.template.contains("{secret}");
     if is_used && hook.secret.is_none() {
         let cure = "add `secret_file = \"/etc/latido/…\"`: a file that only root can read";
-        report.error(table.at, "nothing says what `{secret}` is", cure);
+        report.error(table.at, "`{secret}` requires `secret_file`", cure);
     } else if hook.secret.is_some() && !is_used && token_header.is_none() {
-        let fix = "write `{secret}` where it belongs: in `webhook`, `headers` or `template`";
-        report.warning(table.at("secret_file"), "the secret of `secret_file` is not sent", fix);
+        let fix = "use `{secret}` in `webhook`, `headers` or `template`";
+        report.warning(table.at("secret_file"), "the secret in `secret_file` is not sent", fix);
     }
     if parts.login.is_some()
         && (hook.has_header("Authorization") || token_header == Some("Authorization"))
@@ -122,7 +123,7 @@ fn check_credentials(hook: &Webhook, table: &TomlTable, report: &mut Diagnostics
     }
 }
 
-/// What the service behind a ready-made template needs in the URL, and what it cannot take.
+/// Checks the URL against the requirements of a built-in template's service.
 fn check_service(hook: &Webhook, table: &TomlTable, report: &mut Diagnostics) {
     let (parts, at) = (UrlParts::of(&hook.url), table.at("webhook"));
     let mut seen = Vec::new();
@@ -130,7 +131,7 @@ fn check_service(hook: &Webhook, table: &TomlTable, report: &mut Diagnostics) {
         if hook.ignores(name) {
             let message =
                 format!("`{name}` in this URL is ignored: Latido sends its own plain text");
-            report.warning(at, message, "remove it, or write a `template` of your own");
+            report.warning(at, message, "remove it, or use a custom `template`");
         } else if hook.template == "telegram" && seen.contains(&name) {
             report.warning(
                 at,
@@ -143,7 +144,7 @@ fn check_service(hook: &Webhook, table: &TomlTable, report: &mut Diagnostics) {
     if hook.template == "telegram" && !seen.contains(&"chat_id") {
         report.warning(
             at,
-            "this URL names no chat",
+            "this URL has no `chat_id`",
             "end it with `/sendMessage?chat_id=123456789`",
         );
     }

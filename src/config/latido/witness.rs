@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 /// The name, the clusters with their key files, and the links.
 type RawWitness = (Option<String>, Vec<(String, PathBuf)>, Vec<Medium>);
 
-/// Reads it; `None` if nothing could be made of it, which is then reported.
+/// Reads the file; reports an error and returns `None` if it cannot be read or parsed.
 pub(in super::super) fn read(path: &Path, report: &mut Diagnostics) -> Option<RawWitness> {
-    let cure = "docs/witness.md shows how to write it";
+    let cure = "see docs/witness.md for the format";
     let (file, text) = files::text(report, path, Syntax::Toml, cure)?;
     let document = syntax::parse(&text, file, report)?;
     let document = TomlTable::document(document.get_ref(), file);
@@ -22,7 +22,7 @@ pub(in super::super) fn read(path: &Path, report: &mut Diagnostics) -> Option<Ra
     for table in document.tables("cluster", "[[cluster]]", report) {
         table.only(&["name", "keys"], report);
         for (key, cure) in [
-            ("name", "add `name = \"…\"`, as the nodes have it under [cluster]"),
+            ("name", "add `name = \"…\"`, matching [cluster] on the nodes"),
             ("keys", "add `keys = \"/etc/latido/keys\"`, a copy of the nodes' file"),
         ] {
             if !table.has(key) {
@@ -31,17 +31,17 @@ pub(in super::super) fn read(path: &Path, report: &mut Diagnostics) -> Option<Ra
         }
         let (name, keys) = (table.string("name", report), table.string("keys", report));
         if let (Some(name), Some(keys)) = (name, keys) {
-            // A relative path starts at the file, wherever the witness was started.
+            // The path is relative to this file, not to the working directory.
             let base = path.parent().unwrap_or(Path::new(""));
             clusters.push((name.value, base.join(keys.value)));
         }
     }
     let links = link::read(&document, report);
     if let Some(wire) = links.wires.first() {
-        report.error(wire.at, "a heartbeat wire carries no votes", "use a serial line");
+        report.error(wire.at, "a heartbeat wire cannot carry votes", "use a serial line");
     }
     if let Some(direct) = links.direct.first() {
-        let message = "`direct` changes nothing here: a witness takes nothing over";
+        let message = "`direct` has no effect here: a witness never takes over";
         report.warning(*direct, message, "remove it");
     }
     let links = links.media.into_iter().map(|link| link.value).collect();

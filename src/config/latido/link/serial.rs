@@ -22,17 +22,17 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> SerialLine {
     let slot = table.duration("slot", report).and_then(|slot| {
         let fits = (Duration::from_millis(1)..=Duration::from_secs(1)).contains(&slot.value);
         if !fits {
-            let cure = "from 1ms to 1s; without it, it is chosen by the speed";
-            report.error(slot.at, "a slot that is out of range", cure);
+            let cure = "from 1ms to 1s; the default depends on the baud rate";
+            report.error(slot.at, "`slot` is out of range", cure);
         }
         fits.then_some(slot.value)
     });
-    // Who is on the bus is known when the whole file is.
+    // The stations are filled in once the whole file has been read.
     let bus = Bus { direction, slot, stations: 0, frame: 0 };
     SerialLine { flow: Flow::None, modem: Modem::Off, bus: Some(bus) }
 }
 
-/// One of `words`, or nothing if the key is absent or wrong, which is then said.
+/// One of `words`; `None` if the key is absent or invalid. An invalid value is reported.
 fn choose(
     table: &TomlTable,
     key: &'static str,
@@ -44,7 +44,7 @@ fn choose(
     if found.is_none() {
         let all: Vec<String> = words.iter().map(|word| format!("\"{word}\"")).collect();
         let cure = did_you_mean(&text.value, words, &all.join(" or "));
-        report.error(text.at, format!("`{key}` is not \"{}\"", text.value), cure);
+        report.error(text.at, format!("`{key}` cannot be \"{}\"", text.value), cure);
     }
     found.copied()
 }
@@ -54,11 +54,11 @@ fn read_modem(table: &TomlTable, report: &mut Diagnostics) -> Modem {
     match text.value.as_str() {
         "auto" => Modem::Device,
         "off" => Modem::Off,
-        // Undocumented on purpose but for tests: a pseudo-terminal has no such lines.
+        // For tests only, so undocumented: a pseudo-terminal has no modem lines.
         path if path.starts_with('/') => Modem::File(path.into()),
         other => {
-            let cure = "\"auto\" (watch those that were seen) or \"off\"";
-            report.error(text.at, format!("`modem_lines` is not \"{other}\""), cure);
+            let cure = "\"auto\" (monitor the detected lines) or \"off\"";
+            report.error(text.at, format!("`modem_lines` cannot be \"{other}\""), cure);
             Modem::Device
         }
     }
