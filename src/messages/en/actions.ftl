@@ -1,13 +1,13 @@
 ### Why a script, an agent or a program did not start, stop or answer.
 
 action-not-run = could not be run: { $why }
-action-timeout = ran out of time and was killed; { $last ->
-        [none] it had printed nothing
-       *[other] it had printed last: { $last }
+action-timeout = timed out and was killed; { $last ->
+        [none] no output
+       *[other] last output: { $last }
     }
 action-aborted = was aborted
-action-lease-over = was aborted at the end of the lease
-action-exited = ended with exit code { $code }{ $last ->
+action-lease-over = was aborted when the lease expired
+action-exited = exited with code { $code }{ $last ->
         [none] {""}
        *[other] : { $last }
     }
@@ -16,70 +16,69 @@ action-signalled = was killed by signal { $signal }{ $last ->
        *[other] : { $last }
     }
 action-failed = { $action ->
-        [status] its status { $how }
-        [start] its start { $how }
-        [stop] its stop { $how }
-        [promote] its promotion { $how }
-       *[other] its demotion { $how }
+        [status] status action { $how }
+        [start] start action { $how }
+        [stop] stop action { $how }
+        [promote] promote action { $how }
+       *[other] demote action { $how }
     }
-action-counts-stopped = counts as stopped: { $why }
+action-counts-stopped = considered stopped: { $why }
 action-stop-attempt = stop, attempt { $attempt }: { $why }
-action-stopped-by-status = counts as stopped, its status says so, though its stop failed; the script should
-    end with 0 when there is nothing to stop
-action-never-started = counts as stopped: it was not started here
-action-no-reader = cannot start the process that reads its output after the script has ended: { $error }. A
-    service that the script starts may be killed by SIGPIPE when it prints something: restart its group at a
-    quiet moment
-script-none = it has no script
-script-no-service = there is no service { $name }: no executable of that name in { $dirs }, and systemd does
-    not run here
+action-stopped-by-status = stop failed, but status reports stopped, so it is considered stopped; the script
+    should exit with 0 when there is nothing to stop
+action-never-started = considered stopped: it was not started here
+action-no-reader = cannot start the process that reads its output after the script exits: { $error }. A
+    service that the script starts may be killed by SIGPIPE when it writes output: restart its group when
+    convenient
+script-none = no script configured
+script-no-service = service { $name } not found: no such executable in { $dirs }, and systemd is not running
 script-unusable = the script { $script } { $why }
-script-not-found = there is no executable script { $script } in { $dirs }
-script-unit-skipped = systemd has left it out, because a condition of its unit is not met here: `systemctl
-    status { $name }` names it
-script-unit-stopped = systemd says that it does not run; `journalctl -u { $name }` shows why
-script-status-stopped = its status says that it does not run
+script-not-found = no executable script { $script } found in { $dirs }
+script-unit-skipped = systemd skipped the unit because a condition is not met; see
+    `systemctl status { $name }`
+script-unit-stopped = systemd reports it is not running; see `journalctl -u { $name }`
+script-status-stopped = status reports it is not running
 script-cannot-run = cannot be run: { $error }
 script-not-a-file = is not a regular file
 script-not-executable = is not executable; chmod +x { $path }
 script-no-directories = any directory (none is configured)
 ocf-unusable = the OCF agent { $agent } { $why }: { $path } ({ $meant ->
-        [none] Debian's package resource-agents has most
+        [none] most agents are in the Debian package resource-agents
        *[other] did you mean { $meant }?
     })
-ocf-bad-parameters = its parameters are invalid
-ocf-unknown-action = it does not know this action
-ocf-no-permission = it lacks the permission for that
-ocf-not-installed = something that it needs is not installed here
-ocf-not-configured = it is not configured correctly
-ocf-not-running = it does not run
+ocf-bad-parameters = invalid parameters
+ocf-unknown-action = action not implemented
+ocf-no-permission = insufficient privileges
+ocf-not-installed = a required component is not installed
+ocf-not-configured = not configured correctly
+ocf-not-running = not running
 ocf-promoted = it is promoted
-ocf-promoted-failed = it is promoted and does not work
-run-in-background = it has gone into the background; its end is noticed sooner, and with its exit code, if it
-    is configured to stay in the foreground
-run-not-started = { $program } cannot be run: { $error }
+ocf-promoted-failed = promoted, but failed
+run-in-background = forked into the background; configure it to stay in the foreground so that Latido detects
+    its exit sooner and gets the exit code
+run-not-started = cannot run { $program }: { $error }
 run-unkillable = it cannot be killed
-run-exited = it ended with exit code { $code }{ $last ->
+run-exited = exited with code { $code }{ $last ->
         [none] {""}
-       *[other] ; it had printed last: { $last }
+       *[other] ; last output: { $last }
     }
-run-signalled = it was killed by signal { $signal }{ $last ->
+run-signalled = killed by signal { $signal }{ $last ->
         [none] {""}
-       *[other] ; it had printed last: { $last }
+       *[other] ; last output: { $last }
     }
-kill-lease-seemed-over = it was killed because its lease seemed to be over
-kill-lease-over = its lease is over: what is left of it is killed
-kill-systemd-refuses = systemd does not take the order to stop its units
-kill-still-runs = its processes were killed, and its status says that it runs: it is stopped in order
-kill-processes = does not stop: its { $left } processes are killed
+kill-lease-seemed-over = killed because its lease appeared to have expired
+kill-lease-over = lease expired: killing its remaining processes
+kill-systemd-refuses = systemd did not accept the request to stop its units
+kill-still-runs = its processes were killed, but status still reports running: stopping it normally
+kill-processes = did not stop: killing its { $left } processes
 kill-impossible = some of its processes cannot be killed
-leftover-stopped = is not in the configuration in force and may run here all the same: it is stopped
+leftover-stopped = is not in the active configuration but may still be running here: stopping it
 resource-stop-failed = stop failed: { $why }
-resource-marker-failed = whether it runs cannot be recorded in { $file }: { $error }
+resource-marker-failed = cannot record its state in { $file }: { $error }
 ocf-no-tools = { $tools }: { $error }: agents that call Pacemaker's commands may fail
-resource-no-priority = for the resources' threads: { $error }
-promotable-not-demoted = is stopped: { $why }
+resource-no-priority = resource threads: { $error }
+promotable-not-demoted = stopping it: { $why }
 promotable-not-notified = the notification that { $node } is promoted { $how }
-promotable-stray = it is promoted, and its group does not run here
-promotable-failed = { $label }, which waits here for its promotion: { $why }
-promotable-not-stopped = may go on here without Latido: { $why }
+promotable-stray = it is promoted, but its group is not running here
+promotable-failed = { $label } (awaiting promotion here): { $why }
+promotable-not-stopped = may keep running here without Latido: { $why }

@@ -1,89 +1,86 @@
 ### Addresses, routes and source addresses as resources.
 
-address-left-out = left out: { $why }; it comes as soon as it can
-address-gate-late = the lease gate has not covered the new interface { $name } in time: see what the log says
-    of the lease gate
+address-left-out = skipped: { $why }; it will be added as soon as possible
+address-gate-late = the lease gate was not attached to the new interface { $name } in time: check the log for
+    lease gate errors
 address-not-announced = not announced: { $error }
-address-no-carrier = { $name } has no carrier: nobody can reach it there
-address-second-copy = removed a second copy: { $other }
-resource-probe-failed = does not work
-resource-probe-unknown = it is unknown whether it runs: { $why }
-address-left-alone = left alone: { $why }
+address-no-carrier = { $name } has no carrier: the address is unreachable there
+address-second-copy = removed a duplicate: { $other }
+resource-probe-failed = has failed
+resource-probe-unknown = cannot determine whether it is running: { $why }
+address-left-alone = left unchanged: { $why }
 address-no-promotion = cannot set promote_secondaries ({ $error }): when { $address } is removed, the kernel
-    may remove the machine's own address there, too. Set it by hand: `echo 1
+    may remove the machine's own address there, too. Set it manually: `echo 1
     >/proc/sys/net/ipv4/conf/{ $name }/promote_secondaries`
-address-own = { $address } is this machine's own address, not one that moves
-address-own-dynamic = it came by DHCP or from a router. Give the group an address that no machine has,
-    outside of what DHCP gives out
-address-own-static = give the group an address that no machine has, or take it out of this machine's network
-    configuration. If it was set by hand, or Heartbeat or keepalived has left it: end that program, then
-    `ip address del { $address }/{ $prefix } dev { $name }`
-address-interface-off = the interface { $name } is switched off; switch it on (ip link set { $name } up), and
-    see that it is on after a restart of the machine
-address-no-interface = there is no interface { $name } on this machine
-address-no-route = no interface is named for { $ip }, and no route leads to it; name the interface, or give
-    one of this machine's interfaces an address of that network
-address-interface-vanished = the interface with index { $index } has just gone
-address-no-packet-socket = addresses will not be announced, neighbours may keep the other node's Ethernet
-    address for minutes: no packet socket: { $error }
+address-own = { $address } is this machine's own address, not a floating address
+address-own-dynamic = it was assigned by DHCP or a router. Give the group an unused address outside the DHCP
+    range
+address-own-static = give the group an unused address, or remove this one from this machine's network
+    configuration. If it was set manually or left by Heartbeat or keepalived, stop that program and run `ip
+    address del { $address }/{ $prefix } dev { $name }`
+address-interface-off = interface { $name } is down; bring it up (ip link set { $name } up) and make sure it
+    comes up at boot
+address-no-interface = interface { $name } does not exist on this machine
+address-no-route = no interface specified for { $ip } and no route to it; specify the interface, or give a
+    local interface an address in that network
+address-interface-vanished = the interface with index { $index } has disappeared
+address-no-packet-socket = cannot open a packet socket: { $error }; addresses will not be announced, so
+    neighbours may cache the peer's MAC address for minutes
 address-not-renewed = not renewed: { $why }
-address-its-interface-off = its interface { $name } is switched off
-address-its-interface-gone = its interface { $name } has gone; it returns with that
-address-gate-pending = the lease gate has not come to the new { $name } yet
-address-withdrawn = removed from { $name }: the engine has not vouched for the group in time
-address-not-withdrawn = { $error }; its lifetime ends in a second
+address-its-interface-off = interface { $name } is down
+address-its-interface-gone = interface { $name } has disappeared; the address is restored when it returns
+address-gate-pending = the lease gate is not attached to the new { $name } yet
+address-withdrawn = removed from { $name }: the engine did not confirm ownership of the group in time
+address-not-withdrawn = { $error }; it expires in a second
 address-not-announced-on = not announced on { $name }: { $error }
-address-vouched-again = put back: the engine vouches for the group again
-address-interface-back = put back: its interface { $name }{ $virtual_mac ->
+address-vouched-again = restored: the engine confirmed ownership of the group again
+address-interface-back = restored: interface { $name }{ $virtual_mac ->
         [true] {" "}or its virtual MAC
        *[other] {""}
-    } had gone and has returned
-address-mac-switched-on = its virtual MAC on { $name } was switched off; switched on again
-address-taken = was taken away from { $name }{ $times ->
+    } has reappeared
+address-mac-switched-on = its virtual MAC on { $name } was down; brought it back up
+address-taken = was removed from { $name }{ $times ->
         [one] {""}
-       *[other] {" "}{ $times } times since the last such line
-    }, { $by }; put back
-address-by-kernel = by the kernel (the interface was switched off, the network's first address was removed, it
-    was not renewed in time), or by an unknown process
+       *[other] {" "}{ $times } times since the last report
+    } { $by }; restored
+address-by-kernel = by the kernel (interface down, primary address removed, or not renewed in time) or an
+    unknown process
 address-by-process = by { $name } (process { $port })
 address-by-unknown = by another program (a network manager?)
-address-by-ended = by another program (process { $port }, which has ended)
-address-claim-virtual = that is its virtual MAC, so the other node has it, too, and both are in service
-address-claim-heard = the other node is heard, so it does not own the group as well, or lets go of it right
-    now: it is a stranger's machine, or one whose address was not taken off; find it
-address-claim-unsure = either a stranger has the same address, or the other node owns the group as well,
-    because every heartbeat path between the nodes is cut: the rule assume-dead cannot tell; find the machine
-    with that Ethernet address
-address-claim-stranger = by the rule of the quorum no other node owns the group now, so we are right: it is a
-    stranger's machine, or one whose address was not taken off; find it
-address-conflict = conflict: { $mac } on { $name } says that it has { $address }{ $more ->
+address-by-ended = by another program (process { $port }, which has exited)
+address-claim-virtual = that is its virtual MAC, so the peer also has the address and both nodes are active
+address-claim-heard = the peer is reachable, so it does not own the group or is releasing it now: look for a
+    host outside the cluster, or one with a leftover address
+address-claim-unsure = either another host uses the address, or all heartbeat links are down and the peer also
+    owns the group (split brain): assume-dead cannot distinguish these; find the host with that MAC address
+address-claim-stranger = the quorum rule excludes another owner of the group: look for a host outside the
+    cluster, or one with a leftover address
+address-conflict = conflict: { $mac } on { $name } claims { $address }{ $more ->
         [0] {""}
-       *[other] {" "}(and { $more } times or more since the last such line)
+       *[other] {" "}(and at least { $more } more times since the last report)
     }: { $means }; announced again
-address-neighbour-unsure = it is unknown whether { $neighbour } has learnt where { $address } lives now: it
-    answers ARP, but no ping from { $address } came back. If it answers no pings at all, switch this question
-    off with `announce_check = false`; else its packets still go to the other node: look at its ARP table
-address-neighbour-silent = { $neighbour } does not answer { $address }, neither ARP nor ping. If it is
-    switched off, nothing is to be done; else it may still send to the other node: look at the network
-    between, and at its ARP table
-route-exists = { $text }: there is another route to the same place with the same metric
-    ({ $metric }){ $other ->
+address-neighbour-unsure = cannot verify that { $neighbour } has learnt the new location of { $address }: it
+    answers ARP, but not pings from { $address }. If it never answers pings, set `announce_check = false`;
+    otherwise it still sends to the other node: check its ARP table
+address-neighbour-silent = { $neighbour } answers neither ARP nor ping from { $address }. If it is powered
+    off, ignore this; otherwise it may still send to the other node: check the network path and its ARP table
+route-exists = { $text }: a route with the same destination and metric ({ $metric }) already exists{ $other ->
         [none] {""}
        *[other] : { $other }
-    }. Give this one a `metric` of its own; the lowest one counts
+    }. Set a different `metric`; the lowest wins
 route-refused = { $text }: { $error }{ $fix ->
         [none] {""}
        *[other] ; { $fix }
     }
-route-mixed = all addresses of a route are IPv4, or all are IPv6
-route-fix-via = the machine after `via` must be on a network of this one: give the interface an address of it
-route-fix-interface = switch the interface on: `ip link set INTERFACE up`
-route-fix-source = the address after `src` must be one of this machine, started before
-source-no-route = this machine has no default route for { $family } that could come from { $address }: see `ip
-    route`; a `route` in the same group, before this, can be one
-source-not-local = { $address } is no address of this machine: write `{ $entry }` before it, in the same group
+route-mixed = a route cannot mix IPv4 and IPv6 addresses
+route-fix-via = the `via` gateway must be on a local network: give the interface an address in that network
+route-fix-interface = bring the interface up: `ip link set INTERFACE up`
+route-fix-source = the `src` address must be local and start before the route
+source-no-route = no { $family } default route can use { $address } as its source: see `ip route`, or add a
+    `route` earlier in the same group
+source-not-local = { $address } is not a local address: add `{ $entry }` earlier in the same group
     ({ $error })
-source-lost = the default route does not come from { $address } any more: the address has gone, or another
-    program, such as a DHCP client, has replaced the route
-source-no-metric = the IPv6 default route has the metric 1, so no route from { $address } can stand in front
-    of it: give it a higher one
+source-lost = the default route no longer uses source { $address }: the address was removed, or another
+    program, such as a DHCP client, replaced the route
+source-no-metric = the IPv6 default route has metric 1, so no route from { $address } can take precedence:
+    raise its metric

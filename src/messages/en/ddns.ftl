@@ -1,68 +1,64 @@
 ### Dynamic DNS.
 
-ddns-no-route = this node has no IPv{ $version } route to the Internet; look at its routes
-ddns-no-page = `ask` names no page that says which one
-ddns-address-unknown = the public address is not known: { $last }; look at the uplink, or at `ask`
-ddns-answers = { $server } answers { $status }
-ddns-not-public = { $server } answers `{ $said }`, which is no public address
-ddns-busy = { $server } answers { $status }; it is tried again later
-ddns-redirected = { $server } redirects to { $to }; write the address it leads to
-ddns-several-records = it has several { $kind } records at Cloudflare; leave one
-ddns-bad-token = { $server } refuses: { $faults }; put a token with the rights Zone:Read and DNS:Edit into
-    { $file }
-ddns-record-refused = { $server } refuses: { $faults }; look at the record on Cloudflare's pages
-ddns-no-zone = the token opens no zone at Cloudflare that has it; make one with the rights Zone:Read and
-    DNS:Edit for it
-ddns-bad-id = Cloudflare's answer cannot be read
-ddns-bad-result = Cloudflare's answer cannot be read: { $error }
-ddns-unreadable = { $server } answers { $status } and nothing that can be read; look at `server`
-ddns-refused = { $server } answers `{ $said }`: { $why }
-ddns-unexpected = { $server } answers { $status } and `{ $said }`, which is not expected; look at
-    `provider` and `server`
-ddns-unexpected-page = { $server } answers { $status } and a web page, which is not expected; look at
-    `provider` and `server`
-ddns-bad-login = the name or the password is wrong; correct `user` or { $file }
-ddns-duck-refused = Duck DNS refuses: the token in { $file } or the name is wrong; correct it
-ddns-ignored = it ignores this program's updates; ask the provider why
-ddns-unauthorized = { $server } answers { $status }: the name or the password is wrong; correct `user` or
-    { $file }
-ddns-agent-blocked = it has blocked this program; ask the provider why
-ddns-paid-feature = that is only for those who pay; leave it out, or pay for it
-ddns-abuse = the name was blocked, because it was updated too often; have it unblocked on the provider's
-    pages
-ddns-no-host = your account there has no such name; make it on the provider's pages, or correct `names`
-ddns-not-fqdn = it wants a full name; correct `names`
-ddns-too-many = these are too many names at once; write several [[ddns]]
-ddns-server-error = { $server } has an internal error (`{ $said }`); it is tried again
-ddns-not-found = { $server } answers { $status }: it has no such name, or no such page; correct `names` or
+ddns-no-route = this node has no IPv{ $version } route to the Internet; check its routes
+ddns-no-page = `ask` lists no URL for looking it up
+ddns-address-unknown = cannot determine the public address: { $last }; check the uplink or `ask`
+ddns-answers = { $server } returned { $status }
+ddns-not-public = { $server } returned `{ $said }`, which is not a public address
+ddns-busy = { $server } returned { $status }; will retry later
+ddns-redirected = { $server } redirects to { $to }; use the target URL
+ddns-several-records = multiple { $kind } records exist at Cloudflare; keep only one
+ddns-bad-token = { $server } refused: { $faults }; put a token with the permissions Zone:Read and DNS:Edit
+    into { $file }
+ddns-record-refused = { $server } refused: { $faults }; check the record in the Cloudflare dashboard
+ddns-no-zone = the token cannot access a Cloudflare zone with this name; create one with Zone:Read and
+    DNS:Edit permissions for the zone
+ddns-bad-id = invalid response from Cloudflare
+ddns-bad-result = invalid response from Cloudflare: { $error }
+ddns-unreadable = { $server } returned { $status } with an invalid body; check `server`
+ddns-refused = { $server } returned `{ $said }`: { $why }
+ddns-unexpected = unexpected response from { $server }: { $status }, `{ $said }`; check `provider` and
     `server`
-ddns-bad-name = it is not a valid name: { $error }; correct `names`
-ddns-unreachable = { $place }: { $error }; is the name server reached from this machine?
-ddns-no-key = { $file } contains no key of a name server; put there what `tsig-keygen` prints
+ddns-unexpected-page = unexpected response from { $server }: { $status } and a web page; check `provider` and
+    `server`
+ddns-bad-login = wrong user name or password; correct `user` or { $file }
+ddns-duck-refused = Duck DNS refused the update; check the host name and the token in { $file }
+ddns-ignored = the provider ignores updates from this client; ask them why
+ddns-unauthorized = { $server } returned { $status }: wrong user name or password; correct `user` or { $file }
+ddns-agent-blocked = the provider has blocked this client; ask them why
+ddns-paid-feature = this feature requires a paid account; remove it or upgrade
+ddns-abuse = the host name is blocked for too many updates; unblock it on the provider's website
+ddns-no-host = the host name is not in your account; create it on the provider's website, or correct `names`
+ddns-not-fqdn = a fully qualified name is required; correct `names`
+ddns-too-many = too many names in one update; split them over several [[ddns]]
+ddns-server-error = { $server } has an internal error (`{ $said }`); will retry
+ddns-not-found = { $server } returned { $status }: host name or URL not found; correct `names` or `server`
+ddns-bad-name = invalid name: { $error }; correct `names`
+ddns-unreachable = { $place }: { $error }; is the name server reachable from this machine?
+ddns-no-key = { $file } contains no TSIG key; save the output of `tsig-keygen` there
 ddns-bad-key-name = `{ $user }` is not a valid key name: { $why }; correct `user`
 ddns-closed = { $server } has closed the connection: { $error }; see its log
-ddns-not-dns = { $server } does not answer as a name server
-ddns-bad-time = { $server } refuses (BADTIME): clocks differ; set the clocks (`timedatectl`): they may
-    differ by five minutes
-ddns-unknown-key = { $server } refuses (BADKEY): it has no key `{ $user }` of this kind; correct `user` or
-    `algorithm`, or give it the key
-ddns-wrong-key = { $server } refuses (BADSIG): its key `{ $user }` is another one; correct { $file }
-ddns-unsigned = { $server } answers without our key: { $other }
-ddns-rcode = { $server } refuses ({ $code }): { $why }
-ddns-not-permitted = the key `{ $user }` may not change it; permit it there (BIND: `update-policy`)
-ddns-not-authoritative = it is not the name server that has { $what }; name the zone's first one in
-    `server`
-ddns-no-updates = it does not know updates; name the zone's first name server in `server`
-ddns-servfail = { $server } cannot do it ({ $code }); see its log: mostly it may not write the zone's file
-ddns-other-rcode = { $server } refuses ({ $code }); see its log
-ddns-too-long = it does not fit into a message; use shorter names
-ddns-needs-fix = { $name }: { $why }; when that is done: `latido ddns again`
+ddns-not-dns = { $server } sent an invalid DNS response
+ddns-bad-time = { $server } refused (BADTIME): the clocks must be within five minutes of each other; set them
+    (`timedatectl`)
+ddns-unknown-key = { $server } refused (BADKEY): it has no key `{ $user }` with this algorithm; correct `user`
+    or `algorithm`, or add the key to the server
+ddns-wrong-key = { $server } refused (BADSIG): its key `{ $user }` does not match; correct { $file }
+ddns-unsigned = the response from { $server } is not signed with our key: { $other }
+ddns-rcode = { $server } refused ({ $code }): { $why }
+ddns-not-permitted = key `{ $user }` may not update this name; allow it on the server (BIND: `update-policy`)
+ddns-not-authoritative = not authoritative for { $what }; set `server` to the zone's primary name server
+ddns-no-updates = dynamic updates are not supported; set `server` to the zone's primary name server
+ddns-servfail = update failed on { $server } ({ $code }); see its log: usually it cannot write the zone file
+ddns-other-rcode = { $server } refused ({ $code }); see its log
+ddns-too-long = the update is too large for a DNS message; use shorter names
+ddns-needs-fix = { $name }: { $why }; then run `latido ddns again`
 ddns-more = and { $more } more: `latido ddns list`
-ddns-updated = { $name } points to { $addresses } now
+ddns-updated = { $name } now points to { $addresses }
 ddns-working = all names can be updated again
-ddns-bad-system = it requires another `system` parameter; end `server` with `?system=dyndns`
+ddns-bad-system = the provider requires a different `system` parameter; append `?system=dyndns` to `server`
 ddns-alias = it is an alias (CNAME) or a delegation, which cannot have an address; delete that record, or
     put its target into `names`
 ddns-only-temporary = this node has only a temporary IPv6 address ({ $address }); give it or the group a
     stable one
-ddns-differs = { $name } points to { $addresses }, which is not what this node had noted; it is updated
+ddns-differs = { $name } points to { $addresses }, not to what this node recorded; updating it

@@ -16,7 +16,7 @@ health-starting = it is starting{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
-health-no-answer = { $resource } has not answered since its start{ $node ->
+health-no-answer = { $resource } has not responded since its start{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
@@ -30,7 +30,7 @@ health-shutdown = Latido was stopped{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
-health-by-hand = it was stopped on purpose
+health-by-hand = it was stopped manually
 health-boot = the nodes have just started
 health-owner-dead = { $node } is dead
 health-start-failed = it failed to start{ $node ->
@@ -41,19 +41,19 @@ health-stop-failed = it failed to stop{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
-health-no-quorum = its owner's lease ended: it lost the quorum, or stalled
-health-condition = a condition that it needs is bad
-health-two-owners = two nodes had it
+health-no-quorum = its owner's lease expired: it lost quorum or stalled
+health-condition = a required condition is bad
+health-two-owners = split brain
 health-better-files = another node has newer files
 health-no-node = no node can run it
-health-cut-off = this node is cut off
-health-silent = { $node } is silent and may still run it
-health-problem = { $group } has not been served for { $lasts }: { $why }.{ $node ->
+health-cut-off = this node is isolated
+health-silent = { $node } is unreachable and may still be running it
+health-problem = { $group } has been unavailable for { $lasts }: { $why }.{ $node ->
         [none] {""}
        *[other] {" "}See `latido resource list` on { $node }.
     }
-health-event-outage = group { $group }: not served: { $why }
-health-event-unknown = group { $group }: health unknown: this node is cut off
+health-event-outage = group { $group }: unavailable: { $why }
+health-event-unknown = group { $group }: health unknown: this node is isolated
 health-event-serving = group { $group }: served by { $node }{ $lasted ->
         [none] {""}
        *[other] , after an outage of { $lasted }

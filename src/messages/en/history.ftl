@@ -1,53 +1,53 @@
 ### The output of `latido events` and `latido report`.
 
-history-no-events = nothing has happened in this time
+history-no-events = no events in this period
 history-no-clock = (clock not set)
 history-started-after = { $event }, after { $lost }
-history-unserved-for = { $event } (nobody served it for { $lost })
+history-unserved-for = { $event } (unavailable for { $lost })
 report-last-days = The last { $days } days
-report-empty = nothing is known of this time: the history begins later, or is empty
-report-served = served
+report-empty = no data for this period: the history starts later or is empty
+report-served = available
 report-objective = objective
-report-known-since = known since
+report-known-since = data since
 report-unplanned = unplanned
 report-planned = planned
 report-longest = longest
-report-moved = moved
+report-moved = moves
 report-nines = { $percent } ({ $nines } nines)
 report-verdict = { $objective } { $reached ->
-        [true] reached
+        [true] met
        *[other] MISSED
     }
 report-outages = { $count ->
         [0] none
-       *[other] { $count }, { $total } together
+       *[other] { $count }, { $total } in total
     }
-report-lasts = { $outage }, and it lasts
+report-lasts = { $outage }, ongoing
 report-outage-from = { $lasted } from { $from }
 report-moves = { $count } × { $kind }
 report-column-service = watched service
-report-column-well = well
+report-column-well = uptime
 report-column-nines = nines
 report-column-outages = outages
 report-page-title = Availability: { $title }
 report-page-group = Group
-report-page-served = Served
+report-page-served = Availability
 report-page-objective = Objective
 report-page-unplanned = Unplanned outages
 report-page-planned = Planned
 report-page-longest = Longest
 outage-node-dead = its node died
 outage-power = its node was off, and no other node took over
-outage-hand-over = it was handed over
-outage-by-hand = it was stopped on purpose
+outage-hand-over = switchover
+outage-by-hand = it was stopped manually
 outage-shutdown = Latido was stopped
 outage-failing = a resource had failed too often
 outage-start-failed = it could not be started
 outage-stop-failed = it could not be stopped
 outage-nowhere = no node could run it
 outage-unsuited = a condition was bad
-outage-lease-over = its lease was over: no majority
-outage-rival = two nodes had it
+outage-lease-over = its lease expired: no majority
+outage-rival = split brain
 outage-watched = its monitor failed
 outage-check = a resource failed its check
 outage-resource = a resource had failed
@@ -57,6 +57,6 @@ outage-restart = a resource was restarted
 outage-unchecked = Latido had not checked it yet
 outage-boot = the nodes had just started
 outage-better-files = another node had newer files
-outage-cut-off = the node was cut off
-outage-silent = its node was silent
+outage-cut-off = the node was isolated
+outage-silent = its node was unreachable
 outage-stopped = it was stopped

@@ -4,75 +4,72 @@ voter-name = { $witness ->
         [true] witness
        *[false] node
     } { $name }
-event-node-seen = { $voter } is heard, but does not hear us yet
+event-node-seen = { $voter } is sending heartbeats, but not receiving ours yet
 event-node-alive = { $voter } is alive
-event-node-late = { $voter } is late: silent for { $silence }; if this repeats, `dead` is too short for
+event-node-late = { $voter } is late: no heartbeat for { $silence }; if this repeats, `dead` is too short for
     these links
-event-node-dead = { $voter } is dead: silent on every link for { $silence }; look at its power and its
-    cables
-event-node-deaf = { $voter } does not hear us, but we hear it: look at our transmitting side and at its
+event-node-dead = { $voter } is dead: no heartbeat on any link for { $silence }; check its power and cables
+event-node-deaf = { $voter } is sending heartbeats, but not receiving ours: check our outgoing traffic and its
     firewall
-event-node-left = node { $node } said goodbye: it owns nothing now
+event-node-left = node { $node } left the cluster and owns no groups
 event-node-restarted = node { $node }: its daemon was restarted
-event-config-differs = the configuration of node { $node } differs from ours in what decides who runs what;
-    `latido status` names it. Write the same into both, then `latido reload`; where that is not enough,
-    `latido status` says so
-event-config-agrees = the configuration of node { $node } agrees with ours
-event-node-key = { $voter } seals its frames with key { $key } from now on
-event-node-wrong-key = frames of node { $node } come on link { $link }, but our key does not open them: is
-    the key file the same on both nodes?
-event-node-twins = two machines send under the name { $node }: only the one that was started last is
-    listened to; stop one of them, or give it a name of its own
-event-fencing = node { $node }: fencing it: its power is switched off
-event-fence-waits = node { $node }: silent: it is fenced in { $delay }, unless it fences this node first
-event-fence-failed = node { $node }: it could not be fenced: what waits for that is not taken over, and the
-    fence is tried again; look at the fence device. `latido status` says what else helps
-event-fence-unseen = node { $node }: silent, and not seen since this machine started: it is not fenced, and
-    nothing is taken from it. If it is certainly off: `latido confirm-dead { $node }`; to switch it off:
+event-config-differs = the configuration of node { $node } differs from ours in settings that affect group
+    placement. Make both match, then run `latido reload`; `latido status` shows the difference and any further
+    steps
+event-config-agrees = the configuration of node { $node } matches ours
+event-node-key = { $voter } now uses key { $key } for its frames
+event-node-wrong-key = frames from node { $node } on link { $link } fail authentication: is the key file the
+    same on both nodes?
+event-node-twins = two machines are using the name { $node }: only the one started last is accepted; stop or
+    rename one of them
+event-fencing = node { $node }: fencing it: cutting its power
+event-fence-waits = node { $node }: unreachable: fencing it in { $delay }, unless it fences this node first
+event-fence-failed = node { $node }: fencing failed, retrying; takeovers that require it are blocked. Check
+    the fence device; `latido status` lists other options
+event-fence-unseen = node { $node }: unreachable, and not seen since this machine started: it is not fenced,
+    and takeover is blocked. If it is definitely off, run `latido confirm-dead { $node }`; to power it off:
     `latido fence { $node }`
-event-fence-late = node { $node }: the fence was confirmed, but the node has come back meanwhile: it proves
-    nothing
-event-off-fenced = node { $node }: fenced: its power was certainly off, it runs nothing
-event-off-goodbye = node { $node }: said goodbye: it runs nothing
-event-off-confirmed = node { $node }: an operator vouches that it is off and runs nothing
-event-fence-refuted = node { $node }: the device said that its power was off, but it has run all the time:
-    the device is not trusted any more; find out what it switches, then try it: `latido fence { $node }`
-event-off-refuted = node { $node }: was said to be off, but it has run all the time
+event-fence-late = node { $node }: fence confirmation ignored: the node has rejoined in the meantime
+event-off-fenced = node { $node }: fenced: power-off confirmed, it runs no resources
+event-off-goodbye = node { $node }: left the cluster: it runs no resources
+event-off-confirmed = node { $node }: an administrator confirmed that it is off and runs no resources
+event-fence-refuted = node { $node }: the fence device reported it off, but it kept running: the device is no
+    longer trusted; check what it controls, then test it with `latido fence { $node }`
+event-off-refuted = node { $node }: was reported off, but kept running
 event-path-up = link { $link } to { $node } works both ways
-event-path-one-way = link { $link } to { $node } works one way only: look at its cable and firewalls; if
-    several do at once, at the order of the links in both configurations
-event-path-down = link { $link } to { $node } is silent: look at its cable; other links go on
+event-path-one-way = link { $link } to { $node } works one way only: check its cable and firewalls; if several
+    links are affected, check the order of the links in both configurations
+event-path-down = link { $link } to { $node } is down: check its cable; other links still work
 event-link-open = link { $link } is open
-event-link-lost = link { $link } is lost here: look at its cable and interface
-event-link-hung-up = link { $link }: the peer's modem lines have dropped (its power, its program, or the
-    cable): it is asked on every link
-event-link-no-carrier = link { $link }: no carrier: the other end has no power, or the cable is out; the
-    peer is asked on every other link
-event-link-error = link { $link }: { $error }; Latido goes on trying
+event-link-lost = link { $link } is down here: check its cable and interface
+event-link-hung-up = link { $link }: the peer's modem lines have dropped (its power, its daemon, or the
+    cable): probing it on all links
+event-link-no-carrier = link { $link }: no carrier: the other end has no power, or the cable is unplugged;
+    probing the peer on all other links
+event-link-error = link { $link }: { $error }; retrying
 event-link-stranger = link { $link }: { $stranger }
-event-copy-origin = link { $link }: the frames of the other cluster that is called "{ $cluster }", too, come
-    from { $sender ->
+event-copy-origin = link { $link }: frames of the other cluster named "{ $cluster }" come from { $sender ->
         [none] an unknown machine
        *[other] { $sender }
     }
-event-ready = ready: from now on this node claims groups
-event-voters-in-force = every node has shown this list of voters: it is in force
-event-stalled = this node stood still for { $time }: it does not count its peers as dead for that; look for
-    what held it up (load, a paused machine)
-event-state-not-saved = this node's state could not be written to the runtime directory: it grants nothing
-    new until that works; make room there
-event-clone = node { $node } has heard a frame of ours that we have not sent: a second machine runs under
-    our name (a clone or a restored snapshot); stop one of them
-event-namesake = another machine sends with our key as node { $node }: is it running under this name
-    (--node, `uname -n`)? Or it replays what we sent before a restart
+event-ready = ready: this node can now claim groups
+event-voters-in-force = all nodes have confirmed the list of voters: it is now in effect
+event-stalled = this node stalled for { $time }; its peers are not declared dead because of this. Check for
+    high load or a paused machine
+event-state-not-saved = cannot write this node's state to the runtime directory: no new leases are granted
+    until this is fixed; free up space there
+event-clone = node { $node } received a frame in our name that we did not send: a second machine is using this
+    node's name (a clone or restored snapshot); stop one of them
+event-namesake = another machine is sending as node { $node } with our key: it has the same name (--node,
+    `uname -n`), or is replaying frames from before a restart
 event-overflow = { $count } events were lost: too many at once
 event-overslept = the engine woke { $time } too late: the machine is overloaded or paused
-event-supervisor-gone = the supervisor is gone: what runs here goes on, but the engine is not restarted if
-    it dies; `latido stop`, then start the service again at a quiet moment. (A service manager ends all of
-    it now, and restarts the service.)
-event-runtime-dir-error = cannot write to the runtime directory: { $error }; make room there
-event-asked-to-end = asked to end: handing over and releasing
-log-file-write-failed = log file { $path }: { $error }; lines are missing there: make room (`df`) or fix its
+event-supervisor-gone = the supervisor has exited: resources keep running, but the engine will not be
+    restarted if it dies; when convenient, run `latido stop` and start the service again. (A service manager
+    stops everything now and restarts the service.)
+event-runtime-dir-error = cannot write to the runtime directory: { $error }; free up space there
+event-asked-to-end = shutdown requested: moving and releasing groups
+log-file-write-failed = log file { $path }: { $error }; lines were lost: free up space (`df`) or fix its
     directory
-log-file-open-failed = log file { $path }: { $error }; the log goes on without it: make its directory
+log-file-open-failed = log file { $path }: { $error }; logging continues without it: make its directory
     writable

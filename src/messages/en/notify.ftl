@@ -9,11 +9,11 @@ notify-had-outage = { $group } had an outage of { $lasted }{ $node ->
         [none] {""}
        *[other] {" "}and is back on { $node }
     } (cause: { $why })
-notify-stopped-in-outage = { $group } was stopped on purpose after an outage of { $lasted } (cause: { $why })
+notify-stopped-in-outage = { $group } was stopped manually after an outage of { $lasted } (cause: { $why })
 notify-served = { $group } is served by { $node }
 notify-blackout = all nodes were off
 notify-all-stopped = Latido was stopped on all nodes
-notify-was-cut-off = { $node } was cut off
+notify-was-cut-off = { $node } was isolated
 notify-runs-now = { $groups } { $groups ->
         [one] runs
        *[other] run
@@ -22,7 +22,7 @@ notify-not-taken-over = { $groups } { $groups ->
         [one] was
        *[other] were
     } not taken over: { $why }
-notify-held = { $node } is silent but seems to live, so { $groups } { $groups ->
+notify-held = { $node } is unreachable but seems alive, so { $groups } { $groups ->
         [one] stays
        *[other] stay
     } there
@@ -30,12 +30,12 @@ notify-two-owners = { $group } ran on two nodes at the same time{ $node ->
         [none] {""}
        *[other] ; it is served by { $node }
     }
-notify-cut-off = { $node } is cut off: it hears no other node
-notify-connected-again = { $node } hears the other nodes again
+notify-cut-off = { $node } is isolated: no peer is reachable
+notify-connected-again = { $node } has reconnected to its peers
 notify-node-back = { $node } is back
 notify-node-was-dead = { $node } was dead, and is back
 notify-node-unfenced = { $node } could not be fenced
-notify-node-left = { $node } was stopped on purpose
+notify-node-left = { $node } was stopped cleanly
 notify-node-stays-off = { $node } is still off, and cannot take over
 notify-link = link { $link } of { $ends } { $over ->
         [true] works again
@@ -45,26 +45,26 @@ notify-condition = { $name } is { $over ->
         [true] good again
        *[other] bad
     } on { $node }
-notify-still = still: { $text }
+notify-still = ongoing: { $text }
 notify-and-more = { $text } (and { $more } more)
-notify-began = Began: { $time }.{ $lasted ->
+notify-began = Started: { $time }.{ $lasted ->
         [none] {""}
-       *[other] {" "}Lasted: { $lasted }.
+       *[other] {" "}Duration: { $lasted }.
     }
 notify-ago = { $span } ago
-notify-without-service = Clients were without { $group } for { $span }.
+notify-without-service = { $group } was unavailable for { $span }.
 notify-fix-node = It has failed on { $node }. Fix it there, then: sudo latido resource clear { $group }
 notify-acknowledge = This is repeated every { $every } until it is acknowledged: sudo latido notify ack
     '{ $subject }'
 notify-sent-by = Cluster { $cluster }, sent by { $node }.
-notify-test-title = a test by { $node }
-notify-test-text = This is `latido notify test`. Nothing has happened.
+notify-test-title = test from { $node }
+notify-test-text = This is a test from `latido notify test`. No action is needed.
 notify-delayed-title = delayed by { $by }: { $text }
-notify-delayed-text = The mail server did not take this at first. It may be over by now: see `latido status`.
+notify-delayed-text = The mail server did not accept this message at first. The problem may be resolved by
+    now: see `latido status`.
 notify-works = it works
 notify-works-again = { $channel }: notifications are delivered again
-notify-failing = notifications cannot be delivered: { $why }
-notify-acknowledged = { $by } takes care of { $subject }
-notify-no-quorum = { $node } hears no other node and has no quorum: { $groups } may be down
-notify-began-estimated = The beginning is estimated from the last that the nodes wrote; it may have been
-    later.
+notify-failing = cannot deliver notifications: { $why }
+notify-acknowledged = { $by } acknowledged { $subject }
+notify-no-quorum = { $node } is isolated and has no quorum: { $groups } may be down
+notify-began-estimated = The start time is estimated from the nodes' last records; it may have been later.

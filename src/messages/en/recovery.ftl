@@ -1,17 +1,17 @@
 ### The monitoring of resources, and their recovery.
 
-resource-works-again = works again
-resource-restarted-by-hand = is being restarted by hand or by a package upgrade: Latido waits for that
-resource-stopped-by-hand = was stopped by hand, and Latido starts it; use `latido maintenance on` or `latido
-    stop --group { $group }` to keep it stopped
-resource-left-in-maintenance = { $why }; left alone, because of `latido maintenance on`
-resource-left-reported = { $why }; left alone, because of on_failure = "report"
-resource-restarting = { $why }; restarted ({ $count } of { $most } times within { $window })
-resource-restarts-used = { $why }; it was restarted { $count } times within { $window } already: the group
-    goes to another node, or is retried here if none can run it
-resource-restart-failed = { $why }; it has not worked since it was started: the group goes to another node, or
-    is retried here if none can run it
-resource-left-as-is = { $why }; it is left as it is
+resource-works-again = has recovered
+resource-restarted-by-hand = is being restarted manually or by a package upgrade: waiting
+resource-stopped-by-hand = was stopped manually, so Latido is restarting it; use `latido maintenance on` or
+    `latido stop --group { $group }` to keep it stopped
+resource-left-in-maintenance = { $why }; no action taken because of `latido maintenance on`
+resource-left-reported = { $why }; no action taken because of on_failure = "report"
+resource-restarting = { $why }; restarting (attempt { $count } of { $most } within { $window })
+resource-restarts-used = { $why }; already restarted { $count } times within { $window }: the group moves to
+    another node, or is retried here if none can run it
+resource-restart-failed = { $why }; it has not worked since it was started: the group moves to another node,
+    or is retried here if none can run it
+resource-left-as-is = { $why }; no action taken
 resource-stop-wanted = the group is being stopped
 resource-not-stopped = { $resource } could not be stopped: { $why }
 resource-not-started = { $resource ->
@@ -19,23 +19,23 @@ resource-not-started = { $resource ->
        *[other] { $resource }
     } could not be started: { $why }
 resource-check-failed = check { $question }: { $answer }
-resource-check-not-asked = not asked: { $why }
-resource-not-promoted = it runs, and is not promoted any more
-resource-put-back = it was removed, and is put back
-resource-ended = it has ended
-resource-status-not-run = its status could not be run: { $error }
-resource-status-timeout = its status does not answer in time
-resource-status-unknown = its status cannot tell whether it runs{ $output ->
+resource-check-not-asked = not checked: { $why }
+resource-not-promoted = running, but no longer promoted
+resource-put-back = it was removed; restoring it
+resource-ended = it has exited
+resource-status-not-run = cannot run the status action: { $error }
+resource-status-timeout = status action timed out
+resource-status-unknown = status reports an unknown state{ $output ->
         [none] {""}
        *[other] : { $output }
     }
-resource-status-failed = its status says that it does not work{ $output ->
+resource-status-failed = status reports a failure{ $output ->
         [none] {""}
        *[other] : { $output }
     }
-resource-stray-stopped = runs here although its group does not: stopped
-resource-stray = runs here although its group does not. Only Latido may start it: `systemctl disable` it, if
-    it starts with the machine
+resource-stray-stopped = is running here without its group: stopping it
+resource-stray = is running here without its group. Only Latido may start it: if it starts at boot, use
+    `systemctl disable`
 watched-by-latido = Latido itself, which puts it back
 watched-by-nothing = nothing: `monitor = false`
 watched-by-both = its processes and its status
@@ -44,41 +44,40 @@ watched-by-status = its status
 watched-by-status-later = its status, once that says that it runs
 watched-by-silent-status = nothing: its status has never said that it runs
 watched-by-no-status = nothing: its script does not know `status`
-resource-problem-failed = { $resource } does not work on { $node }, for { $lasts }: { $why }. Latido restarts
-    it{ $stays ->
+resource-problem-failed = { $resource } has been failing on { $node } for { $lasts }: { $why }. Latido is
+    restarting it{ $stays ->
         [true] , because no other node can run the group
        *[other] {""}
-    }. Look at its own log, fix it, then: `latido resource restart { $resource }`
-resource-problem-left = { $resource } does not work on { $node }, and nothing is done about it because of
-    { $maintenance ->
-        [true] the maintenance
+    }. Check its log, fix it, then run `latido resource restart { $resource }`
+resource-problem-left = { $resource } has failed on { $node }; no action is taken because of { $maintenance ->
+        [true] maintenance mode
        *[other] on_failure = "report"
     }: { $why }
-resource-problem-unwatched = { $resource } cannot be watched: { $why }
-resource-problem-stray = { $resource } runs on { $node } although the group does not: only Latido may start
-    it. Stop it there; if it starts with the machine: `systemctl disable { $name }`
+resource-problem-unwatched = cannot monitor { $resource }: { $why }
+resource-problem-stray = { $resource } is running on { $node } without its group: only Latido may start it.
+    Stop it there; if it starts at boot, run `systemctl disable { $name }`
 resource-problem-certificate = { $days ->
         [expired] The certificate of { $question } ({ $resource }) has expired
        *[other] The certificate of { $question } ({ $resource }) expires in { $days } days
     }. Renew it.
 resource-none-such = { $count ->
-        [0] there is no resource { $name }
+        [0] resource { $name } does not exist
        *[other] { $count } groups have a resource { $name }
     }
-resource-none-such-fix = `latido resource list` names them: write GROUP/NAME
-resource-not-here = { $resource } does not run here
-resource-not-here-fix = ask the node that owns its group: `latido status`
-resource-cleared = the failures of { $group } are forgotten on all nodes that are heard
-resource-restart-begun = { $resource } is being restarted, with what depends on it: see `latido resource list`
-maintenance-begun = nothing is done about what fails { $everywhere ->
+resource-none-such-fix = see `latido resource list` and specify GROUP/NAME
+resource-not-here = { $resource } is not running here
+resource-not-here-fix = run this on the node that owns its group: see `latido status`
+resource-cleared = cleared the failures of { $group } on all reachable nodes
+resource-restart-begun = restarting { $resource } and its dependents: see `latido resource list`
+maintenance-begun = no action is taken on failures { $everywhere ->
         [true] on any node
        *[other] here
     }, { $lasts ->
         [none] until `latido maintenance off`
        *[other] for { $lasts }
     }
-maintenance-ended = what fails { $everywhere ->
+maintenance-ended = resources that fail { $everywhere ->
         [true] on any node
        *[other] here
-    } is restarted or moved again
+    } are restarted or moved again
 resource-start-failed = start failed: { $why }

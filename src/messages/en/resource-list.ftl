@@ -9,9 +9,9 @@ resource-list-state = { $state }{ $since ->
         [one] , restarted once
        *[other] , restarted { $restarts } times
     }
-resource-list-watched = watched by { $means }
+resource-list-watched = monitored via { $means }
 resource-list-check = { $ok ->
-        [true] good
-       *[other] not good
+        [true] passed
+       *[other] failed
     }: { $answer }
-resource-list-failure = failed last at { $time }: { $why }
+resource-list-failure = last failure at { $time }: { $why }

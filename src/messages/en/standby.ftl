@@ -15,12 +15,12 @@ standby-no-file = { $program } needs { $path }, which is missing
 standby-closed-directory = cannot be started: its user cannot enter { $directory }; move it to /usr/local/bin
 standby-no-command = the command `{ $command }` is not installed
 standby-no-unit = systemd has no unit { $unit }
-standby-unit-masked = the unit { $unit } is masked: install its package, or `systemctl unmask { $unit }`
+standby-unit-masked = the unit { $unit } is masked: install its package, or run `systemctl unmask { $unit }`
 standby-unit-broken = systemd cannot load the unit { $unit }: see `systemctl status { $unit }`
 standby-unit-program = the program { $program } of the unit { $unit } { $why }
-standby-agent-incomplete = the agent reports that something is not installed: { $why }
-standby-device-path = there is no { $name }: write `device = "{ $path }"`
-standby-no-helper = mount.{ $fs } is not installed (Debian's package { $package })
+standby-agent-incomplete = the agent reports a missing dependency: { $why }
+standby-device-path = { $name } does not exist: set `device = "{ $path }"`
+standby-no-helper = mount.{ $fs } is not installed (Debian package { $package })
 standby-no-credentials = the credentials file { $path } is missing
 standby-no-module = the running kernel has no module for { $name }: install it, or reboot after a kernel upgrade
 standby-drbd-undefined = DRBD cannot read the resource { $name }: { $why }

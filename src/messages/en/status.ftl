@@ -3,24 +3,24 @@
 status-maintenance = MAINTENANCE on { $node }, { $left ->
         [none] until `latido maintenance off`
        *[other] for another { $left }
-    }: nothing is done about what fails
-status-maintenance-others = MAINTENANCE on { $nodes }: nothing is done about what fails there
+    }: no action is taken on failures
+status-maintenance-others = MAINTENANCE on { $nodes }: no action is taken on failures there
 status-problems = PROBLEMS
 status-daemon = { $node } (this node), { $state ->
-        [ending] ending
+        [ending] shutting down
         [ready] ready
-       *[other] starting, waits for its peers
+       *[other] starting, waiting for its peers
     }, up { $up }, latido { $version }
 status-quorum = quorum { $rule }: { $safe ->
         [true] safe
        *[other] NOT safe
     }: { $why }
 status-also = also: { $warning }
-status-unauthenticated = frames: unauthenticated: anybody on these links can take the groups away
+status-unauthenticated = frames: unauthenticated: any host on these links can take over the groups
 status-gate = lease gate: { $active ->
         [true] incomplete
        *[other] off
-    }: { $why }. Addresses of a stopped daemon answer for up to a second.
+    }: { $why }. Addresses of a stopped daemon stay reachable for up to a second.
 status-column-node = NODE
 status-column-state = STATE
 status-column-links = LINKS (round trip ± jitter, loss, last frame)
@@ -30,10 +30,10 @@ status-column-owner = OWNER
 status-column-term = TERM
 status-column-fencing = FENCING
 status-column-device = DEVICE
-status-events = LAST EVENTS
+status-events = RECENT EVENTS
 status-standby = standby
 status-this-node = this node
-status-not-heard = not heard
+status-not-heard = no contact
 status-node-state = { $state }
 status-link-state = { $state }
 status-group-state = { $state }
@@ -48,15 +48,15 @@ status-lost = { $percent } % lost
 status-ago = { $time } ago
 status-witness = witness
 status-board = firmware { $version }, up { $up }, start { $starts } ({ $cause })
-status-no-owner = nobody
+status-no-owner = none
 status-term = { $count ->
         [0] never owned
        *[other] { $count }/{ $node }
     }{ $pinned ->
-        [true] , moved by hand
+        [true] , moved manually
        *[other] {""}
     }
-status-stopped-by-hand = stopped on purpose, until: latido start --group { $group }
+status-stopped-by-hand = stopped manually; to start it: latido start --group { $group }
 status-fence-ready = ready, tested{ $ago ->
         [none] {""}
        *[other] {" "}{ $ago } ago
@@ -65,6 +65,6 @@ status-fence-failed-test = FAILED its self-test{ $ago ->
         [none] {""}
        *[other] {" "}{ $ago } ago
     }: { $why }
-status-fence-testing = is being tested
+status-fence-testing = self-test running
 status-fenced = fenced { $ago } ago by { $device }
-status-fence-failed = a fence failed { $ago } ago: { $why }
+status-fence-failed = fencing failed { $ago } ago: { $why }

@@ -1,9 +1,9 @@
 ### Por qué un script, un agente o un programa no arrancó, no se detuvo o no respondió.
 
 action-not-run = no se pudo ejecutar: { $why }
-action-timeout = agotó su tiempo y se terminó a la fuerza; { $last ->
-        [none] no había escrito nada
-       *[other] lo último que escribió: { $last }
+action-timeout = superó el tiempo límite y se terminó a la fuerza; { $last ->
+        [none] sin salida
+       *[other] última salida: { $last }
     }
 action-aborted = se canceló
 action-lease-over = se canceló al vencer la concesión
@@ -28,8 +28,8 @@ action-stopped-by-status = se da por detenido porque lo dice su estado, aunque s
     debería terminar con 0 cuando no hay nada que detener
 action-never-started = se da por detenido: no se arrancó aquí
 action-no-reader = no se puede arrancar el proceso que lee su salida cuando el script termina: { $error }. Un
-    servicio que arranque el script puede morir por SIGPIPE al escribir algo: reinicie su grupo en un momento
-    tranquilo
+    servicio que arranque el script puede morir por SIGPIPE al escribir algo: reinicie su grupo cuando sea
+    oportuno
 script-none = no tiene script
 script-no-service = no existe el servicio { $name }: no hay ningún ejecutable con ese nombre en { $dirs }, y
     systemd no se ejecuta aquí
@@ -37,10 +37,10 @@ script-unusable = el script { $script } { $why }
 script-not-found = no hay ningún script ejecutable { $script } en { $dirs }
 script-unit-skipped = systemd lo ha omitido porque aquí no se cumple una condición de su unidad: `systemctl
     status { $name }` la indica
-script-unit-stopped = systemd dice que no está en marcha; `journalctl -u { $name }` muestra por qué
-script-status-stopped = su estado dice que no está en marcha
+script-unit-stopped = systemd indica que no está en marcha; `journalctl -u { $name }` muestra por qué
+script-status-stopped = su estado indica que no está en marcha
 script-cannot-run = no se puede ejecutar: { $error }
-script-not-a-file = no es un fichero normal
+script-not-a-file = no es un archivo normal
 script-not-executable = no es ejecutable; chmod +x { $path }
 script-no-directories = ningún directorio (no hay ninguno configurado)
 ocf-unusable = el agente OCF { $agent } { $why }: { $path } ({ $meant ->
@@ -48,30 +48,30 @@ ocf-unusable = el agente OCF { $agent } { $why }: { $path } ({ $meant ->
        *[other] ¿quería decir { $meant }?
     })
 ocf-bad-parameters = sus parámetros no son válidos
-ocf-unknown-action = no conoce esta acción
-ocf-no-permission = no tiene permiso para ello
-ocf-not-installed = algo que necesita no está instalado aquí
+ocf-unknown-action = acción no implementada
+ocf-no-permission = privilegios insuficientes
+ocf-not-installed = falta instalar un componente necesario
 ocf-not-configured = no está bien configurado
 ocf-not-running = no está en marcha
 ocf-promoted = está promovido
 ocf-promoted-failed = está promovido y no funciona
-run-in-background = ha pasado a segundo plano; su fin se nota antes, y con su código de salida, si se
-    configura para quedarse en primer plano
+run-in-background = ha pasado a segundo plano; configúrelo en primer plano para que Latido detecte antes su
+    salida y obtenga el código
 run-not-started = { $program } no se puede ejecutar: { $error }
 run-unkillable = no se puede terminar a la fuerza
 run-exited = terminó con el código de salida { $code }{ $last ->
         [none] {""}
-       *[other] ; lo último que escribió: { $last }
+       *[other] ; última salida: { $last }
     }
 run-signalled = terminó por la señal { $signal }{ $last ->
         [none] {""}
-       *[other] ; lo último que escribió: { $last }
+       *[other] ; última salida: { $last }
     }
 kill-lease-seemed-over = se terminó a la fuerza porque su concesión parecía vencida
-kill-lease-over = su concesión ha vencido: lo que queda de él se termina a la fuerza
+kill-lease-over = su concesión ha vencido: sus procesos restantes se terminan a la fuerza
 kill-systemd-refuses = systemd no acepta la orden de detener sus unidades
-kill-still-runs = sus procesos se terminaron a la fuerza, y su estado dice que sigue en marcha: se detiene de
-    forma ordenada
+kill-still-runs = sus procesos se terminaron a la fuerza, y su estado indica que sigue en marcha: se detiene
+    de forma ordenada
 kill-processes = no se detiene: { $left ->
         [one] su proceso se termina
        *[other] sus { $left } procesos se terminan
@@ -79,7 +79,7 @@ kill-processes = no se detiene: { $left ->
 kill-impossible = algunos de sus procesos no se pueden terminar a la fuerza
 leftover-stopped = no está en la configuración vigente y aun así puede estar en marcha aquí: se detiene
 resource-stop-failed = falló la parada: { $why }
-resource-marker-failed = no se puede anotar en { $file } si está en marcha: { $error }
+resource-marker-failed = no se puede guardar en { $file } si está en marcha: { $error }
 ocf-no-tools = { $tools }: { $error }: los agentes que llaman a las órdenes de Pacemaker pueden fallar
 resource-no-priority = para los hilos de los recursos: { $error }
 promotable-not-demoted = se detiene: { $why }

@@ -6,36 +6,36 @@ differs-group-setting = { $setting ->
        *[other] { $setting }
     } del grupo { $group }
 differs-value-empty = ninguno
-differs-value-missing = nada
-differs-fix-reload = Escriba lo mismo en los dos archivos y después `latido reload` donde lo haya cambiado.
-differs-fix-restart = Escriba lo mismo en los dos archivos y reinicie Latido donde lo haya cambiado: allí
-    `latido stop` y después arránquelo (`latido reload` no lo acepta).
-differs-nodes = Los archivos nombran nodos distintos: { $what }.{ $majority ->
+differs-value-missing = sin definir
+differs-fix-reload = Iguale los dos archivos y después ejecute `latido reload` donde lo haya cambiado.
+differs-fix-restart = Iguale los dos archivos y reinicie Latido donde lo haya cambiado: allí `latido stop` y
+    después arránquelo (`latido reload` no lo acepta).
+differs-nodes = Las listas de nodos difieren: { $what }.{ $majority ->
         [true] {" "}Hasta que coincidan, el voto de uno no cuenta para el otro, un grupo solo arranca si los
-            dos están de acuerdo, y ninguno se mueve solo mientras estén los dos.
+            dos están de acuerdo, y ninguno se mueve automáticamente mientras ambos estén activos.
        *[false] {""}
     } { $fix }
-differs-rule = Los nodos toman los grupos por reglas distintas: { $what }. Cada uno sigue la suya. { $fix }
-differs-group = Los archivos difieren en lo que es un grupo: { $what }. Hasta que coincidan, { $first ->
+differs-rule = Las reglas de relevo difieren: { $what }. Cada nodo sigue la suya. { $fix }
+differs-group = Las definiciones de grupo difieren: { $what }. Hasta que coincidan, { $first ->
         [none] el primer nodo
        *[other] { $first }
-    } ejecuta un grupo así según su propio archivo si puede, el otro nodo solo en su lugar, y no hay retorno
+    } ejecuta el grupo según su propio archivo si puede, el otro nodo solo como respaldo, y no hay retorno
     automático. { $fix }
-differs-times = Los archivos difieren en sus tiempos: { $what }. Hasta que coincidan cuenta el tiempo más
+differs-times = Los archivos difieren en sus tiempos: { $what }. Hasta que coincidan se aplica el tiempo más
     largo, también para un relevo. { $fix }
-differs-references = Los nodos tienen referencias distintas: { $what }. Hasta que coincidan, ningún grupo se
-    mueve porque otro nodo alcance más. { $fix }
-differs-failback = Los archivos difieren en el retorno (failback): { $what }. Cuenta el archivo del dueño.
-    { $fix }
+differs-references = Los nodos tienen hosts de referencia distintos: { $what }. Hasta que coincidan, ningún
+    grupo se mueve porque otro nodo alcance más. { $fix }
+differs-failback = Los archivos difieren en el retorno (failback): { $what }. Se aplica el archivo del
+    propietario. { $fix }
 differs-unknown = { $node } tiene otra configuración y todavía no ha informado de qué difiere (una versión
     anterior no lo hace). `latido check --config EL_NUESTRO --config EL_SUYO` compara dos archivos. { $fix }
 differs-group-name = El grupo { $ours } de aquí y el grupo { $theirs } de { $node } tienen { $what } en
     común: solo funciona uno de los dos a la vez. Si su nodo falla, el otro toma lo que dice su propio
     archivo, y no hay retorno automático. Dé al grupo un solo nombre y los mismos recursos. { $fix }
-differs-only-in-one = Solo el archivo de { $node } tiene los grupos { $groups }: ningún otro nodo los toma.
+differs-only-in-one = Solo el archivo de { $node } tiene los grupos { $groups }: ningún otro nodo los asumirá.
     { $fix }
-differs-missing-groups = { $other } nunca toma los grupos { $groups }: faltan en su archivo, el de { $node }
-    los tiene. { $fix }
+differs-missing-groups = { $other } nunca asumirá los grupos { $groups }: faltan en su archivo, el de
+    { $node } los tiene. { $fix }
 differs-group-waits = { $group } espera: { $node } tiene una parte de él en un grupo con otro nombre. Dé al
-    grupo un solo nombre y una sola lista de recursos en los dos archivos y después `latido reload` donde lo
-    haya cambiado.
+    grupo un solo nombre y una sola lista de recursos en los dos archivos y después ejecute `latido reload`
+    donde lo haya cambiado.

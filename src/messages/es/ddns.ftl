@@ -1,7 +1,7 @@
 ### DNS dinámico.
 
 ddns-no-route = este nodo no tiene ruta IPv{ $version } a Internet; revise sus rutas
-ddns-no-page = `ask` no indica ninguna página que la diga
+ddns-no-page = `ask` no contiene ninguna URL para consultarla
 ddns-address-unknown = no se conoce la dirección pública: { $last }; revise la conexión a Internet, o
     `ask`
 ddns-answers = { $server } responde { $status }
@@ -16,7 +16,7 @@ ddns-no-zone = el token no da acceso a ninguna zona de Cloudflare que lo conteng
     permisos Zone:Read y DNS:Edit para ella
 ddns-bad-id = la respuesta de Cloudflare no se puede leer
 ddns-bad-result = la respuesta de Cloudflare no se puede leer: { $error }
-ddns-unreadable = { $server } responde { $status } y nada que se pueda leer; revise `server`
+ddns-unreadable = { $server } responde { $status } con un contenido no válido; revise `server`
 ddns-refused = { $server } responde `{ $said }`: { $why }
 ddns-unexpected = { $server } responde { $status } y `{ $said }`, algo inesperado; revise `provider` y
     `server`
@@ -38,27 +38,27 @@ ddns-server-error = { $server } tiene un error interno (`{ $said }`); se reinten
 ddns-not-found = { $server } responde { $status }: no tiene ese nombre, o esa página; corrija `names` o
     `server`
 ddns-bad-name = no es un nombre válido: { $error }; corrija `names`
-ddns-unreachable = { $place }: { $error }; ¿se puede llegar al servidor de nombres desde esta máquina?
+ddns-unreachable = { $place }: { $error }; ¿se puede acceder al servidor de nombres desde esta máquina?
 ddns-no-key = { $file } no contiene ninguna clave TSIG; ponga ahí lo que imprime `tsig-keygen`
 ddns-bad-key-name = `{ $user }` no es un nombre de clave válido: { $why }; corrija `user`
-ddns-closed = { $server } ha cerrado la conexión: { $error }; vea su registro
+ddns-closed = { $server } ha cerrado la conexión: { $error }; consulte su registro
 ddns-not-dns = { $server } no responde como un servidor de nombres
 ddns-bad-time = { $server } lo rechaza (BADTIME): los relojes difieren; póngalos en hora (`timedatectl`):
     pueden diferir en cinco minutos
 ddns-unknown-key = { $server } lo rechaza (BADKEY): no tiene ninguna clave `{ $user }` de este tipo;
     corrija `user` o `algorithm`, o dele la clave
-ddns-wrong-key = { $server } lo rechaza (BADSIG): su clave `{ $user }` es otra; corrija { $file }
-ddns-unsigned = { $server } responde sin nuestra clave: { $other }
+ddns-wrong-key = { $server } lo rechaza (BADSIG): su clave `{ $user }` no coincide; corrija { $file }
+ddns-unsigned = la respuesta de { $server } no está firmada con nuestra clave: { $other }
 ddns-rcode = { $server } lo rechaza ({ $code }): { $why }
 ddns-not-permitted = la clave `{ $user }` no puede cambiarlo; permítalo allí (BIND: `update-policy`)
 ddns-not-authoritative = no es el servidor de nombres de { $what }; indique en `server` el primario de la
     zona
 ddns-no-updates = no admite actualizaciones; indique en `server` el servidor primario de la zona
-ddns-servfail = { $server } no puede hacerlo ({ $code }); vea su registro: lo habitual es que no pueda
-    escribir el archivo de la zona
-ddns-other-rcode = { $server } lo rechaza ({ $code }); vea su registro
+ddns-servfail = la actualización falló en { $server } ({ $code }); consulte su registro: lo habitual es que no
+    pueda escribir el archivo de la zona
+ddns-other-rcode = { $server } lo rechaza ({ $code }); consulte su registro
 ddns-too-long = no cabe en un mensaje; use nombres más cortos
-ddns-needs-fix = { $name }: { $why }; después: `latido ddns again`
+ddns-needs-fix = { $name }: { $why }; después ejecute `latido ddns again`
 ddns-more = y { $more } más: `latido ddns list`
 ddns-updated = { $name } apunta ahora a { $addresses }
 ddns-working = todos los nombres se pueden actualizar de nuevo

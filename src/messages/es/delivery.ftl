@@ -7,7 +7,7 @@ http-lookup-failed = { $host }: { $error }; revise el servidor de nombres de est
 http-no-address = no tiene dirección
 http-no-ip-version = { $host } no tiene dirección IPv{ $version }
 http-no-answer = { $address }: no responde
-http-unreachable = { $why }; ¿se puede llegar a él desde esta máquina?
+http-unreachable = { $why }; ¿se puede acceder a él desde esta máquina?
 http-bad-header = uno de sus `headers` tiene un nombre no válido
 http-closed = ha cerrado la conexión sin responder: { $error }
 http-answers = responde { $status }{ $said }
@@ -28,7 +28,7 @@ tls-authority-as-server = su certificado es de una autoridad, no de un servidor;
 tls-rejected = su certificado no se acepta: { $other }
 tls-failed = no se puede establecer una conexión cifrada: { $other }; ¿usa TLS en ese puerto?
 channel-numbered = { $label } ({ $count })
-http-timeout = no respondió en 30 s: ¿se puede llegar a él desde esta máquina?
+http-timeout = no respondió en 30 s: ¿se puede acceder a él desde esta máquina?
 channel-mail = correo a { $to }
 channel-webhook = webhook a { $host }
 channel-mqtt = mqtt a { $broker }
@@ -36,12 +36,12 @@ channel-ping = ping a { $host }
 exec-unnamed = no se ha indicado ningún programa
 exec-cannot-run = { $name } no se puede ejecutar: { $error }; ¿existe, y puede ejecutarlo cualquier
     usuario?
-exec-exit-code = { $name } terminó con el código de salida { $code }{ $last }; pruébelo a mano, con el
+exec-exit-code = { $name } terminó con el código de salida { $code }{ $last }; pruébelo manualmente, con el
     usuario con el que se ejecuta `latido desk`
-exec-killed = { $name } murió por la señal { $signal }{ $last }
-exec-timeout = { $name } no había terminado tras 25 s y se le puso fin{ $last }
+exec-killed = { $name } terminó por la señal { $signal }{ $last }
+exec-timeout = { $name } superó el tiempo límite de 25 s y se terminó a la fuerza{ $last }
 mail-check-password = { $why }; revise `user` y la contraseña de { $file }
-mail-needs-login = { $why }; exige identificarse: escriba `user` y `password_file`
+mail-needs-login = { $why }; requiere autenticación: configure `user` y `password_file`
 mail-bad-address = `{ $text }` no es una dirección de correo; corríjala
 mail-not-built = no se puede crear el correo: { $error }
 mail-check-addresses = { $why }; revise `mail` y `from`
@@ -51,7 +51,7 @@ mail-no-sendmail = esta máquina no tiene `sendmail`; instale un servidor de cor
 http-no-secret = { $file } no contiene ningún secreto; escríbalo ahí
 mqtt-refused = rechaza a este cliente ({ $why }); revise `user` y `password_file`, y los permisos del
     broker
-mqtt-unreachable = { $error }; ¿se puede llegar al broker desde esta máquina?
+mqtt-unreachable = { $error }; ¿se puede acceder al broker desde esta máquina?
 mqtt-bad-topic = { $topic } no es un tema válido; corrija `topic`
 tls-no-alt-name = su certificado no tiene subjectAltName, y el nombre común no basta; fírmelo de nuevo:
     `openssl x509 -req -in server.csr -CA ca.crt -CAkey ca.key -days 365 -out server.crt -extfile <(echo

@@ -30,7 +30,7 @@ health-shutdown = se detuvo Latido{ $node ->
         [none] {""}
        *[other] {" "}en { $node }
     }
-health-by-hand = se detuvo a propósito
+health-by-hand = se detuvo manualmente
 health-boot = los nodos acaban de arrancar
 health-owner-dead = { $node } ha caído
 health-start-failed = no pudo arrancar{ $node ->
@@ -41,16 +41,16 @@ health-stop-failed = no pudo detenerse{ $node ->
         [none] {""}
        *[other] {" "}en { $node }
     }
-health-no-quorum = terminó la concesión de su dueño: perdió el quórum o se detuvo
-health-condition = una condición que necesita está mal
-health-two-owners = dos nodos lo tenían
+health-no-quorum = venció la concesión de su propietario: perdió el quórum o se bloqueó
+health-condition = no se cumple una condición requerida
+health-two-owners = split brain
 health-better-files = otro nodo tiene archivos más recientes
 health-no-node = ningún nodo puede ejecutarlo
 health-cut-off = este nodo está aislado
-health-silent = { $node } no se oye y puede que aún lo ejecute
+health-silent = { $node } no responde y puede que aún lo ejecute
 health-problem = { $group } lleva { $lasts } sin dar servicio: { $why }.{ $node ->
         [none] {""}
-       *[other] {" "}Vea `latido resource list` en { $node }.
+       *[other] {" "}Consulte `latido resource list` en { $node }.
     }
 health-event-outage = grupo { $group }: sin servicio: { $why }
 health-event-unknown = grupo { $group }: estado desconocido: este nodo está aislado

@@ -1,6 +1,6 @@
 ### La salida de `latido events` y `latido report`.
 
-history-no-events = no ha pasado nada en este tiempo
+history-no-events = no hay eventos en este periodo
 history-no-clock = (reloj sin ajustar)
 history-started-after = { $event }, tras { $lost }
 history-unserved-for = { $event } (sin servicio durante { $lost })
@@ -8,7 +8,7 @@ report-last-days = { $days ->
         [one] El último día
        *[other] Los últimos { $days } días
     }
-report-empty = no se sabe nada de este periodo: el historial empieza después, o está vacío
+report-empty = no hay datos de este periodo: el historial empieza después, o está vacío
 report-served = en servicio
 report-objective = objetivo
 report-known-since = datos desde
@@ -34,7 +34,7 @@ report-moves = { $count } × { $kind ->
        *[other] { $kind }
     }
 report-column-service = servicio vigilado
-report-column-well = bien
+report-column-well = disponible
 report-column-nines = nueves
 report-column-outages = interrupciones
 report-page-title = Disponibilidad: { $title }
@@ -46,16 +46,16 @@ report-page-planned = Previstas
 report-page-longest = La más larga
 outage-node-dead = su nodo cayó
 outage-power = su nodo estaba apagado, y ningún otro se hizo cargo
-outage-hand-over = se entregó a otro nodo
-outage-by-hand = se detuvo a propósito
+outage-hand-over = cambio ordenado
+outage-by-hand = se detuvo manualmente
 outage-shutdown = se detuvo Latido
 outage-failing = un recurso falló demasiadas veces
 outage-start-failed = no se pudo arrancar
 outage-stop-failed = no se pudo detener
 outage-nowhere = ningún nodo podía ejecutarlo
-outage-unsuited = una condición estaba mal
+outage-unsuited = no se cumplía una condición
 outage-lease-over = su concesión venció: no había mayoría
-outage-rival = dos nodos lo tenían
+outage-rival = split brain
 outage-watched = su monitor falló
 outage-check = un recurso no pasó su comprobación
 outage-resource = un recurso había fallado
@@ -66,5 +66,5 @@ outage-unchecked = Latido aún no lo había comprobado
 outage-boot = los nodos acababan de arrancar
 outage-better-files = otro nodo tenía archivos más recientes
 outage-cut-off = el nodo estaba aislado
-outage-silent = su nodo no se oía
+outage-silent = su nodo no respondía
 outage-stopped = se detuvo

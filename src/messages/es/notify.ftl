@@ -9,7 +9,7 @@ notify-had-outage = { $group } tuvo una interrupción de { $lasted }{ $node ->
         [none] {""}
        *[other] {" "}y vuelve a funcionar en { $node }
     } (causa: { $why })
-notify-stopped-in-outage = { $group } se detuvo a propósito tras una interrupción de { $lasted } (causa:
+notify-stopped-in-outage = { $group } se detuvo manualmente tras una interrupción de { $lasted } (causa:
     { $why })
 notify-served = { $node } sirve { $group }
 notify-blackout = todos los nodos estuvieron apagados
@@ -19,8 +19,8 @@ notify-runs-now = { $groups } { $groups ->
         [one] funciona
        *[other] funcionan
     } ahora en { $node }
-notify-not-taken-over = nadie se ha hecho cargo de { $groups }: { $why }
-notify-held = { $node } calla pero parece vivo, así que { $groups } { $groups ->
+notify-not-taken-over = ningún nodo ha asumido { $groups }: { $why }
+notify-held = { $node } no responde, pero parece vivo, así que { $groups } { $groups ->
         [one] sigue
        *[other] siguen
     } allí
@@ -28,12 +28,12 @@ notify-two-owners = { $group } funcionó en dos nodos a la vez{ $node ->
         [none] {""}
        *[other] ; lo sirve { $node }
     }
-notify-cut-off = { $node } está aislado: no oye a ningún otro nodo
-notify-connected-again = { $node } vuelve a oír a los demás nodos
+notify-cut-off = { $node } está aislado: no tiene contacto con otros nodos
+notify-connected-again = { $node } vuelve a tener contacto con los demás nodos
 notify-node-back = { $node } ha vuelto
 notify-node-was-dead = { $node } cayó y ha vuelto
-notify-node-unfenced = no se pudo cortar la corriente a { $node }
-notify-node-left = { $node } se detuvo a propósito
+notify-node-unfenced = no se pudo aplicar fencing a { $node }
+notify-node-left = { $node } se detuvo limpiamente
 notify-node-stays-off = { $node } sigue apagado y no puede tomar el relevo
 notify-link = el enlace { $link } de { $ends } { $over ->
         [true] funciona otra vez
@@ -43,26 +43,27 @@ notify-condition = { $name } está { $over ->
         [true] bien otra vez
        *[other] mal
     } en { $node }
-notify-still = todavía: { $text }
+notify-still = continúa: { $text }
 notify-and-more = { $text } (y { $more } más)
-notify-began = Empezó: { $time }.{ $lasted ->
+notify-began = Inicio: { $time }.{ $lasted ->
         [none] {""}
-       *[other] {" "}Duró: { $lasted }.
+       *[other] {" "}Duración: { $lasted }.
     }
 notify-ago = hace { $span }
 notify-without-service = Los clientes estuvieron { $span } sin { $group }.
-notify-fix-node = Ha fallado en { $node }. Arréglelo allí y luego: sudo latido resource clear { $group }
+notify-fix-node = Ha fallado en { $node }. Corríjalo allí y luego: sudo latido resource clear { $group }
 notify-acknowledge = Se repite cada { $every } hasta que se confirme: sudo latido notify ack '{ $subject }'
-notify-sent-by = Clúster { $cluster }, avisa { $node }.
-notify-test-title = una prueba de { $node }
-notify-test-text = Esto es `latido notify test`. No ha pasado nada.
+notify-sent-by = Clúster { $cluster }, enviado por { $node }.
+notify-test-title = prueba desde { $node }
+notify-test-text = Esta es una prueba de `latido notify test`. No hay que hacer nada.
 notify-delayed-title = con { $by } de retraso: { $text }
-notify-delayed-text = El servidor de correo no lo aceptó al principio. Puede que ya haya pasado: vea `latido
-    status`.
+notify-delayed-text = El servidor de correo no lo aceptó al principio. Puede que ya esté resuelto: consulte
+    `latido status`.
 notify-works = funciona
-notify-works-again = { $channel }: los avisos vuelven a entregarse
-notify-failing = no se pueden entregar los avisos: { $why }
-notify-acknowledged = { $by } se ocupa de { $subject }
-notify-no-quorum = { $node } no oye a ningún otro nodo y no tiene quórum: { $groups } puede estar sin servicio
+notify-works-again = { $channel }: las notificaciones vuelven a entregarse
+notify-failing = no se pueden entregar las notificaciones: { $why }
+notify-acknowledged = { $by } ha reconocido { $subject }
+notify-no-quorum = { $node } no tiene contacto con otros nodos y no tiene quórum: { $groups } puede estar sin
+    servicio
 notify-began-estimated = El inicio se estima por lo último que escribieron los nodos; puede haber sido más
     tarde.

@@ -20,13 +20,12 @@ sched-priority-fix = ejecute latido como root o conceda CAP_SYS_NICE (en una uni
     LimitRTPRIO=99; con cgroup v1 el grupo necesita cpu.rt_runtime_us > 0); hasta entonces una máquina
     ocupada retrasa los latidos, así que deje `dead` por encima de 1 s
 sched-memory-lock = bloqueo de memoria
-sched-memory-lock-fix = conceda CAP_IPC_LOCK o suba el límite, ahora { $limit } (en una unidad de systemd:
-    LimitMEMLOCK=infinity); hasta entonces una máquina que usa la partición de intercambio retrasa los
-    latidos
-pin-fix-missing = vea con `gpioinfo` lo que hay
-pin-fix-busy = `gpioinfo` nombra a quien la tiene
+sched-memory-lock-fix = conceda CAP_IPC_LOCK o aumente el límite, ahora { $limit } (en una unidad de systemd:
+    LimitMEMLOCK=infinity); hasta entonces una máquina que usa la partición de intercambio retrasa los latidos
+pin-fix-missing = liste los pines con `gpioinfo`
+pin-fix-busy = `gpioinfo` muestra qué programa lo usa
 platform-run-as-root = ejecútelo como root
-pin-fix-other = vea `gpioinfo` y el registro del núcleo
+pin-fix-other = consulte `gpioinfo` y el registro del kernel
 pin-error = pin { $pin }: { $error }; { $fix }
 pin-invalid = `{ $text }` no es un pin
 pin-no-line = no existe esa línea

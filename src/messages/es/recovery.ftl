@@ -1,11 +1,12 @@
 ### La vigilancia de los recursos y su recuperación.
 
 resource-works-again = vuelve a funcionar
-resource-restarted-by-hand = se está reiniciando a mano o por una actualización de paquetes: Latido espera
-resource-stopped-by-hand = se detuvo a mano, y Latido lo arranca; use `latido maintenance on` o `latido stop
-    --group { $group }` para dejarlo detenido
-resource-left-in-maintenance = { $why }; no se toca, por `latido maintenance on`
-resource-left-reported = { $why }; no se toca, por on_failure = "report"
+resource-restarted-by-hand = se está reiniciando manualmente o por una actualización de paquetes: Latido
+    espera
+resource-stopped-by-hand = se detuvo manualmente, y Latido lo arranca; use `latido maintenance on` o
+    `latido stop --group { $group }` para dejarlo detenido
+resource-left-in-maintenance = { $why }; no se interviene por `latido maintenance on`
+resource-left-reported = { $why }; no se interviene por on_failure = "report"
 resource-restarting = { $why }; se reinicia ({ $count } de { $most } veces en { $window })
 resource-restarts-used = { $why }; ya se reinició { $count } veces en { $window }: el grupo pasa a otro nodo,
     o se reintenta aquí si ninguno puede ejecutarlo
@@ -21,20 +22,20 @@ resource-not-started = no se pudo arrancar{ $resource ->
 resource-check-failed = comprobación { $question }: { $answer }
 resource-check-not-asked = no se pudo comprobar: { $why }
 resource-not-promoted = funciona, y ya no está promovido
-resource-put-back = se había quitado, y se repone
+resource-put-back = se había quitado, y se restaura
 resource-ended = ha terminado
 resource-status-not-run = no se pudo consultar su estado: { $error }
-resource-status-timeout = su estado no responde a tiempo
-resource-status-unknown = su estado no sabe si funciona{ $output ->
+resource-status-timeout = la consulta de estado superó el tiempo límite
+resource-status-unknown = la consulta de estado no es concluyente{ $output ->
         [none] {""}
        *[other] : { $output }
     }
-resource-status-failed = su estado dice que no funciona{ $output ->
+resource-status-failed = la consulta de estado indica un fallo{ $output ->
         [none] {""}
        *[other] : { $output }
     }
-resource-stray-stopped = funciona aquí aunque su grupo no: se detiene
-resource-stray = funciona aquí aunque su grupo no. Solo Latido puede arrancarlo: use `systemctl disable` si
+resource-stray-stopped = se ejecuta aquí sin su grupo: se detiene
+resource-stray = se ejecuta aquí sin su grupo. Solo Latido puede arrancarlo: use `systemctl disable` si
     arranca con la máquina
 watched-by-latido = el propio Latido, que la repone
 watched-by-nothing = nada: `monitor = false`
@@ -48,13 +49,13 @@ resource-problem-failed = { $resource } no funciona en { $node } desde hace { $l
     reinicia{ $stays ->
         [true] , porque ningún otro nodo puede ejecutar el grupo
        *[other] {""}
-    }. Mire su registro, arréglelo y luego: `latido resource restart { $resource }`
+    }. Revise su registro, corríjalo y después ejecute `latido resource restart { $resource }`
 resource-problem-left = { $resource } no funciona en { $node }, y no se hace nada por { $maintenance ->
         [true] el mantenimiento
        *[other] on_failure = "report"
     }: { $why }
 resource-problem-unwatched = no se puede vigilar { $resource }: { $why }
-resource-problem-stray = { $resource } funciona en { $node } aunque el grupo no: solo Latido puede arrancarlo.
+resource-problem-stray = { $resource } se ejecuta en { $node } sin su grupo: solo Latido puede arrancarlo.
     Deténgalo allí; si arranca con la máquina: `systemctl disable { $name }`
 resource-problem-certificate = { $days ->
         [expired] El certificado de { $question } ({ $resource }) ha caducado
@@ -65,12 +66,12 @@ resource-none-such = { $count ->
        *[other] { $count } grupos tienen un recurso { $name }
     }
 resource-none-such-fix = `latido resource list` los enumera: escriba GRUPO/NOMBRE
-resource-not-here = { $resource } no funciona aquí
-resource-not-here-fix = diríjase al nodo dueño de su grupo: `latido status`
-resource-cleared = se olvidan los fallos de { $group } en todos los nodos que se oyen
-resource-restart-begun = se está reiniciando { $resource }, con lo que depende de él: vea `latido resource
-    list`
-maintenance-begun = no se hace nada con lo que falle { $everywhere ->
+resource-not-here = { $resource } no se ejecuta aquí
+resource-not-here-fix = diríjase al nodo propietario de su grupo: `latido status`
+resource-cleared = se han borrado los fallos de { $group } en todos los nodos accesibles
+resource-restart-begun = se está reiniciando { $resource }, con lo que depende de él: consulte
+    `latido resource list`
+maintenance-begun = no se actúa ante los fallos { $everywhere ->
         [true] en ningún nodo
        *[other] aquí
     }, { $lasts ->

@@ -17,12 +17,12 @@ standby-closed-directory = no se puede iniciar: su usuario no puede entrar en { 
 standby-no-command = la orden `{ $command }` no está instalada
 standby-no-unit = systemd no tiene la unidad { $unit }
 standby-unit-masked = la unidad { $unit } está enmascarada: instale su paquete, o `systemctl unmask { $unit }`
-standby-unit-broken = systemd no puede cargar la unidad { $unit }: vea `systemctl status { $unit }`
+standby-unit-broken = systemd no puede cargar la unidad { $unit }: consulte `systemctl status { $unit }`
 standby-unit-program = el programa { $program } de la unidad { $unit } { $why }
 standby-agent-incomplete = el agente indica que falta instalar algo: { $why }
-standby-device-path = no existe { $name }: escriba `device = "{ $path }"`
+standby-device-path = no existe { $name }: configure `device = "{ $path }"`
 standby-no-helper = mount.{ $fs } no está instalado (paquete { $package } de Debian)
-standby-no-credentials = falta el fichero de credenciales { $path }
-standby-no-module = el núcleo en marcha no tiene módulo para { $name }: instálelo, o reinicie tras actualizar el
-    núcleo
+standby-no-credentials = falta el archivo de credenciales { $path }
+standby-no-module = el kernel en marcha no tiene módulo para { $name }: instálelo, o reinicie tras actualizar
+    el kernel
 standby-drbd-undefined = DRBD no puede leer el recurso { $name }: { $why }

@@ -26,14 +26,14 @@ status-column-state = ESTADO
 status-column-links = ENLACES (ida y vuelta ± variación, pérdida, trama)
 status-column-reference = REFERENCIA
 status-column-group = GRUPO
-status-column-owner = DUEÑO
+status-column-owner = PROPIETARIO
 status-column-term = MANDATO
-status-column-fencing = CORTE
+status-column-fencing = FENCING
 status-column-device = DISPOSITIVO
-status-events = ÚLTIMOS SUCESOS
+status-events = ÚLTIMOS EVENTOS
 status-standby = reserva
 status-this-node = este nodo
-status-not-heard = no se oye
+status-not-heard = sin señal
 status-node-state = { $state ->
         [unknown] sin datos
         [seen] visto
@@ -79,15 +79,15 @@ status-lost = { $percent } % perdido
 status-ago = hace { $time }
 status-witness = testigo
 status-board = firmware { $version }, en marcha desde hace { $up }, arranque { $starts } ({ $cause })
-status-no-owner = nadie
+status-no-owner = ninguno
 status-term = { $count ->
-        [0] nunca tuvo dueño
+        [0] nunca tuvo propietario
        *[other] { $count }/{ $node }
     }{ $pinned ->
-        [true] , movido a mano
+        [true] , movido manualmente
        *[other] {""}
     }
-status-stopped-by-hand = detenido a propósito, hasta: latido start --group { $group }
+status-stopped-by-hand = detenido manualmente; para arrancarlo: latido start --group { $group }
 status-fence-ready = listo, probado{ $ago ->
         [none] {""}
        *[other] {" "}hace { $ago }
@@ -97,5 +97,5 @@ status-fence-failed-test = FALLÓ su autoprueba{ $ago ->
        *[other] {" "}hace { $ago }
     }: { $why }
 status-fence-testing = se está probando
-status-fenced = corriente cortada hace { $ago } por { $device }
-status-fence-failed = un corte falló hace { $ago }: { $why }
+status-fenced = fencing aplicado hace { $ago } por { $device }
+status-fence-failed = el fencing falló hace { $ago }: { $why }

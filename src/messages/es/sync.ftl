@@ -1,6 +1,6 @@
 ### Archivos que se copian entre nodos.
 
-sync-root-missing-on = { $root } no está en { $owner }: móntelo allí, o créelo
+sync-root-missing-on = { $root } no existe en { $owner }: móntelo allí, o créelo
 sync-owner-cannot-read = { $owner } no puede leer { $path }: { $error }; revíselo allí con `ls -ld` y
     `dmesg`
 sync-rsync-missing = aquí falta rsync: apt install rsync
@@ -16,17 +16,17 @@ sync-disk-full = el disco de { $place } está lleno ({ $none ->
        *[other] { $mib } MiB libres
     }): libere espacio allí
 sync-quota = la cuota de { $place } está agotada: auméntela, o libere espacio
-sync-read-only = { $place } es de solo lectura: el núcleo hace eso cuando el disco falla; vea `dmesg`, y
+sync-read-only = { $place } es de solo lectura: el kernel hace eso cuando el disco falla; consulte `dmesg`, y
     vuelva a montarlo
-sync-disk-fails = el disco de { $place } falla: vea `dmesg`
+sync-disk-fails = el disco de { $place } falla: consulte `dmesg`
 sync-unwritable-immutable = no se puede escribir { $path }: { $why }; `lsattr` muestra si es inmutable
 sync-unwritable = no se puede escribir { $path }: { $why }
 sync-state-disk-full = el disco de { $place } está lleno, así que no se pueden guardar copias de
     conflicto: libere espacio allí
 sync-record-unsaved = no se puede registrar la antigüedad de los archivos de { $group }, así que tras un
-    reinicio podrían servirse otros más viejos: { $why }; permita la escritura
-sync-root-empty = { $root } está vacío en { $owner }, y los archivos de aquí se conservan: monte su disco
-    en { $owner }, o vea las opciones con `latido sync resolve`
+    reinicio podrían servirse otros más antiguos: { $why }; permita la escritura
+sync-root-empty = { $root } está vacío en { $owner }, y los archivos de aquí se conservan: monte su disco en
+    { $owner }, o consulte las opciones con `latido sync resolve`
 sync-mass-deletion = a { $owner } le faltan { $files } de los { $here } archivos de { $root }, y no consta
     que se hayan borrado: no se copia nada hasta que usted decida con `latido sync resolve`
 sync-mount-in-the-way = { $dir } no es un directorio en { $owner }, y aquí tiene un disco montado dentro:
@@ -36,20 +36,20 @@ sync-target-unmounted = { $root } no recibe archivos, porque un disco suyo no es
 sync-saved-own = { $group }: hay copias de conflicto de { $files ->
         [one] 1 archivo
        *[other] { $files } archivos
-    } que { $owner } nunca recibió, como { $first }: vea `latido sync kept`
+    } que { $owner } nunca recibió, como { $first }: consulte `latido sync kept`
 sync-saved-lost = { $group }: hay copias de conflicto de { $files ->
         [one] 1 archivo
        *[other] { $files } archivos
-    } que { $owner } puede haber perdido, como { $first }: vea `latido sync kept`
+    } que { $owner } puede haber perdido, como { $first }: consulte `latido sync kept`
 sync-undeleted = { $group }: { $files ->
         [one] 1 archivo borrado aquí ha vuelto
        *[other] { $files } archivos borrados aquí han vuelto
-    } desde { $owner }, como { $first }: vea `latido sync resolve`
+    } desde { $owner }, como { $first }: consulte `latido sync resolve`
 sync-conflict-unsaved = { $path } no se puede guardar como copia de conflicto, así que no se sobrescribe:
     { $error }; libere espacio en { $place }
-sync-conflicts-limit = { $path } difiere del archivo de { $owner } y no se sobrescribe, porque las copias
-    de conflicto de { $group } superarían kept_mib = { $limit }: auméntelo, o vea las opciones con `latido
-    sync resolve`
+sync-conflicts-limit = { $path } difiere del archivo de { $owner } y no se sobrescribe, porque las copias de
+    conflicto de { $group } superarían kept_mib = { $limit }: auméntelo, o consulte las opciones con
+    `latido sync resolve`
 sync-conflicts-unwritable = no se pueden escribir las copias de conflicto, así que no se sobrescribe nada:
     { $error }; libere espacio en { $place }
 sync-no-thread = no se puede iniciar un hilo: { $error }
@@ -58,28 +58,28 @@ sync-newer-files-gone = { $group }: los archivos que han desaparecido aquí eran
     sirve { $node }. Si su disco se puede volver a montar, hágalo: pasarán a ser copias de conflicto
 sync-ssh-missing = aquí falta ssh: apt install openssh-client
 sync-ssh-not-started = no se puede iniciar ssh: { $error }
-sync-unreachable = no hay forma de llegar a él
+sync-unreachable = inaccesible
 sync-silent = lleva 20 s sin responder
 sync-connection-ended = la conexión ha terminado
 sync-key-rejected = { $last } (si se reinstaló uno de los dos, ejecute `latido sync setup` en ambos)
-sync-unexpected-answer = responde otra cosa: { $answer }
-sync-refused = se niega: { $why }
-sync-old-term = envía con el mandato { $term }, y el actual es { $present }: vea `latido status` allí
-sync-settings-differ = sus `{ $key }` de [[sync]] son [{ $theirs }], y aquí son [{ $ours }]: escriba lo
-    mismo en ambos archivos, y después `latido reload`
+sync-unexpected-answer = respuesta inesperada: { $answer }
+sync-refused = rechazado: { $why }
+sync-old-term = envía con el mandato { $term }, y el actual es { $present }: consulte `latido status` allí
+sync-settings-differ = sus `{ $key }` de [[sync]] son [{ $theirs }], y aquí son [{ $ours }]: escriba lo mismo
+    en ambos archivos, y después ejecute `latido reload`
 sync-bad-changes = su lista de cambios no se puede leer: { $error }
 sync-behind = { $text }{ $files ->
         [0] {""}
         [one] : falta 1 archivo ({ $mib } MiB)
        *[other] : faltan { $files } archivos ({ $mib } MiB)
-    }; vea `latido sync status`
+    }; consulte `latido sync status`
 sync-not-receiving = de { $owner } no llegan archivos: { $why }
-sync-older = sus archivos son { $age } más viejos que los de { $owner }
+sync-older = sus archivos son { $age } más antiguos que los de { $owner }
 sync-not-compared = hace { $age } que sus archivos no se comparan con los de { $owner }
 sync-no-address = no se conoce ninguna dirección de { $node }, porque no llegan latidos por UDP: añada su
     dirección a [[sync]]: `hosts = ["192.0.2.7"]`
 sync-port-closed = { $node } funciona, pero nada escucha en { $address }, puerto TCP { $port }: su
-    configuración necesita el mismo [[sync]]; después, `latido reload` allí
+    configuración necesita el mismo [[sync]]; después ejecute `latido reload` allí
 sync-port-closed-stopped = nada escucha en { $address }, puerto TCP { $port }: arranque Latido en
     { $node }
 sync-port-filtered = { $address } no responde en el puerto TCP { $port }: si { $node } funciona, lo
@@ -99,12 +99,12 @@ sync-keygen-failed = ssh-keygen no puede crear una clave: { $why }
 sync-state-unwritable = { $path }: { $error }: no se pueden copiar archivos hasta que se pueda escribir en
     { $dir }
 sync-port-taken = los otros nodos no pueden obtener archivos de aquí: no se puede abrir el puerto TCP
-    { $port }: { $error }; `ss -ltnp sport = :{ $port }` muestra quién lo tiene
+    { $port }: { $error }; `ss -ltnp sport = :{ $port }` muestra qué lo usa
 sync-not-sending = desde aquí no se envían archivos: { $why }
 sync-hosts-deny = desde aquí no se envían archivos: sshd rechaza a los otros nodos, como indica
     /etc/hosts.deny: añádalos a /etc/hosts.allow: `sshd: 192.0.2.7`
 sync-unlock-root = `usermod -p '*' root` lo desbloquea, sin contraseña
-sync-see-sshd-config = vea sshd_config(5)
+sync-see-sshd-config = consulte sshd_config(5)
 sync-root-denied = desde aquí no se envían archivos: sshd no deja entrar a root ({ $why }): { $fix }
 sync-sshd-config = sshd rechaza su configuración: { $why }
 sync-root-shell = el shell de root es { $shell }, con el que sshd no puede iniciar nada: `usermod -s
@@ -118,31 +118,32 @@ sync-source-not-directory = no se envía ninguno de los `paths`, porque { $path 
     indique el que lo contiene
 sync-source-missing = no se envía ninguno de los `paths`, porque { $path } no existe: créelo o monte su
     disco
-sync-receiver-is-better = { $node } tiene mejores archivos que el dueño, y los conserva
-sync-may-be-older = sus archivos son copias de los de { $owner }, y pueden ser más viejos
+sync-receiver-is-better = { $node } tiene archivos más recientes o completos que el propietario, y los
+    conserva
+sync-may-be-older = sus archivos son copias de los de { $owner }, y pueden ser más antiguos
 sync-unverified = sus archivos son copias de los de { $owner }, y no se han comparado desde el arranque
 sync-not-a-receiver = según la configuración de { $me }, { $node } no recibe archivos de { $group }
-sync-unwatched = los archivos de { $group } no se vigilan: { $error }: vea `latido sync status`
+sync-unwatched = los archivos de { $group } no se vigilan: { $error }: consulte `latido sync status`
 sync-starts-on-old-files = { $group } arranca aquí: { $why }
 sync-wrong-name = { $node } dice llamarse { $name }
-sync-not-owner = { $me } no es el dueño de { $group }
+sync-not-owner = { $me } no es el propietario de { $group }
 sync-make-writable = { $place }: { $error }: permita la escritura
 sync-peer-lags = los archivos de { $group } en { $node } llevan más de { $lag } de retraso, y si tomara el
     grupo se perdería lo que le falta: `latido sync pending` lo enumera, `latido status` en { $node } dice
     por qué
-sync-started-uncompared = sus archivos pueden ser más viejos que los de { $node }: todavía no se habían
+sync-started-uncompared = sus archivos pueden ser más antiguos que los de { $node }: todavía no se habían
     comparado
 sync-started-lagging = sus archivos son los que { $node } tenía hace { $lag } s
 sync-started-lacking = falta lo que { $node } escribió en sus últimos { $lag } s: { $files } archivos,
     { $kib } KiB. Se guardará como copias de conflicto cuando vuelva { $node } (`latido sync kept`)
-copies-better-elsewhere = { $name } no funciona en ningún nodo: { $node } tiene mejores archivos que
-    { $me }, y no lo arranca. Vea `latido status` en { $node }; mientras tanto sus archivos se copian
-    aquí.
-copies-unsure-waits = { $name } no funciona en ningún nodo: puede haber archivos más recientes en
-    { $away }, y `when_unsure` indica esperar. Encienda { $away } y arranque Latido allí. Si no es
-    posible: latido sync resolve --group { $name } --keep { $me }
-copies-incomplete-waits = { $name } no funciona en ningún nodo: { $me } no tiene todos sus archivos, y no
-    se oye a { $away }. Encienda { $away } y arranque Latido allí. Si sus archivos se han perdido para
+copies-better-elsewhere = { $name } no se ejecuta en ningún nodo: { $node } tiene archivos más recientes o
+    completos que { $me }, y no lo arranca. Consulte `latido status` en { $node }; mientras tanto sus archivos
+    se copian aquí.
+copies-unsure-waits = { $name } no se ejecuta en ningún nodo: puede haber archivos más recientes en { $away },
+    y `when_unsure` indica esperar. Encienda { $away } y arranque Latido allí. Si no es posible: latido sync
+    resolve --group { $name } --keep { $me }
+copies-incomplete-waits = { $name } no se ejecuta en ningún nodo: { $me } no tiene todos sus archivos, y no
+    hay contacto con { $away }. Encienda { $away } y arranque Latido allí. Si sus archivos se han perdido para
     siempre, restaure aquí una copia de seguridad, y después: latido sync resolve --group { $name } --keep
     { $me }
 copies-conflicts = { $node } tiene copias de conflicto de archivos de { $name } que nadie ha revisado:
@@ -150,8 +151,8 @@ copies-conflicts = { $node } tiene copias de conflicto de archivos de { $name } 
 copies-owner-damaged = { $name } funciona en { $node }, donde han desaparecido casi todos sus archivos:
     monte su disco, o arranque un nodo que los tenga. Si se borraron a propósito: latido sync resolve
     --group { $name } --keep { $node }
-copies-standby-damaged = casi todos los archivos de { $name } han desaparecido en { $node }, así que no
-    puede hacerse cargo: revise su disco. Se vuelven a copiar desde el dueño.
+copies-standby-damaged = casi todos los archivos de { $name } han desaparecido en { $node }, así que no puede
+    hacerse cargo: revise su disco. Se vuelven a copiar desde el propietario.
 copies-standby-incomplete = { $node } todavía no ha recibido todos los archivos de { $name }, así que no
     puede hacerse cargo: `latido sync status` muestra el progreso.
 copies-unsure-serves = { $name } funciona en { $me } con archivos que no se han comparado desde que
@@ -176,7 +177,7 @@ sync-line-conflicts = copias de conflicto de { $files ->
         [one] 1 archivo
        *[other] { $files } archivos
     }: latido sync kept
-sync-line-complete = todo copiado
+sync-line-complete = al día
 sync-line-no-change = no hay cambios pendientes
 sync-line-behind = { $lag } de retraso, { $left }
 sync-line-comparing = se está comparando todo
@@ -184,10 +185,10 @@ sync-line-comparing-left = comparando, { $left }
 sync-line-uncompared = todavía no se ha comparado nada
 sync-line-behind-at-least = al menos { $lag } de retraso, { $left }
 sync-source-emptied = no se envía nada, porque faltan casi todos los archivos de { $group }
-sync-source-altered = algunos archivos de { $group } faltan aquí o son más viejos de lo que eran: arranque
+sync-source-altered = algunos archivos de { $group } faltan aquí o son más antiguos de lo que eran: arranque
     un nodo que los tenga, o acéptelo con `latido sync resolve`
 sync-directories-unwatched = { $unwatched } de { $directories } directorios por debajo de { $paths } no se
-    vigilan, así que sus cambios se envían tarde; permita más con `sysctl
-    fs.inotify.max_user_watches={ $enough }`
-sync-cannot-watch = los archivos no se pueden vigilar, así que sus cambios no se envían: { $error }; si
-    hay demasiados archivos abiertos, permita más con `sysctl fs.inotify.max_user_instances=1024`
+    vigilan, así que sus cambios se envían tarde; aumente el límite con
+    `sysctl fs.inotify.max_user_watches={ $enough }`
+sync-cannot-watch = los archivos no se pueden vigilar, así que sus cambios no se envían: { $error }; si hay
+    demasiados archivos abiertos, aumente el límite con `sysctl fs.inotify.max_user_instances=1024`
